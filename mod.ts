@@ -84,6 +84,7 @@ export type {
   Bindings,
   ConnectionInfo,
   ExecutionContext,
+  ForwardedHeader,
   Handler,
   Http1Limits,
   HttpServer,

@@ -13,6 +13,9 @@ export const TEST_CODE = /_test\.ts$|\/_test_[^/]*$|\/testdata\/|^servers\/postg
 /** The console's code for browsers. It has the DOM's types in place of Deno's, and a `deno.json` that says so. */
 export const BROWSER_FOLDER = "cloud/console/browser/";
 
+/** An example with a `deno.json` of its own, which imports the packages from JSR. The install check runs it. */
+export const DENO_APP_FOLDER = "web/examples/board/";
+
 export interface Config {
   name: string;
   version: string;

@@ -1,6 +1,6 @@
 /** Programs from npm that the checks use, each at a fixed version. */
 import { join } from "@std/path";
-import { existsSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { CACHE, writeFile } from "./build/compile.ts";
 import { NPM, run } from "./_programs.ts";
 
@@ -17,7 +17,18 @@ export async function findTool(name: keyof typeof TOOLS): Promise<string> {
   const folder = join(CACHE, "tools", TOOLS[name].replace("/", "_"));
   const path = join(folder, "node_modules", ".bin", name);
   if (existsSync(path)) return path;
-  writeFile(join(folder, "package.json"), "{}");
-  await run(folder, [NPM, "install", "--prefer-offline", "--no-audit", TOOLS[name]]);
+  rmSync(folder, { recursive: true, force: true });
+
+  // Several tests may install it at once, and none may see half of it.
+  const draft = `${folder}.${crypto.randomUUID()}`;
+  try {
+    writeFile(join(draft, "package.json"), "{}");
+    await run(draft, [NPM, "install", "--prefer-offline", "--no-audit", TOOLS[name]]);
+    renameSync(draft, folder);
+  } catch (error) {
+    if (!existsSync(path)) throw error;
+  } finally {
+    rmSync(draft, { recursive: true, force: true });
+  }
   return path;
 }

@@ -1,6 +1,6 @@
 /** The classes of the runtime, and of clients of databases and other servers. */
 const NAMES =
-  /^(?:Reference|Aggregate|Abort|Timeout|Kv|Git|Remote|Reply|Tls|Connect|Corruption|Write)Error$|Database|Postgres|Sql|SQL|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka|Axios|Fetch|HttpClient|Rpc|Grpc|Connection|Network|Socket/;
+  /^(?:Reference|Aggregate|Abort|Timeout|Kv|Git|Remote|Reply|Tls|Connect|Corruption|Write)Error$|^NotCapable$|Database|Postgres|Sql|SQL|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka|Axios|Fetch|HttpClient|Rpc|Grpc|Connection|Network|Socket/;
 
 /** An `errno` name, a SQLSTATE, or a code of SQLite, MySQL or undici. */
 const CODES = /^(?:E(?!RR)[A-Z]{2,}$|\d[\dA-Z]{4}$|(?:ERR_)?SQLITE_|ER_|UND_ERR_)/;

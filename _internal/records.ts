@@ -23,3 +23,8 @@ export function setMember(object: Record<string, unknown>, key: string, value: u
   if (key === "__proto__") defineMember(object, key, value);
   else object[key] = value;
 }
+
+/** Whether a value is a result of `JSON.rawJSON()`, which only looks like a plain object. */
+export function isRawJson(value: unknown): value is { readonly rawJSON: string } {
+  return (JSON as { isRawJSON?(value: unknown): boolean }).isRawJSON?.(value) === true;
+}

@@ -44,3 +44,4 @@ export { redisStore, type RedisStoreClient, type RedisStoreOptions } from "./red
 export type { Attributes, Span, SpanKind } from "../_internal/trace/span.ts";
 export type { SpanIds, TraceContext } from "../_internal/trace/trace_context.ts";
 export type { SpanOptions, Tracer } from "../_internal/trace/tracer.ts";
+export type { DenoKv } from "../_internal/deno_kv/types.ts";

@@ -1,3 +1,5 @@
+import { isDenoKv, refuseUnopened } from "../_internal/deno_kv/table.ts";
+import type { DenoKv } from "../_internal/deno_kv/types.ts";
 import { checkOptions, numeric } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
@@ -5,6 +7,7 @@ import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
 import { redisStore, type RedisStoreClient } from "./redis_store.ts";
 import { type CacheDatabase, databaseStore } from "./tiered/database_store.ts";
 import { Deadlines } from "./tiered/deadlines.ts";
+import { denoKvStore } from "./tiered/deno_kv_store.ts";
 import { Flights } from "./engine/flights.ts";
 import {
   type Lease,
@@ -54,7 +57,7 @@ export type { CacheDatabase };
  */
 export interface TieredCacheOptions<K> {
   /**
-   * Keeps this cache's keys apart from those of others in Redis or a `kv` database.
+   * Keeps this cache's keys apart from those of others in Redis, Deno KV or a `kv` database.
    *
    * @default {none}
    */
@@ -88,10 +91,12 @@ function warnOfSecondCache(database: CacheDatabase, local: object): void {
 }
 
 function storeOf<K, V>(
-  given: CacheStore<K, V> | RedisStoreClient | CacheDatabase,
+  given: CacheStore<K, V> | RedisStoreClient | CacheDatabase | DenoKv,
   local: Cache<K, V>,
   prefix: string | undefined,
 ): CacheStore<K, V> {
+  refuseUnopened("TieredCache", given);
+  if (isDenoKv(given)) return denoKvStore(given, prefix ?? "");
   if ("namespace" in given && !("set" in given)) {
     if (prefix === undefined) warnOfSecondCache(given, local);
     return databaseStore(given, prefix ?? "");
@@ -100,7 +105,9 @@ function storeOf<K, V>(
     return redisStore(given, { prefix: prefix ?? "" }) as CacheStore<K, V>;
   }
   if (prefix !== undefined) {
-    throw new TypeError("Cannot use the option prefix: it needs a Redis client or a kv database");
+    throw new TypeError(
+      "Cannot use the option prefix: it needs a Redis client or a kv database, or a Deno.Kv",
+    );
   }
   return given as CacheStore<K, V>;
 }
@@ -116,7 +123,9 @@ function storeOf<K, V>(
  * it without a prefix shares the first one's values, and causes a warning. A store of your own
  * needs `get`, `set` and `delete`, and its `get` returns `undefined` or `null` for a missing key.
  *
- * A slow load never undoes a later `set()` or `delete()` in Redis or `kv`. If Redis refuses `EVAL`
+ * A `Deno.Kv` preserves dates too, and takes values of up to 640 KiB.
+ *
+ * A slow load never undoes a later `set()` or `delete()` in these three. If Redis refuses `EVAL`
  * or the keys `groundwork-lease:*`, you get a warning. Then, as with a store of your own or a
  * writer of version 0.3.0, a load can undo another process's write. Within one process, a write
  * waits up to a minute for a loaded value that is already on its way to such a store.
@@ -144,20 +153,29 @@ export class TieredCache<K, V> {
   /** The reads of `get()`, which must not stand in for a load. */
   readonly #reads = new Flights<K, V | undefined>();
 
+  /** Puts a `Deno.Kv` behind a local cache, which alone decides the types of keys and values. */
+  constructor(local: Cache<K, V>, store: DenoKv, options?: TieredCacheOptions<K>);
   /**
    * Puts a cache in front of a store. A Redis client is wrapped in `redisStore()` for you. A `kv`
    * database keeps the values in its namespace `cache`, and must be opened with `ttl: true` for
    * lifetimes.
    *
-   * With either, `prefix` keeps this cache's keys apart from those of others. In a database, the
+   * A `Deno.Kv` keeps them under `["groundwork", "cache", PREFIX]`.
+   *
+   * With these, `prefix` keeps this cache's keys apart from those of others. In a database, the
    * namespace is then `cache:PREFIX`. Caches without a prefix on one database share their values, with
    * the warning `GROUNDWORK_SHARED_CACHE`; `prefix: ""` shares them without it.
    *
-   * @throws {TypeError} For a prefix with another kind of store.
+   * @throws {TypeError} For a prefix with another kind of store, or a promise as the store.
    */
   constructor(
     local: Cache<K, V>,
-    store: CacheStore<K, V> | RedisStoreClient | CacheDatabase,
+    store: CacheStore<K, V> | RedisStoreClient | CacheDatabase | DenoKv,
+    options?: TieredCacheOptions<K>,
+  );
+  constructor(
+    local: Cache<K, V>,
+    store: CacheStore<K, V> | RedisStoreClient | CacheDatabase | DenoKv,
     options: TieredCacheOptions<K> = {},
   ) {
     const { prefix, loadOnError, timeoutMs } = checkOptions("TieredCache", options, CACHE_RULES);

@@ -141,6 +141,31 @@ export function toHex(data: Uint8Array, start = 0, end: number = data.length): s
     data.subarray(start, end).reduce((hex, byte) => hex + byte.toString(16).padStart(2, "0"), "");
 }
 
+/** The sizes of the blocks that `Buffer` compares. A call costs as much as a loop over the smaller. */
+const COMPARED_BLOCKS = [16_384, 512];
+
+/** The number of equal bytes of two arrays, from `i` and `j` on. */
+export function commonLength(left: Uint8Array, i: number, right: Uint8Array, j: number): number {
+  const limit = Math.min(left.length - i, right.length - j);
+  let length = 0;
+  // Most differences come at once.
+  const nearLimit = Math.min(limit, 64);
+  while (length < nearLimit && left[i + length] === right[j + length]) length++;
+  if (length < nearLimit) return length;
+
+  const buffer = bufferFor(limit);
+  for (const size of COMPARED_BLOCKS) {
+    while (buffer !== undefined && length + size <= limit) {
+      const block = left.subarray(i + length, i + length + size);
+      if (buffer.compare(block, right.subarray(j + length, j + length + size)) !== 0) break;
+      length += size;
+    }
+  }
+
+  while (length < limit && left[i + length] === right[j + length]) length++;
+  return length;
+}
+
 /** The bytes that hexadecimal text stands for, up to the first pair that is not hexadecimal. */
 export function fromHex(text: string): Uint8Array {
   const out = new Uint8Array(text.length >> 1);

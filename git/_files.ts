@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../_internal/permissions.ts";
 import { syncFolderWith } from "../_internal/platform_rules.ts";
 import {
   type ByteString,
@@ -80,9 +81,12 @@ export function lstat(path: ByteString): Deno.FileInfo | undefined {
 
 /** `stat`, or `undefined` when nothing is there. */
 export function stat(path: ByteString, read = Deno.statSync): Deno.FileInfo | undefined {
+  // That is how hooks are turned off, and Deno would look there only with --allow-all.
+  if (path.startsWith("/dev/null/")) return undefined;
   try {
     return read(nativePath(path));
   } catch (error) {
+    throwIfDenial(error);
     if (isMissing(error) || (error as { code?: string }).code === undefined) return undefined;
     throw error;
   }
@@ -103,6 +107,24 @@ export function makeDirectories(path: ByteString, mode?: number): void {
 
   let folder = nativePath(path);
   while (share(folder)) folder = directoryName(folder);
+}
+
+/** Each try that fails has lost a race to another process's `gc`. */
+const MAX_FOLDER_RACES = 100;
+
+/** Makes a folder and creates a file in it. It tries again if `gc` removes the empty folder first. */
+export function inFolder<Created>(folder: ByteString, create: () => Created): Created {
+  for (let races = 0;; races++) {
+    try {
+      makeDirectories(folder);
+      return create();
+    } catch (error) {
+      const { code } = (error instanceof GitError ? error.cause ?? {} : error) as { code?: string };
+      // `mkdir` reports EEXIST for a folder that is removed just after it has been found.
+      const isRace = code === "ENOENT" || (code === "EEXIST" && !stat(folder)?.isFile);
+      if (!isRace || races === MAX_FOLDER_RACES) throw error;
+    }
+  }
 }
 
 /** An entry of a directory. */
@@ -272,7 +294,8 @@ export function relativePath(from: ByteString, to: ByteString): ByteString {
 export function realPath(path: ByteString): ByteString {
   try {
     return encodeText(withSlashes(Deno.realPathSync(nativePath(path))));
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return path;
   }
 }

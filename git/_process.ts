@@ -7,6 +7,7 @@
  * @module
  */
 import type { AsyncLocalStorage } from "node:async_hooks";
+import { isPermitted, warnIfDenied } from "../_internal/permissions.ts";
 import { isDeno, runtimePath } from "../_internal/runtime.ts";
 import { asyncHooks, nodeUrl } from "./system/builtins.ts";
 
@@ -99,7 +100,10 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
   storage ??= new (asyncHooks().AsyncLocalStorage)();
   return storage.run({
     env: {
-      get: (name) => variables.get(name),
+      get(name) {
+        if (!variables.has(name)) warnIfDenied(name);
+        return variables.get(name);
+      },
       set: (name, value) => void variables.set(name, value),
       delete: (name) => void variables.delete(name),
       toObject: () => Object.fromEntries(variables),
@@ -144,11 +148,6 @@ export function ownCommand(): string[] | undefined {
   const program = commandIsMain ? Deno.mainModule : import.meta.resolve("./cli.ts");
   if (!isDeno()) return [runtimePath(), nodeUrl().fileURLToPath(program)];
   return [Deno.execPath(), "run", "-A", "--no-check", "--no-config", "--quiet", program];
-}
-
-/** Whether Deno allows something without asking the user. Other runtimes have no such permissions. */
-export function isPermitted(descriptor: Deno.PermissionDescriptor): boolean {
-  return !isDeno() || Deno.permissions.querySync(descriptor).state === "granted";
 }
 
 /** The id of the user, or `undefined` where the system has none or the program may not ask. */

@@ -8,14 +8,16 @@
  * @module
  */
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { type ByteString, fromByteString } from "./_bytes.ts";
-import { GitError } from "./errors.ts";
+import { type ByteString, encodeText, fromByteString } from "./_bytes.ts";
+import { followingLinks, GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { compareLines } from "./diff/line_diff.ts";
 import { Lines } from "./diff/lines.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
 import { type ObjectStore, readBlob } from "./objects/object_store.ts";
-import { detectRenames } from "./diff/rename.ts";
+import { PathFilter } from "./history/path_filter.ts";
+import { runSteps, type Steps } from "./history/steps.ts";
+import { renameSteps } from "./diff/rename.ts";
 import { findInTree } from "./revision.ts";
 import { diffTrees } from "./diff/tree_diff.ts";
 import { isGitlinkMode, isTreeMode } from "./objects/objects.ts";
@@ -137,7 +139,8 @@ const ABSENT = -1;
 
 /**
  * Finds the origin of each line of a file as it is in a commit. Costs a diff for each version of
- * the file. Throws `GitError` ("not_found") when there is no such file.
+ * the file. Throws `GitError` ("not_found") when there is no such file, and ("corrupt") when an
+ * object of its history is lost.
  *
  * @example
  * ```ts
@@ -164,7 +167,35 @@ export function blame(
   path: ByteString,
   options: BlameOptions = {},
 ): BlameResult {
-  const history = new FileHistory(store, start, options);
+  return followingLinks([start], () => {
+    const name = storedName(store, start, path, options);
+    return runSteps(blameSteps(store, start, name, options));
+  });
+}
+
+/** A path as the commit spells it. One that it lacks as a byte string may have been given as text. */
+function storedName(
+  store: ObjectStore,
+  commit: ObjectId,
+  path: ByteString,
+  { content }: BlameOptions,
+): ByteString {
+  const encoded = encodeText(path);
+  if (encoded === path || content !== undefined) return path;
+
+  const { tree } = commitLinks(store, commit);
+  const has = (name: ByteString) => findInTree({ objects: store }, tree, name) !== undefined;
+  return !has(path) && has(encoded) ? encoded : path;
+}
+
+/** {@linkcode blame}, in steps of one commit. */
+export function* blameSteps(
+  store: ObjectStore,
+  start: ObjectId,
+  path: ByteString,
+  options: BlameOptions,
+): Steps<BlameResult> {
+  const history = new FileHistory(store, yield* PathFilter.open(store), start, options);
   const { zero } = store.algorithm;
   const version = options.content === undefined
     ? history.find(start, path)
@@ -179,9 +210,8 @@ export function blame(
     )
   );
 
-  const traced = [
-    ...trace(history, new LineFinder(history, lines, options), { version, markers }, options),
-  ];
+  const finder = new LineFinder(history, lines, options);
+  const traced = yield* trace(history, finder, { version, markers }, options);
   const runs = runsOf(traced, (a, b) => a.commit === b.commit && a.path === b.path);
   return { lines, entries: runs.map((run) => ({ ...run[0]!, count: run.length })), path };
 }
@@ -200,33 +230,49 @@ function runsOf<T extends Marker>(
   return starts.map((start, at) => sorted.slice(start, starts[at + 1]));
 }
 
-/** Yields each marker where it comes to rest. */
+/** Returns each marker where it comes to rest. */
 function* trace(
   history: FileHistory,
   finder: LineFinder,
   first: Group,
   options: BlameOptions,
-): Generator<Omit<BlameEntry, "count">> {
+): Steps<Omit<BlameEntry, "count">[]> {
   const { maxVersions = Infinity, rootIsNoBoundary, signal } = options;
   const stops = new Set(options.stop);
   const agenda = new Agenda(history);
   agenda.add(first);
 
+  const traced: Omit<BlameEntry, "count">[] = [];
   let visits = options.content === undefined ? 0 : -1;
   for (const { version, markers } of agenda) {
     signal?.throwIfAborted();
     const { commit, path } = version;
     const isCutOff = stops.has(commit) || visits++ >= maxVersions;
     const parents = isCutOff ? [] : history.parentsOf(commit);
-    const older = parents.flatMap((parent) => history.predecessor(version, parent) ?? []);
+    const older: Version[] = [];
+    for (const parent of parents) {
+      const predecessor = yield* history.predecessor(version, parent);
+      if (predecessor !== undefined) older.push(predecessor);
+      // A parent with the same content takes all lines.
+      if (predecessor?.blob === version.blob) break;
+    }
 
     const { found, left } = distribute(markers, finder.searches(version, older, parents));
-    for (const group of found) agenda.add(group);
+    // A line of history can be skipped if nothing else waits, and no commit on it ends the search.
+    const maySkip = found.length === 1 && agenda.isEmpty && stops.size === 0 &&
+      maxVersions === Infinity;
+    for (const group of found) {
+      agenda.add(maySkip ? { ...group, version: history.skipUnchanged(group.version) } : group);
+    }
 
     const boundary = isCutOff || (parents.length === 0 && !rootIsNoBoundary);
     const previous = older[0] && { commit: older[0].commit, path: older[0].path };
-    for (const { line, origin } of left) yield { line, origin, commit, path, boundary, previous };
+    for (const { line, origin } of left) {
+      traced.push({ line, origin, commit, path, boundary, previous });
+    }
+    yield;
   }
+  return traced;
 }
 
 /** Gives each marker to the first search that finds it. */
@@ -246,6 +292,10 @@ class Agenda {
 
   constructor(history: FileHistory) {
     this.#history = history;
+  }
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0;
   }
 
   add(group: Group): void {
@@ -270,11 +320,13 @@ class Agenda {
 /** The versions of files, with uncommitted content as a child of the newest commit. */
 class FileHistory {
   readonly #store: ObjectStore;
+  readonly #filter: PathFilter;
   readonly #newest: ObjectId;
   readonly #options: BlameOptions;
 
-  constructor(store: ObjectStore, newest: ObjectId, options: BlameOptions) {
+  constructor(store: ObjectStore, filter: PathFilter, newest: ObjectId, options: BlameOptions) {
     this.#store = store;
+    this.#filter = filter;
     this.#newest = newest;
     this.#options = options;
   }
@@ -309,8 +361,17 @@ class FileHistory {
       : { commit, path, blob: entry.id };
   }
 
+  /** The same version in an older commit, as far back as the filters show at little cost. */
+  skipUnchanged(version: Version): Version {
+    return { ...version, commit: this.#filter.skipUnchanged(version.commit, [version.path]) };
+  }
+
   /** The same file in a parent, under whichever name. */
-  predecessor({ commit, path }: Version, parent: ObjectId): Version | undefined {
+  *predecessor({ commit, path, blob }: Version, parent: ObjectId): Steps<Version | undefined> {
+    if (this.#filter.isUnchanged(commit, path) && parent === this.parentsOf(commit)[0]) {
+      return { commit: parent, path, blob };
+    }
+
     const namesake = this.find(parent, path);
     if (namesake !== undefined || !this.#isStored(commit)) return namesake;
 
@@ -318,7 +379,7 @@ class FileHistory {
     const changes = diffTrees(this.#store, this.#treeOf(parent), this.#treeOf(commit)).filter((
       pair,
     ) => pair.status !== "A" || pair.new.path === path);
-    const rename = detectRenames(this.#store, changes, {}).find((pair) =>
+    const rename = (yield* renameSteps(this.#store, changes, {})).find((pair) =>
       pair.new.path === path && "RC".includes(pair.status)
     );
     return rename && { commit: parent, path: rename.old.path, blob: rename.old.id };
@@ -327,7 +388,7 @@ class FileHistory {
   /** The other files of a parent that lines may have been copied from, at some effort. */
   neighbours(version: Version, parent: ObjectId, effort: number): Version[] {
     if (!this.#isStored(version.commit)) return [];
-    const formerPath = this.predecessor(version, parent)?.path;
+    const formerPath = runSteps(this.predecessor(version, parent))?.path;
     // Each -C of git-blame(1) names a scope: changed files, all files for a new one, all files.
     const seesAll = [false, formerPath !== version.path, true].slice(0, effort).includes(true);
     const unseen = seesAll ? undefined : this.#treeOf(version.commit);

@@ -1,7 +1,14 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { maskOutput } from "./tests/_test_prose.ts";
-import { HAVE_GIT, ourGit, ourGitHere, realGit } from "./tests/_test_support.ts";
+import {
+  assertSameOutput,
+  HAVE_GIT,
+  ourGit,
+  ourGitHere,
+  outputOf,
+  realGit,
+} from "./tests/_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
@@ -12,12 +19,12 @@ ifAllowed.test({
     const cwd = await Deno.makeTempDir();
     try {
       assertEquals((await ourGit(cwd, "init", "-q")).code, 0);
-      assertStringIncludes((await ourGitHere(cwd, "status")).out, "No commits yet");
+      assertStringIncludes(await outputOf(ourGitHere(cwd, "status")), "No commits yet");
       await Deno.writeTextFile(`${cwd}/hello.txt`, "Hello, World!\n");
       assertEquals((await ourGitHere(cwd, "add", "hello.txt")).code, 0);
       assertEquals(
-        maskOutput(["status"], (await ourGitHere(cwd, "status")).out),
-        maskOutput(["status"], (await realGit(cwd, "status")).out),
+        maskOutput(["status"], await outputOf(ourGitHere(cwd, "status"))),
+        maskOutput(["status"], await outputOf(realGit(cwd, "status"))),
       );
       const made = await ourGit(cwd, "commit", "-m", "Initial commit");
       assertStringIncludes(
@@ -25,7 +32,7 @@ ifAllowed.test({
         " 1 file changed, 1 insertion(+)\n create mode 100644 hello.txt\n",
       );
       assertStringIncludes(
-        (await realGit(cwd, "cat-file", "-p", "HEAD")).out,
+        await outputOf(realGit(cwd, "cat-file", "-p", "HEAD")),
         "tree bc225ea23f53f06c0c5bd3ba2be85c2120d68417",
       );
       await ourGitHere(cwd, "branch", "feature");
@@ -38,12 +45,12 @@ ifAllowed.test({
       await ourGitHere(cwd, "commit", "-m", "Add feature");
       await ourGitHere(cwd, "checkout", "master");
       assertStringIncludes(
-        (await ourGitHere(cwd, "merge", "feature")).out,
+        await outputOf(ourGitHere(cwd, "merge", "feature")),
         "Fast-forward\n hello.txt | 1 +\n",
       );
       assertEquals((await realGit(cwd, "fsck", "--strict")).code, 0);
-      assertEquals((await ourGitHere(cwd, "log", "-p")).out, (await realGit(cwd, "log", "-p")).out);
-      assertEquals((await realGit(cwd, "status", "--porcelain")).out, "");
+      await assertSameOutput(cwd, "log", "-p");
+      assertEquals(await outputOf(realGit(cwd, "status", "--porcelain")), "");
     } finally {
       await Deno.remove(cwd, { recursive: true });
     }
@@ -69,13 +76,13 @@ ifAllowed.test({
       await realGit(cwd, "checkout", "-q", "master");
       await Deno.writeTextFile(`${cwd}/a`, lines({ 15: "master" }));
       await realGit(cwd, "commit", "-qam", "master");
-      const theirs = await realGit(cwd, "merge-tree", "--write-tree", "master", "side");
+      const tree = await outputOf(realGit(cwd, "merge-tree", "--write-tree", "master", "side"));
       assertEquals(
-        (await ourGitHere(cwd, "merge-tree", "--write-tree", "master", "side")).out,
-        theirs.out,
+        await outputOf(ourGitHere(cwd, "merge-tree", "--write-tree", "master", "side")),
+        tree,
       );
       assertEquals((await ourGitHere(cwd, "merge", "-m", "m", "side")).code, 0);
-      assertEquals((await realGit(cwd, "rev-parse", "HEAD^{tree}")).out, theirs.out);
+      assertEquals(await outputOf(realGit(cwd, "rev-parse", "HEAD^{tree}")), tree);
     } finally {
       await Deno.remove(cwd, { recursive: true });
     }
@@ -241,7 +248,7 @@ ifAllowed.test({
       }
     };
     const tree = async (cwd: string): Promise<string> =>
-      (await realGit(
+      await outputOf(realGit(
         cwd,
         "-c",
         "core.excludesFile=",
@@ -249,16 +256,15 @@ ifAllowed.test({
         "--porcelain",
         "--ignored",
         "-uall",
-      ))
-        .out;
+      ));
     try {
       const theirs = `${root}/theirs`, ours = `${root}/ours`;
       await build(theirs);
       await build(ours);
       for (const options of ["-nd", "-fd", "-fdX", "-ffdx"]) {
         assertEquals(
-          maskOutput(["clean"], (await ourGitHere(ours, "clean", options)).out),
-          maskOutput(["clean"], (await realGit(theirs, "clean", options)).out),
+          maskOutput(["clean"], await outputOf(ourGitHere(ours, "clean", options))),
+          maskOutput(["clean"], await outputOf(realGit(theirs, "clean", options))),
           options,
         );
         assertEquals(await tree(ours), await tree(theirs), options);

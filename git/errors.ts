@@ -8,8 +8,9 @@ import { CodedError } from "../_internal/coded_error.ts";
 /**
  * The kind of failure, as a stable code for programs:
  *
- * - `corrupt`: an object, a pack or another file of the repository is damaged;
- * - `not_found`: a repository, revision, object or path does not exist;
+ * - `corrupt`: an object, a pack or another file of the repository is damaged, or an object that
+ *   the repository refers to is lost;
+ * - `not_found`: a repository, revision, object or path that you named does not exist;
  * - `invalid`: a name, a setting or another input is malformed;
  * - `encoding`: a file cannot be converted to or from its `working-tree-encoding`;
  * - `conflict`: local or concurrent changes are in the way;
@@ -116,6 +117,36 @@ export class GitError extends CodedError {
    */
   is(cause: GitErrorCode | GitErrorReason): boolean {
     return this.code === cause || this.reason === cause;
+  }
+}
+
+/**
+ * An object is not in the store. That is damage if a ref or another object has led to it, which only
+ * the caller knows.
+ */
+export class MissingObjectError extends GitError {
+  /** The object's id. */
+  readonly id: string;
+
+  /** Makes the error for an action, such as "read". */
+  constructor(id: string, action = "read") {
+    super("not_found", `Cannot ${action} ${id}: the object is missing or damaged`);
+    this.id = id;
+  }
+}
+
+/** Turns the error for a missing object into `corrupt`, unless the caller has named that object. */
+export function lostIfUnnamed(error: unknown, named: readonly string[]): unknown {
+  if (!(error instanceof MissingObjectError) || named.includes(error.id)) return error;
+  return new GitError("corrupt", error.message, { cause: error });
+}
+
+/** Runs a read that starts from the ids `named`. Any other object that it misses is damage. */
+export function followingLinks<Result>(named: readonly string[], read: () => Result): Result {
+  try {
+    return read();
+  } catch (error) {
+    throw lostIfUnnamed(error, named);
   }
 }
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { Mutex } from "../_internal/sync/mutex.ts";
-import { currentBranch } from "./revision.ts";
+import { throwIfDenial } from "../_internal/permissions.ts";
+import { currentBranch, throwIfDamaged } from "./revision.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import {
   absolutePath,
@@ -20,14 +20,17 @@ import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";
 import { unmergedPaths } from "./index_file.ts";
+import { type LongRead, runLongRead } from "./methods/long_read.ts";
+import { type BlamedLine, blameText, type GitBlameOptions } from "./methods/blame_text.ts";
 import {
-  followCommand,
+  checkLogOptions,
   type GitLogOptions,
   listCommits,
   type LoggedCommit,
-  summaryOf,
 } from "./methods/history.ts";
-import { dateOf, idOf, literal, nameOf } from "./methods/names.ts";
+import { readFiles, type ReadFilesOptions } from "./methods/read_files.ts";
+import { type CallKind, CallQueue } from "./methods/call_queue.ts";
+import { dateOf, idOf, literal, nameOf, refNames, uncheckedIdOf } from "./methods/names.ts";
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
 import { storeSetting, textEntries } from "./methods/settings.ts";
 import { checkCall, type ConfigValue, misuse } from "./methods/signatures.ts";
@@ -40,46 +43,50 @@ import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/lazy_fetch.ts";
 import { completeCheckout } from "./verbs/lfs.ts";
-import { nested, type Outcome } from "./verbs/nested.ts";
+import type { Outcome } from "./verbs/nested.ts";
 import { checkSettings, exportSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
 import { Bisect } from "./verbs/bisect.ts";
 import { deleteBranches } from "./verbs/branch.ts";
-import {
-  commitsOf,
-  committedSequence,
-  type PickAction,
-  type PickOptions,
-  resumePick,
-  startPick,
-} from "./verbs/cherry_pick.ts";
+import { commitsOf, type PickAction, type PickOptions, startPick } from "./verbs/cherry_pick.ts";
 import { cloneAndCheckOut, leaveRepository } from "./verbs/clone.ts";
 import { makeCommit } from "./verbs/commit.ts";
 import { Context, Exit, type GlobalOptions } from "./verbs/context.ts";
 import { fetchRefs } from "./verbs/fetch.ts";
 import { init } from "./verbs/init.ts";
-import { endMerge, mergeRevisions } from "./verbs/merge.ts";
+import { mergeRevisions } from "./verbs/merge.ts";
 import { commitText } from "./verbs/commit_encoding.ts";
-import { cleanupMessage, commentCharacter } from "./verbs/message.ts";
 import { pull } from "./verbs/pull.ts";
-import { rebase, resumeRebase } from "./verbs/rebase.ts";
+import { rebase } from "./verbs/rebase.ts";
 import { remove } from "./verbs/remove.ts";
 import { reset } from "./verbs/reset.ts";
 import { restore } from "./verbs/restore.ts";
 import { findStash, popStash, pushStash } from "./verbs/stash.ts";
 import { switchBranch, switchTarget } from "./verbs/switch.ts";
 import { deleteTags, makeTag } from "./verbs/tag.ts";
-import { commitFiles, type CommitFilesOptions } from "./methods/commit_files.ts";
+import {
+  isDirect,
+  mergeIntoBranch,
+  refuseShallowEnd,
+  revertOnBranch,
+  standInAuthor,
+} from "./methods/bare_merge.ts";
+import { commitEdit, type CommitEditOptions, type EditResult } from "./methods/commit_edit.ts";
+import { commitFiles, type CommitFilesOptions, type FileUpdate } from "./methods/commit_files.ts";
+import { blameDamage } from "./methods/damage.ts";
+import { copyChanges } from "./methods/file_changes.ts";
+import { headRefs, type LockSleep, waitForRefs } from "./methods/lock_wait.ts";
 import {
   type ChangedFile,
   changedFiles,
   type ChangedFilesOptions,
+  findFile,
   type ListedEntry,
   listTree,
   type ListTreeOptions,
 } from "./methods/trees.ts";
-import { keepingStagedWork } from "./methods/abort.ts";
-import { keepResolvedSquash, undoMerge, undoPick } from "./methods/undo_merge.ts";
+import { abortOperation, abortWithWork, continueOperation } from "./methods/resume.ts";
+import { keepResolvedSquash } from "./methods/undo_merge.ts";
 import { SwitchError } from "./worktree.ts";
 
 /**
@@ -106,9 +113,12 @@ export interface GitOptions {
  * @category The class Git
  */
 export interface Integration {
-  /** Where `HEAD` is now. */
+  /** Where `HEAD`, or the branch that was named, is now. */
   head: ObjectId;
-  /** The paths to resolve and stage before {@linkcode Git.continue}; empty when it is finished. */
+  /**
+   * The paths in conflict; empty when it is finished. In a working tree, resolve and stage them before
+   * {@linkcode Git.continue}.
+   */
   conflicts: string[];
 }
 
@@ -124,53 +134,6 @@ export interface GitStatusEntry extends StatusEntry {
 
 type Verb<T> = (context: Context) => T | Promise<T>;
 
-/** Concludes a merge. A subject such as `#12 Merge` is the caller's text, not a comment. */
-function commitMerge(context: Context): number {
-  const draft = readTextIfAny(context.gitPath("MERGE_MSG")) ?? "";
-  const comment = commentCharacter(context);
-  if (!draft.startsWith(comment)) return endMerge(context, "continue");
-
-  const [message] = draft.split(`\n${comment} Conflicts:\n`);
-  return makeCommit(context, { message: [cleanupMessage(message!, "scissors", comment)] });
-}
-
-/** The call that continues or aborts the operation that Git's files record, if there is one. */
-function resumption(
-  context: Context,
-  step: "continue" | "abort",
-): (() => number | Promise<number>) | undefined {
-  const has = (file: string) => exists(context.gitPath(file));
-  if (has("rebase-merge")) return () => resumeRebase(context, step, { keepsUnstaged: true });
-  if (has("rebase-apply")) {
-    const command = has("rebase-apply/applying") ? "am" : "rebase";
-    return () => nested(context, [command, `--${step}`]).then(({ code }) => code);
-  }
-  if (has("MERGE_HEAD")) {
-    return () => step === "abort" ? endMerge(context, step) : commitMerge(context);
-  }
-  if (has("CHERRY_PICK_HEAD")) return () => resumePick(context, "cherry-pick", step);
-  if (has("REVERT_HEAD")) return () => resumePick(context, "revert", step);
-  return undefined;
-}
-
-/** Continues or aborts whichever operation has stopped. */
-function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
-  if (step === "abort" && undoPick(context)) return 0;
-
-  const run = resumption(context, step);
-  if (run !== undefined) return step === "abort" ? keepingStagedWork(context, run) : run();
-
-  const squashMessage = readTextIfAny(context.gitPath("SQUASH_MSG"));
-  if (step === "continue" && squashMessage !== undefined) {
-    return makeCommit(context, { message: [squashMessage], quiet: true });
-  }
-  if (step === "abort" && undoMerge(context)) return 0;
-
-  const action = committedSequence(context);
-  if (action !== undefined) return resumePick(context, action, step);
-  throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
-}
-
 /** Wraps a verb that is safe to repeat, so that a partial clone fetches for it without blocking. */
 function repeatable<T>(verb: Verb<T>): Verb<T> {
   return (context) => withLazyFetch(context, () => verb(context));
@@ -183,7 +146,9 @@ async function pick(
   options: PickOptions,
 ): Promise<number> {
   const range = { names: [nameOf(revision)] };
-  await prefetchChanges(context, [], commitsOf(context, action, range).ids);
+  const { ids } = commitsOf(context, action, range);
+  refuseShallowEnd(context, action, ids);
+  await prefetchChanges(context, [], ids);
   return startPick(context, action, range, options);
 }
 
@@ -220,10 +185,30 @@ function outputOf(outcome: Outcome): ByteString {
 /** The commands that read files' contents and change nothing, so that they are safe to repeat. */
 const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", "show"]);
 
+/** The other commands that change nothing, whatever their options. */
+const QUERIES = new Set([
+  "count-objects",
+  "describe",
+  "diff-tree",
+  "for-each-ref",
+  "ls-files",
+  "ls-tree",
+  "merge-base",
+  "name-rev",
+  "rev-list",
+  "rev-parse",
+  "shortlog",
+  "show-ref",
+  "status",
+]);
+
 /**
  * A repository whose methods take and return ordinary strings. They run the same code as
  * `groundwork git`, so settings, hooks, reflogs, submodules and LFS behave the same way. Calls on
- * one instance run in order. No editor or prompt opens, and nothing needs closing.
+ * one instance run in order, except that reads pass a write that waits for a lock which is over a
+ * second old. No editor or prompt opens, and nothing needs closing.
+ *
+ * A long `log()`, `blame()` or `readFiles()` lets later calls start, which do not change its result.
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
  *
@@ -234,6 +219,9 @@ const READERS = new Set(["archive", "blame", "cat-file", "diff", "grep", "log", 
  * - `--allow-net` for remotes.
  * - `--allow-run` for hooks, filters, signatures, credential helpers and SSH.
  * - `--allow-sys` for the `safe.directory` check, which is otherwise skipped.
+ *
+ * A method that needs a file which Deno denies rejects with Deno's `NotCapable`. Do not hide tracked
+ * files with `--ignore-read`: they then look deleted.
  *
  * In a partial clone, the methods fetch missing objects inside your process. So does `run()` for
  * `clone`, `archive`, `blame`, `cat-file`, `diff`, `grep`, `log` and `show`. Other commands start a
@@ -264,7 +252,8 @@ export class Git {
   readonly directory: string;
   readonly #env: Record<string, string>;
   readonly #settings: GlobalOptions["overrides"];
-  readonly #mutex = new Mutex();
+  readonly #queue = new CallQueue();
+  readonly #sleep: LockSleep = (delayMs, isLockOld) => this.#queue.sleep(delayMs, isLockOld);
 
   private constructor(directory: string, { config, env, hooks }: GitOptions) {
     this.directory = decodeText(absolutePath(encodeText(directory)));
@@ -393,8 +382,8 @@ export class Git {
   }
 
   /** Waits for earlier calls, then runs with this instance's directory, environment and settings. */
-  #enter<T>(options: Partial<ProcessOptions>, run: () => Promise<T>): Promise<T> {
-    return this.#mutex.run(() => {
+  #enter<T>(kind: CallKind, options: Partial<ProcessOptions>, run: () => Promise<T>): Promise<T> {
+    return this.#queue.run(kind, () => {
       if (!isDirectory(encodeText(options.cwd ?? this.directory))) {
         throw new GitError("not_found", `Cannot use the repository: '${this.directory}' is gone`);
       }
@@ -409,14 +398,15 @@ export class Git {
   }
 
   /** Calls a verb in a new context. */
-  #call<T>(verb: Verb<T>, cwd = this.directory): Promise<T> {
+  #call<T>(verb: Verb<T>, cwd = this.directory, kind: CallKind = "write"): Promise<T> {
     let out = "", err = "";
-    return this.#enter({
+    return this.#enter(kind, {
       cwd,
       out: (data) => out += toByteString(data),
       err: (data) => err += toByteString(data),
     }, async () => {
       const context = new Context(undefined, runCommand);
+      context.checksRevisions = true;
       try {
         try {
           return await verb(context);
@@ -426,20 +416,28 @@ export class Git {
         }
       } catch (error) {
         context.http.signal?.throwIfAborted();
+        // If the cleaning up was refused too, the message of the pair would name no flag.
+        throwIfDenial((error as { suppressed?: unknown } | undefined)?.suppressed);
         if (error instanceof Exit) {
-          throw failure(
-            { code: error.code, out, err: err + error.text, error },
-            context.failureReason,
-          );
+          const outcome = { code: error.code, out, err: err + error.text, error };
+          throw blameDamage(failure(outcome, context.failureReason), this.directory);
         }
         // An error with an exit code is that of an inner command, and is already text.
         throw error instanceof GitError && error.exitCode === undefined
-          ? failure({ code: 128, out, err: err + error.message, error })
+          ? blameDamage(
+            failure({ code: 128, out, err: err + error.message, error }),
+            this.directory,
+          )
           : error;
       } finally {
         context.close();
       }
     });
+  }
+
+  /** Calls a verb that changes nothing, and so need not wait for a write that sleeps on a lock. */
+  #read<T>(verb: Verb<T>): Promise<T> {
+    return this.#call(verb, this.directory, "read");
   }
 
   /** Calls the verb of a command, and fails unless its exit code is 0. */
@@ -484,9 +482,14 @@ export class Git {
     args: readonly string[],
     input: Uint8Array = new Uint8Array(),
   ): Promise<ByteString> {
+    const kind = QUERIES.has(args[0]!) ? "read" : "write";
     const outcome = READERS.has(args[0]!)
-      ? await this.#call(repeatable((context) => this.#command(args, input, context)))
-      : await this.#enter({}, () => this.#command(args, input));
+      ? await this.#read(repeatable((context) => this.#command(args, input, context)))
+      : await this.#enter(kind, {}, async () => {
+        // A command such as `prune` could delete the objects of an earlier read.
+        if (kind === "write") await this.#queue.longReadsEnded();
+        return this.#command(args, input);
+      });
     return outputOf(outcome);
   }
 
@@ -499,15 +502,15 @@ export class Git {
       beforeLazyFetch: context?.beforeLazyFetch,
     });
     if (outcome.error instanceof MissingObjects) throw outcome.error;
-    return outcome;
+    if (outcome.code === 0) return outcome;
+
+    const failed = failure(outcome);
+    const error = blameDamage(failed, this.directory, args.map(String), input);
+    return error === failed ? outcome : { ...outcome, error };
   }
 
   #refNames(prefix: string): Promise<string[]> {
-    return this.#call(({ repo }) =>
-      repo.refs.list(prefix).filter(({ broken }) => !broken).map(({ name }) =>
-        decodeText(name.slice(prefix.length))
-      )
-    );
+    return this.#read((context) => refNames(context, prefix));
   }
 
   /**
@@ -528,7 +531,7 @@ export class Git {
    */
   async resolve(revision: string): Promise<ObjectId> {
     checkCall("resolve", arguments);
-    return await this.#call((context) => idOf(context, revision));
+    return await this.#read((context) => uncheckedIdOf(context, revision));
   }
 
   /**
@@ -548,7 +551,7 @@ export class Git {
    */
   async status(options: StatusOptions = {}): Promise<GitStatusEntry[]> {
     const request = checkCall("status", arguments, options);
-    return await this.#call(({ repo }) =>
+    return await this.#read(({ repo }) =>
       status(repo, request).map((
         entry,
       ) => ({ ...entry, path: decodeText(entry.path) }))
@@ -726,7 +729,8 @@ export class Git {
     const request = checkCall("commit", arguments, options);
     if (message == null && !request.amend) throw misuse("commit", 'only "amend" needs no message');
 
-    return await this.#call((context) => {
+    return await this.#call(async (context) => {
+      await waitForRefs(context, headRefs(context), this.#sleep);
       const { author, sign, date, paths, ...rest } = request;
       checkSettings(context, "commit");
       expectSuccess(
@@ -746,15 +750,17 @@ export class Git {
 
   /**
    * Commits files to a branch without a working tree, as in a bare repository, and returns the
-   * commit's id. `files` has the content of each path, or `null` to delete the file. Contents are
-   * stored as they are given: no filter and no hook of `commit` runs.
+   * commit's id. `files` has the content of each path, `null` to delete the file, or a
+   * {@linkcode FileUpdate} to rename it or to set its kind. Contents are stored as they are at the
+   * time of the call: no filter and no hook of `commit` runs.
    *
    * Concurrent commits are kept, even those of other processes: if the branch has moved, the commit
    * is made on top of theirs. The later version of a file wins, unless you pass `base`.
    *
    * @throws {GitError} With the code `conflict` if a file has changed since `base`, or has the name
    * of a folder or a submodule; `unsafe` for a path such as `../a`; `usage` for a branch that is
-   * checked out; `locked` if the branch stays locked; or with the reason `nothing_to_commit`.
+   * checked out; `not_found` or `exists` for a rename from a missing file or onto another; `locked`
+   * if the branch stays locked; or with the reason `nothing_to_commit`.
    *
    * @example
    * ```ts
@@ -769,15 +775,64 @@ export class Git {
    * assertEquals(await git.readTextFile("HEAD", "pages/home.md"), "Welcome");
    * ```
    */
-  async commitFiles(
+  commitFiles(
+    message: string,
+    files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>,
+    options?: CommitFilesOptions,
+  ): Promise<ObjectId>;
+  /** Commits contents and deletions. `Parameters<Git["commitFiles"]>` has this signature's types. */
+  commitFiles(
     message: string,
     files: Readonly<Record<string, string | Uint8Array | null>>,
+    options?: CommitFilesOptions,
+  ): Promise<ObjectId>;
+  async commitFiles(
+    message: string,
+    files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>,
     options: CommitFilesOptions = {},
   ): Promise<ObjectId> {
     const request = checkCall("commitFiles", arguments, options);
+    const changes = copyChanges(files);
     return await this.#call((context) => {
       checkSettings(context, "commit");
-      return commitFiles(context, message, files, request);
+      return commitFiles(context, message, changes, request, this.#sleep);
+    });
+  }
+
+  /**
+   * Commits files as {@linkcode Git.commitFiles} does, and merges them with whatever has been
+   * committed since `base`. An edit follows its file through the renames of those commits. Its own
+   * renames are those that `renamedFrom` states. If the changes overlap, or both change a binary
+   * file, nothing is committed and the result has the conflicts.
+   *
+   * @throws {GitError} As {@linkcode Git.commitFiles}, except for files that have changed since `base`.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * const base = await git.commitFiles("Start", { "a.txt": "1\n2\n3\n" });
+   *
+   * await git.commitEdit("Top", { "a.txt": "one\n2\n3\n" }, { base });
+   * const { head } = await git.commitEdit("Bottom", { "a.txt": "1\n2\nthree\n" }, { base });
+   * assertEquals(await git.readTextFile(head, "a.txt"), "one\n2\nthree\n");
+   * ```
+   */
+  async commitEdit(
+    message: string,
+    files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>,
+    options: CommitEditOptions,
+  ): Promise<EditResult> {
+    const request = checkCall("commitEdit", arguments, options);
+    if (request?.base === undefined) throw misuse("commitEdit", 'it needs a "base"');
+
+    const changes = copyChanges(files);
+    return await this.#call((context) => {
+      checkSettings(context, "commit");
+      return commitEdit(context, message, changes, request, this.#sleep);
     });
   }
 
@@ -802,7 +857,7 @@ export class Git {
    */
   async listTree(revision?: string, options: ListTreeOptions = {}): Promise<ListedEntry[]> {
     const request = checkCall("listTree", arguments, options);
-    return await this.#call(
+    return await this.#read(
       repeatable((context) => listTree(context, revision ?? "HEAD", request)),
     );
   }
@@ -830,13 +885,15 @@ export class Git {
    */
   async changedFiles(revision?: string, options: ChangedFilesOptions = {}): Promise<ChangedFile[]> {
     const request = checkCall("changedFiles", arguments, options);
-    return await this.#call(
+    return await this.#read(
       repeatable((context) => changedFiles(context, revision ?? "HEAD", request)),
     );
   }
 
   /**
    * The commits of a revision or range, newest first; none for `HEAD` before the first commit.
+   * Other work runs during a long search. With `paths`, the commit-graph's changed-path filters make
+   * it much faster.
    *
    * @example
    * ```ts
@@ -853,16 +910,79 @@ export class Git {
    */
   async log(revision?: string, options: GitLogOptions = {}): Promise<LoggedCommit[]> {
     const request = checkCall("log", arguments, options);
-    const start = revision ?? "HEAD";
-    const command = request.follow ? followCommand(start, request) : undefined;
+    checkLogOptions(request);
+    return await this.#walk(
+      (context) => listCommits(context, revision ?? "HEAD", request),
+      request.signal,
+    );
+  }
 
-    return await this.#call(repeatable(async (context) => {
-      if (start === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
-      const ids = command === undefined
-        ? listCommits(context, start, request)
-        : outputOf(await this.#command(command, new Uint8Array(), context)).match(/\w+/g) ?? [];
-      return ids.map((id) => summaryOf(context.repo, id));
-    }));
+  /**
+   * Returns the lines of a file as UTF-8 text, each with the commit that last changed it. Renames are
+   * followed. Other work runs during a long search.
+   *
+   * @throws {GitError} With the code `not_found` for an unknown revision or file.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * await git.commitFiles("Start", { "Café.md": "Tea\n" });
+   * await git.commitFiles("Add cake", { "Café.md": "Tea\nCake\n" });
+   *
+   * const lines = await git.blame("HEAD", "Café.md");
+   * assertEquals(lines.map(({ text, commit }) => [text, commit.message]), [
+   *   ["Tea", "Start\n"],
+   *   ["Cake", "Add cake\n"],
+   * ]);
+   * ```
+   */
+  async blame(
+    revision: string,
+    path: string,
+    options: GitBlameOptions = {},
+  ): Promise<BlamedLine[]> {
+    const { signal } = checkCall("blame", arguments, options);
+    return await this.#walk((context) => blameText(context, revision, path), signal);
+  }
+
+  /**
+   * Reads all files of a revision into memory, or those at and below `paths`, and returns their
+   * bytes by path, in Git's order. Paths that the revision lacks and submodules are left out. This
+   * is much faster than a {@linkcode Git.readFile} for each, and other work runs meanwhile.
+   *
+   * @throws {GitError} With the code `not_found` for an unknown revision.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * await git.commitFiles("Start", { "pages/home.md": "Hello", "logo.svg": "<svg/>" });
+   *
+   * const files = await git.readFiles("HEAD", { paths: ["pages", "absent.md"] });
+   * assertEquals(files, new Map([["pages/home.md", new TextEncoder().encode("Hello")]]));
+   * ```
+   */
+  async readFiles(
+    revision?: string,
+    options: ReadFilesOptions = {},
+  ): Promise<Map<string, Uint8Array>> {
+    const request = checkCall("readFiles", arguments, options);
+    return await this.#walk(
+      (context) => readFiles(context, revision ?? "HEAD", request),
+      request.signal,
+    );
+  }
+
+  /** Runs a long read in steps, between which other work runs. */
+  #walk<T>(read: LongRead<T>, signal: AbortSignal | undefined): Promise<T> {
+    return runLongRead(read, this.#queue, (verb) => this.#read(verb), signal);
   }
 
   /**
@@ -889,7 +1009,7 @@ export class Git {
    */
   async diff(options: GitDiffOptions = {}): Promise<string> {
     const request = checkCall("diff", arguments, options);
-    return await this.#call(
+    return await this.#read(
       repeatable((context) => textPatch((flags) => this.#patch(context, request, flags))),
     );
   }
@@ -903,7 +1023,7 @@ export class Git {
   async diffBytes(options: GitDiffOptions = {}): Promise<Uint8Array> {
     const request = checkCall("diffBytes", arguments, options);
     return fromByteString(
-      await this.#call(repeatable((context) => this.#patch(context, request, []))),
+      await this.#read(repeatable((context) => this.#patch(context, request, []))),
     );
   }
 
@@ -926,7 +1046,7 @@ export class Git {
    */
   async readFile(revision: string, path: string): Promise<Uint8Array> {
     checkCall("readFile", arguments);
-    return await this.#call(
+    return await this.#read(
       repeatable((context) =>
         new Uint8Array(readBlob(context.repo.objects, idOf(context, `${revision}:${path}`)))
       ),
@@ -965,6 +1085,58 @@ export class Git {
   }
 
   /**
+   * Returns the bytes of a file, or `undefined` if the revision has no file at that path.
+   *
+   * @throws {GitError} With the code `not_found` for an unknown revision.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * await git.commitFiles("Start", { "a.bin": Uint8Array.of(0) });
+   *
+   * assertEquals(await git.findFile("HEAD", "a.bin"), Uint8Array.of(0));
+   * assertEquals(await git.findFile("HEAD", "b.bin"), undefined);
+   * ```
+   */
+  async findFile(revision: string, path: string): Promise<Uint8Array | undefined> {
+    checkCall("findFile", arguments);
+    return await this.#read(repeatable((context) => findFile(context, revision, path)));
+  }
+
+  /**
+   * Returns the file of {@linkcode Git.findFile} as text, decoded as by {@linkcode Git.readTextFile}.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * await git.commitFiles("Start", { "home.md": "Welcome" });
+   *
+   * assertEquals(await git.findTextFile("HEAD", "home.md"), "Welcome");
+   * assertEquals(await git.findTextFile("HEAD", "news.md"), undefined);
+   * ```
+   */
+  async findTextFile(
+    revision: string,
+    path: string,
+    options: {
+      /** Keeps a byte order mark at the start of the text. @default {false} */
+      keepByteOrderMark?: boolean;
+    } = {},
+  ): Promise<string | undefined> {
+    const { keepByteOrderMark = false } = checkCall("findTextFile", arguments, options);
+    const data = await this.findFile(revision, path);
+    return data && new TextDecoder("utf-8", { ignoreBOM: keepByteOrderMark }).decode(data);
+  }
+
+  /**
    * The branch that is checked out; `undefined` when `HEAD` is detached.
    *
    * @example
@@ -978,7 +1150,7 @@ export class Git {
    */
   async currentBranch(): Promise<string | undefined> {
     checkCall("currentBranch", arguments);
-    const name = await this.#call(({ repo }) => currentBranch(repo));
+    const name = await this.#read(({ repo }) => currentBranch(repo));
     return name && decodeText(name);
   }
 
@@ -1030,7 +1202,8 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("branch", arguments, options);
-    return await this.#perform("branch", (context) => {
+    return await this.#perform("branch", async (context) => {
+      await waitForRefs(context, [`refs/heads/${nameOf(name)}`], this.#sleep);
       const { force = false, start } = request;
       if (request.delete) return deleteBranches(context, [nameOf(name)], { force });
       createBranch(context, nameOf(name), nameOf(start ?? "HEAD"), {
@@ -1094,9 +1267,14 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("tag", arguments, options);
-    return await this.#perform("tag", (context) => {
+    return await this.#perform("tag", async (context) => {
+      await waitForRefs(context, [`refs/tags/${nameOf(name)}`], this.#sleep);
       const { message, force, target } = request;
       if (request.delete) return deleteTags(context, [nameOf(name)]);
+
+      // The ref store refuses an unknown id of a lightweight tag, with a code of its own.
+      throwIfDamaged(context.repo, nameOf(target ?? "HEAD"));
+      context.checksRevisions = message !== undefined;
       return makeTag(context, nameOf(name), nameOf(target ?? "HEAD"), {
         force,
         cleanup: "whitespace",
@@ -1134,12 +1312,19 @@ export class Git {
     const request = checkCall("checkout", arguments, options);
     return await this.#perform(
       "checkout",
-      repeatable((context) => {
+      repeatable(async (context) => {
+        await waitForRefs(context, ["HEAD"], this.#sleep);
         const { create = false, force = false } = request;
-        return switchBranch(
-          context,
-          ...switchTarget(context, nameOf(revision), create, { force, quiet: true }),
-        );
+        try {
+          return await switchBranch(
+            context,
+            ...switchTarget(context, nameOf(revision), create, { force, quiet: true }),
+          );
+        } catch (error) {
+          // One may leave a damaged branch, but on it every file looks like a local change.
+          context.repo.head();
+          throw error;
+        }
       }),
     );
   }
@@ -1166,14 +1351,28 @@ export class Git {
     checkCall("reset", arguments);
     await this.#perform(
       "reset",
-      repeatable((context) => reset(context, mode, nameOf(revision), [], { quiet: true })),
+      repeatable(async (context) => {
+        await waitForRefs(context, headRefs(context), this.#sleep);
+        return reset(context, mode, nameOf(revision), [], { quiet: true });
+      }),
     );
   }
 
-  /** Calls a verb for which stopping at new conflicts is a result. */
-  #integrate(command: string, verb: Verb<number>): Promise<Integration> {
+  /**
+   * Calls a verb for which stopping at new conflicts is a result. `direct` runs first, and returns a
+   * result if it has done the work without a working tree.
+   */
+  #integrate(
+    command: string,
+    verb: Verb<number>,
+    direct?: Verb<Integration | undefined>,
+  ): Promise<Integration> {
     return this.#call(async (context) => {
       checkSettings(context, command);
+      const done = await direct?.(context);
+      if (done !== undefined) return done;
+
+      await waitForRefs(context, headRefs(context), this.#sleep);
       const conflicts = () => unmergedPaths(context.repo.readIndex()).map(decodeText);
       const hadConflicts = conflicts().length > 0;
       const draft = context.gitPath("SQUASH_MSG");
@@ -1197,6 +1396,9 @@ export class Git {
   /**
    * Merges a revision into the current branch. A fast-forward makes no commit, and so has no `message`.
    * `squash` only stages the changes, which {@linkcode Git.continue} commits with `message`.
+   *
+   * In a bare repository, or for a `branch` that is not checked out, conflicts change nothing, and no
+   * hook of `merge` runs. Other writers are handled as by {@linkcode Git.commitFiles}.
    *
    * @example
    * ```ts
@@ -1235,6 +1437,10 @@ export class Git {
       fastForwardOnly?: boolean;
       /** Stages the changes without committing them. @default {false} */
       squash?: boolean;
+      /** The branch to write, which need not be checked out. @default {the current branch} */
+      branch?: string;
+      /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
+      author?: string;
     } = {},
   ): Promise<Integration> {
     const request = checkCall("merge", arguments, options);
@@ -1242,6 +1448,7 @@ export class Git {
       "merge",
       repeatable(async (context) => {
         const { message, squash } = request;
+        standInAuthor(context, "merge", request);
         const code = await mergeRevisions(context, [nameOf(revision)], {
           squash,
           message: message === undefined ? [] : [commitText(context, message)],
@@ -1254,6 +1461,11 @@ export class Git {
         }
         return code;
       }),
+      (context) => {
+        if (!isDirect(context, request)) return undefined;
+        const fastForward = fastForwardOf(request, context.config.entry("merge.ff")?.value);
+        return mergeIntoBranch(context, revision, { ...request, fastForward }, this.#sleep);
+      },
     );
   }
 
@@ -1337,7 +1549,8 @@ export class Git {
   }
 
   /**
-   * Undoes a commit or a range by new commits.
+   * Undoes a commit or a range by new commits. In a bare repository, or for a `branch` that is not
+   * checked out, conflicts change nothing, and a range is reverted whole or not at all.
    *
    * @example
    * ```ts
@@ -1358,11 +1571,22 @@ export class Git {
   async revert(revision: string, options: {
     /** The parent to compare with, counted from 1. @default {required for a merge commit} */
     mainline?: number;
+    /** The branch to write, which need not be checked out. @default {the current branch} */
+    branch?: string;
+    /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
+    author?: string;
   } = {}): Promise<Integration> {
     const request = checkCall("revert", arguments, options);
     return await this.#integrate(
       "revert",
-      (context) => pick(context, "revert", revision, request),
+      (context) => {
+        standInAuthor(context, "revert", request);
+        return pick(context, "revert", revision, request);
+      },
+      (context) =>
+        isDirect(context, request)
+          ? revertOnBranch(context, revision, request, this.#sleep)
+          : undefined,
     );
   }
 
@@ -1395,19 +1619,31 @@ export class Git {
    */
   async continue(): Promise<Integration> {
     checkCall("continue", arguments);
-    return await this.#integrate("commit", (context) => resume(context, "continue"));
+    return await this.#integrate("commit", continueOperation);
   }
 
   /**
    * Aborts a merge, squash merge, rebase, cherry-pick, revert or `am`, or a
-   * {@linkcode Git.stashPop} with conflicts, whose stash is kept. It discards the operation's
-   * changes and the resolutions of its conflicts. Unlike Git's `--abort`, it keeps all other work,
-   * staged or not, and throws `GitError` ("conflict") if that is in the way. Throws `GitError`
-   * ("usage") if nothing is in progress.
+   * {@linkcode Git.stashPop} with conflicts, whose stash is kept. It restores the files that the
+   * operation has changed. If you have staged an edit of one that had no conflict, the edit is saved
+   * as `refs/groundwork/aborted`, with a warning. Unlike Git's `--abort`, it keeps your work in
+   * other files, staged or not.
+   *
+   * Throws `GitError`: "conflict" if an unstaged change is in the way, and "usage" if nothing is in
+   * progress.
    */
-  async abort(): Promise<void> {
-    checkCall("abort", arguments);
-    return await this.#perform("reset", (context) => resume(context, "abort"));
+  async abort(options: {
+    /**
+     * Whether work in other files stays. With false, it is saved as `refs/groundwork/aborted`, and
+     * Git's `--abort` or `reset --merge` then discards all that is staged.
+     *
+     * @default {true}
+     */
+    keepWork?: boolean;
+  } = {}): Promise<void> {
+    const { keepWork } = checkCall("abort", arguments, options);
+    const abort = keepWork === false ? abortWithWork : abortOperation;
+    return await this.#perform("reset", abort);
   }
 
   /**
@@ -1667,7 +1903,7 @@ export class Git {
   /** All values of a setting, such as `remote.origin.fetch`. */
   async getConfigValues(key: string): Promise<string[]> {
     checkCall("getConfigValues", arguments);
-    return await this.#call(({ config }) => {
+    return await this.#read(({ config }) => {
       const name = canonicalKey(encodeText(key));
       const entries = config.entries.filter((entry) => entry.key === name);
       return entries.map(({ value = "" }) => decodeText(value));

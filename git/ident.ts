@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { isPermitted } from "../_internal/permissions.ts";
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { readTextIfAny } from "./_files.ts";
-import { isPermitted, userId } from "./_process.ts";
+import { userId } from "./_process.ts";
 import type { Config } from "./config.ts";
 import { currentTime, localZone, parseDate } from "./text/date.ts";
 import { GitError } from "./errors.ts";
@@ -20,6 +21,8 @@ export interface Environment {
   get(name: string): ByteString | undefined;
 }
 
+const WITHOUT_HOME = "\nYour global settings are read only with --allow-env=HOME.";
+
 /** The name or the address of the user is not known. */
 export class UnknownIdentityError extends GitError {
   /** `problem` says what is missing. */
@@ -28,7 +31,8 @@ export class UnknownIdentityError extends GitError {
       "invalid",
       `${problem}\nPlease tell me who you are. Every commit records a name and an address:\n` +
         '  git config --global user.name "Ada Lovelace"\n' +
-        "  git config --global user.email ada@example.com",
+        "  git config --global user.email ada@example.com" +
+        (isPermitted({ name: "env", variable: "HOME" }) ? "" : WITHOUT_HOME),
     );
   }
 }

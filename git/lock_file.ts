@@ -7,8 +7,8 @@ import { systemClock } from "../_internal/time.ts";
 import { type ByteString, fromByteString } from "./_bytes.ts";
 import {
   directoryName,
+  inFolder,
   isMissing,
-  makeDirectories,
   nativePath,
   removeFile,
   syncDirectory,
@@ -85,7 +85,9 @@ export class LockFile {
           throw new GitError("io", `Cannot create '${path}.lock': Permission denied`);
         }
         if (isMissing(error)) {
-          throw new GitError("io", `Cannot create '${path}.lock': ${reason(error)}`);
+          throw new GitError("io", `Cannot create '${path}.lock': ${reason(error)}`, {
+            cause: error,
+          });
         }
         throw error;
       }
@@ -98,8 +100,7 @@ export class LockFile {
       return LockFile.take(path, timeoutMs);
     } catch (error) {
       if (!(error instanceof GitError) || error.code !== "io") throw error;
-      makeDirectories(directoryName(path));
-      return LockFile.take(path, timeoutMs);
+      return inFolder(directoryName(path), () => LockFile.take(path, timeoutMs));
     }
   }
 

@@ -3,18 +3,32 @@
  *
  * @module
  */
-import { sleep } from "../_internal/time.ts";
+import { lostIfUnnamed } from "./errors.ts";
+import { Pacer } from "./history/steps.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Commit } from "./objects/objects.ts";
 import { type ObjectStore, readCommit } from "./objects/object_store.ts";
-import { type RevListOptions, walkCommits, type WalkedCommit } from "./rev_list.ts";
+import { commitSteps, type RevListOptions, type WalkedCommit } from "./rev_list.ts";
 
-/** So many commits are walked before other work gets a turn. */
-const COMMITS_A_TURN = 256;
+async function* paced(
+  steps: Iterable<WalkedCommit | undefined>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<WalkedCommit> {
+  const pacer = new Pacer();
+  signal?.throwIfAborted();
+  for (const commit of steps) {
+    signal?.throwIfAborted();
+    if (commit !== undefined) yield commit;
+    if (pacer.step()) await pacer.pause();
+  }
+}
 
 /**
  * Walks commits as {@linkcode walkCommits} does, newest first unless told otherwise. Other work runs
- * every few hundred commits; an aborted `signal` throws its reason.
+ * every few milliseconds, however few commits are yielded; an aborted `signal` throws its reason.
+ *
+ * With a `pathspec`, reading a commit's `parents` searches for the next change without a pause. If
+ * you need them, use {@linkcode log}.
  *
  * @example
  * ```ts
@@ -34,14 +48,10 @@ export async function* revList(
   store: ObjectStore,
   options: RevListOptions,
 ): AsyncGenerator<WalkedCommit> {
-  let left = COMMITS_A_TURN;
-  options.signal?.throwIfAborted();
-  for (const commit of walkCommits(store, options)) {
-    options.signal?.throwIfAborted();
-    yield commit;
-    if (--left > 0) continue;
-    left = COMMITS_A_TURN;
-    await sleep(0);
+  try {
+    yield* paced(commitSteps(store, options), options.signal);
+  } catch (error) {
+    throw lostIfUnnamed(error, [...options.include, ...options.exclude ?? []]);
   }
 }
 
@@ -70,7 +80,7 @@ export async function* log(
   store: ObjectStore,
   options: RevListOptions,
 ): AsyncGenerator<LogEntry> {
-  for await (const { id, parents } of revList(store, options)) {
+  for await (const { id, parents } of paced(commitSteps(store, options, true), options.signal)) {
     yield { id, parents, commit: readCommit(store, id) };
   }
 }

@@ -5,6 +5,7 @@
  */
 import { fromByteString, toByteString } from "./_bytes.ts";
 import { corrupt, GitError } from "./errors.ts";
+import type { CommitGraph } from "./objects/commit_graph.ts";
 import type { FileObjectStore } from "./objects/file_object_store.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
@@ -109,7 +110,7 @@ export function parseCommitLinks(data: Uint8Array, algorithm: HashAlgorithm): Co
 
 /** A store that may have a commit-graph. */
 interface GraphedStore {
-  commitGraph?(): { find(id: ObjectId): CommitLinks | undefined } | undefined;
+  commitGraph?(): CommitGraph | undefined;
 }
 
 const cache = new WeakMap<ObjectStore, Map<ObjectId, CommitLinks>>();
@@ -137,16 +138,19 @@ function knownLinks(store: ObjectStore): Map<ObjectId, CommitLinks> {
   return known;
 }
 
+/** Returns a store's commit-graph, unless its history is shallow: a graph does not know where that ends. */
+export function trustedGraph(store: ObjectStore): CommitGraph | undefined {
+  return shallowCommits(store).size > 0 ? undefined : (store as GraphedStore).commitGraph?.();
+}
+
 function readLinks(store: ObjectStore, id: ObjectId): CommitLinks {
-  // A commit-graph does not know where a shallow history ends.
-  const shallow = shallowCommits(store);
-  const listed = shallow.size > 0 ? undefined : (store as GraphedStore).commitGraph?.()?.find(id);
+  const listed = trustedGraph(store)?.find(id);
   if (listed !== undefined) {
     return { parents: listed.parents, tree: listed.tree, time: listed.time };
   }
 
   const links = parseCommitLinks(readTyped(store, id, "commit"), store.algorithm);
-  return shallow.has(id) ? { ...links, parents: [] } : links;
+  return shallowCommits(store).has(id) ? { ...links, parents: [] } : links;
 }
 
 /** Parents, tree and committer time of a commit, remembered. */

@@ -36,8 +36,11 @@
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 export { Git, type GitOptions, type GitStatusEntry, type Integration } from "./git.ts";
-export type { CommitFilesOptions } from "./methods/commit_files.ts";
+export type { CommitEditOptions, EditConflict, EditResult } from "./methods/commit_edit.ts";
+export type { CommitFilesOptions, FileUpdate } from "./methods/commit_files.ts";
 export type { CommitSummary, GitLogOptions, LoggedCommit } from "./methods/history.ts";
+export type { BlamedLine, GitBlameOptions } from "./methods/blame_text.ts";
+export type { ReadFilesOptions } from "./methods/read_files.ts";
 export type { GitDiffOptions } from "./methods/patch.ts";
 export type { ConfigValue } from "./methods/signatures.ts";
 export type { GitTransferOptions } from "./methods/transfer.ts";

@@ -22,6 +22,8 @@ interface Selector extends PathSet {
   /** Path from the top of the worktree. */
   readonly rooted: ByteString;
   readonly subtracts: boolean;
+  /** Whether all that it selects is at or below `rooted`, spelled exactly so. */
+  readonly isPlain: boolean;
 }
 
 /**
@@ -98,6 +100,16 @@ export class Pathspec {
   /** Whether there is no restriction. */
   get empty(): boolean {
     return this.selectors.length === 0;
+  }
+
+  /**
+   * Paths at or below which everything lies that is meant; `undefined` if a pattern allows others.
+   *
+   * @internal
+   */
+  get roots(): ByteString[] | undefined {
+    const arePlain = this.#positive.length > 0 && this.#positive.every(({ isPlain }) => isPlain);
+    return arePlain ? this.#positive.map(({ rooted }) => rooted) : undefined;
   }
 
   /** Whether a path is meant. `directory`: the path is a directory. */
@@ -233,7 +245,8 @@ function compile(
   const paths = folder !== "" && rooted.length <= folder.length
     ? subtree(rooted, (path) => path)
     : below(folder, pathSet(rooted.slice(folder.length), isOn));
-  const selector = { ...paths, typed, rooted, subtracts };
+  const isPlain = !isOn("icase") && (isOn("literal") || !hasWildcard(rooted));
+  const selector = { ...paths, typed, rooted, subtracts, isPlain };
 
   const required = words.find((word) => word.startsWith("attr:"))?.slice("attr:".length);
   if (required === undefined) return selector;

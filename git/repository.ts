@@ -7,6 +7,7 @@ import { type ByteString, encodeText } from "./_bytes.ts";
 import { absolutePath, directoryName, nativePath, stat } from "./_files.ts";
 import {
   commonDirectory,
+  hasLostHead,
   holdsRepository,
   NO_ENVIRONMENT,
   readGitFile,
@@ -232,7 +233,7 @@ export class Repository {
 
   /**
    * Opens the repository at a directory: its worktree, a `.git` directory, or a bare one.
-   * Throws `GitError` ("not_found").
+   * Throws `GitError`: "not_found", or "corrupt" if the repository has lost its `HEAD`.
    *
    * @example
    * ```ts
@@ -256,7 +257,11 @@ export class Repository {
       : inner?.isDirectory
       ? `${at}/.git`
       : at;
-    if (!holdsRepository(gitDir)) throw new GitError("not_found", `not a git repository: ${at}`);
+    if (!holdsRepository(gitDir)) {
+      throw hasLostHead(gitDir)
+        ? new GitError("corrupt", `The file HEAD of the repository ${at} is missing or damaged`)
+        : new GitError("not_found", `not a git repository: ${at}`);
+    }
     const commonDir = commonDirectory(gitDir);
     let workTree: ByteString | undefined = gitDir === at ? undefined : at;
     if (gitDir === at && at.endsWith("/.git")) workTree = directoryName(at);
@@ -270,9 +275,17 @@ export class Repository {
     return initRepository(absolutePath(encodeText(path)), options).repository;
   }
 
-  /** Reads the index. */
+  /** Reads the index. Throws `GitError` ("corrupt"). */
   readIndex(): GitIndex {
     const index = readIndex(this.indexPath, this.algorithm);
+    // A script may name an empty temporary file as its index. The repository's own is never empty.
+    const isOwn = this.environment.get("GIT_INDEX_FILE") === undefined;
+    if (isOwn && index.entries.length === 0 && stat(this.indexPath)?.size === 0) {
+      throw new GitError(
+        "corrupt",
+        `The index ${this.indexPath} is an empty file. Delete it, and rebuild it with 'git reset'.`,
+      );
+    }
     expandSparseIndex(this, index);
     rememberIndex(this, index);
     return index;
@@ -304,15 +317,22 @@ export class Repository {
     index.changed = false;
   }
 
-  /** The id that `HEAD` leads to, or `undefined` on an unborn branch. */
+  /**
+   * The id that `HEAD` leads to, or `undefined` on an unborn branch.
+   *
+   * @throws {GitError} With the code `corrupt` if `HEAD` or its branch is damaged.
+   */
   head(): ObjectId | undefined {
-    return this.refs.id("HEAD");
+    return this.refs.resolve("HEAD")?.id;
   }
 
   /** The branch that `HEAD` names (full ref name), or `undefined` when detached. */
   headBranch(): ByteString | undefined {
     const head = this.refs.read("HEAD");
-    return head?.kind === "symbolic" ? head.target : undefined;
+    if (head?.kind !== "symbolic") return undefined;
+    // An interrupted write leaves the start of a name.
+    if (head.target.endsWith("/")) throw new GitError("corrupt", "The ref 'HEAD' is damaged");
+    return head.target;
   }
 
   /** The full path of a file in the worktree. */

@@ -6,6 +6,8 @@
 import type { ByteString } from "./_bytes.ts";
 import { TreeWalk } from "./history/tree_walk.ts";
 import { PathLimit } from "./history/history_simplification.ts";
+import { PathFilter } from "./history/path_filter.ts";
+import { runSteps, type Steps } from "./history/steps.ts";
 import { AncestryWalk, commitLinks, TimeQueue } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";
@@ -93,6 +95,10 @@ interface Range {
  * could prove that; this relies on parents being, by and large, no newer than their children.
  */
 export function commitsInRange(store: ObjectStore, options: RevListOptions): Range {
+  return runSteps(rangeSteps(store, options));
+}
+
+function* rangeSteps(store: ObjectStore, options: RevListOptions): Steps<Range> {
   const walk = new AncestryWalk(store, EXCLUDED, { skipsMissing: (marks) => marks >= EXCLUDED });
   for (const id of options.exclude ?? []) walk.mark(id, EXCLUDED);
   for (const id of options.include) walk.mark(id, INCLUDED);
@@ -128,6 +134,7 @@ export function commitsInRange(store: ObjectStore, options: RevListOptions): Ran
       learnFrom(parents);
       if (walk.isSettled && time < oldestTime) allowance--;
     }
+    yield;
   }
 
   const commits = new Set(found.filter((id) => walk.marksOf(id) === INCLUDED));
@@ -140,23 +147,35 @@ export function commitsInRange(store: ObjectStore, options: RevListOptions): Ran
 }
 
 /** Returns the commits of a walk that `ancestryPath` drops. No filter and no path plays a part. */
-function commitsOffPath(
+function* commitsOffPath(
   store: ObjectStore,
   has: Subgraph["has"],
   named: readonly ObjectId[],
   options: RevListOptions,
-): Set<ObjectId> {
+): Steps<Set<ObjectId>> {
   const graph = { has, parentsOf: (id: ObjectId) => commitLinks(store, id).parents };
-  const commits = childrenFirst([...newestFirst(store, graph, options)], graph, () => 0);
+  const byTime = yield* collect(newestFirst(store, graph, options));
+  const commits = yield* childrenFirst(byTime, graph, () => 0);
 
   const starts = new Set(named);
   const descendants = new Set(named);
   for (const id of commits.toReversed()) {
     if (graph.parentsOf(id).some((parent) => descendants.has(parent))) descendants.add(id);
+    yield;
   }
   const include = commits.filter((id) => starts.has(id));
-  const ancestors = new Set(newestFirst(store, graph, { ...options, include }));
+  const ancestors = new Set(yield* collect(newestFirst(store, graph, { ...options, include })));
   return new Set(commits.filter((id) => !descendants.has(id) && !ancestors.has(id)));
+}
+
+/** Takes one item in each step. An `undefined` is a step without an item. */
+function* collect<Item>(items: Iterable<Item | undefined>): Steps<Item[]> {
+  const all: Item[] = [];
+  for (const item of items) {
+    if (item !== undefined) all.push(item);
+    yield;
+  }
+  return all;
 }
 
 /** Tests a commit against the options that only hide commits, and do not change the walk. */
@@ -173,6 +192,8 @@ export function passesFilters(
 interface Subgraph {
   has(id: ObjectId): boolean;
   parentsOf(id: ObjectId): readonly ObjectId[];
+  /** Returns a commit, or the end of a line of hidden commits that begins with it. */
+  shortcut?: ((id: ObjectId) => ObjectId) | undefined;
 }
 
 /** Yields what `include` reaches: at each step, the newest commit that has been discovered. */
@@ -193,7 +214,12 @@ function* newestFirst(
   for (let id = queue.pop(); id !== undefined; id = queue.pop()) {
     signal?.throwIfAborted();
     const parents = graph.parentsOf(id);
-    (firstParent ? parents.slice(0, 1) : parents).forEach(discover);
+    // While another line of history waits, the times of hidden commits decide the order.
+    if (graph.shortcut !== undefined && parents.length === 1 && queue.size === 0) {
+      discover(graph.shortcut(parents[0]!));
+    } else {
+      (firstParent ? parents.slice(0, 1) : parents).forEach(discover);
+    }
     yield id;
   }
 }
@@ -202,15 +228,16 @@ function* newestFirst(
  * Puts children before their parents (Kahn's algorithm). Of the commits whose children are all
  * placed, the one with the highest priority is next; it is asked for when its last child is placed.
  */
-function childrenFirst(
+function* childrenFirst(
   ids: readonly ObjectId[],
   graph: Subgraph,
   priority: (id: ObjectId, placedCount: number) => number,
-): ObjectId[] {
+): Steps<ObjectId[]> {
   const childrenLeft = new Map(ids.map((id) => [id, 0]));
   const parentsIn = (id: ObjectId) => graph.parentsOf(id).filter((id) => childrenLeft.has(id));
-  for (const parent of ids.flatMap(parentsIn)) {
-    childrenLeft.set(parent, childrenLeft.get(parent)! + 1);
+  for (const id of ids) {
+    for (const parent of parentsIn(id)) childrenLeft.set(parent, childrenLeft.get(parent)! + 1);
+    yield;
   }
 
   const placed: ObjectId[] = [];
@@ -225,16 +252,17 @@ function childrenFirst(
       childrenLeft.set(parent, childrenLeft.get(parent)! - 1);
       offer(parent);
     }
+    yield;
   }
   return placed;
 }
 
 /** Returns the commits that a walk visits, in its order. Only the order by time is lazy. */
-function visitOrder(
+function* visitOrder(
   store: ObjectStore,
   graph: Subgraph,
   options: RevListOptions,
-): Iterable<ObjectId> {
+): Steps<Iterable<ObjectId>> {
   if (options.noWalk && !options.exclude?.length) {
     return [...new Set(options.include)].filter(graph.has);
   }
@@ -242,8 +270,8 @@ function visitOrder(
   const { order = "time", until = Infinity } = options;
   if (order === "time") return byTime;
 
-  const oldEnough = [...byTime].filter((id) => commitLinks(store, id).time <= until);
-  return inOrder(store, oldEnough, graph, options);
+  const oldEnough = (yield* collect(byTime)).filter((id) => commitLinks(store, id).time <= until);
+  return yield* inOrder(store, oldEnough, graph, options);
 }
 
 /** Sorts commits so that children come first, and otherwise by `order`. */
@@ -252,7 +280,7 @@ function inOrder(
   ids: readonly ObjectId[],
   graph: Subgraph,
   { order, authorTime }: Partial<RevListOptions>,
-): ObjectId[] {
+): Steps<ObjectId[]> {
   // The parent that became ready last goes first, so a line of history is followed to its end.
   let readyCount = 0;
   return childrenFirst(ids, graph, (id, placedCount) => {
@@ -295,24 +323,43 @@ function inOrder(
  * @category History
  */
 export function* walkCommits(store: ObjectStore, options: RevListOptions): Generator<WalkedCommit> {
+  for (const commit of commitSteps(store, options)) if (commit !== undefined) yield commit;
+}
+
+/**
+ * {@linkcode walkCommits}, with an `undefined` for each step that gives no commit. `needsParents`
+ * includes the search for the simplified parents in the steps, which is otherwise left to a getter.
+ */
+export function* commitSteps(
+  store: ObjectStore,
+  options: RevListOptions,
+  needsParents = false,
+): Generator<WalkedCommit | undefined> {
   if (options.reverse) {
-    return yield* [...walkCommits(store, { ...options, reverse: false })].reverse();
+    const commits = yield* collect(
+      commitSteps(store, { ...options, reverse: false }, needsParents),
+    );
+    return yield* commits.reverse();
   }
 
   const { pathspec, since, ancestryPath } = options;
-  const range = options.exclude?.length ? commitsInRange(store, options) : undefined;
+  const range = options.exclude?.length ? yield* rangeSteps(store, options) : undefined;
   const isInWindow = (id: ObjectId): boolean =>
     (range?.commits.has(id) ?? true) &&
     (since === undefined || commitLinks(store, id).time >= since);
-  const offPath = ancestryPath && commitsOffPath(store, isInWindow, ancestryPath, options);
+  const offPath = ancestryPath && (yield* commitsOffPath(store, isInWindow, ancestryPath, options));
   const has = (id: ObjectId): boolean => isInWindow(id) && !offPath?.has(id);
 
   // A walk that only stops at a date has no outside: older commits still explain newer ones.
   const hasOutside = range !== undefined || offPath !== undefined ||
     (options.order ?? "time") !== "time";
   let visited: Set<ObjectId> | undefined;
-  const limit = pathspec === undefined || pathspec.empty ? undefined : new PathLimit(store, {
+  const filter = pathspec === undefined || pathspec.empty
+    ? undefined
+    : yield* PathFilter.open(store);
+  const limit = pathspec && filter && new PathLimit(store, {
     pathspec,
+    filter,
     firstParent: options.firstParent ?? false,
     fullHistory: offPath !== undefined || (options.fullHistory ?? false),
     keepMerges: options.keepMerges ?? false,
@@ -322,20 +369,30 @@ export function* walkCommits(store: ObjectStore, options: RevListOptions): Gener
     isExcluded: range?.isExcluded ?? (() => false),
   });
   const parentsOf = (id: ObjectId) => (limit?.verdict(id) ?? commitLinks(store, id)).parents;
-  const graph: Subgraph = { has: isInWindow, parentsOf };
+  const roots = hasOutside ? undefined : pathspec?.roots;
+  const shortcut = filter && roots && ((id: ObjectId) => filter.skipUnchanged(id, roots, since));
+  const graph: Subgraph = { has: isInWindow, parentsOf, shortcut };
 
-  for (const id of visitOrder(store, graph, options)) {
+  if (needsParents && limit !== undefined && options.firstParent && hasOutside) {
+    visited = new Set(yield* collect(newestFirst(store, graph, options)));
+  }
+
+  for (const id of yield* visitOrder(store, graph, options)) {
     const parents = parentsOf(id);
-    if (!has(id) || !passesFilters(store, { id, parents }, options)) continue;
-
-    if (limit === undefined) {
+    if (!has(id) || !passesFilters(store, { id, parents }, options)) {
+      yield;
+    } else if (limit === undefined) {
       yield { id, parents };
-    } else if (limit.isShown(id)) {
+    } else if (!limit.isShown(id)) {
+      yield;
+    } else if (needsParents) {
+      yield { id, parents: yield* limit.rewrittenParents(id) };
+    } else {
       yield {
         id,
         // The next commit that changes the paths may be far away, and few callers ask.
         get parents() {
-          return limit.rewrittenParents(id);
+          return runSteps(limit.rewrittenParents(id));
         },
       };
     }
@@ -352,7 +409,7 @@ export function boundaryOf(
   for (const { id } of commits) boundary.delete(id);
 
   const graph = { has: () => true, parentsOf: (id: ObjectId) => commitLinks(store, id).parents };
-  return inOrder(store, [...boundary].reverse(), graph, { order });
+  return runSteps(inOrder(store, [...boundary].reverse(), graph, { order }));
 }
 
 /**

@@ -6,10 +6,17 @@
 import type { ByteString } from "./_bytes.ts";
 import { findEntry } from "./history/tree_walk.ts";
 import { approximateDate, currentTime, formatDate } from "./text/date.ts";
-import { GitError, unlessFailing } from "./errors.ts";
+import { followingLinks, GitError, unlessFailing } from "./errors.ts";
+import { shallowCommits } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
-import { type ObjectStore, peelTo, readCommit, readTyped } from "./objects/object_store.ts";
-import { isObjectType, parseSignature } from "./objects/objects.ts";
+import {
+  mustPeel,
+  type ObjectStore,
+  peelTo,
+  readCommit,
+  readTyped,
+} from "./objects/object_store.ts";
+import { isGitlinkMode, isObjectType, parseSignature } from "./objects/objects.ts";
 import { PosixRegex } from "./posix_regex.ts";
 import { expandRule, isRefName, REF_RULES } from "./refs/ref_name.ts";
 import { mapRef, parseRefspec } from "./refs/refspec.ts";
@@ -317,6 +324,8 @@ interface Operator {
   /** The kind of object that it expects, which settles an ambiguous prefix before it. */
   readonly expects: RevisionOptions["prefer"];
   apply(repository: Repository, id: ObjectId): ObjectId | undefined;
+  /** The path that it looks up, if it does. */
+  readonly path?: ByteString;
 }
 
 /** A revision, taken apart from left to right. */
@@ -362,7 +371,9 @@ function ancestry(parent: number, generations: number): Operator {
   return operatorOn("commit", ({ objects }, start) => {
     let id: ObjectId | undefined = start;
     for (let left = generations; left > 0 && id !== undefined; left--) {
-      id = readCommit(objects, id).parents[parent - 1];
+      id = shallowCommits(objects).has(id)
+        ? undefined
+        : readCommit(objects, id).parents[parent - 1];
     }
     return id;
   });
@@ -371,10 +382,11 @@ function ancestry(parent: number, generations: number): Operator {
 function compileOperator({ groups }: RegExpMatchArray, prefix: ByteString): Operator | undefined {
   const { path, braced, sign, count } = groups!;
   if (path !== undefined) {
-    return operatorOn(
+    const lookup = operatorOn(
       "tree",
       (repository, id) => findInTree(repository, id, relativeTo(path, prefix))?.id,
     );
+    return { ...lookup, path };
   }
   if (braced === undefined) {
     const number = Number(count || 1);
@@ -429,15 +441,67 @@ function evaluate(
 }
 
 /**
+ * Throws `GitError` ("corrupt") if a name leads through a damaged ref, or to a lost object. It returns
+ * for a name that was never there, such as the id of an unknown object.
+ */
+export function throwIfDamaged(
+  repository: Repository,
+  text: ByteString,
+  options: RevisionOptions = {},
+): void {
+  const { prefix = "" } = options;
+  const expression = parseExpression(text, prefix);
+  if (expression === undefined) return;
+
+  const { name, position, operators } = expression;
+  const refs = REF_RULES.map((rule) => expandRule(rule, name))
+    // Files such as `config` are beside `HEAD`, but are not refs.
+    .filter((ref) => isRefName(ref, { oneLevel: true }) && /^(refs\/|HEAD$)/.test(ref));
+  const isRef = refs.some((ref) => repository.refs.resolve(ref)?.id !== undefined);
+
+  const operand = { ...expression, operators: [] };
+  let id = unlessFailing(() => evaluate(repository, operand, { prefix }));
+  // The objects of a reflog's old entries may have been pruned.
+  const isPromised = isRef && position === undefined;
+  if (id === undefined || !(isPromised || repository.objects.has(id))) return;
+
+  for (const { apply, expects, path } of operators) {
+    const from: ObjectId = id;
+    followingLinks([], () => mustPeel(repository.objects, from, expects === "treeish"));
+    id = followingLinks([], () => apply(repository, from));
+    if (id === undefined) return;
+
+    // The commit of a submodule is in another repository.
+    const tree = path === undefined ? undefined : peelTo(repository.objects, from, "tree");
+    const entry = tree && findInTree(repository, tree, relativeTo(path!, prefix));
+    if (entry && isGitlinkMode(entry.mode)) return;
+  }
+  const end = id;
+  followingLinks([], () => mustPeel(repository.objects, end));
+}
+
+/**
  * The object a name means, or `undefined`.
  *
- * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog.
+ * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog, and
+ * "corrupt" if the name leads through a damaged ref or a lost object.
  *
  * @see {@linkcode Repository} for an example.
  *
  * @category History
  */
 export function resolveRevision(
+  repository: Repository,
+  name: ByteString,
+  options: RevisionOptions = {},
+): ObjectId | undefined {
+  const id = followingLinks([], () => findRevision(repository, name, options));
+  if (id === undefined) throwIfDamaged(repository, name, options);
+  return id;
+}
+
+/** Resolves a name as the command line does, where a damaged ref counts as absent. */
+export function findRevision(
   repository: Repository,
   name: ByteString,
   options: RevisionOptions = {},
@@ -456,7 +520,7 @@ export function resolveRevision(
 }
 
 function allTips(repository: Repository): ObjectId[] {
-  const ids = [repository.head(), ...repository.refs.list().map(({ id }) => id)];
+  const ids = [repository.refs.id("HEAD"), ...repository.refs.list().map(({ id }) => id)];
   return ids.flatMap((id) => (id && peelTo(repository.objects, id, "commit")) ?? []);
 }
 
@@ -540,7 +604,7 @@ export function abbreviate(
 export function defaultAbbreviation(repository: Repository): number {
   const { algorithm: { hexSize }, config, objects } = repository;
   // By the birthday bound, each hexadecimal digit tells four times as many objects apart.
-  const count = objects.packs().reduce((sum, { index }) => sum + index.count, 0);
+  const count = objects.packIndexes().reduce((sum, index) => sum + index.count, 0);
   const named = new Map([["auto", Math.max(7, count.toString(4).length)], ["false", hexSize], [
     "no",
     hexSize,

@@ -169,7 +169,8 @@ export function changesOf(
             signal?.throwIfAborted();
             if (ended) return;
           }
-          if (position >= source.sequence) live = true;
+          // The logs have ended at the last visible write.
+          live = true;
           continue;
         }
         const batches = queue;

@@ -22,6 +22,7 @@
  */
 import { Buffer } from "node:buffer";
 import { deserialize, serialize } from "node:v8";
+import { findCloneLoss } from "../_internal/clone_loss.ts";
 import { findJsonLoss } from "../_internal/json_loss.ts";
 import { ByteWriter, concatBytes, EMPTY } from "./_bytes.ts";
 import { Slab } from "./reads/scan.ts";
@@ -393,36 +394,6 @@ function isDenoCounter(value: unknown): value is { value: bigint } {
   return (value as { [Symbol.toStringTag]?: string } | null)?.[Symbol.toStringTag] === "Deno.KvU64";
 }
 
-/** Objects that `structuredClone` copies whole. */
-function isCloned(value: object): boolean {
-  return value instanceof Map || value instanceof Set || value instanceof ArrayBuffer ||
-    ArrayBuffer.isView(value) || value instanceof RegExp || value instanceof Date ||
-    value instanceof Error || value instanceof Boolean || value instanceof Number ||
-    value instanceof String;
-}
-
-/** Throws where a value holds an object whose contents a structured clone would lose without a word. */
-function refuseLost(value: unknown): void {
-  const seen = new Set<object>();
-  const pending = [value];
-  while (pending.length > 0) {
-    const next = pending.pop();
-    if (typeof next !== "object" || next === null || seen.has(next)) continue;
-    seen.add(next);
-    const cloned = isCloned(next);
-    const prototype = Object.getPrototypeOf(next);
-    const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null ||
-      Array.isArray(next);
-    if (!cloned && !isPlain && Object.keys(next).length === 0) {
-      const { name } = next.constructor;
-      throw new EncodingError("structured", `it would lose what a ${name} holds`);
-    }
-    if (next instanceof Map) pending.push(...next.keys(), ...next.values());
-    else if (next instanceof Set) pending.push(...next);
-    else if (!ArrayBuffer.isView(next)) pending.push(...Object.values(next));
-  }
-}
-
 /** Names the method with which the module's own codecs write behind other bytes. */
 const append = Symbol("append");
 
@@ -544,7 +515,10 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
       } catch (error) {
         throw new EncodingError("structured", (error as Error).message, { cause: error });
       }
-      if (hasEmptyObject(bytes)) refuseLost(value);
+      const lost = hasEmptyObject(bytes) ? findCloneLoss(value) : undefined;
+      if (lost !== undefined) {
+        throw new EncodingError("structured", `it would lose what a ${lost} holds`);
+      }
       return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
     },
     decode(bytes) {

@@ -10,7 +10,6 @@ export {
 } from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
 export { codecs } from "./codec.ts";
-export type { Database } from "./database.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
 export { after } from "./reads/range.ts";

@@ -69,6 +69,7 @@ export const TRANSACTION_RULES = {
   isolation: oneOf("read committed", "repeatable read", "serializable"),
   readOnly: truthy,
   retries: AMOUNT,
+  acquireSignal: "signal",
   ...DEADLINE_RULES,
 } as const;
 

@@ -17,7 +17,7 @@ import { modelNotes } from "./adoption/model_notes.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import {
   adoptDatabase,
-  checkSchema,
+  allowUnguarded,
   type Database,
   DatabaseError,
   findBranches,
@@ -35,12 +35,14 @@ import {
   Shell,
   TABLE,
   type TableBase,
+  type TrialOptions,
   writeMigration,
 } from "./mod.ts";
 import type { ValueKind } from "./dialect.ts";
+import { compareGuards, compareWithModels, makesModels } from "./migrations/check_database.ts";
 import { checkModelFiles } from "./migrations/check_model_files.ts";
 import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
-import { LossError } from "./migrations/losses.ts";
+import { harmOf, LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
 import { environmentPassword, parseConnectionUrl } from "./postgres/options.ts";
 
@@ -50,7 +52,7 @@ const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWOR
 /** Words a refusal to lose data with the flags that allow it. */
 function describeRefusal({ losses, migration }: LossError): string {
   const flags = losses.map((loss) => `--allow-loss-of ${shellWord(loss)}`).join(" ");
-  return `Refused to lose data${migration === undefined ? "" : ` in ${migration}`}: ` +
+  return `Refused to ${harmOf(losses)}${migration === undefined ? "" : ` in ${migration}`}: ` +
     `${losses.join("; ")}. To allow it, add --allow-loss or ${flags}`;
 }
 
@@ -100,7 +102,8 @@ function openShadow({ text }: Given<typeof MIGRATE_OPTIONS>): Database | undefin
   return openPostgres(url);
 }
 
-async function readModels(path: string | undefined): Promise<TableBase[]> {
+async function readModels({ text, flags }: Given<typeof MODELS_OPTIONS>): Promise<TableBase[]> {
+  const path = text.models;
   if (path === undefined) throw new UsageError("Give the module of the models with --models");
   await checkModelFiles(path);
   const module: Record<string, unknown> = await import(toFileUrl(resolve(path)).href);
@@ -108,7 +111,7 @@ async function readModels(path: string | undefined): Promise<TableBase[]> {
     typeof content === "object" && content !== null && TABLE in content
   );
   if (tables.length === 0) throw new UsageError(`${path} exports no table`);
-  return tables;
+  return flags["allow-unguarded"] ? allowUnguarded(tables) : tables;
 }
 
 function readRenames(words: readonly string[]) {
@@ -142,11 +145,12 @@ const MIGRATE_OPTIONS = {
 const MODELS_OPTIONS = {
   "--models <file>": "The module that exports the tables.",
   "--exact": "Fail on a model that SQLite may treat differently from PostgreSQL.",
+  "--allow-unguarded": "On SQLite, go on without the policies and view options of the models.",
 } as const;
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
 const CHANGE_OPTIONS = {
   ...MIGRATE_OPTIONS,
-  "--allow-loss": "Allow whatever loses data.",
+  "--allow-loss": "Allow whatever loses data or weakens a guard.",
   "--allow-loss-of <loss>...": 'Allow this loss alone, as it is named: "column users.age".',
   "--dry-run": "Run everything, then roll back.",
 } as const;
@@ -247,6 +251,7 @@ async function reportBranches(
     ...database === undefined ? [] : ["--database", database],
     ...shadow === undefined ? [] : ["--shadow-database", shadow],
     ...flags.exact ? ["--exact"] : [],
+    ...flags["allow-unguarded"] ? ["--allow-unguarded"] : [],
     ...toReplace.flatMap((name) => ["--replace", name]),
   ];
   console.error(
@@ -308,6 +313,38 @@ function stepCommand(direction: "up" | "down"): Command<void> {
   });
 }
 
+/** Compares a database that has all migrations with them and with the models. Returns the exit code. */
+async function reportDifferences(
+  db: Database,
+  migrations: readonly Migration[],
+  models: readonly TableBase[] | undefined,
+  options: TrialOptions,
+): Promise<number> {
+  const { faults, notes } = await compareGuards(db, migrations, options);
+  for (const line of [...faults, ...notes]) console.error(`${printable(line)}.`);
+
+  const statements = models
+    ? (await compareWithModels(db, models, options, migrations)).statements
+    : [];
+  if (statements.length > 0) {
+    console.error("The database differs from the models by these statements:");
+  }
+  for (const statement of statements) console.error(`${statement};`.replaceAll(/^/gm, "  "));
+  if (faults.length > 0 || statements.length > 0) return 1;
+
+  if (models === undefined) {
+    console.log("Every migration is applied. To compare the tables too, add --models.");
+  } else if (notes.length > 0) {
+    console.log("Every migration is applied, and the database is as the models say.");
+  } else if (await makesModels(db, migrations, models, options)) {
+    console.log("The database is as the migrations and the models say.");
+  } else {
+    console.log("Every migration is applied, and the database is as the models say.");
+    console.error("The migrations alone may not make all of it. Run `migrate generate` to see.");
+  }
+  return 0;
+}
+
 const MIGRATE: Group<void> = {
   summary: "Write, apply and check migrations.",
   details: `${URL_HELP}
@@ -326,7 +363,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { text } = given;
         const title = checkTitle(given.words[0]!);
         const { folder, migrations } = await readMigrations(given);
-        const tables = await readModels(text.models);
+        const tables = await readModels(given);
         const renames = renamesOf(given);
         const isUrl = /^(?:postgres|sqlite:.)/.test(text.database ?? "");
         await using db = openTarget(isUrl ? text.database : undefined, given.flags.exact);
@@ -357,7 +394,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { text, lists } = given;
         const title = checkTitle(given.words[0] ?? "merge");
         const { folder, migrations } = await readMigrations(given);
-        const tables = await readModels(text.models);
+        const tables = await readModels(given);
         await using db = openTarget(text.database, given.flags.exact);
 
         const status = db === undefined ? [] : await migrationStatus(db, migrations);
@@ -401,10 +438,12 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       },
     }),
     check: databaseCommand({
-      summary: "Fail unless the database is as the migrations and the models say.",
+      summary: "Fail if a migration is pending, a guard is missing, or the models differ.",
       options: { ...MIGRATE_OPTIONS, ...MODELS_OPTIONS },
       details:
-        "It also fails on a file that looks like a migration and is skipped, and reports\nbranches of migrations that are not joined yet.",
+        `The guards are PostgreSQL's row-level security, policies and view options. Tables are compared only
+with --models. It also fails on a file that looks like a migration and is skipped, and reports
+branches of migrations that are not joined yet.`,
       examples: ["--database sqlite:app.db --models models.ts"],
       async run(given) {
         const { database, models } = given.text;
@@ -418,23 +457,12 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         // The pending migrations may well make what the database lacks of the models.
         if (behind.length > 0 || skipped.length > 0) return 1;
 
-        const tables = models ? await readModels(models) : undefined;
+        const tables = models ? await readModels(given) : undefined;
         for (const name of tables ? await keptWithoutModel(db, tables) : []) {
           console.error(`No model for the table ${printable(name)}; migrations leave it as it is.`);
         }
 
-        const statements = tables
-          ? (await checkSchema(db, tables, { shadowDatabase })).statements
-          : [];
-        if (statements.length > 0) {
-          console.error("The database differs from the models by these statements:");
-          for (const statement of statements) {
-            console.error(`${statement};`.replaceAll(/^/gm, "  "));
-          }
-          return 1;
-        }
-        console.log("The database is as the migrations and the models say.");
-        return 0;
+        return await reportDifferences(db, migrations, tables, { shadowDatabase });
       },
     }),
     adopt: databaseCommand({
@@ -480,13 +508,13 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
       },
       examples: ["--database sqlite:dev.db --models models.ts"],
       async run(given) {
-        const { database, models } = given.text;
+        const { database } = given.text;
         const options = changeOptionsOf(given);
         const { exact } = given.flags;
         await using db = options.dryRun
           ? lookAt(database, false, exact)
           : openDatabase(database, true, exact);
-        const statements = await pushSchema(db, await readModels(models), options);
+        const statements = await pushSchema(db, await readModels(given), options);
         for (const statement of statements) console.log(`${statement};`);
         if (statements.length === 0) console.log("Nothing to do.");
       },
@@ -538,6 +566,9 @@ export const COMMANDS: Group<void> = {
         ...SCHEMA_OPTION,
         "--dates": "Read a Date from all of PostgreSQL's timestamps, and from SQLite's integers " +
           "that look like dates.",
+        "--guards":
+          "Also declare PostgreSQL's row-level security, policies, and views with their " +
+          "options.",
         "--date-format <format>": "The format of SQLite's DATETIME columns: " +
           `${TIMESTAMP_FORMATS.join(", ")}. [default: that of their rows]`,
       },
@@ -550,8 +581,9 @@ export const COMMANDS: Group<void> = {
         }
 
         await using db = openDatabase(words[0]);
-        const schema = await introspect(db, { values: true, schemas: lists.schema });
-        const options = { relations: true, dates: flags.dates, dateFormat };
+        const { dates, guards } = flags;
+        const schema = await introspect(db, { values: true, schemas: lists.schema, views: guards });
+        const options = { relations: true, dates, dateFormat, guards };
         console.log(modelSource(schema, options).trimEnd());
 
         for (const note of modelNotes(schema, options)) {

@@ -4,6 +4,8 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./columns/column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./statements/missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
+import { roundedFor } from "./values/stored_rounding.ts";
+import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
@@ -87,7 +89,7 @@ export interface ColumnDefinition {
 
 /**
  * The declaration of a column, immutable: each method returns a new one. `T` is the type that a
- * select gives, `M` what an insert must say.
+ * select gives, `M` what an insert must say, and `Also` the other values that the column takes.
  *
  * @example
  * ```ts
@@ -132,11 +134,13 @@ export interface ColumnDefinition {
  *
  * @category Tables and columns
  */
-export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMode> {
+export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMode, Also = never> {
   /** Never set: it carries the type only. */
   declare readonly valueType: T;
   /** Never set: it carries the type only. */
   declare readonly insertMode: M;
+  /** Never set: it carries the type only. As a method's parameter, it never blocks an assignment. */
+  declare readonly alsoTakes: { value(value: Also): void };
   /** What was declared. */
   readonly definition: ColumnDefinition;
 
@@ -145,8 +149,8 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     this.definition = definition;
   }
 
-  #with<U, N extends InsertMode>(more: Partial<ColumnDefinition>): ColumnBuilder<U, N> {
-    return new ColumnBuilder<U, N>({ ...this.definition, ...more });
+  #with<U, N extends InsertMode, A>(more: Partial<ColumnDefinition>): ColumnBuilder<U, N, A> {
+    return new ColumnBuilder<U, N, A>({ ...this.definition, ...more });
   }
 
   /**
@@ -161,7 +165,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(users.email.name, "mail");
    * ```
    */
-  named(name: string): ColumnBuilder<T, M> {
+  named(name: string): ColumnBuilder<T, M, Also> {
     return this.#with({ name });
   }
 
@@ -183,7 +187,11 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.tags, ["a", "b"]);
    * ```
    */
-  array(): ColumnBuilder<NonNullable<T>[] | Extract<T, null>, M> {
+  array(): ColumnBuilder<
+    NonNullable<T>[] | Extract<T, null>,
+    M,
+    [Also] extends [never] ? never : (NonNullable<T> | Also)[]
+  > {
     const { kind, databaseType, codec } = this.definition;
     if (kind.endsWith("[]") || kind === "dynamic") {
       throw new DatabaseError("bad_query", `There are no arrays of ${kind}`);
@@ -200,6 +208,9 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   /**
    * Gives the column a type of the program's, in rows, conditions and defaults:
    * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
+   *
+   * Arithmetic and aggregates on a mapped number use the program's unit, or fail with code
+   * `bad_query`. To find that unit, they call `read` and `write` with a few samples.
    *
    * @example
    * ```ts
@@ -283,7 +294,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.title, "Tea");
    * ```
    */
-  databaseType(type: string): ColumnBuilder<T, M> {
+  databaseType(type: string): ColumnBuilder<T, M, Also> {
     if (typeof type !== "string" || !/^(?:[\p{L}\w\s.,()'[\]]|-(?!-)|"[^"\0]*")*$/u.test(type)) {
       throw new DatabaseError(
         "bad_query",
@@ -311,7 +322,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "not_null");
    * ```
    */
-  notNull(): ColumnBuilder<NonNullable<T>, M extends "optional" ? "required" : M> {
+  notNull(): ColumnBuilder<NonNullable<T>, M extends "optional" ? "required" : M, Also> {
     return this.#with({ notNull: true });
   }
 
@@ -335,7 +346,8 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    */
   primaryKey(): ColumnBuilder<
     NonNullable<T>,
-    NonNullable<T> extends number | bigint ? "default" : M extends "optional" ? "required" : M
+    NonNullable<T> extends number | bigint ? "default" : M extends "optional" ? "required" : M,
+    Also
   > {
     // drizzle's `autoIncrement` is what an integer key does anyway.
     checkOptions("primaryKey()", arguments[0], { autoIncrement: "any" }, BAD_QUERY);
@@ -360,7 +372,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "unique");
    * ```
    */
-  unique(): ColumnBuilder<T, M> {
+  unique(): ColumnBuilder<T, M, Also> {
     if (arguments[1]?.nulls === "not distinct") {
       throw new DatabaseError(
         "bad_query",
@@ -388,7 +400,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.status, "draft");
    * ```
    */
-  default(content: NonNullable<T> | Sql<T>): ColumnBuilder<T, "default"> {
+  default(content: NonNullable<T> | Also | Sql<T | null>): ColumnBuilder<T, "default", Also> {
     return this.#with({ default: content });
   }
 
@@ -410,7 +422,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.token?.length, 36);
    * ```
    */
-  defaultWith(make: () => NonNullable<T>): ColumnBuilder<T, "default"> {
+  defaultWith(make: () => NonNullable<T> | Also): ColumnBuilder<T, "default", Also> {
     return this.#with({ makeDefault: make });
   }
 
@@ -432,7 +444,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.updatedAt instanceof Date, true);
    * ```
    */
-  onUpdateWith(make: () => NonNullable<T>): ColumnBuilder<T, "default"> {
+  onUpdateWith(make: () => NonNullable<T> | Also): ColumnBuilder<T, "default", Also> {
     return this.#with({
       makeOnUpdate: make,
       makeDefault: this.definition.makeDefault ?? make,
@@ -458,7 +470,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "foreign_key");
    * ```
    */
-  references(target: () => Column, options: ReferenceOptions = {}): ColumnBuilder<T, M> {
+  references(target: () => Column, options: ReferenceOptions = {}): ColumnBuilder<T, M, Also> {
     options = checkOptions("references()", options, REFERENCE_RULES, BAD_QUERY);
     if (typeof target !== "function") {
       throw new DatabaseError("bad_query", "references() takes a function: () => users.id");
@@ -484,7 +496,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "check");
    * ```
    */
-  check(condition: Sql): ColumnBuilder<T, M> {
+  check(condition: Sql): ColumnBuilder<T, M, Also> {
     return this.#with({ check: condition });
   }
 
@@ -514,14 +526,19 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
      * @default {false}
      */
     stored?: boolean;
-  } = {}): ColumnBuilder<T, "never"> {
+  } = {}): ColumnBuilder<T, "never", Also> {
     const { stored = false } = checkOptions(
       "generatedAs()",
       options,
       { stored: truthy },
       BAD_QUERY,
     );
-    return this.#with({ generated: expression, stored });
+    return this.#with({
+      generated: expression instanceof Sql
+        ? roundedFor(this.definition.kind, expression)
+        : expression,
+      stored,
+    });
   }
 }
 
@@ -553,7 +570,9 @@ function storedColumn(
  *
  * @category Tables and columns
  */
-export class Column<out T = unknown, out N extends string = string> extends Sql<T> {
+export class Column<out T = unknown, out N extends string = string, Also = never> extends Sql<T> {
+  /** Never set: it carries the type of the other values that the column takes. */
+  declare readonly alsoTakes: { value(value: Also): void };
   /** The table's name, or its alias. */
   readonly table: N;
   /** The property's name. */
@@ -580,7 +599,10 @@ export class Column<out T = unknown, out N extends string = string> extends Sql<
 }
 
 /** Declares a column of a type that has no options of its own. */
-function plainColumn<T>(kind: ValueKind, given: readonly unknown[]): ColumnBuilder<T, "optional"> {
+function plainColumn<T, Also>(
+  kind: ValueKind,
+  given: readonly unknown[],
+): ColumnBuilder<T, "optional", Also> {
   return new ColumnBuilder({ kind, ...readColumnArguments(kind, given).named });
 }
 
@@ -714,7 +736,8 @@ export interface TimestampOptions {
 const TIMESTAMP_RULES = { format: oneOf(...TIMESTAMP_FORMATS) };
 
 /**
- * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond.
+ * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond. It is
+ * read as a `Date`, and also takes `Temporal.Instant` and `Temporal.ZonedDateTime`.
  *
  * A column without a zone is read as UTC. `now()` is stored cut off at the millisecond. PostgreSQL
  * tables from release 0.3 keep their default, which rounds; `lte(column, now())` finds their new
@@ -758,7 +781,7 @@ const TIMESTAMP_RULES = { format: oneOf(...TIMESTAMP_FORMATS) };
  */
 export function timestamp(
   ...given: [options?: TimestampOptions] | [name: string, options?: TimestampOptions]
-): ColumnBuilder<Date | null, "optional"> {
+): ColumnBuilder<Date | null, "optional", TemporalValue<"Instant" | "ZonedDateTime">> {
   const { named, options: { format = "iso" } } = readColumnArguments<TimestampOptions>(
     "timestamp",
     given,
@@ -770,13 +793,15 @@ export function timestamp(
 /**
  * A moment to the microsecond, as text in ISO 8601 and UTC (`2025-01-15T10:00:00.123456Z`), which is
  * what PostgreSQL keeps: for paging by it, and for rows that are changed only if nobody else has. It
- * takes text with a zone, a `Date`, and `Temporal.Instant`.
+ * takes text with a zone, a `Date`, `Temporal.Instant` and `Temporal.ZonedDateTime`.
  *
  * @see {@linkcode timestamp} for an example.
  *
  * @category Tables and columns
  */
-export function instant(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+export function instant(
+  ...given: [name?: string]
+): ColumnBuilder<string | null, "optional", Date | TemporalValue<"Instant" | "ZonedDateTime">> {
   return plainColumn("instant", given);
 }
 
@@ -787,18 +812,23 @@ export function instant(...given: [name?: string]): ColumnBuilder<string | null,
  *
  * @category Tables and columns
  */
-export function date(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+export function date(
+  ...given: [name?: string]
+): ColumnBuilder<string | null, "optional", TemporalValue<"PlainDate">> {
   return plainColumn("date", given);
 }
 
 /**
- * A time of day, as text: `10:00:00`, with up to six digits after the point.
+ * A time of day, as text: `10:00:00`, with up to six digits after the point. It takes
+ * `Temporal.PlainTime`, too.
  *
  * @see {@linkcode timestamp} for an example.
  *
  * @category Tables and columns
  */
-export function time(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+export function time(
+  ...given: [name?: string]
+): ColumnBuilder<string | null, "optional", TemporalValue<"PlainTime">> {
   return plainColumn("time", given);
 }
 
@@ -809,7 +839,9 @@ export function time(...given: [name?: string]): ColumnBuilder<string | null, "o
  *
  * @category Tables and columns
  */
-export function interval(...given: [name?: string]): ColumnBuilder<string | null, "optional"> {
+export function interval(
+  ...given: [name?: string]
+): ColumnBuilder<string | null, "optional", TemporalValue<"Duration">> {
   return plainColumn("interval", given);
 }
 

@@ -1,7 +1,9 @@
 import { backoffMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
+import { type ActAsOptions, extendActor } from "./execution/actor.ts";
 import {
+  acquireWithin,
   checkDeadline,
   type DeadlineOptions,
   streamWithDeadline,
@@ -10,7 +12,13 @@ import {
 import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
 import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
-import type { Driver, DriverConnection, DriverResult, StreamQueryOptions } from "./driver.ts";
+import type {
+  Actor,
+  Driver,
+  DriverConnection,
+  DriverResult,
+  StreamQueryOptions,
+} from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
@@ -37,13 +45,66 @@ const RETRY_BACKOFF = { baseMs: 1, maxMs: 1_000 };
 export class Database extends Session implements AsyncDisposable {
   readonly #driver: Driver;
   readonly #timeoutMs: number | undefined;
+  /** The database that was opened. It counts the transactions of its handles too. */
+  readonly #root: Database;
+  #actor: Actor | undefined;
   #transactions = 0;
 
-  /** Opens a session over a driver; programs call {@linkcode sqlite} or {@linkcode memory}. */
-  constructor(driver: Driver, options: DatabaseOptions = {}) {
-    super(driver.dialect, checkOptions("Database", options, DATABASE_RULES, BAD_QUERY), new Map());
+  /**
+   * Opens a session over a driver; programs call {@linkcode sqlite} or {@linkcode memory}. Only
+   * {@linkcode actAs} passes `root`, whose options and hooks then apply.
+   */
+  constructor(driver: Driver, options: DatabaseOptions = {}, root?: Database) {
+    const { hooks, options: checked } = root?.inherited() ??
+      { hooks: new Map(), options: checkOptions("Database", options, DATABASE_RULES, BAD_QUERY) };
+    super(driver.dialect, checked, hooks, root !== undefined);
     this.#driver = driver;
-    this.#timeoutMs = this.inherited().options.timeoutMs;
+    this.#timeoutMs = checked.timeoutMs;
+    this.#root = root ?? this;
+  }
+
+  /**
+   * Returns a handle whose queries and transactions run with a role and settings, such as a
+   * tenant's under row-level security. It shares this database's connections, options and hooks,
+   * and is cheap enough to make for each request. It needs no closing, and closing it does nothing.
+   *
+   * The role and the settings are sent as parameters in each statement's own round trip, and end
+   * with its transaction, so they are safe behind a pooler in transaction mode. On a handle,
+   * `actAs()` keeps whatever its options leave out.
+   *
+   * The first use of a role warns with the code `GROUNDWORK_BYPASSES_POLICIES` if the role is a
+   * superuser, has `BYPASSRLS`, or owns a table whose row-level security is not forced.
+   *
+   * @throws {DatabaseError} With code `bad_query` on SQLite, and for a role or a setting that is
+   * `undefined` or `null`.
+   *
+   * @example
+   * ```ts
+   * import { open, sql } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("engine::memory:");
+   * await db.script("CREATE ROLE app");
+   *
+   * const tenant = db.actAs({ role: "app", settings: { "app.tenant": "acme" } });
+   * const rows = await tenant.query(sql`SELECT current_user, current_setting('app.tenant')`);
+   * assertEquals(rows, [{ current_user: "app", current_setting: "acme" }]);
+   * ```
+   */
+  actAs(options: ActAsOptions): Database {
+    const driver = this.#root.#driver;
+    if (driver.actAs === undefined) {
+      throw new DatabaseError(
+        "bad_query",
+        "actAs() is for PostgreSQL and engine:, since SQLite has no roles or policies",
+      );
+    }
+
+    this.#actor ??= { role: undefined, settings: new Map(), checkedRoles: new Set() };
+    const actor = extendActor(this.#actor, options);
+    const handle = new Database(driver.actAs(actor), undefined, this.#root);
+    handle.#actor = actor;
+    return handle;
   }
 
   #withDefault({ signal, timeoutMs = this.#timeoutMs }: DeadlineOptions = {}): DeadlineOptions {
@@ -52,7 +113,7 @@ export class Database extends Session implements AsyncDisposable {
 
   /** Refuses what would leave the transaction that the caller is in. */
   protected override check(): void {
-    if (this.#transactions > 0) refuseWithin(this);
+    if (this.#root.#transactions > 0) refuseWithin(this.#root);
   }
 
   /** Sends one statement. */
@@ -118,24 +179,26 @@ export class Database extends Session implements AsyncDisposable {
     this.check();
     const connection = await this.#driver.acquire();
     connection.useForMaintenance?.();
-    this.#transactions++;
+    this.#root.#transactions++;
     this.forgetValues();
     try {
-      return await runEnclosed(this, () => run(connection));
+      return await runEnclosed(this.#root, () => run(connection));
     } finally {
-      this.#transactions--;
+      this.#root.#transactions--;
       connection.release();
     }
   }
 
   /**
    * Takes a driver's session, for settings and transactions that a program writes by hand. Until
-   * you call its `release()`, the database cannot close, and on SQLite no other session is
-   * available.
+   * you release it, with `await using` or its `release()`, the database cannot close, and on SQLite
+   * no other session is available.
    */
-  reserve(signal?: AbortSignal): Promise<DriverConnection> {
+  reserve(signal?: AbortSignal): Promise<DriverConnection & Disposable> {
     this.check();
-    return this.#driver.acquire(signal);
+    return this.#driver.acquire(signal).then((session) =>
+      Object.assign(session, { [Symbol.dispose]: () => session.release() })
+    );
   }
 
   /**
@@ -182,6 +245,7 @@ export class Database extends Session implements AsyncDisposable {
         const again = error instanceof DatabaseError &&
           (error.code === "serialization" || error.code === "busy");
         if (!again || attempt >= retries) throw error;
+        options = { ...options, acquireSignal: undefined };
         await sleep(backoffMs(attempt, RETRY_BACKOFF), { signal: options.signal });
       }
     }
@@ -192,14 +256,14 @@ export class Database extends Session implements AsyncDisposable {
     options: TransactionOptions,
   ): Promise<T> {
     const { signal } = options;
-    const connection = await this.#driver.acquire(signal);
-    this.#transactions++;
+    const connection = await acquireWithin(options, (either) => this.#driver.acquire(either));
+    this.#root.#transactions++;
     try {
       await connection.script(this.dialect.begin(options), signal);
       const inner = new Transaction(connection, this.inherited(), this.dialect, 0, signal);
-      return await inner.runWithin(this, run, "COMMIT", "ROLLBACK");
+      return await inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
     } finally {
-      this.#transactions--;
+      this.#root.#transactions--;
       const { allowWrites } = this.dialect;
       try {
         if (options.readOnly && allowWrites !== undefined) await connection.script(allowWrites);
@@ -254,7 +318,8 @@ export class Database extends Session implements AsyncDisposable {
    * ```
    */
   close(): Promise<void> {
-    if (this.#transactions > 0) refuseWithin(this);
+    if (this.#root !== this) return Promise.resolve();
+    if (this.#root.#transactions > 0) refuseWithin(this.#root);
     return this.#driver.close();
   }
 

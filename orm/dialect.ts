@@ -157,8 +157,14 @@ export interface SchemaDialect {
   /**
    * Runs a step's text within its transaction, and checks what it must not break. `history` are the texts
    * of the steps applied so far: what none of them made was made by hand. A trial has none.
+   * `inverse` is the text of the opposite direction, which tells what the step's author saw.
    */
-  apply(connection: DriverConnection, text: string, history?: readonly string[]): Promise<void>;
+  apply(
+    connection: DriverConnection,
+    text: string,
+    history?: readonly string[],
+    inverse?: string,
+  ): Promise<void>;
 }
 
 /**

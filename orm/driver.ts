@@ -83,6 +83,20 @@ export interface DriverConnection {
 }
 
 /**
+ * The role and the settings with which a driver runs statements.
+ *
+ * @category Drivers
+ */
+export interface Actor {
+  /** The role; `undefined` for the login's own. */
+  readonly role: string | undefined;
+  /** The values of settings, by their names in lower case. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The roles that were checked for bypassing policies. All actors of a database share the set. */
+  readonly checkedRoles: Set<string>;
+}
+
+/**
  * How a kind of database is reached.
  *
  * @category Drivers
@@ -99,6 +113,8 @@ export interface Driver {
    * statements may run between two batches.
    */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+  /** Returns a driver on the same sessions whose statements run as an actor, where it has roles. */
+  actAs?(actor: Actor): Driver;
   /** Warns or throws if a script relies on a session that outlasts it. */
   checkScript?(text: string): void;
   /** Writes a consistent copy of the database to a file, where the driver can. */

@@ -10,6 +10,9 @@ import {
   nextVersion,
 } from "./statements/assignments.ts";
 import type { DeadlineOptions } from "./execution/deadline.ts";
+import { typed } from "./values/kinds.ts";
+import { roundedFor } from "./values/stored_rounding.ts";
+import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./statements/conditions.ts";
 import { bounded, event, type Executor } from "./execution/executor.ts";
@@ -50,6 +53,7 @@ import {
   TABLE,
   type TableBase,
   type TableInfo,
+  type Written,
 } from "./table.ts";
 
 /**
@@ -80,7 +84,7 @@ export interface ConflictOptions<T extends TableBase> {
    *
    * @default {the existing row is left alone}
    */
-  set?: OrUndefined<InferUpdate<T>>;
+  set?: Written<InferUpdate<T>, T>;
   /** Which rows to update. @default {all rows} */
   where?: Sql;
 }
@@ -129,11 +133,7 @@ interface InsertState {
  * @category Queries
  */
 export function excluded<T>(column: Column<T>): Sql<T> {
-  const value = new Sql<T>(
-    [{ type: "identifier", names: ["excluded", column.name] }],
-    column.kind,
-    column.codec,
-  );
+  const value = withValuesOf<T>(column, [{ type: "identifier", names: ["excluded", column.name] }]);
   EXCLUDED.add(value);
   return value;
 }
@@ -178,9 +178,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * assertEquals(await db.insert(users).values([{ name: "Ada" }, {}]).run(), 2);
    * ```
    */
+  values(rows: Written<InferInsert<T>, T> | readonly Written<InferInsert<T>, T>[]): Insert<T, Row>;
+  /** The rows, with only the types that a select returns. */
   values(
     rows: OrUndefined<InferInsert<T>> | readonly OrUndefined<InferInsert<T>>[],
-  ): Insert<T, Row> {
+  ): Insert<T, Row>;
+  values(rows: unknown): Insert<T, Row> {
     refuseExtra("values", arguments, 1);
     const list = (Array.isArray(rows) ? rows : [rows]) as readonly Record<string, unknown>[];
     if (list.some((row) => typeof row !== "object" || row === null)) {
@@ -210,7 +213,13 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   select(
     query: SqlSource & { as(name: string): TableBase | Subquery<string, never> },
   ): Insert<T, Row> {
-    const source = query.as("source");
+    const given = query.as("source");
+    const source = INSERTED_QUERIES.get(given)?.((key, field) => {
+      const column = this.#info.columns.get(key);
+      if (column === undefined) return field;
+      const constant = constantIn(column, field);
+      return constant ? typed(constant) : roundedFor(column.definition.kind, field);
+    }) ?? given;
     const withDigits = FRACTION_QUERIES.get(source)?.(
       [...this.#info.columns].flatMap(([key, { definition }]) =>
         showsDigits(definition.kind) ? [key] : []

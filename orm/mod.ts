@@ -39,6 +39,7 @@ export {
   RowChange,
 } from "./change.ts";
 export * from "./column.ts";
+export * from "./current_setting.ts";
 export * from "./database.ts";
 export * from "./values/dates.ts";
 export { Delete } from "./delete.ts";
@@ -70,12 +71,14 @@ export { readMigrations, writeMigration } from "./migrations/migration_files.ts"
 export * from "./model.ts";
 export * from "./open.ts";
 export type { Page, PageOptions } from "./paging/page.ts";
+export * from "./policy.ts";
 export { postgres, type PostgresOptions } from "./postgres/database.ts";
 export { postgresDialect } from "./drivers/postgres_dialect.ts";
 export * from "./drivers/postgres_driver.ts";
 export * from "./query.ts";
 export * from "./execution/query_process.ts";
 export * from "./schema.ts";
+export type { ActAsOptions } from "./execution/actor.ts";
 export type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
 export type { Selection, SelectionFields } from "./statements/mapper.ts";
 export {
@@ -119,6 +122,7 @@ export {
   type InsertOf,
   type KeysOf,
   type NameOf,
+  type Policy,
   type RowOf,
   TABLE,
   type Table,
@@ -129,6 +133,7 @@ export {
   type TableOptions,
   tableWith,
   type UpdateOf,
+  type ViewOptions,
 } from "./table.ts";
 export { Transaction } from "./transaction.ts";
 export { Update } from "./update.ts";
@@ -175,3 +180,4 @@ export type {
   TypeInfo,
   TypeRegistry,
 } from "./postgres/mod.ts";
+export type { TemporalValue } from "./values/temporal.ts";

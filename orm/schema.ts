@@ -5,14 +5,16 @@ import { bounded, DETACHED, type Executor } from "./execution/executor.ts";
 import { fieldsOf } from "./statements/mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
 import { requireRow } from "./statements/outcome.ts";
+import { type Key, ParentKeys, unmapped } from "./statements/relation_keys.ts";
 import { type RelatedRows, RelationLink } from "./statements/relation_link.ts";
 import { Column } from "./column.ts";
+import type { Dialect } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, coalesce, eq, not, type Order } from "./expressions.ts";
 import type { Page, PageOptions } from "./paging/page.ts";
 import { type Scope, Select, type ValueOf } from "./query.ts";
 import { Sql, sql } from "./sql.ts";
-import { type InferSelect, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import { type InferSelect, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 /** How deep relations may nest in one call. */
 const MAX_DEPTH = 16;
@@ -235,8 +237,9 @@ export interface FindOptions<T extends TableMap, R, K> {
   offset?: number | undefined;
   /** The relations to read. @default {none} */
   with?: Include<T, R, K> & Closed;
+  // The tuple makes the compiler keep the two lists of a condition apart.
   /** The properties to read; all by default. */
-  columns?: readonly (keyof T[K & string] & string)[];
+  columns?: readonly (keyof T[K & string] & string)[] | readonly [never];
   /** The properties to leave out, even if `columns` names them. @default {none} */
   omit?: readonly (keyof T[K & string] & string)[];
   /**
@@ -295,33 +298,147 @@ export type Include<T extends TableMap, R, K> = {
  * @category Relations
  */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
-  ? O extends { with: infer W } ? ChosenRow<InferSelect<T[K]>, O> & LoadedRelations<T, R, K, W>
+  ? O extends { with: infer W } ? ChosenRow<InferSelect<T[K]>, O> & Included<T, R, K, W>
   : ChosenRow<InferSelect<T[K]>, O>
   : never;
 
 /**
- * A row with the columns, the counts and the computed properties that were asked for.
+ * The relations of a `with` that may be `undefined` as a whole.
+ *
+ * @internal
+ */
+type Included<T extends TableMap, R, K, W> = [W] extends [undefined] ? unknown
+  : undefined extends W ? Partial<LoadedRelations<T, R, K, NonNullable<W>>>
+  : LoadedRelations<T, R, K, W>;
+
+/**
+ * An object in which some properties may be absent.
+ *
+ * @internal
+ */
+type WithOptional<Whole, Names> = [Names] extends [never] ? Whole
+  : Omit<Whole, Names & keyof Whole> & Partial<Pick<Whole, Names & keyof Whole>>;
+
+/**
+ * The properties of an option that may be `undefined`.
+ *
+ * @internal
+ */
+type Unsure<Option> = { [P in keyof Option]-?: undefined extends Option[P] ? P : never }[
+  keyof Option
+];
+
+/**
+ * The list that an option such as `columns` may have.
+ *
+ * @internal
+ */
+type ListOf<O, Name extends string> = Name extends keyof O
+  ? Exclude<Extract<O[Name], readonly unknown[]>, readonly [never]>
+  : never;
+
+/**
+ * The names that some of the lists lack.
+ *
+ * @internal
+ */
+type Unlisted<Names, List> = List extends readonly unknown[] ? Exclude<Names, List[number]> : never;
+
+/**
+ * Whether a type is a union of several.
+ *
+ * @internal
+ */
+type IsUnion<One, All = One> = One extends unknown ? [All] extends [One] ? false : true : never;
+
+/**
+ * The names that `columns` leaves out in some cases. A single list is taken at its word, without a
+ * look at its names, which may be a type parameter of the caller.
+ *
+ * @internal
+ */
+type UnsureColumns<Names, O> = O extends { columns: infer List }
+  ? true extends IsUnion<List> ? Unlisted<Names, ListOf<O, "columns">> : never
+  : Unlisted<Names, ListOf<O, "columns">>;
+
+/**
+ * A row without the guarantee of the columns that `columns` or `omit` leave out in some cases. The
+ * whole type {@linkcode FindOptions} says nothing, nor does an `omit` that may name any column.
+ *
+ * @internal
+ */
+type WithUnsureColumns<Chosen, Row, O> = "columns" | "omit" | "withDeleted" extends keyof O ? Chosen
+  : WithOptional<
+    Chosen,
+    & keyof Chosen
+    & (
+      | UnsureColumns<keyof Chosen, O>
+      | (O extends { omit: readonly unknown[] } ? never
+        : keyof Row extends ListOf<O, "omit">[number] ? never
+        : ListOf<O, "omit">[number])
+    )
+  >;
+
+/**
+ * The counts that were asked for. A row has `_count` only if there is at least one.
+ *
+ * @internal
+ */
+type Counted<C> = C extends undefined ? { _count?: undefined }
+  : WithOptional<
+    { _count: WithOptional<{ -readonly [P in keyof C]: number }, Unsure<C>> },
+    keyof C extends Unsure<C> ? "_count" : never
+  >;
+
+/**
+ * A row with the columns, the counts and the computed properties that were asked for. A property
+ * that the options ask for only under a condition is optional.
  *
  * @category Relations
  */
 export type ChosenRow<Row, O> =
-  & (O extends { omit: readonly (infer X)[] }
-    ? Pick<Row, Exclude<O extends { columns: readonly (infer C)[] } ? C & keyof Row : keyof Row, X>>
-    : O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row>
-    : Row)
-  & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown)
-  & (O extends { computed: infer C } ? { -readonly [P in keyof C]: ValueOf<C[P]> } : unknown);
+  & WithUnsureColumns<
+    O extends { omit: readonly (infer X)[] } ? Pick<
+        Row,
+        Exclude<O extends { columns: readonly (infer C)[] } ? C & keyof Row : keyof Row, X>
+      >
+      : O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row>
+      : Row,
+    Row,
+    O
+  >
+  & (O extends { count: infer C } ? Counted<C> : unknown)
+  & (O extends { computed: infer C } ? Computed<C> : unknown);
 
 /**
- * The relations that were asked for: a row or null, or a list.
+ * The computed properties, which may be `undefined` as a whole.
+ *
+ * @internal
+ */
+type Computed<C, Given = NonNullable<C>> = [C] extends [undefined] ? unknown
+  : undefined extends C ? { -readonly [P in keyof Given]?: ValueOf<Given[P]> }
+  : { -readonly [P in keyof C]: ValueOf<C[P]> };
+
+/**
+ * The relations that were asked for: a row or null, or a list. A relation whose option may be
+ * `undefined` is optional.
  *
  * @category Relations
  */
-export type LoadedRelations<T extends TableMap, R, K, W> = {
+export type LoadedRelations<T extends TableMap, R, K, W> = W extends unknown
+  ? WithOptional<EachRelation<T, R, K, W>, Unsure<W>>
+  : never;
+
+/**
+ * The relations that an option names, as if it asked for all of them.
+ *
+ * @internal
+ */
+type EachRelation<T extends TableMap, R, K, W> = {
   [P in keyof W]: RelationAt<R, K, P> extends Relation<infer To, infer Kind>
-    ? Kind extends "many" ? Loaded<T, R, To, W[P]>[]
-    : RelationAt<R, K, P> extends { required: true } ? Loaded<T, R, To, W[P]>
-    : Loaded<T, R, To, W[P]> | null
+    ? Kind extends "many" ? Loaded<T, R, To, Exclude<W[P], undefined>>[]
+    : RelationAt<R, K, P> extends { required: true } ? Loaded<T, R, To, Exclude<W[P], undefined>>
+    : Loaded<T, R, To, Exclude<W[P], undefined>> | null
     : never;
 };
 
@@ -339,6 +456,16 @@ type Resolved = Relation & { readonly link: RelationLink };
 /** The relations that an option asks for. */
 const asked = (option: Readonly<Record<string, unknown>> = {}) =>
   Object.entries(option).filter(([, wanted]) => wanted !== undefined && wanted !== false);
+
+/** The names of the relations that options read or count. */
+function followed(options: AnyOptions): string[] {
+  const names: string[] = [];
+  for (const option of [options.with, options.count]) {
+    if (option === undefined) continue;
+    for (const [name] of asked(option)) names.push(name);
+  }
+  return names;
+}
 
 /** Rows whose relation is read together. */
 interface Batch {
@@ -422,11 +549,14 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
       }
       return keys.map((one) => this.#column(table, one));
     };
-    const here = columns(name, from, through?.from ?? target);
+    columns(name, from, through?.from ?? target);
+    const here = new ParentKeys(this.#table(name), [from].flat());
     const there = columns(to, target, through?.to ?? from);
     if (through === undefined) return new RelationLink(here, this.#table(to), there);
     const on = and(
-      ...columns(through.table, through.to, target).map((one, at) => eq(one, there[at])),
+      ...columns(through.table, through.to, target).map((one, at) =>
+        eq(unmapped(one), unmapped(there[at]!))
+      ),
     );
     const keys = columns(through.table, through.from, from);
     return new RelationLink(here, this.#table(to), keys, { table: this.#table(through.table), on });
@@ -638,7 +768,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   #select(session: Executor, name: string, wanted: AnyOptions): Select<unknown, Scope, boolean> {
-    const fields = this.#fields(name, wanted);
+    const fields = this.#fields(name, wanted, session.dialect);
     const deleted = wanted.withDeleted === true;
     const query = new Select(session, { fields, deleted }).from(this.#table(name)).where(
       wanted.where,
@@ -733,7 +863,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     deadline?: DeadlineOptions,
   ): Promise<Loaded<T, R, K, { with: W }>[]> {
     const list = rows as unknown as AnyRow[];
-    await this.#include(bounded(session, deadline), name, list, { with: include }, 1);
+    await this.#include(bounded(session, deadline), name, list, { with: include }, 1, true);
     return list as unknown as Loaded<T, R, K, { with: W }>[];
   }
 
@@ -752,13 +882,14 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: P,
     options?: Spelt<O, true | FindOptions<T, R, TargetOf<R, K, P>>>,
     deadline?: DeadlineOptions,
-  ): Promise<LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P]> {
+  ): Promise<EachRelation<T, R, K, { readonly [Q in P]: O }>[P]> {
     const { from } = this.#relation(name, relation).link;
     // Only what the relation needs: the caller's row must not get a property more.
-    const parent: AnyRow = Object.fromEntries(from.map(({ key }) => [key, (row as AnyRow)[key]]));
+    const needed = [...from.properties, ...primaryKeyOf(this.#info(name)).map(({ key }) => key)];
+    const parent: AnyRow = Object.fromEntries(needed.map((key) => [key, (row as AnyRow)[key]]));
     session = bounded(session, deadline);
     await this.#join(session, name, relation, parent, options === undefined ? true : options);
-    return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
+    return parent[relation] as EachRelation<T, R, K, { readonly [Q in P]: O }>[P];
   }
 
   /** Puts a row into the batch that is read next. */
@@ -782,7 +913,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     const run = async () => {
       await Promise.resolve();
       waiting.splice(waiting.indexOf(batch), 1);
-      await this.#include(session, name, parents, { with: { [relation]: options } }, 1);
+      await this.#include(session, name, parents, { with: { [relation]: options } }, 1, true);
     };
     const batch: Batch = { name, relation, options, parents, done: Promise.resolve() };
     waiting.push(batch);
@@ -814,21 +945,15 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   /** The chosen columns, the computed fields and the keys that relations need; `undefined` for whole rows. */
-  #fields(name: string, options: AnyOptions): Record<string, Sql> | undefined {
+  #fields(name: string, options: AnyOptions, dialect: Dialect): Record<string, Sql> | undefined {
     options = checkOptions(`a query of ${name}`, options, FIND_RULES, BAD_QUERY);
     const computed = options.computed && this.#computed(name, options.computed);
     const keys = this.#chosenKeys(name, options);
-    if (keys === undefined) {
-      return computed && { ...fieldsOf(this.#info(name)), ...computed };
-    }
+    const helpers = this.#helpers(name, options, dialect);
+    if (keys === undefined && computed === undefined && helpers.length === 0) return undefined;
 
-    const chosen = keys.map((key) => this.#column(name, key));
-    const entries = (columns: Column[]) => columns.map((column) => [column.key, column]);
-    return Object.fromEntries([
-      ...entries(chosen),
-      ...Object.entries(computed ?? {}),
-      ...entries(this.#helperKeys(name, options)),
-    ]);
+    const chosen = keys?.map((key) => [key, this.#column(name, key)]) ?? this.#info(name).columns;
+    return Object.fromEntries([...chosen, ...Object.entries(computed ?? {}), ...helpers]);
   }
 
   /** The properties that `columns` and `omit` leave; `undefined` for all. */
@@ -842,13 +967,17 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     );
   }
 
-  /** The columns that relations need, but that were not chosen. */
-  #helperKeys(name: string, options: AnyOptions): Column[] {
-    const columns = this.#chosenKeys(name, options);
-    if (columns === undefined) return [];
-    return [...asked(options.with), ...asked(options.count)]
-      .flatMap(([key]) => this.#relation(name, key).link.from)
-      .filter(({ key }) => !columns.includes(key));
+  /** The fields that relations need, but that were not chosen. */
+  #helpers(name: string, options: AnyOptions, dialect: Dialect): [string, Sql][] {
+    const chosen = this.#chosenKeys(name, options);
+    const { columns } = this.#info(name);
+    const helpers: [string, Sql][] = [];
+    for (const relation of followed(options)) {
+      for (const field of this.#relation(name, relation).link.from.fields(dialect)) {
+        if (!(chosen?.includes(field[0]) ?? columns.has(field[0]))) helpers.push(field);
+      }
+    }
+    return helpers;
   }
 
   #computed(name: string, given: Readonly<Record<string, unknown>>): Record<string, Sql> {
@@ -877,24 +1006,27 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     );
   }
 
-  /** Adds relations and counts to rows, and removes the keys that were read only for them. */
+  /** Adds relations and counts to rows. `areGiven` says that the program passed the rows. */
   async #include(
     session: Executor,
     name: string,
     rows: readonly AnyRow[],
     options: AnyOptions,
     depth: number,
+    areGiven = false,
   ): Promise<void> {
+    const { dialect } = session;
     if (options.computed) await this.#refuseAggregates(session, name, options.computed);
+    const keys = await this.#takeKeys(session, name, rows, options, areGiven);
     for (const [key, wanted] of asked(options.with)) {
       if (depth > MAX_DEPTH) {
         throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
       }
       const { to, kind, link, required } = this.#relation(name, key);
       const given = wanted === true ? {} : wanted as AnyOptions;
-      const fields = this.#fields(to, given) ?? fieldsOf(this.#info(to));
+      const fields = this.#fields(to, given, dialect) ?? fieldsOf(this.#info(to));
       const inner = { ...given, withDeleted: given.withDeleted ?? options.withDeleted };
-      const groups = await link.read(session, rows, fields, inner);
+      const groups = await link.read(session, keys.get(key)!, fields, inner);
       if (required && groups.some((group) => group.length === 0)) {
         throw new DatabaseError("bad_value", `A row of ${name} lacks its required ${key}`);
       }
@@ -906,11 +1038,32 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     for (const [key, wanted] of asked(options.count)) {
       const where = wanted === true ? undefined : conditionOf(wanted, "A count");
       const counted = { ...where && { where }, withDeleted: options.withDeleted };
-      const counts = await this.#relation(name, key).link.count(session, rows, counted);
+      const { link } = this.#relation(name, key);
+      const counts = await link.count(session, keys.get(key)!, counted);
       rows.forEach((row, at) => row._count = { ...row._count as object, [key]: counts[at] });
     }
-    for (const { key } of this.#helperKeys(name, options)) {
+  }
+
+  /** The rows' keys for each relation. The fields that were read only for them are removed. */
+  async #takeKeys(
+    session: Executor,
+    name: string,
+    rows: readonly AnyRow[],
+    options: AnyOptions,
+    areGiven: boolean,
+  ): Promise<Map<string, (Key | undefined)[]>> {
+    const { dialect } = session;
+    const keys = new Map<string, (Key | undefined)[]>();
+    for (const key of followed(options)) {
+      const { from } = this.#relation(name, key).link;
+      keys.set(key, areGiven ? await from.ofGiven(session, rows) : from.of(rows, dialect));
+    }
+    if (areGiven) return keys;
+
+    // Last first, and before the rows get their relations: V8 then keeps their fast layout.
+    for (const [key] of this.#helpers(name, options, dialect).toReversed()) {
       for (const row of rows) delete row[key];
     }
+    return keys;
   }
 }

@@ -115,11 +115,31 @@ export interface TransactionOptions {
    */
   signal?: AbortSignal | undefined;
   /**
+   * Ends only the first wait for a session. A transaction that has begun goes on, with its retries,
+   * and can commit.
+   *
+   * @default {none}
+   */
+  acquireSignal?: AbortSignal | undefined;
+  /**
    * Aborts the transaction after this many milliseconds, which include all retries; 0 for no limit.
    *
    * @default {the database's `timeoutMs`}
    */
   timeoutMs?: number | undefined;
+}
+
+/**
+ * The event that a hook receives, with the session that runs the statement.
+ *
+ * @category Database
+ */
+export interface SessionHookEvent extends HookEvent {
+  /**
+   * The running transaction, or outside of one the database or its `actAs()` handle. The property
+   * is not enumerable, so an event can be logged or stored whole.
+   */
+  readonly session: Session;
 }
 
 const SQLITE = { "db.system.name": "sqlite" };
@@ -138,6 +158,8 @@ export abstract class Session implements Executor {
   readonly legacyRun: boolean;
   /** By moment, operation and table; shared by a database and its transactions. */
   readonly #hooks: Map<string, Hook[]>;
+  /** Whether this is a handle from `actAs()`, or a transaction of one. */
+  readonly #isActing: boolean;
   readonly #options: DatabaseOptions;
   readonly #foreign: StoredValueChecks | undefined;
   /** The PostgreSQL driver makes the spans of its statements itself. */
@@ -148,18 +170,24 @@ export abstract class Session implements Executor {
     dialect: Dialect,
     options: DatabaseOptions,
     hooks: Map<string, Hook[]>,
+    isActing = false,
   ) {
     this.dialect = dialect;
     this.legacyRun = options.legacyRun !== false;
     this.#options = options;
     this.#hooks = hooks;
+    this.#isActing = isActing;
     this.#isSqlite = dialect.name === "sqlite";
     this.#foreign = dialect.storedValueChecks?.(hooks);
   }
 
   /** The hooks and the options, for a session within this one. */
-  protected inherited(): { hooks: Map<string, Hook[]>; options: DatabaseOptions } {
-    return { hooks: this.#hooks, options: this.#options };
+  protected inherited(): {
+    hooks: Map<string, Hook[]>;
+    options: DatabaseOptions;
+    isActing?: boolean;
+  } {
+    return { hooks: this.#hooks, options: this.#options, isActing: this.#isActing };
   }
 
   /** Forgets what was seen of the values in the tables: a statement written by hand changes anything. */
@@ -304,16 +332,22 @@ export abstract class Session implements Executor {
     table: TableInfo,
   ): readonly Hook[] | undefined {
     if (this.#hooks.size === 0) return undefined;
-    return this.#hooks.get(hookKey(moment, operation, table));
+    return this.#hooks.get(hookKey(moment, operation, table))?.map((hook) => (event) =>
+      hook(Object.defineProperty(event, "session", { value: this }))
+    );
   }
 
   /**
    * Adds a hook on a table, and returns a function that removes it. Hooks run in the order in which
-   * they were added.
+   * they were added. A hook runs its own statements on the event's `session`, so that they belong
+   * to the caller's transaction and tenant.
    *
    * An upsert runs the insert hooks, and the update hooks for its `set`. Hooks do not see raw SQL,
    * prepared changes, values that an expression computes, subqueries inside expressions, or the
    * second query of a union.
+   *
+   * @throws {DatabaseError} With code `bad_query` on a handle from `actAs()` and in its
+   * transactions, since a hook applies to the whole database.
    *
    * @example
    * ```ts
@@ -335,7 +369,7 @@ export abstract class Session implements Executor {
     moment: HookMoment,
     operation: HookEvent["operation"],
     table: TableBase,
-    run: Hook,
+    run: (event: SessionHookEvent) => void | Promise<void>,
   ): () => void {
     if (!/^(?:before|after) (?:select|insert|update|delete)$/.test(`${moment} ${operation}`)) {
       throw new DatabaseError(
@@ -343,8 +377,14 @@ export abstract class Session implements Executor {
         "A hook runs before or after select, insert, update or delete",
       );
     }
+    if (this.#isActing) {
+      throw new DatabaseError(
+        "bad_query",
+        "A hook runs for all tenants: add it to the database, not to a handle from actAs()",
+      );
+    }
     const key = hookKey(moment, operation, infoOf(table));
-    this.#hooks.set(key, [...this.#hooks.get(key) ?? [], run]);
+    this.#hooks.set(key, [...this.#hooks.get(key) ?? [], run as Hook]);
     return () => {
       const rest = (this.#hooks.get(key) ?? []).filter((other) => other !== run);
       if (rest.length > 0) this.#hooks.set(key, rest);
@@ -658,8 +698,8 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Advances an auto-increment key past the largest stored value. PostgreSQL needs this after you
-   * insert rows with explicit keys. On SQLite it does nothing.
+   * Advances an auto-increment key past the largest stored value, and never moves it back.
+   * PostgreSQL needs this after you insert rows with explicit keys. On SQLite it does nothing.
    *
    * @example
    * ```ts

@@ -1,3 +1,4 @@
+import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
 import { isDated } from "./values/times.ts";
@@ -455,7 +456,14 @@ export function identifier(...names: string[]): Sql {
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
     const query = content.toSql();
-    return new Sql<T>(["(", ...query.chunks, ")"], kindOfQuery(query.kind, kind));
+    const chunks = ["(", ...query.chunks, ")"];
+    const field = onlyFieldOf(content);
+    if (field?.codec !== undefined && (kind ?? field.kind) === field.kind) {
+      return new Sql<T>(chunks, field.kind, field.codec);
+    }
+    const result = new Sql<T>(chunks, kindOfQuery(query.kind, kind));
+    if (field !== undefined && field.codec === undefined) FIELDS_OF_VALUES.set(result, field);
+    return result;
   }
   if (content instanceof Sql) {
     const open = content.chunks.length === 1 ? content.chunks[0] : undefined;
@@ -468,10 +476,22 @@ export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql
     return content;
   }
   // SQLite would return these as a number and as a text.
-  const hasKind = typeof content === "boolean" || content instanceof Date;
+  const hasKind = typeof content === "boolean" || content instanceof Date ||
+    temporalKindOf(content) !== undefined;
   const read = kind ?? (hasKind ? inferKind(content) : undefined);
   return new Sql([{ type: "parameter", value: content, kind }], read);
 }
+
+/** The key of the method that gives the field of a query, if it has only one. */
+export const ONLY_FIELD = Symbol("onlyField");
+
+/** The field of a query that has only one. */
+export function onlyFieldOf(query: SqlSource): Sql | undefined {
+  return (query as { [ONLY_FIELD]?: () => Sql | undefined })[ONLY_FIELD]?.();
+}
+
+/** The fields behind the queries that were made values. */
+export const FIELDS_OF_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** The kind of a query as a value. Its own counts where SQLite's stored form depends on it. */
 function kindOfQuery(
@@ -583,6 +603,7 @@ const OPERATORS = /[-+*/<>=]|\bBETWEEN\b|\bIN\s*\(/i;
 /** The kind of a template's value, as far as days and intervals can be calculated with it. */
 function operandKind(content: unknown): ValueKind | undefined {
   if (content instanceof Sql) return content.kind;
+  if (typeof content === "object") return temporalKindOf(content);
   if (typeof content === "string") return /^P[-\dT]/.test(content) ? "interval" : undefined;
   return Number.isInteger(content) ? "integer" : undefined;
 }
@@ -662,6 +683,8 @@ export function inferKind(content: unknown): ValueKind {
   }
   if (content instanceof Date) return "timestamp";
   if (content instanceof Uint8Array) return "blob";
+  const temporalKind = temporalKindOf(content);
+  if (temporalKind !== undefined) return temporalKind;
   throw new DatabaseError(
     "bad_value",
     `Cannot use a value of type ${

@@ -2,9 +2,11 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
 import { containsSum, markFraction, markSum } from "./values/integer_sums.ts";
 import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
+import type { AlsoTaken } from "./values/temporal.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { AS_SOURCE, describe, identifier, Sql, sql } from "./sql.ts";
+import { AS_SOURCE, describe, identifier, type Sql, sql } from "./sql.ts";
+import { withValuesOf } from "./values/units.ts";
 
 /**
  * The property under which a table keeps its description, out of the way of the columns' names.
@@ -51,6 +53,47 @@ export interface ForeignKeyDefinition {
 }
 
 /**
+ * A policy of row-level security, as {@linkcode policy} makes it.
+ *
+ * @category Tables and columns
+ */
+export interface Policy {
+  /** Its name, which is unique within its table. */
+  readonly name: string;
+  /** Returns the clauses that follow the table's name in its `CREATE POLICY`. */
+  clauses(): Sql;
+}
+
+/**
+ * Options of a view on PostgreSQL. If one is left out, migrations keep what the database has, unless
+ * an earlier model turned it on. SQLite refuses them; see {@linkcode allowUnguarded}.
+ *
+ * @category Tables and columns
+ */
+export interface ViewOptions {
+  /**
+   * Applies the privileges and policies of the role that reads the view. Otherwise those of its
+   * owner apply, who usually sees every row. Needs PostgreSQL 15.
+   *
+   * @default {as the database has it}
+   */
+  securityInvoker?: boolean;
+  /**
+   * Filters the view's rows before a query's own functions can see them.
+   *
+   * @default {as the database has it}
+   */
+  securityBarrier?: boolean;
+  /**
+   * Refuses to write a row that the view would not show: by its own condition (`local`), or also by
+   * those of the views that it reads (`cascaded`).
+   *
+   * @default {as the database has it}
+   */
+  checkOption?: "local" | "cascaded" | false;
+}
+
+/**
  * Options that apply to a whole table.
  *
  * @category Tables and columns
@@ -86,6 +129,21 @@ export interface TableOptions {
   softDelete?: Column;
   /** An integer column that every update adds one to. @default {none} */
   version?: Column;
+  /**
+   * Turns PostgreSQL's row-level security on or off. While it is on, a role reaches only the rows
+   * that a policy allows. SQLite refuses it; see {@linkcode allowUnguarded}.
+   *
+   * @default {on with `policies` or `forceRowSecurity`, and otherwise as the database has it}
+   */
+  rowSecurity?: boolean;
+  /**
+   * Applies row-level security to the table's owner too. A superuser always bypasses it.
+   *
+   * @default {as the database has it}
+   */
+  forceRowSecurity?: boolean;
+  /** The table's policies. Migrations keep further ones that were written by hand. @default {none} */
+  policies?: readonly Policy[];
 }
 
 /**
@@ -107,7 +165,9 @@ export interface TableInfo {
   /** Whether that query reads itself. */
   readonly recursive?: boolean;
   /** Set for a view: its query, unless it is managed elsewhere. */
-  readonly view?: { readonly query: Sql | undefined };
+  readonly view?: { readonly query: Sql | undefined; readonly options?: ViewOptions | undefined };
+  /** Whether SQLite may create it without its guards. */
+  readonly allowsUnguarded?: boolean;
 }
 
 /**
@@ -128,7 +188,7 @@ export interface TableBase<N extends string = string, C extends ColumnMap = Colu
  */
 export type Table<N extends string, C extends ColumnMap> =
   & TableBase<N, C>
-  & { readonly [K in keyof C]: Column<C[K]["valueType"], N> };
+  & { readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>> };
 
 /**
  * A table's name as a type.
@@ -200,6 +260,17 @@ export type UpdateOf<C extends ColumnMap> = {
 export type InferUpdate<T extends TableBase> = UpdateOf<ColumnsOf<T>>;
 
 /**
+ * The values of an insert or an update, with the other types that the table's columns take.
+ *
+ * @internal
+ */
+export type Written<Values, T extends TableBase> =
+  | OrUndefined<Values>
+  | OrUndefined<
+    { [K in keyof Values]: Values[K] | AlsoTaken<ColumnsOf<T>[K & keyof ColumnsOf<T>]> }
+  >;
+
+/**
  * Values whose optional properties may be `undefined`, also under `exactOptionalPropertyTypes`.
  *
  * @internal
@@ -217,13 +288,29 @@ const TABLE_RULES = {
   foreignKeys: "array",
   softDelete: "object",
   version: "object",
+  rowSecurity: "boolean",
+  forceRowSecurity: "boolean",
+  policies: {
+    expected: "a list of what policy() returns",
+    test: (list: unknown) =>
+      Array.isArray(list) && list.every((entry) => typeof entry?.clauses === "function"),
+  },
 } as const;
-const TABLE_POLICY = guarding("softDelete", "version");
+const TABLE_POLICY = guarding(
+  "softDelete",
+  "version",
+  "rowSecurity",
+  "forceRowSecurity",
+  "policies",
+);
 const INDEX_RULES = { name: "string", columns: "array", unique: truthy, where: "object" } as const;
 const FOREIGN_KEY_RULES = { columns: "array", references: "function", options: "object" } as const;
 
 function checkTableOptions(name: string, given: TableOptions): TableOptions {
   const options = { ...checkOptions(`the table ${name}`, given, TABLE_RULES, TABLE_POLICY) };
+  if (options.forceRowSecurity && options.rowSecurity === false) {
+    throw new DatabaseError("bad_query", `Table ${name} forces row security, but turns it off`);
+  }
   if (options.indexes) {
     options.indexes = options.indexes.map((index) =>
       checkOptions("an index", index, INDEX_RULES, BAD_QUERY)
@@ -317,7 +404,9 @@ function checkName(what: string, name: string): void {
 export function table<const N extends string, C extends ColumnMap>(
   name: N,
   columns: C,
-  options?: (table: { readonly [K in keyof C]: Column<C[K]["valueType"], N> }) => TableOptions,
+  options?: (
+    table: { readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>> },
+  ) => TableOptions,
 ): Table<N, C> {
   checkName("table", name);
   const map = new Map<string, Column>();
@@ -339,7 +428,7 @@ export function table<const N extends string, C extends ColumnMap>(
     map.set(key, column);
   }
   const references = Object.fromEntries(map) as {
-    readonly [K in keyof C]: Column<C[K]["valueType"], N>;
+    readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>>;
   };
   const resolved = checkTableOptions(name, refuseList(name, options?.(references) ?? {}));
   origin.schema = resolved.schema;
@@ -471,7 +560,7 @@ export function alias<const A extends string, T extends TableBase>(
 
 /** A field of a named query that is not a table's column: less is known about what the driver gives for it. */
 export function computedColumn(table: string, key: string, field: Sql): Column {
-  const column = new Sql(identifier(table, key).chunks, field.kind, field.codec) as Column;
+  const column = withValuesOf(field, identifier(table, key).chunks) as Column;
   markFraction(column, [field]);
   return containsSum(field) ? markSum(column) : column;
 }

@@ -1,6 +1,7 @@
 import { checkOptions } from "../_internal/options.ts";
 import {
   abortedError,
+  acquireWithin,
   type DeadlineOptions,
   streamWithDeadline,
   untilAborted,
@@ -54,12 +55,12 @@ export class Transaction extends Session {
   /** Programs call {@linkcode Session.transaction}. */
   constructor(
     connection: DriverConnection,
-    inherited: { hooks: Map<string, Hook[]>; options: DatabaseOptions },
+    inherited: { hooks: Map<string, Hook[]>; options: DatabaseOptions; isActing?: boolean },
     dialect: Dialect,
     depth = 0,
     signal?: AbortSignal,
   ) {
-    super(dialect, inherited.options, inherited.hooks);
+    super(dialect, inherited.options, inherited.hooks, inherited.isActing);
     this.#connection = connection;
     this.#depth = depth;
     this.#signal = signal;
@@ -143,14 +144,19 @@ export class Transaction extends Session {
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
-    return await withDeadline(options, (signal) => this.#savepoint(run, signal), this.#signal);
+    return await withDeadline(
+      options,
+      (signal) => this.#savepoint(run, { ...options, signal }),
+      this.#signal,
+    );
   }
 
   async #savepoint<T>(
     run: (transaction: Transaction) => Promise<T>,
-    signal: AbortSignal | undefined,
+    options: TransactionOptions,
   ): Promise<T> {
-    await this.#lane.acquire(signal);
+    const { signal } = options;
+    await acquireWithin(options, (either) => this.#lane.acquire(either));
     const depth = this.#depth + 1;
     const name = this.dialect.identifier(`savepoint_${depth}`);
     try {

@@ -7,7 +7,7 @@ import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";
 import { DatabaseError } from "./errors.ts";
 import type { ResultOf } from "./query.ts";
 import type { Sql } from "./sql.ts";
-import type { InferSelect, InferUpdate, OrUndefined, TableBase, TableInfo } from "./table.ts";
+import type { InferSelect, InferUpdate, TableBase, TableInfo, Written } from "./table.ts";
 
 /**
  * An update. Immutable; it runs when it is awaited. It is refused without `where()` unless `all()` is
@@ -40,10 +40,10 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(result, 1);
    * ```
    */
-  set(values: OrUndefined<InferUpdate<T>>): Update<T, Row>;
+  set(values: Written<InferUpdate<T>, T>): Update<T, Row>;
   /** The new values, as names and values in turn. */
   set(name: keyof InferUpdate<T> & string, content: unknown, ...more: unknown[]): Update<T, Row>;
-  set(first: OrUndefined<InferUpdate<T>> | string, ...rest: unknown[]): Update<T, Row> {
+  set(first: Written<InferUpdate<T>, T> | string, ...rest: unknown[]): Update<T, Row> {
     if (typeof first !== "string") {
       refuseExtra("set", arguments, 1);
       return this.next({ set: { ...this.state.set, ...first } });

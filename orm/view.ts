@@ -1,8 +1,9 @@
-import { DETACHED } from "./execution/executor.ts";
-import type { SelectionFields } from "./statements/mapper.ts";
+import { checkOptions, oneOf } from "../_internal/options.ts";
+import { guarding } from "./_options.ts";
+import { VIEW_BUILDER } from "./statements/view_builder.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { type ResultOf, type Scope, Select, type Subquery } from "./query.ts";
+import type { ResultOf, Scope, Select, Subquery } from "./query.ts";
 import type { Session } from "./session.ts";
 import { Sql } from "./sql.ts";
 import {
@@ -13,6 +14,7 @@ import {
   table,
   type TableBase,
   type TableInfo,
+  type ViewOptions,
 } from "./table.ts";
 import { DECLARED_VIEWS } from "./values/scales.ts";
 
@@ -23,13 +25,19 @@ import { DECLARED_VIEWS } from "./values/scales.ts";
  */
 export type ViewBuilder = Pick<Session, "select">;
 
-const BUILDER = {
-  select: (fields?: SelectionFields) => new Select(DETACHED, { fields }),
-} as ViewBuilder;
+function checkViewOptions(name: string, options: ViewOptions | undefined): ViewOptions | undefined {
+  const rules = {
+    securityInvoker: "boolean",
+    securityBarrier: "boolean",
+    checkOption: oneOf("local", "cascaded", false),
+  } as const;
+  return checkOptions(`the view ${name}`, options, rules, guarding(...Object.keys(rules)));
+}
 
 /**
  * Declares a view by its query. It is read like a table; `createTable()` and migrations create it, and
- * migrations replace it when the query changes.
+ * migrations replace it when the query changes. Over a table with policies, give it
+ * `securityInvoker`: see {@linkcode ViewOptions}.
  *
  * On SQLite, a view calculates with the stored values. If plain SQL has stored decimals with more digits
  * than their column's scale, it does not round them first, whereas a select does.
@@ -53,21 +61,27 @@ const BUILDER = {
 export function view<const N extends string, F, S extends Scope, J extends boolean>(
   name: N,
   query: (builder: ViewBuilder) => Select<F, S, J>,
+  options?: ViewOptions,
 ): Subquery<N, ResultOf<F, S, J>>;
 /** Declares a view by its columns and its SQL. Without SQL it exists already, and migrations leave it alone. */
 export function view<const N extends string, C extends ColumnMap>(
   name: N,
   columns: C,
   query?: Sql,
+  options?: ViewOptions,
 ): Table<N, C>;
 export function view(
   name: string,
   content: ColumnMap | ((builder: ViewBuilder) => Select<unknown, Scope, boolean>),
-  query?: Sql,
+  query?: Sql | ViewOptions,
+  given?: ViewOptions,
 ): TableBase {
   if (typeof content !== "function") {
     if (query !== undefined && !(query instanceof Sql)) {
       throw new DatabaseError("bad_query", "A view's query is made by sql`…`");
+    }
+    if (query === undefined && given !== undefined) {
+      throw new DatabaseError("bad_query", `The view ${name} needs its query to have options`);
     }
     const info = table(name, content)[TABLE];
     const origin = { name };
@@ -78,12 +92,13 @@ export function view(
         new Column(name, key, definition, origin),
       ]),
     );
-    return makeTable({ ...info, columns, view: { query } });
+    return makeTable({ ...info, columns, view: { query, options: checkViewOptions(name, given) } });
   }
-  const { source, ...info }: TableInfo = content(BUILDER).as(name)[TABLE];
+  const options = checkViewOptions(name, query as ViewOptions | undefined);
+  const { source, ...info }: TableInfo = content(VIEW_BUILDER).as(name)[TABLE];
   const columns = new Map([...info.columns].map(([key, column]) => [
     key,
     column instanceof Column ? new Column(name, key, column.definition, { name }) : column,
   ]));
-  return makeTable({ ...info, columns, view: { query: source } });
+  return makeTable({ ...info, columns, view: { query: source, options } });
 }

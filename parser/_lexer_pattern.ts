@@ -54,7 +54,18 @@ export function parsePattern(text: string, literal: boolean, ignoreCase = false)
   return { kind: "sequence", parts };
 }
 
+/**
+ * Whether a pattern names halves of surrogate pairs, alone or within a range. Without the flag `u`
+ * they match the halves of an emoji, and with it they do not.
+ */
+export function namesSurrogates(text: string): boolean {
+  const parser = new PatternParser(text, false);
+  parser.parse();
+  return parser.namesSurrogates;
+}
+
 class PatternParser {
+  namesSurrogates = false;
   readonly #text: string;
   readonly #ignoreCase: boolean;
   #at = 0;
@@ -176,12 +187,18 @@ class PatternParser {
         // `[\uD800-\uDBFF\uDC00-\uDFFF]` is two ranges of surrogates, with no pair in it.
         const last = this.#member(first[0]![0] < 0xd800 || first[0]![0] > 0xdfff);
         if (last.length !== 1 || last[0]![1] < first[0]![0]) this.#fail("a bad range");
-        ranges.push([first[0]![0], last[0]![1]]);
+        ranges.push(this.#named(first[0]![0], last[0]![1]));
       } else ranges.push(...first);
     }
     this.#at++;
     // Case is folded first: `[^a]` excludes `A` too.
     return rangeSet(negated ? complement(this.#folded(ranges)) : this.#folded(ranges));
+  }
+
+  /** A range that the pattern spells out. One that goes on past U+FFFF is meant as code points. */
+  #named(low: number, high: number): Range {
+    if (low <= 0xdfff && high >= 0xd800 && high <= 0xffff) this.namesSurrogates = true;
+    return [low, high];
   }
 
   #member(joinsPairs = true): readonly Range[] {
@@ -208,7 +225,7 @@ class PatternParser {
       this.#at += 1 + code[0].length;
       const point = parseInt(code[1] ?? code[2] ?? code[3]!, 16);
       if (point > 0x10ffff) this.#fail("a character beyond U+10FFFF");
-      return [[point, point]];
+      return [this.#named(point, point)];
     }
     const property = /^[pP]\{[A-Za-z_=]+\}/.exec(rest);
     if (property !== null) {

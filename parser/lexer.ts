@@ -1,7 +1,7 @@
 import { checkOptions } from "../_internal/options.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import { POLICY } from "./_options.ts";
-import { LexerDefinitionError, parsePattern } from "./_lexer_pattern.ts";
+import { LexerDefinitionError, namesSurrogates, parsePattern } from "./_lexer_pattern.ts";
 import { buildTable, type DfaTable, type RegexpNode, wideClass } from "./regexp/internal.ts";
 export { LexerDefinitionError } from "./_lexer_pattern.ts";
 
@@ -16,6 +16,8 @@ export interface TokenRule<K extends string = string> {
   /**
    * A regular pattern in ECMAScript's notation with the flag `u`: literals, `.`, sets, `\d \w \s \p{…}`, groups, `|` and
    * repetition. Anchors, look-around, lazy repetition and back-references are refused. A `RegExp` gives its source and its flag `i`.
+   * It matches whole code points even without the flag `u`, so `/[\u0080-\uFFFF]/` does not match an emoji. Such a pattern
+   * gets the warning `GROUNDWORK_SURROGATE_PATTERN`.
    */
   readonly pattern?: string | RegExp;
   /** Text that stands for exactly itself. */
@@ -320,6 +322,14 @@ function patternOf({ name, pattern, literal, ignoreCase }: TokenRule): RegexpNod
     // The other flags do not change what a regular pattern matches.
     const flag = /[sv]/.exec(pattern.flags)?.[0];
     if (flag !== undefined) throw refusal(`the flag '${flag}' is not supported`);
+    if (!pattern.unicode && namesSurrogates(pattern.source)) {
+      warn(
+        "GROUNDWORK_SURROGATE_PATTERN",
+        `The Lexer's rule '${name}' reads ${pattern} as if it had the flag u, so it never matches ` +
+          "half of a character such as an emoji. Add the flag, and write \\u{10000}-\\u{10FFFF} " +
+          "for those characters",
+      );
+    }
     return parsePattern(pattern.source, false, pattern.ignoreCase || ignoreCase);
   }
 
@@ -368,6 +378,12 @@ const MAX_WARNINGS = 100;
 /** A program may make its lexer anew for each text, so each warning is given once. */
 const warnings = new Set<string>();
 
+function warn(code: `GROUNDWORK_${string}`, warning: string): void {
+  if (warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
+  warnings.add(warning);
+  warnOnce(code)(warning);
+}
+
 function checkReachable(entries: readonly Entry[], automaton: DfaTable, refuses: boolean): void {
   const unreachable = findUnreachable(entries, automaton);
   if (unreachable === undefined) return;
@@ -379,10 +395,10 @@ function checkReachable(entries: readonly Entry[], automaton: DfaTable, refuses:
     );
   }
 
-  const warning = `The Lexer's rule '${name}' can never match, since ${reason}`;
-  if (warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
-  warnings.add(warning);
-  warnOnce("GROUNDWORK_UNREACHABLE_RULE")(warning);
+  warn(
+    "GROUNDWORK_UNREACHABLE_RULE",
+    `The Lexer's rule '${name}' can never match, since ${reason}`,
+  );
 }
 
 function compile(

@@ -75,3 +75,24 @@ Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
     assertThrows(() => new Lexer([rule as never]), LexerDefinitionError, "must be a string");
   }
 });
+
+Deno.test("`Lexer` warns of a `RegExp` that needs the halves of a surrogate pair", () => {
+  const warningsOf = (pattern: RegExp | string) => {
+    using warnings = collectWarnings();
+    new Lexer([{ name: "wide", pattern }]);
+    return warnings.messages;
+  };
+  const halves = [/[a-z\u0080-\uFFFF]+/, /[\uD800-\uDBFF][\uDC00-\uDFFF]/, /\uD83D./];
+  for (const pattern of halves) {
+    assertStringIncludes(warningsOf(pattern).join(), `'wide' reads ${pattern} as if`);
+  }
+
+  const whole = [
+    /[\u0080-\uFFFF]/u,
+    "[\\u0080-\\uFFFF]",
+    /\uD83D\uDE42/,
+    /[^a]\S./,
+    /[\u4E00-\u9FFF]/,
+  ];
+  assertEquals(whole.flatMap(warningsOf), []);
+});

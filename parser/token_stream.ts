@@ -1,4 +1,5 @@
 import { checkOptions } from "../_internal/options.ts";
+import { Brackets } from "./_brackets.ts";
 import { POLICY } from "./_options.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import { END_TOKEN, ERROR_TOKEN, type Lexer, TokenBuffer } from "./lexer.ts";
@@ -35,6 +36,19 @@ export interface ErrorDetails {
   /** Advice on how to fix it. */
   help?: string;
 }
+
+/** A finding of the parser, which backtracking may have to undo. */
+interface Report {
+  /** The index of the token that was current. */
+  readonly index: number;
+  readonly isError: boolean;
+  /** False for a repeated error, and for the consequence of an unexpected character. */
+  readonly hasDiagnostic: boolean;
+  /** Whether an attempt began at that token afterwards, so that rewinding to it keeps the report. */
+  precedesAttempt: boolean;
+}
+
+const NOWHERE = -1;
 
 /**
  * A cursor over the tokens of a text with the helpers of a recursive-descent parser: look, accept, expect, and recover.
@@ -75,6 +89,17 @@ export interface ErrorDetails {
  * @category Start here
  */
 export class TokenStream<K extends string = string> {
+  static readonly #INDEX_ACCESSOR: PropertyDescriptor & ThisType<TokenStream> = {
+    configurable: true,
+    enumerable: true,
+    get(): number {
+      return this.#saveIndex();
+    },
+    set(index: number): void {
+      this.#index = index;
+    },
+  };
+
   /** The text that is parsed. */
   readonly source: SourceText;
   /** The lexer that the kinds belong to. */
@@ -86,8 +111,9 @@ export class TokenStream<K extends string = string> {
    * the tokens that may come next.
    */
   readonly completions: Set<K> = new Set();
-  /** Index of the current token. */
-  index = 0;
+  // The constructor makes it an accessor. Its type is a field's, which a subclass may redeclare.
+  /** Index of the current token. Read it before an attempt, to {@linkcode TokenStream.rewind} later. */
+  declare index: number;
   /** Kind of the current token. */
   kind: number;
   /** True between an error and the next {@linkcode TokenStream.synchronize}. */
@@ -102,9 +128,23 @@ export class TokenStream<K extends string = string> {
   readonly #maxDiagnostics: number;
   readonly #closers: Map<number, number> = new Map();
   readonly #describe: (kind: string, text: string) => string;
-  #synchronizedAt = -1;
-  /** The token index at each diagnostic of the parser. */
-  readonly #reportedAt: number[] = [];
+  #position = 0;
+  /** Whether `index` was checked for a subclass's field, which is defined after our constructor. */
+  #ownsIndex = false;
+  #brackets: Brackets | undefined;
+  /** The token at which each recovery has stopped. */
+  readonly #synchronizedAt: number[] = [];
+  readonly #reports: Report[] = [];
+  /** The number of errors among the reports. */
+  #errorCount = 0;
+  /** The number of warnings and notes among the suppressed diagnostics. */
+  #suppressedWarnings = 0;
+  /** The token whose index the parser holds, and may rewind to. It needs no reading to know 0. */
+  #savedAt = 0;
+  /** The saved token, if a recovery has stopped there without moving. */
+  #stalledAt = NOWHERE;
+  /** The report before such a recovery, while `index` was read again but no token was tried. */
+  #undecided: Report | undefined;
   /** Whether the text is lexed, so that findings are the parser's. */
   #reads = false;
 
@@ -119,6 +159,7 @@ export class TokenStream<K extends string = string> {
       pairs: "array",
       describe: "function",
     }, POLICY);
+    Object.defineProperty(this, "index", TokenStream.#INDEX_ACCESSOR);
     this.lexer = lexer;
     this.source = typeof source === "string" ? new SourceText(source) : source;
     this.#maxDiagnostics = options.maxDiagnostics ?? 100;
@@ -135,6 +176,42 @@ export class TokenStream<K extends string = string> {
     this.#reads = true;
   }
 
+  get #index(): number {
+    if (!this.#ownsIndex) this.#claimIndex();
+    return this.#position;
+  }
+
+  set #index(index: number) {
+    if (!this.#ownsIndex) this.#claimIndex();
+    this.#position = index;
+  }
+
+  /** Restores the accessor if a subclass has replaced it with a field, and takes over its value. */
+  #claimIndex(): void {
+    this.#ownsIndex = true;
+    const field = Object.getOwnPropertyDescriptor(this, "index")?.value;
+    if (field === undefined) return;
+
+    this.#position = field;
+    this.#savedAt = field;
+    Object.defineProperty(this, "index", TokenStream.#INDEX_ACCESSOR);
+  }
+
+  /** Returns the index to the parser, which may begin an attempt with it. */
+  #saveIndex(): number {
+    const index = this.#index;
+    if (this.#savedAt === index) return index;
+
+    // A number cannot tell rewind() which reports at this token came before the attempt.
+    this.#savedAt = index;
+    const last = this.#reports.at(-1);
+    if (last?.index === index && !last.precedesAttempt) {
+      last.precedesAttempt = true;
+      if (this.#stalledAt === index) this.#undecided = last;
+    }
+    return index;
+  }
+
   /** Number of tokens, the end token included. */
   get length(): number {
     return this.#length;
@@ -147,21 +224,23 @@ export class TokenStream<K extends string = string> {
 
   /** Start offset of the current token. */
   get start(): number {
-    return this.#starts[this.index]!;
+    return this.#starts[this.#index]!;
   }
 
   /** End offset of the token before the current one; 0 at the beginning. */
   get previousEnd(): number {
-    return this.index === 0 ? 0 : this.#ends[this.index - 1]!;
+    return this.#index === 0 ? 0 : this.#ends[this.#index - 1]!;
   }
 
   /** Kind of the token `offset` places ahead; the end token past the end. */
   peek(offset = 1): number {
-    return this.#kinds[Math.min(this.index + offset, this.#length - 1)]!;
+    this.#undecided = undefined;
+    return this.#kinds[Math.min(this.#index + offset, this.#length - 1)]!;
   }
 
   /** Whether the current token is of this kind. */
   at(name: K): boolean {
+    this.#undecided = undefined;
     if (this.kind === END_TOKEN && !this.panicking) this.completions.add(name);
     return this.kind === this.lexer.kind(name);
   }
@@ -179,12 +258,12 @@ export class TokenStream<K extends string = string> {
    * assertEquals(stream.text(), "42");
    * ```
    */
-  text(index: number = this.index): string {
+  text(index: number = this.#index): string {
     return this.source.text.slice(this.#starts[index]!, this.#ends[index]!);
   }
 
   /** Range of a token. Default: the current one. */
-  span(index: number = this.index): Span {
+  span(index: number = this.#index): Span {
     return { start: this.#starts[index]!, end: this.#ends[index]! };
   }
 
@@ -213,8 +292,8 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   advance(): number {
-    const index = this.index;
-    if (index < this.#length - 1) this.kind = this.#kinds[++this.index]!;
+    const index = this.#index;
+    if (index < this.#length - 1) this.#moveTo(index + 1);
     return index;
   }
 
@@ -272,7 +351,7 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   expectText(name: K, details: ErrorDetails = {}): string | undefined {
-    const { index } = this;
+    const index = this.#index;
     return this.expect(name, details) ? this.text(index) : undefined;
   }
 
@@ -291,7 +370,7 @@ export class TokenStream<K extends string = string> {
    */
   expectEnd(): boolean {
     if (!this.atEnd) this.unexpected("the end of the input");
-    return !this.panicking && this.suppressed === 0 &&
+    return !this.panicking && this.suppressed <= this.#suppressedWarnings &&
       this.diagnostics.every(({ severity }) => severity !== "error");
   }
 
@@ -301,26 +380,52 @@ export class TokenStream<K extends string = string> {
     this.error(`expected ${expected}, found ${found}`, details);
   }
 
-  /** Reports an error and starts panicking; silent while panicking already. */
+  /**
+   * Reports an error and starts panicking; silent while panicking already, and if it repeats the
+   * last diagnostic at the token where recovery has stopped.
+   */
   error(message: string, details: ErrorDetails = {}): void {
     if (this.panicking) return;
     this.panicking = true;
-    if (details.span === undefined && this.#behindError.has(this.index)) return;
     const { code = "syntax", span = this.span(), ...rest } = details;
-    this.report({ severity: "error", code, message, span, ...rest });
+    const diagnostic: Diagnostic = { severity: "error", code, message, span, ...rest };
+    const isConsequence = details.span === undefined && this.#behindError.has(this.#index);
+    if (isConsequence || this.#isRepeated(diagnostic)) {
+      this.#record({ isError: true, hasDiagnostic: false });
+    } else this.report(diagnostic);
+  }
+
+  /** Whether the parser has met the same mistake again because recovery did not skip it. */
+  #isRepeated(diagnostic: Diagnostic): boolean {
+    // At the end of the text, each construct that is still open is a mistake of its own.
+    if (this.atEnd || this.#synchronizedAt.at(-1) !== this.#index) return false;
+
+    const last = this.diagnostics.at(-1);
+    return last?.span?.start === diagnostic.span.start &&
+      JSON.stringify(last) === JSON.stringify(diagnostic);
   }
 
   /** Adds a diagnostic without panicking. */
   report(diagnostic: Diagnostic): void {
-    if (this.#reads) this.#reportedAt.push(this.index);
+    const isError = diagnostic.severity === "error";
+    if (this.#reads) {
+      this.#record({ isError, hasDiagnostic: true });
+      // A report on text that is already consumed ends a construct, as a recovery does.
+      if (diagnostic.span?.start < this.previousEnd) this.#savedAt = NOWHERE;
+    }
+
     if (this.diagnostics.length < this.#maxDiagnostics) this.diagnostics.push(diagnostic);
-    else this.suppressed++;
+    else {
+      this.suppressed++;
+      if (!isError) this.#suppressedWarnings++;
+    }
   }
 
   /**
    * Skips to a place where parsing can go on and stops panicking: before a token of `before`, after
    * one of `after`, or before a closing bracket that was opened outside. Bracketed groups are
-   * skipped whole. To also skip past the brackets that the failed construct left open, pass the
+   * skipped whole, but a bracket that never closes is skipped like any other token, so it hides
+   * nothing. To also skip past the brackets that the failed construct left open, pass the
    * index of its first token as `from`. Consumes at least one token if it is called twice in the
    * same place, unless the text is at its end.
    *
@@ -335,11 +440,15 @@ export class TokenStream<K extends string = string> {
    * assertEquals(stream.text(), "2");
    * ```
    */
-  synchronize(before: readonly K[], after: readonly K[] = [], from: number = this.index): void {
+  synchronize(
+    before: readonly K[],
+    after: readonly K[] = [],
+    from: number = this.#index,
+  ): void {
     this.panicking = false;
     /** The tokens that would close the brackets that the construct has left open. */
     const left: number[] = [];
-    for (let i = from; i < this.index; i++) {
+    for (let i = from; i < this.#index; i++) {
       const kind = this.#kinds[i]!;
       const closer = this.#closers.get(kind);
       if (closer !== undefined) left.push(closer);
@@ -348,40 +457,91 @@ export class TokenStream<K extends string = string> {
     const stops = new Set(before.map((name) => this.lexer.kind(name)));
     const ends = new Set(after.map((name) => this.lexer.kind(name)));
     const closing = new Set(this.#closers.values());
-    const open: number[] = [];
-    if (this.index === this.#synchronizedAt) this.advance();
-    while (!this.atEnd) {
+    if (this.#index === this.#synchronizedAt.at(-1)) this.advance();
+
+    while (!this.atEnd && !stops.has(this.kind)) {
       const kind = this.kind;
-      if (open.length === 0) {
-        if (stops.has(kind)) break;
-        if (ends.has(kind)) {
-          this.advance();
-          break;
-        }
-        if (closing.has(kind)) {
-          const opened = left.lastIndexOf(kind);
-          if (opened < 0) break;
-          left.length = opened;
-        }
-      } else if (kind === open.at(-1)) open.pop();
-      else if (stops.has(kind) && closing.has(kind)) break;
+      if (ends.has(kind)) {
+        this.advance();
+        break;
+      }
+      if (closing.has(kind)) {
+        const opened = left.lastIndexOf(kind);
+        if (opened < 0) break;
+        left.length = opened;
+      }
+
       const closer = this.#closers.get(kind);
-      if (closer !== undefined) open.push(closer);
+      if (closer !== undefined) {
+        this.#brackets ??= new Brackets(this.#kinds.subarray(0, this.#length), this.#closers);
+        const end = this.#brackets.closerOf(this.#index);
+        if (end === undefined) left.push(closer);
+        else if (!this.#skipTo(end, (inner) => stops.has(inner) && closing.has(inner))) break;
+      }
       this.advance();
     }
-    this.#synchronizedAt = this.index;
+    this.#synchronizedAt.push(this.#index);
+    this.#stalledAt = this.#savedAt === this.#index ? this.#index : NOWHERE;
+    this.#savedAt = NOWHERE;
+  }
+
+  /** Moves to the bracket that ends a group. Returns false if an unpaired token stops it before. */
+  #skipTo(end: number, isStop: (kind: number) => boolean): boolean {
+    const open: number[] = [];
+    for (; this.#index < end; this.advance()) {
+      if (this.kind === open.at(-1)) open.pop();
+      else if (isStop(this.kind)) return false;
+      const closer = this.#closers.get(this.kind);
+      if (closer !== undefined) open.push(closer);
+    }
+    return true;
   }
 
   /**
    * Runs a rule, such as that of a statement. If the rule fails, this calls
    * {@linkcode TokenStream.synchronize} and skips past the brackets that the rule left open, so
    * that the mistake is reported once.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, ";2");
+   * stream.recovering(() => stream.expect("number"), [], [";"]);
+   * assertEquals([stream.diagnostics.length, stream.text()], [1, "2"]);
+   * ```
    */
   recovering<T>(rule: () => T, before: readonly K[], after: readonly K[] = []): T {
-    const from = this.index;
-    const result = rule();
-    if (this.panicking) this.synchronize(before, after, from);
-    return result;
+    const from = this.#index;
+    return this.#scoped(() => {
+      const result = rule();
+      if (this.panicking) this.synchronize(before, after, from);
+      return result;
+    });
+  }
+
+  /** Runs a rule whose attempts end with it, apart from the attempts that enclose it. */
+  #scoped<T>(rule: () => T): T {
+    const from = this.#index;
+    const savedAt = this.#savedAt;
+    const reports = this.#reports;
+    const count = reports.length;
+    const last = reports.at(-1);
+    const precededAttempt = last?.precedesAttempt === true;
+    this.#savedAt = NOWHERE;
+    this.#forgetStall();
+    try {
+      return rule();
+    } finally {
+      this.#savedAt = savedAt;
+      this.#forgetStall();
+      if (last !== undefined) last.precedesAttempt = precededAttempt;
+      for (let i = count; i < reports.length && reports[i]!.index === from; i++) {
+        reports[i]!.precedesAttempt = false;
+      }
+    }
   }
 
   /**
@@ -409,7 +569,7 @@ export class TokenStream<K extends string = string> {
   ): boolean {
     if (this.accept(close)) return true;
     for (;;) {
-      const before = this.index;
+      const before = this.#index;
       item();
       if (this.panicking) return false;
       if (this.accept(close)) return true;
@@ -418,25 +578,117 @@ export class TokenStream<K extends string = string> {
         return false;
       }
       if (options.trailing === true && this.accept(close)) return true;
-      if (this.index === before) return false;
+      if (this.#index === before) return false;
     }
   }
 
   /**
-   * Backtracks to an earlier token. Discards the diagnostics from that token on, and leaves panic
-   * mode.
+   * Tries a rule, and backtracks if it fails: if it returns `false` or `undefined`, or reports an
+   * error, even one that it has recovered from. The position, the diagnostics and the panic mode are
+   * then exactly as they were, and the result is `undefined`. Attempts may nest.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * const result = stream.backtracking(() => stream.expect("number") && stream.expect(";"));
+   * assertEquals([result, stream.text(), stream.diagnostics], [undefined, "42", []]);
+   * ```
+   */
+  backtracking<T>(rule: () => T | false | undefined): T | undefined {
+    const index = this.#index;
+    const wasPanicking = this.panicking;
+    const errorCount = this.#errorCount;
+    const reportCount = this.#reports.length;
+    const recoveryCount = this.#synchronizedAt.length;
+
+    // Panic mode would hide the rule's errors.
+    this.panicking = false;
+    const result = this.#scoped(rule);
+    const hasFailed = this.panicking || this.#errorCount > errorCount;
+    this.panicking = wasPanicking;
+    if (!hasFailed && result !== false && result !== undefined) return result;
+
+    this.#moveTo(index);
+    while (this.#reports.length > reportCount) this.#discardReport();
+    this.#synchronizedAt.splice(recoveryCount);
+    return undefined;
+  }
+
+  /**
+   * Backtracks to a token whose {@linkcode TokenStream.index} was read earlier. Discards the
+   * diagnostics that were reported since, and leaves panic mode.
+   *
+   * If the index of one token is read both before and after an error at that token, the number
+   * stands for the first reading, unless the statement with the error ended between the two. A
+   * call of `synchronize()` ends it only if the parser tries a token after the second reading.
+   * {@linkcode TokenStream.backtracking} has no such ambiguity.
+   *
+   * @throws {RangeError} If `index` is negative or ahead of the current token.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42");
+   * const start = stream.index;
+   * if (!(stream.expect("number") && stream.expect(";"))) stream.rewind(start);
+   * assertEquals([stream.text(), stream.diagnostics], ["42", []]);
+   * ```
    */
   rewind(index: number): void {
-    if (index < 0 || index > this.index) {
-      throw new RangeError(`Cannot rewind to token ${index}: the stream is at ${this.index}`);
+    if (index < 0 || index > this.#index) {
+      throw new RangeError(`Cannot rewind to token ${index}: the stream is at ${this.#index}`);
     }
-    this.index = index;
-    this.kind = this.#kinds[index]!;
+
+    // A reading that nothing has followed began no attempt: the number stands for the one before.
+    const undecided = this.#undecided;
+    if (undecided?.index === this.#index && undecided === this.#reports.at(-1)) {
+      undecided.precedesAttempt = false;
+    }
+    this.#forgetStall();
+
+    this.#moveTo(index);
+    this.#savedAt = index;
     this.panicking = false;
-    while (this.#reportedAt.length > 0 && this.#reportedAt.at(-1)! >= index) {
-      this.#reportedAt.pop();
-      if (this.suppressed > 0) this.suppressed--;
-      else this.diagnostics.pop();
+
+    for (let last = this.#reports.at(-1); last !== undefined; last = this.#reports.at(-1)) {
+      if (last.index < index || (last.index === index && last.precedesAttempt)) break;
+      this.#discardReport();
+    }
+    // A recovery that stopped at this very token stays on record, so that the next one moves on.
+    while ((this.#synchronizedAt.at(-1) ?? NOWHERE) > index) this.#synchronizedAt.pop();
+  }
+
+  #forgetStall(): void {
+    this.#stalledAt = NOWHERE;
+    this.#undecided = undefined;
+  }
+
+  #moveTo(index: number): void {
+    this.#index = index;
+    this.kind = this.#kinds[index]!;
+  }
+
+  #record({ isError, hasDiagnostic }: Pick<Report, "isError" | "hasDiagnostic">): void {
+    this.#reports.push({ index: this.#index, isError, hasDiagnostic, precedesAttempt: false });
+    if (isError) this.#errorCount++;
+  }
+
+  #discardReport(): void {
+    const { isError, hasDiagnostic } = this.#reports.pop()!;
+    if (isError) this.#errorCount--;
+    if (!hasDiagnostic) return;
+
+    if (this.suppressed === 0) this.diagnostics.pop();
+    else {
+      this.suppressed--;
+      if (!isError) this.#suppressedWarnings--;
     }
   }
 

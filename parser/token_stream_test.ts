@@ -134,6 +134,143 @@ Deno.test("TokenStream.rewind() forgets the panic and the findings of what was t
   assertThrows(() => stream.rewind(3), RangeError);
 });
 
+const messagesOf = (stream: TokenStream<Kind>) => stream.diagnostics.map(({ message }) => message);
+const expectAll = (stream: TokenStream<Kind>, ...kinds: Kind[]) =>
+  kinds.every((kind) => stream.expect(kind));
+
+/** Tries `word {`, which none of the texts has, and backtracks. */
+function tryBlock(stream: TokenStream<Kind>): void {
+  const start = stream.index;
+  assertEquals(expectAll(stream, "word", "{"), false);
+  stream.rewind(start);
+}
+
+Deno.test("`TokenStream.rewind()` keeps the error of the statement before", () => {
+  for (const isByHand of [false, true]) {
+    const stream = new TokenStream(lexer, "a = b c = d;");
+    const statement = () => {
+      tryBlock(stream);
+      expectAll(stream, "word", "=", "word");
+      tryBlock(stream);
+      stream.expect(";");
+    };
+    while (!stream.atEnd) {
+      if (isByHand) statement();
+      else stream.recovering(statement, ["word"], [";"]);
+      if (stream.panicking) stream.synchronize(["word"], [";"]);
+    }
+    assertEquals([messagesOf(stream), stream.expectEnd()], [["expected ';', found 'c'"], false]);
+  }
+});
+
+Deno.test("`TokenStream.rewind()` keeps an error that the parser has not recovered from", () => {
+  const stream = new TokenStream(lexer, "a b");
+  expectAll(stream, "word", "=");
+  tryBlock(stream);
+  assertEquals(messagesOf(stream), ["expected '=', found 'b'"]);
+});
+
+Deno.test("`TokenStream.rewind()` keeps an error if a token was tried after the recovery", () => {
+  const attempts: ((stream: TokenStream<Kind>) => unknown)[] = [
+    (stream) => stream.accept("{"),
+    (stream) => stream.peek(),
+    (stream) => stream.advance(),
+    (stream) => stream.error("abandoned"),
+  ];
+  for (const attempt of attempts) {
+    const stream = new TokenStream(lexer, "a b");
+    stream.advance();
+    assertEquals(stream.index, 1);
+    if (!stream.expect(";")) stream.synchronize(["word"]);
+
+    const start = stream.index;
+    attempt(stream);
+    stream.rewind(start);
+    assertEquals(messagesOf(stream), ["expected ';', found 'b'"]);
+  }
+});
+
+Deno.test("`TokenStream.rewind()` keeps a report on the token before", () => {
+  const stream = new TokenStream(lexer, "a b");
+  stream.advance();
+  const span = stream.span(stream.index - 1);
+  stream.report({ severity: "warning", code: "unused", message: "unused", span });
+  tryBlock(stream);
+  assertEquals(messagesOf(stream), ["unused"]);
+});
+
+Deno.test("`TokenStream.rewind()` discards an error at the attempt's first token", () => {
+  const stream = new TokenStream(lexer, "a b");
+  stream.advance();
+  const start = stream.index;
+  const attempts = [
+    () => stream.expect("="),
+    () => stream.recovering(() => stream.expect("="), ["word"]),
+  ];
+  for (const attempt of attempts) {
+    attempt();
+    assertEquals([stream.index, stream.diagnostics.length], [start, 1]);
+    stream.recovering(() => stream.index, []);
+    stream.rewind(start);
+    assertEquals(stream.diagnostics, []);
+  }
+});
+
+Deno.test("`TokenStream.rewind()` forgets where the attempt has recovered", () => {
+  const stream = new TokenStream(lexer, "a b");
+  for (const _ of ["abandoned", "kept"]) {
+    stream.rewind(0);
+    stream.recovering(() => expectAll(stream, "word", ";"), ["word"]);
+    assertEquals(stream.text(), "b");
+  }
+});
+
+Deno.test("`TokenStream.backtracking()` returns the rule's result, or restores the stream", () => {
+  const stream = new TokenStream(lexer, "a b ;");
+  expectAll(stream, "word", "=");
+  const rules = [
+    () => stream.accept("word") && stream.accept("="),
+    () => void stream.advance(),
+    () => stream.recovering(() => [stream.expect("{")], [], [";"]),
+  ];
+  for (const rule of rules) {
+    assertEquals(stream.backtracking<unknown>(rule), undefined);
+    assertEquals([stream.text(), stream.panicking], ["b", true]);
+    assertEquals(messagesOf(stream), ["expected '=', found 'b'"]);
+  }
+
+  assertEquals(stream.backtracking(() => stream.expectText("word")), "b");
+  assertEquals([stream.text(), stream.panicking], [";", true]);
+});
+
+Deno.test("`TokenStream.synchronize()` loses one statement to a bracket that never closes", () => {
+  const { done, errors } = assignments("a = = { x; b = c; d = ; e = = { f; } ; g = h;");
+  assertEquals([done, errors.length], [["b", "g"], 3]);
+  assertEquals(assignments("a = = {; b = c;".repeat(20_000)).done.length, 20_000);
+});
+
+Deno.test("`TokenStream.synchronize()` skips a group with another kind of bracket left open", () => {
+  const brackets = new Lexer([..."(){}[];x"].map((name) => ({ name, literal: name })));
+  const restOf = (text: string) => {
+    const stream = new TokenStream(brackets, text, { pairs: [["(", ")"], ["{", "}"], ["[", "]"]] });
+    stream.synchronize([], [";"]);
+    return text.slice(stream.start);
+  };
+  assertEquals(restOf("{(;;};x"), "x");
+  assertEquals(restOf("([);]);x"), "x");
+  assertEquals(restOf("({;};x"), "x");
+  assertEquals(restOf("(x};x"), "};x");
+});
+
+Deno.test("`TokenStream.expectEnd()` accepts any number of warnings", () => {
+  const stream = new TokenStream(lexer, "", { maxDiagnostics: 1 });
+  const details = { code: "style", message: "odd", span: stream.span() };
+  for (const _ of "abc") stream.report({ severity: "warning", ...details });
+  assertEquals(stream.expectEnd(), true);
+  stream.report({ severity: "error", ...details });
+  assertEquals(stream.expectEnd(), false);
+});
+
 Deno.test("TokenStream names a line break, and quotes other tokens on one printable line", () => {
   const lines = new Lexer([
     { name: "newline", pattern: " *\\r?\\n" },

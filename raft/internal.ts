@@ -20,9 +20,7 @@ export { readWalOwner, type WalMetadata, WalReader } from "./storage/wal_reader.
 export { decodeConfChange, encodeConfChange } from "./conf_change.ts";
 export { type Disk, type DiskFile, RealDisk } from "./disk.ts";
 export { RaftError } from "./errors.ts";
-export type { ProposeOptions, RaftNode } from "./node.ts";
 export type { NodeLogEntry, NodeStatus } from "./node_options.ts";
-export type { RpcTransport } from "./rpc_transport.ts";
 export type {
   DurableStateMachine,
   SnapshotPosition,

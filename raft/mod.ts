@@ -42,11 +42,14 @@ export * from "./node.ts";
 export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.ts";
 export type { Outcome, Position } from "./replica/replica.ts";
 export type { RaftRepairReport } from "./storage/remains.ts";
+export * from "./recover_cluster.ts";
 export * from "./repair_log.ts";
+export * from "./restore_backup.ts";
 export * from "./state_machine.ts";
 export * from "./storage.ts";
 export * from "./rpc_transport.ts";
 export * from "./transport.ts";
+export type { TransportTls } from "./transport_tls.ts";
 export * from "./types.ts";
 
 // Types that the signatures above name.

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { captureContext } from "../_internal/async_context.ts";
 import { callSafely } from "../_internal/call_safely.ts";
+import { messageOf } from "../_internal/message_of.ts";
 import { logEntry } from "../_internal/log.ts";
 import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
 import { checkOptions, checkValue, numeric, oneOf } from "../_internal/options.ts";
@@ -15,10 +16,18 @@ import {
 import { outsideTrace } from "../_internal/trace/tracer.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { withAddresses } from "./network/change_addresses.ts";
+import { AddressBook } from "./network/address_book.ts";
+import { checkChange } from "./network/check_change.ts";
+import { encodeBackup } from "./storage/backup_file.ts";
 import { encodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { CONF_CHANGE_TYPES } from "./protocol/conf_change_types.ts";
 import { withAdvice } from "./storage/damage.ts";
-import { Deadline, type LateCode, type OperationOptions } from "./replica/deadline.ts";
+import {
+  Deadline,
+  type LateCode,
+  type OperationOptions,
+  type Settled,
+} from "./replica/deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
 import { inDoubt, RaftError } from "./errors.ts";
 import {
@@ -26,6 +35,8 @@ import {
   encodeError,
   encodeGreeting,
   encodeMessage,
+  encodeProbe,
+  encodeProgress,
   encodeRequest,
   encodeResponse,
   type Frame,
@@ -44,8 +55,11 @@ import {
 } from "./node_options.ts";
 import { INT64, MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
-import { type Outcome, type Position, Replica, type Settled } from "./replica/replica.ts";
-import { exportState, importState, paced } from "./replica/snapshot_stream.ts";
+import { type Outcome, type Position, Replica } from "./replica/replica.ts";
+import { isDurable, lackOf } from "./replica/machine_checks.ts";
+import { SnapshotPacer } from "./replica/snapshot_pacer.ts";
+import { chunksOf, exportState, importState, paced } from "./replica/snapshot_stream.ts";
+import type { DurableStateMachine, SnapshotPosition, StateExport } from "./state_machine.ts";
 import { RpcTransport } from "./rpc_transport.ts";
 import type { Transport } from "./transport.ts";
 import {
@@ -137,6 +151,8 @@ const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
 const SNAPSHOT_RETRY_MS = 500;
 /** The longest that a leader waits for its successor when it is closed, however long elections take. */
 const MAX_HANDOVER_MS = 5000;
+/** The default timeout of the operations that take longer with a larger state. */
+const LONG_TIMEOUT_MS = 60_000;
 
 interface Request {
   to: MemberId;
@@ -162,7 +178,8 @@ interface Request {
  * If `apply()` or `restore()` throws or returns a promise, the member stops. `finished` then
  * rejects with the reason, and so does a `start()` in progress. Its operations reject with a
  * `RaftError` whose `cause` is that reason. An entry that `apply()` refuses by throwing stays in
- * the log, so the cluster comes back only with an `apply()` that accepts it.
+ * the log, so the cluster comes back only with an `apply()` that accepts it. If the program has no
+ * `log` and never uses `finished`, the reason goes to standard error.
  *
  * @example A counter on three members of one process
  * ```ts
@@ -205,9 +222,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly id: MemberId;
   /** The cluster's id. */
   readonly clusterId: bigint;
-  /** Resolves when the node is closed; rejects when it had to stop. */
-  readonly finished: Promise<void>;
   readonly #options: RaftNodeOptions<Result>;
+  /** The state machine, if it has storage of its own. */
+  readonly #durable: DurableStateMachine<Result> | undefined;
+  readonly #pacer: SnapshotPacer | undefined;
   readonly #clock: Clock;
   /** That of `start()`, for the functions in the options. */
   readonly #context = outsideTrace(captureContext);
@@ -220,8 +238,12 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   });
   #replica!: Replica<Result>;
   #identity!: Identity;
-  /** The index of the change that gave each member the address that the transport has. */
-  readonly #addressIndexes = new Map<MemberId, number>();
+  readonly #addressBook: AddressBook;
+  /** The last entry that each member has applied, by its last answer to a probe. */
+  readonly #appliedBy = new Map<MemberId, number>();
+  #wasRemoved = false;
+  /** Whether the program has taken `finished`, and so learns of a failure. */
+  #isWatched = false;
   #timer: Timer | undefined;
   #disk: Disk | undefined;
   #closed = false;
@@ -234,6 +256,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #flushing = false;
   #proposalsSinceIdle = 0;
   readonly #deadlines = new Set<Deadline>();
+  /** Ends each wait of `#pause()`. */
+  readonly #pauses = new Set<() => void>();
   #ticks = 0;
   /** The tick at which each member's last frame arrived. */
   readonly #heardAt = new Map<MemberId, number>();
@@ -248,13 +272,15 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly #leaderWaiters = new Set<() => void>();
 
   private constructor(options: RaftNodeOptions<Result>) {
-    const { id, clusterId = 1n, members, transport } = options;
+    const { id, clusterId = 1n, members, transport, stateMachine, tls } = options;
     this.id = id;
     this.clusterId = clusterId;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
-    this.finished = this.#finish.promise;
-    this.finished.catch(() => {});
+    this.#finish.promise.catch(() => {});
+    if (isDurable(stateMachine)) this.#durable = stateMachine;
+    else this.#pacer = this.#createPacer();
+
     if (transport !== undefined) this.#transport = transport;
     else {
       const listen = members.get(id);
@@ -262,9 +288,27 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         id,
         clusterId,
         ...(listen && { listen }),
-        log: (message) => this.#log("warn", message),
+        ...(tls !== undefined && { tls }),
+        ...(options.log && { log: (message: string) => this.#log("warn", message) }),
       });
     }
+    this.#addressBook = new AddressBook(this.#transport, (...alert) => this.#alert(...alert));
+  }
+
+  #createPacer(): SnapshotPacer {
+    const { heartbeatMs = 50, electionMs = 150 } = this.#options;
+    return new SnapshotPacer({
+      nowMs: () => this.#clock.monotonic(),
+      status: () => this.#replica.status(),
+      handOver: () => {
+        const host = this.#handoverHost();
+        const successor = successorOf(host);
+        if (successor !== undefined) host.transferLeadership(successor);
+        return successor !== undefined;
+      },
+      heartbeatMs,
+      electionMs,
+    });
   }
 
   /**
@@ -302,14 +346,16 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
+    const lack = lackOf(this.#options.stateMachine);
+    if (lack !== undefined) {
+      this.#alert("warn", `${lack}. The member will fail when it needs a missing method`);
+    }
+
     try {
       await this.#open();
       await new Promise<void>((resolve) => this.#identity.start(resolve));
       if (this.#failure !== undefined) throw this.#failure;
-      for (const [id, address] of this.#options.members) {
-        if (address !== "") this.#transport.setAddress(id, address);
-      }
-      this.#addressIndexes.clear();
+      this.#addressBook.begin(this.#options.members);
       this.#rosterChanged();
       await this.#transport.start({
         receive: (from, frame) => this.#receive(from, frame),
@@ -317,6 +363,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         unreachable: (to, unsent) => this.#unreachable(to, unsent),
       });
       if (this.#failure !== undefined) throw this.#failure;
+      const port = this.#transport instanceof RpcTransport ? this.#transport.port : undefined;
+      if (port !== undefined) this.#addressBook.notePort(this.id, port);
     } catch (thrown) {
       // A member that stops meanwhile closes its transport, whose error would hide the cause.
       const error = this.#failure ?? thrown;
@@ -330,10 +378,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#flush();
   }
 
-  /** The leader, where one is known. */
+  /** Resolves when the node is closed; rejects when it had to stop. */
+  get finished(): Promise<void> {
+    this.#isWatched = true;
+    return this.#finish.promise;
+  }
+
+  /** The leader, where one is known. A member that has stopped knows none. */
   get leader(): MemberId | undefined {
     const { lead } = this.#replica.core;
-    return lead === NO_MEMBER ? undefined : lead;
+    const isOutdated = this.#closed && (lead === this.id || this.#failure !== undefined);
+    return lead === NO_MEMBER || isOutdated ? undefined : lead;
   }
 
   /** The current term. */
@@ -341,10 +396,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return this.#replica.core.term;
   }
 
+  /**
+   * Names the history that the log's indexes belong to, and is the same on members that are in
+   * contact. It changes after a restore or a recovery, which use indexes again, so keep it with any
+   * index that leaves the cluster. It also changes when another folder takes the lowest member id.
+   */
+  get epoch(): string {
+    return this.#identity.roster.epoch.toString(16);
+  }
+
   /** Why nothing can be written at the moment, such as a full disk. */
   get diskError(): Error | undefined {
-    const { stateMachine } = this.#options;
-    return this.#replica.diskError ?? ("open" in stateMachine ? stateMachine.diskError : undefined);
+    return this.#replica.diskError ?? this.#durable?.diskError;
   }
 
   /** Whether a member was heard from within the longest election timeout. Only a leader hears from all. */
@@ -382,18 +445,30 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #tick(): void {
     const now = this.#clock.monotonic();
     for (const deadline of this.#deadlines) deadline.poll(now);
+    this.#pacer?.tick(now);
     this.#expireRequests();
     if (++this.#ticks % HANDOVER_TICKS === 0) {
       if (this.leader === this.id) this.#seekBetterLeader();
       this.#identity.save();
       // Whether this member is the odd one out depends on all the others, including those that are silent.
-      if (this.#identity.hasDispute) this.#greetAll();
+      if (this.#identity.hasDispute || this.#mayHaveMissedRemoval()) this.#greetAll();
+      const { leader = this.id } = this;
+      if (leader !== this.id) this.#addressBook.checkLeader(leader);
     }
     // A founder finds out before its first election whether the cluster exists already. It waits
-    // for a heartbeat, since members that start together are not listening yet.
-    const isFounder = this.term === 0 && !this.#options.join;
+    // for a heartbeat, since members that start together are not listening yet. A restored member
+    // asks too: if it was restored with another list, its log may not name the others.
+    const isFounder = this.term === 0 && !this.#options.join || this.#identity.roster.isRestored;
     if (isFounder && this.#ticks === TICKS_PER_HEARTBEAT) this.#greetAll();
-    if (!this.#isListeningFirst()) this.#replica.tick();
+    if (!this.#isListeningFirst()) {
+      this.#replica.tick(this.#identity.replaysPredecessor(this.#replica.core));
+    }
+  }
+
+  /** A voter learns of its removal when it campaigns. A learner would just hear no more. */
+  #mayHaveMissedRemoval(): boolean {
+    if (this.#hasQuorum() || this.#identity.isRemoved) return false;
+    return this.#replica.position.confState.learners.includes(this.id);
   }
 
   /** After its start a member gives the others time to reach it. One does not wait, so a cold start is quick. */
@@ -443,7 +518,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const { leaseReads = false, log } = this.#options;
     const { maxUncommittedBytes = 256 * 2 ** 20, memberContext = etcdMember } = this.#options;
     // A machine with its own storage only has to sync it, so it can afford to keep less of the log in memory.
-    const { snapshotBytes = ("open" in stateMachine ? 8 : 64) * 2 ** 20 } = this.#options;
+    const { snapshotBytes = (this.#durable ? 8 : 64) * 2 ** 20 } = this.#options;
     const directory = dataDir === undefined ? undefined : absolutePath(dataDir);
     const file = directory === undefined ? undefined : new IdentityFile(disk, directory);
     const isLogNew = directory === undefined ||
@@ -476,10 +551,16 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         snapshotBytes,
         catchUpEntries: Math.min(CATCH_UP_ENTRIES, snapshotEntries),
         catchUpBytes: (this.#options.snapshotBytes ?? 2 * CATCH_UP_BYTES) / 2,
+        pacer: this.#pacer,
         send: (message) => {
-          if (message.type === "MsgSnap") this.#sendSnapshot(message);
+          if (message.type === "MsgSnap") this.#sendSnapshot(message, false);
           else this.#outbox.send(message);
         },
+        // The snapshot of a durable machine is only a note, and its export is cheap.
+        sendSavedSnapshot: this.#durable ? undefined : (sent) => this.#sendSnapshot(sent, true),
+        snapshotFailed: (error) =>
+          this.#alert("error", `snapshot() has failed, trying again: ${error.message}`, error),
+        warn: (message) => this.#alert("warn", message),
         failed: (error) => this.#fail(error),
         changed: () => this.#changed(),
         membersChanged: (entry, before, after) => {
@@ -513,6 +594,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       recentTicks: 2 * this.#electionTicks,
       changed: () => this.#rosterChanged(),
       logError: (message) => this.#log("error", message),
+      alert: (message) => this.#alert("error", message),
       stop: (error) => this.#fail(error),
     };
     return new Identity(host, this.#replica.storage, isLogNew);
@@ -526,23 +608,30 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   #rosterChanged(): void {
-    for (const [id, { address, addressIndex }] of this.#identity.roster.seats) {
-      if (addressIndex <= (this.#addressIndexes.get(id) ?? 0)) continue;
-      this.#addressIndexes.set(id, addressIndex);
-      this.#transport.setAddress(id, address);
+    this.#addressBook.follow(this.#identity.roster);
+
+    const { isRemoved } = this.#identity;
+    if (isRemoved !== this.#wasRemoved) this.#announceStatus();
+    // A new member that reuses an id is told of its predecessor's removal.
+    if (isRemoved && !this.#wasRemoved && this.term > 0) {
+      const message = "the member has been removed from its cluster";
+      if (this.#options.onStatus === undefined) this.#alert("warn", message);
+      else this.#log("warn", message);
     }
-    if (!this.#identity.isRemoved) return;
+    this.#wasRemoved = isRemoved;
+    if (!isRemoved) return;
+
     for (const wake of this.#leaderWaiters) wake();
     this.#leaderWaiters.clear();
   }
 
   /** Asks the other members for their rosters. */
   #greetAll(): void {
-    for (const id of this.#knownMembers()) {
-      if (id !== this.id) {
-        this.#transport.send(id, encodeGreeting(this.#identity.stamp, "question"));
-      }
-    }
+    for (const id of this.#knownMembers()) if (id !== this.id) this.#greet(id);
+  }
+
+  #greet(id: MemberId): void {
+    this.#transport.send(id, encodeGreeting(this.#identity.stamp, "question"));
   }
 
   #sendRoster(to: MemberId): void {
@@ -552,16 +641,38 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #fail(error: Error): void {
     if (this.#closed) return;
-    this.#log("error", `the member has stopped: ${error.message}`);
+    const message = `the member has stopped: ${error.message}${this.#replica.failedAt}`;
+    // Until the timer runs, `start()` rejects with the error.
+    const isStarted = this.#timer !== undefined;
+    if (this.#isWatched || !isStarted) this.#log("error", message);
+    else this.#alert("error", message, error);
+
     this.#failure = error;
     this.#stop();
+    if (isStarted) this.#announceStatus();
   }
 
-  async #sendSnapshot(message: Message): Promise<void> {
-    const { to } = message;
+  /** Returns a `MsgSnap` with its data. The current state stands in for a saved snapshot that cannot be read. */
+  async #loadSnapshot(message: Message, isSaved: boolean): Promise<[Message, StateExport]> {
+    const snapshot = message.snapshot!;
+    if (isSaved) {
+      try {
+        return [message, chunksOf(await this.#replica.readSnapshot(snapshot))];
+      } catch (error) {
+        this.#assertOpen();
+        this.#log("warn", `sending the current state instead of a snapshot: ${messageOf(error)}`);
+        message = { ...message, snapshot: { ...snapshot, ...this.#replica.position } };
+      }
+    }
+    return [message, await exportState(this.#options.stateMachine)];
+  }
+
+  async #sendSnapshot(request: Message, isSaved: boolean): Promise<void> {
+    const { to } = request;
     const { signal } = this.#closing;
     try {
-      using state = await exportState(this.#options.stateMachine);
+      const [message, loaded] = await this.#loadSnapshot(request, isSaved);
+      using state = loaded;
       const frame = encodeMessage(message, this.#identity.stamp);
       await this.#transport.sendSnapshot(to, frame, paced(state, signal));
       this.#replica.reportSnapshot(to, true);
@@ -602,6 +713,12 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#options.log?.(logEntry(level, message, {}, this.#clock));
   }
 
+  /** Logs a problem that would otherwise go unnoticed: to standard error, if there is no `log`. */
+  #alert(level: NodeLogEntry["level"], message: string, error?: Error): void {
+    if (this.#options.log !== undefined) return this.#log(level, message);
+    console.error(`Raft member ${this.id.toString(16)}: ${message}`, ...error ? [error] : []);
+  }
+
   /** Calls a function of the options, whose failure only gets into the log. */
   #call(name: string, run: () => unknown): void {
     const report = (error: unknown) => this.#log("error", `${name}() has failed: ${error}`);
@@ -622,9 +739,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       for (const wake of this.#leaderWaiters) wake();
       this.#leaderWaiters.clear();
     }
+    this.#announceStatus();
+  }
+
+  #announceStatus(): void {
     const { onStatus } = this.#options;
     if (onStatus === undefined) return;
-    microtask(() => this.#call("onStatus", () => this.#closed || onStatus(this.status())));
+
+    // Of the calls that are due when the member stops, only the one that tells of that is made.
+    const tellsOfStop = this.#closed && this.#failure !== undefined;
+    microtask(() => {
+      if (tellsOfStop || !this.#closed) this.#call("onStatus", () => onStatus(this.status()));
+    });
   }
 
   /** Nobody knows whether a former leader that is silent has appended what it was sent. */
@@ -676,19 +802,197 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    */
   status(): NodeStatus {
     const { core, applied } = this.#replica;
-    const { state, lead, term, commit, lastIndex, confState, progress } = core.status();
+    const { state, term, commit, lastIndex, confState, progress } = core.status();
+    const members = membersOf(confState);
     return {
       id: this.id,
-      role: ROLES[state],
-      leader: lead === NO_MEMBER ? undefined : lead,
+      state: this.#state,
+      error: this.#failure,
+      role: this.#closed ? "follower" : ROLES[state],
+      leader: this.leader,
       term,
       commit,
       applied,
       lastIndex,
+      snapshotIndex: this.#replica.storage.snapshot()!.index,
       members: confState,
-      progress: new Map(Array.from(progress, ([id, { match }]) => [id, match])),
+      addresses: new Map([...this.#addressBook.addresses].filter(([id]) => members.includes(id))),
+      progress: new Map(this.#closed ? [] : Array.from(progress, ([id, { match }]) => [id, match])),
       diskError: this.diskError,
     };
+  }
+
+  get #state(): NodeStatus["state"] {
+    if (this.#failure !== undefined) return "stopped";
+    if (this.#closed) return "closed";
+    return this.#identity.isRemoved ? "removed" : "running";
+  }
+
+  /**
+   * Resolves to the leader's id as soon as this member knows one. Rejects with a `RaftError`:
+   * `no_leader` after `timeoutMs`, `closed` or `removed`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const members = new Map([[1n, ""]]);
+   * const transport = new MemoryNetwork().transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * assertEquals(await node.waitForLeader(), 1n);
+   * ```
+   */
+  async waitForLeader(options: OperationOptions = {}): Promise<MemberId> {
+    options = checkOptions("RaftNode.waitForLeader()", options, OPERATION_RULES, POLICY);
+    this.#assertOpen();
+    this.#assertMember();
+    using deadline = this.#explained("RaftNode.waitForLeader()", this.#deadline(options));
+    return await this.#findLeader(deadline);
+  }
+
+  /**
+   * Resolves when a member, such as a new learner, has applied all that was committed before the
+   * call. Any member can wait for any other. `timeoutMs` is 60,000 by default.
+   *
+   * Rejects with a `RaftError`: `invalid_argument` if the id is not a member's, `timeout`,
+   * `no_leader`, `closed` or `removed`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const members = new Map([[1n, ""]]);
+   * const transport = new MemoryNetwork().transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * const { index } = await node.propose(Uint8Array.of(7));
+   * await node.waitForCatchUp(1n);
+   * assertEquals(node.status().applied, index);
+   * ```
+   */
+  async waitForCatchUp(id: MemberId, options: OperationOptions = {}): Promise<void> {
+    checkValue("RaftNode.waitForCatchUp()", "id", id, MEMBER_ID, POLICY);
+    using deadline = this.#longDeadline("RaftNode.waitForCatchUp()", options);
+    const index = await this.#read(deadline);
+    this.#appliedBy.delete(id);
+    if (id !== this.id) {
+      deadline.progress = () => describeCatchUp(id, this.#appliedBy.get(id), index);
+    }
+
+    for (let ticks = 0; id !== this.id && (this.#appliedBy.get(id) ?? 0) < index; ticks++) {
+      this.#assertOpen();
+      this.#assertMember();
+      if (!membersOf(this.#replica.position.confState).includes(id)) {
+        const reason = `Cannot wait for ${id.toString(16)}: it is not a member`;
+        throw new RaftError("invalid_argument", reason);
+      }
+      if (ticks % TICKS_PER_HEARTBEAT === 0) this.#transport.send(id, encodeProbe());
+      await this.#pause(deadline, "timeout");
+    }
+  }
+
+  /**
+   * Saves a snapshot of all that this member has applied, so that a restart replays none of it.
+   * From then on it sends the snapshot, and not those entries, to any member that lacks them.
+   * A leader whose last snapshot blocked it for about `electionMs` hands over first. `timeoutMs` is
+   * 60,000 by default.
+   *
+   * Rejects with the error of the state machine's `snapshot()`, or with a `RaftError`: `disk`,
+   * `timeout` or `closed`.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const members = new Map([[1n, ""]]);
+   * const transport = new MemoryNetwork().transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * const { index } = await node.propose(Uint8Array.of(7));
+   * assertEquals((await node.snapshot()).index, index);
+   * ```
+   */
+  async snapshot(options: OperationOptions = {}): Promise<SnapshotPosition> {
+    using deadline = this.#longDeadline("RaftNode.snapshot()", options);
+    const position = await this.#snapshot(deadline);
+    this.#replica.dropEntries(position.index);
+    return position;
+  }
+
+  #snapshot(deadline: Deadline): Promise<SnapshotPosition> {
+    deadline.progress = () => {
+      const { applied, snapshotIndex, diskError } = this.status();
+      const cause = diskError === undefined ? "" : `. It cannot write: ${diskError.message}`;
+      return `it has applied entry ${applied}, and its newest saved snapshot is of entry ` +
+        `${snapshotIndex}${cause}`;
+    };
+    return deadline.wait<SnapshotPosition>((settled) => {
+      // The caller may be the state machine itself, in the middle of a batch.
+      microtask(() => this.#replica.snapshot((error, at) => settled(error as RaftError, at)));
+    }, "timeout");
+  }
+
+  /**
+   * Returns a backup with all that was committed before the call, for {@linkcode restoreBackup}.
+   * It needs a quorum. Read the stream to its end, or cancel it. `timeoutMs` is 60,000 by default,
+   * and does not cover the reading.
+   *
+   * Rejects like {@linkcode readIndex} and {@linkcode snapshot}.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork, RaftNode } from "@groundwork/std/raft";
+   *
+   * const stateMachine = { apply: () => [], snapshot: () => new Uint8Array(), restore() {} };
+   * const members = new Map([[1n, ""]]);
+   * const transport = new MemoryNetwork().transport(1n);
+   * await using node = await RaftNode.start({ id: 1n, members, stateMachine, transport });
+   *
+   * await Deno.writeFile(await Deno.makeTempFile(), await node.backup());
+   * ```
+   */
+  async backup(options: OperationOptions = {}): Promise<ReadableStream<Uint8Array>> {
+    using deadline = this.#longDeadline("RaftNode.backup()", options);
+    await this.#read(deadline);
+    if (this.#durable !== undefined) {
+      this.#assertOpen();
+      return encodeBackup(
+        { ...this.#replica.position, isDurable: true },
+        this.#durable.exportState(),
+      );
+    }
+
+    await this.#snapshot(deadline);
+    const newest = this.#replica.storage.snapshot()!;
+    const data = await this.#replica.readSnapshot(newest);
+    return encodeBackup({ ...newest, isDurable: false }, chunksOf(data));
+  }
+
+  #longDeadline(owner: string, options: OperationOptions): Deadline {
+    options = checkOptions(owner, options, OPERATION_RULES, POLICY);
+    this.#assertOpen();
+    const timeoutMs = options.timeoutMs ?? LONG_TIMEOUT_MS;
+    return this.#explained(owner, this.#deadline({ ...options, timeoutMs }));
+  }
+
+  /** Makes a timeout name the operation and this member. Later steps replace the `progress`. */
+  #explained(owner: string, deadline: Deadline): Deadline {
+    deadline.subject = `${owner} on member ${this.id.toString(16)}`;
+    deadline.progress = () => {
+      const { leader, applied } = this.status();
+      const view = leader === undefined
+        ? "it knows no leader"
+        : `it waits for leader ${leader.toString(16)}`;
+      return `${view}, and has applied entry ${applied}`;
+    };
+    return deadline;
   }
 
   /**
@@ -740,8 +1044,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * new ones.
    *
    * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of
-   * range or a new voter whose address the transport lacks; and with `invalid_change` where the
-   * change does not fit.
+   * range, a malformed address or a new voter whose address the transport lacks; and with
+   * `invalid_change` where the change does not fit. That includes a voter at the address of another
+   * running member, and the removal or update of an id that is not a member. A removal may be repeated.
    *
    * Start new voters first. After `outcome_unknown`, keep the old voters running until
    * `status().members` shows the new `voters` and no `votersOutgoing`.
@@ -789,6 +1094,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         encodeConfChange({ transition: "ConfChangeTransitionAuto", changes, context }),
       ];
     using deadline = this.#deadline(options);
+    const checking = checkChange(changes, {
+      confState: () => this.#replica.position.confState,
+      // A transport of the program's own may reach several members through one address.
+      addresses: () =>
+        this.#transport instanceof RpcTransport ? this.#addressBook.addresses : new Map(),
+      wasRemoved: (id) => this.#identity.roster.seats.get(id)?.isRemoved ?? false,
+      catchUp: () => this.#read(deadline),
+      isRunning: (id) => this.#isRunning(id, deadline),
+    });
+    if (checking !== undefined) await checking;
+
     const { index, term } = await this.#propose(
       type,
       withAddresses(data, changes),
@@ -805,12 +1121,26 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** A voter that cannot be reached could cost the majority that is needed to remove it again. */
   #assertReachable({ type, nodeId, address }: MemberChange): void {
+    if (address !== undefined) this.#addressBook.check(address);
     if (type !== "ConfChangeAddNode" || address !== undefined || nodeId === this.id) return;
     if (this.#transport.hasAddress?.(nodeId) ?? true) return;
 
     const reason = `Cannot make member ${nodeId.toString(16)} a voter: its address is not known. ` +
       'Give the change an "address"';
     throw new RaftError("invalid_argument", reason);
+  }
+
+  /** Whether a member answers within the longest election timeout. */
+  async #isRunning(id: MemberId, deadline: Deadline): Promise<boolean> {
+    if (id === this.id) return true;
+
+    const askedAt = this.#ticks;
+    for (let ticks = 0; ticks <= 2 * this.#electionTicks && !this.#closed; ticks++) {
+      if ((this.#heardAt.get(id) ?? -Infinity) > askedAt) return true;
+      if (ticks % TICKS_PER_HEARTBEAT === 0) this.#greet(id);
+      await this.#pause(deadline, "timeout");
+    }
+    return false;
   }
 
   /** Whether joint consensus is over, for good. */
@@ -829,12 +1159,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return new Deadline(options, this.#deadlines, this.#clock.monotonic());
   }
 
-  /** Waits for the length of a tick. */
+  /** Waits for the length of a tick, or until the member stops. */
   #pause(deadline: Deadline, lateCode: LateCode): Promise<void> {
-    return deadline.wait<void>(
-      (settled) => void systemClock.after(this.#tickMs, () => settled(undefined)),
-      lateCode,
-    );
+    return deadline.wait<void>((settled) => {
+      const end = () => {
+        timer.cancel();
+        this.#pauses.delete(end);
+        settled(undefined);
+      };
+      const timer = systemClock.after(this.#tickMs, end);
+      this.#pauses.add(end);
+    }, lateCode);
   }
 
   async #propose(
@@ -921,7 +1256,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #closedError(): RaftError {
     const cause = this.#failure;
     if (cause === undefined) return new RaftError("closed", "The node is closed");
-    return new RaftError("closed", `The member has stopped: ${cause.message}`, { cause });
+    const reason = `The member has stopped: ${cause.message}${this.#replica?.failedAt ?? ""}`;
+    return new RaftError("closed", reason, { cause });
   }
 
   #assertMember(): void {
@@ -958,12 +1294,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const now = this.#clock.monotonic();
     if (now - this.#freshAt < (options.maxStalenessMs ?? 0)) return this.#replica.applied;
     using deadline = new Deadline(options, this.#deadlines, now);
-    const index = await deadline.wait<number>((settled) => {
+    const index = await this.#read(deadline);
+    this.#freshAt = Math.max(this.#freshAt, now);
+    return index;
+  }
+
+  #read(deadline: Deadline): Promise<number> {
+    this.#assertOpen();
+    this.#assertMember();
+    return deadline.wait<number>((settled) => {
       this.#replica.read(settled);
       this.#flush();
     }, this.#replica.core.lead === NO_MEMBER ? "no_leader" : "timeout");
-    this.#freshAt = Math.max(this.#freshAt, now);
-    return index;
   }
 
   /** Sends bytes to a member, by default the leader, and gives the answer of its `onRequest`. */
@@ -1056,6 +1398,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           this.#replica.step(frame.message);
         }
         return;
+      case "probe":
+        return this.#transport.send(from, encodeProgress(this.#replica.applied));
+      case "progress":
+        return void this.#appliedBy.set(from, frame.applied);
       case "response":
         return this.#settleRequest(frame.id, undefined, frame.data);
       case "error":
@@ -1114,7 +1460,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * nor kept after a restart.
    */
   setAddress(id: MemberId, address: string | undefined): void {
-    this.#transport.setAddress(id, address);
+    this.#addressBook.set(id, address);
   }
 
   /**
@@ -1172,8 +1518,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   resign(): Promise<void> | undefined {
     if (this.#closed || this.#resigning !== undefined) return this.#resigning;
 
+    const host = this.#handoverHost();
+    if (successorOf(host) !== undefined) this.#resigning = handOver(host);
+    // A leader that has just removed itself lets the news of that leave.
+    else if (this.#identity.isRemoved) {
+      this.#resigning = sleep(Math.min(host.heartbeatMs, host.timeoutMs));
+    }
+    return this.#resigning;
+  }
+
+  #handoverHost(): HandoverHost {
     const { heartbeatMs = 50, electionMs = 150 } = this.#options;
-    const host: HandoverHost = {
+    return {
       status: () => this.#replica.status(),
       isActive: (id) => this.isActive(id),
       isPreferredLeader: (id) => this.#isPreferredLeader(id),
@@ -1186,12 +1542,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       heartbeatMs,
       timeoutMs: Math.min(2 * electionMs, MAX_HANDOVER_MS),
     };
-    if (successorOf(host) !== undefined) this.#resigning = handOver(host);
-    // A leader that has just removed itself lets the news of that leave.
-    else if (this.#identity.isRemoved) {
-      this.#resigning = sleep(Math.min(heartbeatMs, host.timeoutMs));
-    }
-    return this.#resigning;
   }
 
   /**
@@ -1225,7 +1575,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   async #stop(): Promise<void> {
-    if (this.#closed) return await this.finished.catch(() => {});
+    if (this.#closed) return await this.#finish.promise.catch(() => {});
     this.#closed = true;
     this.#timer?.cancel();
     const reason = this.#closedError();
@@ -1234,15 +1584,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     }
     for (const wake of this.#leaderWaiters) wake();
     this.#closing.abort(reason);
+    for (const end of this.#pauses) end();
     // There is none after a start that failed.
     this.#replica?.stop(reason);
     this.#outbox.flush();
     await this.#transport.close();
     await this.#identity?.close();
     await this.#importing?.catch(() => {});
-    const { stateMachine } = this.#options;
-    if ("open" in stateMachine) {
-      await (async () => await stateMachine.close())().catch((error) => this.#failure ??= error);
+    if (this.#durable !== undefined) {
+      await (async () => await this.#durable!.close?.())().catch((error) =>
+        this.#failure ??= error
+      );
     }
     await this.#disk?.idle?.();
     if (this.#failure === undefined) this.#finish.resolve();
@@ -1261,6 +1613,13 @@ function refuseLostLog(disk: Disk, directory: string | undefined): void {
   // The inventory names the segment.
   if (disk.list(`${directory}/member/wal`).includes(INVENTORY_FILE)) return;
   throw new RaftError("corrupted", `Cannot read ${directory}/member/wal: the log is missing`);
+}
+
+function describeCatchUp(id: MemberId, applied: number | undefined, index: number): string {
+  const member = `member ${id.toString(16)}`;
+  if (applied !== undefined) return `${member} has applied entry ${applied} of ${index}`;
+  return `${member} has not said whether it has applied entry ${index}. It is down, cannot be ` +
+    "reached, or runs a release before 0.6.0";
 }
 
 function diskFullError(): RaftError {

@@ -6,6 +6,7 @@ import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
 import type { Transport } from "./transport.ts";
+import type { TransportTls } from "./transport_tls.ts";
 import type { ConfState, MemberId } from "./types.ts";
 
 /**
@@ -16,7 +17,17 @@ import type { ConfState, MemberId } from "./types.ts";
 export interface NodeStatus {
   /** Its id. */
   id: MemberId;
-  /** Its role. A pre-candidate asks whether it could win before it starts a term. */
+  /**
+   * Whether it can serve. One that is `removed` from its cluster runs until you close it, but refuses
+   * reads and writes. One that is `stopped` has failed.
+   */
+  state: "running" | "removed" | "stopped" | "closed";
+  /** Why it has stopped. */
+  error: Error | undefined;
+  /**
+   * Its role. A pre-candidate asks whether it could win before it starts a term. A member that is
+   * stopped or closed is a follower.
+   */
   role: "leader" | "follower" | "pre_candidate" | "candidate";
   /** The leader, where one is known. */
   leader: MemberId | undefined;
@@ -28,9 +39,13 @@ export interface NodeStatus {
   applied: number;
   /** The last entry of its log. */
   lastIndex: number;
+  /** The last entry that its newest snapshot covers, or 0. */
+  snapshotIndex: number;
   /** The members. */
   members: ConfState;
-  /** The last entry that each of the others has, in the eyes of the leader; empty elsewhere. */
+  /** The address of each member for which this one knows any. */
+  addresses: ReadonlyMap<MemberId, string>;
+  /** On the leader, the last entry that each member has, itself included. Empty elsewhere. */
   progress: ReadonlyMap<MemberId, number>;
   /** Why nothing can be written at the moment, such as a full disk. */
   diskError: Error | undefined;
@@ -64,7 +79,7 @@ export interface RaftNodeOptions<Result> {
   members: ReadonlyMap<MemberId, string>;
   /**
    * Joins an existing group instead of creating one. The group must add this member with
-   * `changeMembership()`. Default: false.
+   * `changeMembership()`, and `members` must list the present members too. Default: false.
    */
   join?: boolean;
   /** Members of other clusters are refused. Default: 1. */
@@ -84,10 +99,14 @@ export interface RaftNodeOptions<Result> {
    * value. Default: 150.
    */
   electionMs?: number;
-  /** Entries between snapshots. Default: 10,000. */
+  /**
+   * The least number of entries between snapshots. A snapshot also waits until those entries have
+   * as many bytes as the last snapshot had. Default: 10,000.
+   */
   snapshotEntries?: number;
   /**
-   * The bytes of proposals that trigger a snapshot, even before `snapshotEntries` is reached.
+   * The bytes of proposals that trigger a snapshot, even before `snapshotEntries` is reached. It
+   * too waits for as many bytes as the last snapshot had.
    * Default: 64 MiB, or 8 MiB for a `DurableStateMachine`.
    */
   snapshotBytes?: number;
@@ -108,6 +127,8 @@ export interface RaftNodeOptions<Result> {
   isPreferredLeader?: (id: MemberId) => boolean;
   /** Carries messages. Default: an {@linkcode RpcTransport} at the member's own address. */
   transport?: Transport;
+  /** Mutual TLS for the default transport. @default {no TLS} */
+  tls?: TransportTls;
   /** Writes files. Default: the machine's disk. */
   disk?: Disk;
   /**
@@ -117,9 +138,9 @@ export interface RaftNodeOptions<Result> {
   memberContext?: (id: MemberId, address: string) => Uint8Array;
   /** Responds to other members' `ask()`. @default {requests are refused} */
   onRequest?: (data: Uint8Array, from: MemberId) => Uint8Array | Promise<Uint8Array>;
-  /** Called when role, term or leader changed. @default {none} */
+  /** Called when the role, the term or the leader changes, and when the member stops or is removed. @default {none} */
   onStatus?: (status: NodeStatus) => void;
-  /** Receives diagnostic log entries. @default {nothing is logged} */
+  /** Receives diagnostic log entries. @default {only problems that nothing else reports go to standard error} */
   log?: (entry: NodeLogEntry) => void;
   /** Drives heartbeats, elections and timeouts, and dates the log. Default: the system's clock. */
   clock?: Clock;
@@ -141,6 +162,8 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   leaseReads: truthy,
   isPreferredLeader: "function",
   transport: "object",
+  // The transport checks it, so that `null` is refused and does not mean plain text.
+  tls: "any",
   disk: "object",
   memberContext: "function",
   onRequest: "function",
@@ -157,6 +180,9 @@ export function checkNodeOptions<Result>(given: RaftNodeOptions<Result>): RaftNo
   const policy = requiring("id", "members", "stateMachine");
   const options = checkOptions("RaftNode.start()", given, RULES, policy);
   const { id, members, join, heartbeatMs = 50, electionMs = 150 } = options;
+  if (options.tls !== undefined && options.transport !== undefined) {
+    invalid("tls is for the default transport; give it to your RpcTransport instead");
+  }
   if (!join && !members.has(id)) invalid(`member ${id} is not among the members`);
   if (electionMs < 2 * heartbeatMs) {
     invalid(`electionMs (${electionMs}) must be at least twice heartbeatMs (${heartbeatMs})`);

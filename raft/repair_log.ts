@@ -1,4 +1,5 @@
 import { promisify } from "node:util";
+import { commandLine } from "../_internal/cli/command_name.ts";
 import { checkOptions, checkValue, integer } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { unlessDamaged } from "./storage/damage.ts";
@@ -89,7 +90,14 @@ export async function repairLog(
   const members = membersAfter(snapshot, entries);
   const seats = unlessDamaged(() => new IdentityFile(disk, dataDir).read())?.roster.seats ?? [];
   const count = Math.max(members.size, [...seats].filter(([, seat]) => !seat.isRemoved).length);
-  if (count > 1) throw notAlone(dataDir, count);
+  if (count > 1) {
+    const command = `${commandLine("raft recover")} ${dataDir}`;
+    throw notAlone(
+      dataDir,
+      count,
+      `. If the cluster has lost its quorum for good, run "${command}"`,
+    );
+  }
 
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0;
   const term = Math.max(remains.term, entries.at(-1)?.term ?? snapshot?.term ?? 0) + 1;

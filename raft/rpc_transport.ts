@@ -10,10 +10,12 @@ import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts
 import { microtask } from "../_internal/time.ts";
 import { RpcServer, type RpcStream, StreamRpcClient } from "../rpc/core/internal.ts";
 import { PeerLink } from "./network/peer_link.ts";
+import { TlsDialer } from "./network/tls_dialer.ts";
 import { parseAddress } from "./network/address.ts";
 import { INT64, MEMBER_ID, POLICY, requiring } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import type { Transport, TransportHandler } from "./transport.ts";
+import { checkTransportTls, type TransportTls } from "./transport_tls.ts";
 import type { MemberId } from "./types.ts";
 
 /** The version of the protocol between members. A member that names none has version 1. */
@@ -68,9 +70,20 @@ export interface RpcTransportOptions {
    * @default {each limit's own default}
    */
   limits?: Partial<TransportLimits>;
-  /** Opens a connection, for TLS or tests. Default: TCP or a Unix socket, by the address. */
+  /**
+   * Encrypts the connections, and admits only peers with a certificate. It does not cover those of
+   * `connect` and `accept()`.
+   *
+   * @default {no TLS}
+   */
+  tls?: TransportTls;
+  /** Opens a connection, for a tunnel or tests. Default: TCP or a Unix socket, by the address. */
   connect?: (address: string) => Promise<RpcStream>;
-  /** Takes a line when a member cannot be reached. @default {nothing is logged} */
+  /**
+   * Takes a line when a member cannot be reached.
+   *
+   * @default {lasting failures of TLS go to standard error, and nothing else is logged}
+   */
   log?: (text: string) => void;
 }
 
@@ -79,6 +92,8 @@ const RULES: OptionRules<RpcTransportOptions> = {
   clusterId: INT64,
   listen: "string",
   limits: "object",
+  // Checked by itself, so that `null` is refused and does not mean plain text.
+  tls: "any",
   connect: "function",
   log: "log",
 };
@@ -124,6 +139,8 @@ function placeOf(address: string): Address {
 export class RpcTransport implements Transport {
   readonly #options: RpcTransportOptions;
   readonly #limits: TransportLimits;
+  readonly #tls: TransportTls | undefined;
+  readonly #tlsDialer: TlsDialer | undefined;
   readonly #links = new Map<MemberId, PeerLink>();
   /** The members without an address that have been logged. */
   readonly #missing = new Set<MemberId>();
@@ -133,7 +150,11 @@ export class RpcTransport implements Transport {
   /** Makes a transport that does nothing until it is started. */
   constructor(options: RpcTransportOptions) {
     this.#options = checkOptions("RpcTransport", options, RULES, requiring("id", "clusterId"));
-    const { limits = {} } = this.#options;
+    const { limits = {}, tls } = this.#options;
+    this.#tls = tls === undefined ? undefined : checkTransportTls(tls);
+    if (this.#tls !== undefined && this.#options.connect === undefined) {
+      this.#tlsDialer = new TlsDialer(this.#tls, (message) => this.#alert(message));
+    }
     this.#limits = {
       ...DEFAULT_TRANSPORT_LIMITS,
       ...defined(checkOptions("RpcTransport({ limits })", limits, LIMIT_RULES, POLICY)),
@@ -141,6 +162,12 @@ export class RpcTransport implements Transport {
     this.#server = new RpcServer({
       limits: { messageBytes: 2 * this.#limits.maxQueuedBytes, keepAliveMs: KEEP_ALIVE_MS },
     });
+  }
+
+  #alert(message: string): void {
+    const { id, log } = this.#options;
+    if (log !== undefined) log(message);
+    else console.error(`Raft member ${id.toString(16)}: ${message}`);
   }
 
   /** The port it listens on. */
@@ -161,7 +188,9 @@ export class RpcTransport implements Transport {
         handler.receiveSnapshot(this.#senderOf(route), frame, chunks),
     });
     const { listen } = this.#options;
-    if (listen !== undefined) await this.#server.listen(placeOf(listen));
+    const own = this.#tls;
+    const tls = own && { cert: own.cert, key: own.key, authorities: own.caCerts };
+    if (listen !== undefined) await this.#server.listen({ ...placeOf(listen), ...tls && { tls } });
   }
 
   /** Throws unless a call is meant for this member. */
@@ -201,6 +230,11 @@ export class RpcTransport implements Transport {
     return this.#links.has(id);
   }
 
+  /** Throws a `RaftError` (`invalid_argument`) for an address that cannot be dialled, unless `connect` is given. */
+  checkAddress(address: string): void {
+    if (this.#options.connect === undefined) placeOf(address);
+  }
+
   /** Says where a member is; `undefined` for one that has left. */
   setAddress(id: MemberId, address: string | undefined): void {
     const known = this.#links.get(id);
@@ -224,14 +258,34 @@ export class RpcTransport implements Transport {
     use: (client: StreamRpcClient) => Promise<unknown>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { connect = () => dial(placeOf(address)) } = this.#options;
-    await using client = await StreamRpcClient.over(() => connect(address), {
-      connectTimeoutMs: CONNECT_TIMEOUT_MS,
-      keepAliveMs: KEEP_ALIVE_MS,
-      signal,
-    });
-    await client.call("Raft.hello", [this.#routeTo(to)]);
-    await use(client);
+    const { connect = () => this.#dial(address) } = this.#options;
+    let isUnanswered = false;
+    const open = async () => {
+      const stream = await connect(address);
+      isUnanswered = true;
+      return stream;
+    };
+
+    try {
+      await using client = await StreamRpcClient.over(open, {
+        connectTimeoutMs: CONNECT_TIMEOUT_MS,
+        keepAliveMs: KEEP_ALIVE_MS,
+        signal,
+      });
+      await client.call("Raft.hello", [this.#routeTo(to)]);
+      isUnanswered = false;
+      this.#tlsDialer?.forget(address);
+      await use(client);
+    } catch (error) {
+      const isDropped = isUnanswered && (error as { code?: string }).code === "unavailable";
+      if (isDropped && !signal.aborted) this.#tlsDialer?.noteDropped(address);
+      throw error;
+    }
+  }
+
+  #dial(address: string): Promise<RpcStream> {
+    const place = placeOf(address);
+    return this.#tlsDialer?.dial(address, place) ?? dial(place);
   }
 
   /** Sends a frame, if the member can be reached. */

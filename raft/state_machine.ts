@@ -17,7 +17,8 @@ export interface SnapshotPosition {
 /**
  * The replicated state. All members apply the same entries in the same order, so `apply` may depend
  * on nothing else: put times and random values in the proposal. Calls never overlap. An exception
- * stops the member, since it would differ from the others.
+ * in `apply()` or `restore()` stops the member, since it would differ from the others. Your class
+ * may have any other methods and fields.
  *
  * @category Start here
  */
@@ -26,14 +27,17 @@ export interface StateMachine<Result = unknown> {
    * Applies committed proposals, and gives a result for each. Their `index` rises, with gaps: some
    * entries of the log are not proposals. It must be synchronous, like `restore()`: a promise stops the member.
    * It may keep an entry's `data`, but must not change it, since the log shares it.
+   *
+   * Too few results stop the member, except none: then each result is `undefined`. Extra results
+   * are ignored, with one warning.
    */
   apply(entries: readonly Entry[]): readonly Result[];
   /** Called in the order of the log when a change of membership has come into force. */
   changeMembership?(change: ConfChange, at: SnapshotPosition): void;
   /**
    * Encodes the whole state after the last `apply()`. Later calls of `apply()` must not affect the
-   * result, so an asynchronous implementation must first copy or freeze the state. It is also
-   * called for each member that is too far behind to catch up from the log.
+   * result, so an asynchronous implementation must first copy or freeze the state. If it throws
+   * or rejects, the member goes on and calls it again later.
    */
   snapshot(): Uint8Array | Promise<Uint8Array>;
   /** Replaces the whole state, at the start or when the member has fallen too far behind. */
@@ -53,6 +57,8 @@ export interface StateExport extends Iterable<Uint8Array>, Disposable {}
  * choice. It may be ahead of the log, after a start or an import: it keeps the index of its last entry with the state,
  * and `apply()` and `changeMembership()` pass over entries up to there.
  *
+ * An object counts as one if it has all the required methods, or has `open()` and lacks `restore()`.
+ *
  * @category Members and state machines
  */
 export interface DurableStateMachine<Result = unknown>
@@ -61,7 +67,10 @@ export interface DurableStateMachine<Result = unknown>
   readonly diskError?: Error | undefined;
   /** Opens the storage. Rejects if the state is older than the log's last snapshot, or exists though the log is new. */
   open(log: { snapshot: Snapshot | undefined; isNew: boolean }): Promise<void>;
-  /** Makes all that was applied durable, so that the log before it can go. Resolves to the snapshot's data. */
+  /**
+   * Makes all that was applied durable, so that the log before it can go. Resolves to the snapshot's
+   * data. A rejection stops the member, as a failed `fsync` does.
+   */
   snapshot(): Promise<Uint8Array>;
   /** Freezes the state for another member. Entries are applied while the chunks are read. */
   exportState(): StateExport;

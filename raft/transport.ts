@@ -1,6 +1,10 @@
 import { callSafely } from "../_internal/call_safely.ts";
+import { checkOptions, checkValue, type CustomRule } from "../_internal/options.ts";
+import { Random } from "../_internal/random.ts";
 import { immediate } from "../_internal/time.ts";
 import { kindOf } from "./network/frames.ts";
+import { SlowLink } from "./network/slow_link.ts";
+import { MEMBER_ID, POLICY } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import type { MemberId } from "./types.ts";
 
@@ -38,12 +42,42 @@ export interface Transport {
   setAddress(id: MemberId, address: string | undefined): void;
   /** Whether it is known where a member is. A transport that needs no addresses leaves this out. */
   hasAddress?(id: MemberId): boolean;
+  /** Throws for a text that can never be a member's address. A transport that takes any leaves this out. */
+  checkAddress?(address: string): void;
   /** Ends all connections. */
   close(): Promise<void>;
 }
 
 /**
- * Connects members of one process, for tests. It drops messages only for members that you isolate.
+ * The delay and the loss of a {@linkcode MemoryNetwork}.
+ *
+ * @category Transports
+ */
+export interface NetworkFaults {
+  /** The time that each frame takes, in milliseconds. @default {0} */
+  delayMs?: number;
+  /** The share of the frames that get lost, from 0 to 1. @default {0} */
+  lossRate?: number;
+}
+
+const FAULT_RULES = {
+  delayMs: "nonNegative",
+  lossRate: {
+    expected: "a number from 0 to 1",
+    test: (value: unknown) => typeof value === "number" && value >= 0 && value <= 1,
+  },
+} as const;
+const SIDES: CustomRule = {
+  expected: "an array of arrays of member ids",
+  test: (value) =>
+    Array.isArray(value) &&
+    value.every((side) => Array.isArray(side) && side.every((id) => MEMBER_ID.test(id))),
+};
+
+/**
+ * Connects members of one process, for tests. It can isolate members, split into partitions, and
+ * delay or lose messages. For crashes, and runs that replay from a seed, see `simulate()` of
+ * `raft/simulation`.
  *
  * @example
  * ```ts
@@ -58,7 +92,9 @@ export interface Transport {
 export class MemoryNetwork {
   readonly #handlers = new Map<MemberId, TransportHandler>();
   readonly #isolated = new Set<MemberId>();
-
+  readonly #random = new Random(0);
+  #sides: readonly ReadonlySet<MemberId>[] = [];
+  #faults: NetworkFaults = {};
   readonly #observe: ((from: MemberId, to: MemberId, kind: string) => void) | undefined;
 
   /** Makes a network. `observe` sees each frame that is delivered: its kind is `MsgApp`, for example. */
@@ -94,6 +130,61 @@ export class MemoryNetwork {
   }
 
   /**
+   * Splits the network, in place of any earlier split. A member reaches only those of its own
+   * side, and the members that are not listed form one more side.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork } from "@groundwork/std/raft";
+   *
+   * const network = new MemoryNetwork();
+   * network.partition([[1n, 2n], [3n, 4n, 5n]]);
+   * ```
+   */
+  partition(sides: readonly (readonly MemberId[])[]): void {
+    checkValue("MemoryNetwork.partition()", "sides", sides, SIDES, POLICY);
+    this.#sides = sides.map((side) => new Set(side));
+  }
+
+  /**
+   * Delays or loses frames from now on. The transfer of a snapshot is not affected.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork } from "@groundwork/std/raft";
+   *
+   * const network = new MemoryNetwork();
+   * network.setFaults({ delayMs: 10, lossRate: 0.1 });
+   * ```
+   */
+  setFaults(faults: NetworkFaults): void {
+    this.#faults = { ...checkOptions("MemoryNetwork.setFaults()", faults, FAULT_RULES, POLICY) };
+  }
+
+  /**
+   * Ends all isolation, partitions, delay and loss.
+   *
+   * @example
+   * ```ts
+   * import { MemoryNetwork } from "@groundwork/std/raft";
+   *
+   * const network = new MemoryNetwork();
+   * network.isolate(1n);
+   * network.heal();
+   * ```
+   */
+  heal(): void {
+    this.#isolated.clear();
+    this.#sides = [];
+    this.#faults = {};
+  }
+
+  #isCut(from: MemberId, to: MemberId): boolean {
+    return this.#isolated.has(from) || this.#isolated.has(to) ||
+      this.#sides.some((side) => side.has(from) !== side.has(to));
+  }
+
+  /**
    * Makes the transport of a member.
    *
    * @example
@@ -116,9 +207,9 @@ export class MemoryNetwork {
    */
   transport(id: MemberId): Transport {
     let own: TransportHandler | undefined;
+    const link = new SlowLink();
     const reach = (to: MemberId, frame: Uint8Array): TransportHandler | undefined => {
-      const isCut = this.#isolated.has(id) || this.#isolated.has(to);
-      const handler = isCut ? undefined : this.#handlers.get(to);
+      const handler = this.#isCut(id, to) ? undefined : this.#handlers.get(to);
       if (handler !== undefined) callSafely(() => this.#observe?.(id, to, kindOf(frame)));
       return handler;
     };
@@ -128,17 +219,24 @@ export class MemoryNetwork {
         return Promise.resolve();
       },
       send: (to, frame) => {
+        const { delayMs = 0, lossRate = 0 } = this.#faults;
+        // Unlike a cut, a loss goes unnoticed.
+        if (lossRate > 0 && this.#random.chance(lossRate)) return;
+
         const handler = reach(to, frame);
-        immediate(() => {
+        const deliver = () => {
           if (handler !== undefined) handler.receive(id, frame);
           else this.#handlers.get(id)?.unreachable(to, [frame]);
-        });
+        };
+        if (delayMs > 0 || link.isBusy) link.add(delayMs, deliver);
+        else immediate(deliver);
       },
       sendSnapshot: (to, frame, chunks) =>
         reach(to, frame)?.receiveSnapshot(id, frame, chunks) ??
           Promise.reject(new RaftError("closed", "it cannot be reached")),
       setAddress() {},
       close: () => {
+        link.close();
         if (this.#handlers.get(id) === own) this.#handlers.delete(id);
         return Promise.resolve();
       },

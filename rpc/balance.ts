@@ -11,6 +11,11 @@ export interface Candidate {
   readonly endpoint: Endpoint;
   /** Calls that run there now. */
   readonly active: number;
+  /**
+   * Whether its last five calls of this method, or more, all threw or were given up. It is false
+   * again for a trial call every 1 to 10 s.
+   */
+  readonly failing?: boolean;
 }
 
 /**
@@ -113,7 +118,8 @@ export function weighted(): BalancePolicy {
 }
 
 /**
- * The endpoint with the fewest calls for its weight; of equals any.
+ * The endpoint with the fewest calls for its weight; of equals any. Endpoints that are `failing` come
+ * last.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -125,7 +131,7 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
     let best = candidates[start]!;
     for (let i = 1; i < candidates.length; i++) {
       const candidate = candidates[(start + i) % candidates.length]!;
-      if (load(candidate) < load(best)) best = candidate;
+      if (isBetter(candidate, best)) best = candidate;
     }
     return best;
   };
@@ -133,7 +139,7 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
 
 /**
  * The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the
- * rush to the least loaded one.
+ * rush to the least loaded one. An endpoint that is `failing` loses to any other.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -145,8 +151,16 @@ export function powerOfTwo(next: Random = Math.random): BalancePolicy {
     if (candidates.length === 1) return candidates[first]!;
     const second = (first + 1 + Math.floor(next() * (candidates.length - 1))) % candidates.length;
     const [a, b] = [candidates[first]!, candidates[second]!];
-    return load(b) < load(a) ? b : a;
+    return isBetter(b, a) ? b : a;
   };
+}
+
+/** An endpoint that fails at once always looks idle, so its load counts only among its like. */
+function isBetter(candidate: Candidate, other: Candidate): boolean {
+  const isFailing = candidate.failing === true;
+  const takeCalls = candidate.endpoint.weight !== 0 && other.endpoint.weight !== 0;
+  if (takeCalls && isFailing !== (other.failing === true)) return !isFailing;
+  return load(candidate) < load(other);
 }
 
 function load({ active, endpoint: { weight = 1 } }: Candidate): number {

@@ -15,6 +15,7 @@ import { Latencies } from "./calls/latencies.ts";
 import { connectedWithin, eitherSignal, outerCall } from "./balancing/outer_call.ts";
 import { CLIENT_RULES } from "./connection/dial.ts";
 import { CALL_RULES, FEATURE, NON_NEGATIVE, POSITIVE } from "./_options.ts";
+import { ErrorStreaks } from "./balancing/error_streaks.ts";
 import { Resolution } from "./balancing/resolution.ts";
 import { StreamReceiver } from "./connection/streams.ts";
 import { createStub } from "./connection/stub.ts";
@@ -57,7 +58,11 @@ export interface BalancedClientOptions extends RpcClientOptions {
    * @default {none}
    */
   idempotent?: readonly string[];
-  /** Tries after the first one. @default {2} */
+  /**
+   * Tries after the first one.
+   *
+   * @default {2, and more while endpoints turn the call away and others are untried, up to 16 tries}
+   */
   retries?: number;
   /** Keeps retries to a part of the calls. @default {on, with its own defaults} */
   retryBudget?: RetryBudgetOptions;
@@ -65,7 +70,12 @@ export interface BalancedClientOptions extends RpcClientOptions {
   backoff?: BackoffOptions;
   /** Sends a second call when the first is late. @default {off} */
   hedging?: HedgingOptions;
-  /** Rests endpoints that can't be reached. @default {on, with its own defaults} */
+  /**
+   * Rests endpoints that keep failing. A call that no other endpoint takes still tries them. If you
+   * set this option, those that rest after `timeout`, `overloaded` or `protocol` are spared even then.
+   *
+   * @default {on, with its own defaults}
+   */
   circuitBreaker?: CircuitBreakerOptions;
   /** Leaves out endpoints that fail more than the others. @default {on, with its own defaults} */
   outlierEjection?: OutlierEjectionOptions;
@@ -86,7 +96,14 @@ export interface BalancedCallOptions extends CallOptions {
 /** An endpoint and the client for it, which connects with the first call. */
 class Member implements Candidate {
   active = 0;
+  /** Refers to the method of the call that is being placed. */
+  failing = false;
+  /** Whether its latest failure was one that more calls could make worse. */
+  isStrained = false;
+  /** When its latest call began. */
+  calledMs = -Infinity;
   endpoint: Endpoint;
+  readonly streaks = new ErrorStreaks();
   readonly breaker: CircuitBreaker;
   readonly #options: RpcClientOptions;
   #client: Promise<RpcClient> | undefined;
@@ -132,11 +149,25 @@ interface Attempt {
   options: BalancedCallOptions;
   tried: Set<Member>;
   deadlineMs: number;
+  /** Whether the latest try was turned away, so that a resting endpoint is a better guess. */
+  wasTurnedAway: boolean;
+  /** Whether the latest try went to a resting endpoint. */
+  isLastResort: boolean;
+  /** Whether any try may have reached the method. */
+  mayHaveRun: boolean;
 }
 
 /** Calls between two looks at how long they take. */
 const WINDOW_CALLS = 1_000;
 const MIN_SAMPLES = 20;
+const DEFAULT_RETRIES = 2;
+const ALL_REST = "all endpoints rest after failures";
+/** The most endpoints that a call tries only because others turned it away. */
+const MAX_ENDPOINTS_TRIED = 16;
+/** The failures that count against an endpoint. */
+const ENDPOINT_FAULTS = ["unavailable", "timeout", "overloaded", "protocol"];
+/** The failures that another try would repeat. */
+const FINAL_FAULTS = ["not_found", "invalid_argument", "too_large", "canceled"];
 const RULES = {
   ...CLIENT_RULES,
   policy: "function",
@@ -173,6 +204,17 @@ function checkBalancedOptions(given: BalancedClientOptions): BalancedClientOptio
   };
 }
 
+/** Whether an endpoint could not be reached, is closing, or has answered "not here". */
+function isTurnedAway(error: unknown): error is RpcError {
+  return error instanceof RpcError && error.notStarted &&
+    (error.code === "unavailable" || error.code === "timeout");
+}
+
+/** Whether a signal was aborted by a deadline, as `AbortSignal.timeout()` is. */
+function hasTimedOut({ reason }: AbortSignal): boolean {
+  return reason?.name === "TimeoutError";
+}
+
 /** Calls that compete: the first success cancels the others, but not its own stream. */
 class Race {
   readonly calls: Promise<unknown>[] = [];
@@ -203,8 +245,11 @@ class Race {
  * Calls a service that runs in several places: chooses one for each call, tries another one where that is safe, and rests those that
  * fail.
  *
- * By default, a server is ejected for 10 s after five failures in a row; errors that a method
- * throws do not count. While a resolver's source is unreachable, the last list stays in use.
+ * By default, a server rests for 10 s after five failures in a row. Timeouts count, also those of
+ * `AbortSignal.timeout()`, and so does a `NotHereError`. A call that no other server takes still
+ * tries the resting ones. A method's other errors put no server to rest, but the default policy
+ * avoids a server where that method keeps failing. While a resolver's source is unreachable, the
+ * last list stays in use.
  *
  * @example
  * ```ts
@@ -229,6 +274,8 @@ export class BalancedClient implements AsyncDisposable {
   readonly #hedgeBudget: RetryBudget;
   readonly #outliers: OutlierEjection;
   readonly #idempotent: ReadonlySet<string>;
+  /** Whether the program has its own circuit breaker, which then shields strained servers. */
+  #shedsLoad = false;
   readonly #closing = new AbortController();
   readonly #members = new Map<string, Member>();
   #list: Member[] = [];
@@ -273,8 +320,10 @@ export class BalancedClient implements AsyncDisposable {
     endpoints: Resolver | readonly (string | Endpoint)[],
     options: BalancedClientOptions = {},
   ): Promise<BalancedClient> {
+    const shedsLoad = Boolean(options?.circuitBreaker);
     options = checkBalancedOptions(options);
     const client = new BalancedClient(endpoints, options);
+    client.#shedsLoad = shedsLoad;
     options.signal?.throwIfAborted();
     await client.#resolution.start(options.refreshMs);
     options.signal?.addEventListener("abort", () => void client.close(), {
@@ -312,24 +361,49 @@ export class BalancedClient implements AsyncDisposable {
     );
   }
 
+  /** The endpoints that a call may try at all, resting or not. */
+  #eligible(): Member[] {
+    if (!this.#shedsLoad) return this.#list;
+    return this.#list.filter((member) => member.breaker.ready || !member.isStrained);
+  }
+
   #pick(attempt: Attempt): Member {
+    const isFresh = (member: Member) => !attempt.tried.has(member);
     const usable = this.#usable();
-    const fresh = usable.filter((member) => !attempt.tried.has(member));
-    const candidates = fresh.length > 0 ? fresh : usable;
+    let candidates = usable.filter(isFresh);
+    let resting: Member[] = [];
     if (candidates.length === 0) {
-      const why = this.#list.length === 0
-        ? "there are no endpoints"
-        : "all endpoints rest after failures";
-      throw new RpcError("unavailable", `Cannot call ${attempt.name}: ${why}`, {
-        notStarted: true,
-      });
+      const eligible = this.#eligible();
+      if (attempt.wasTurnedAway || usable.length === 0) resting = eligible.filter(isFresh);
+      if (resting.length === 0 && usable.length === 0) resting = eligible;
+      candidates = usable;
     }
-    const { key } = attempt.options;
-    const member = candidates.length === 1
-      ? candidates[0]!
-      : this.#policy(candidates, key === undefined ? {} : { key });
+
+    attempt.isLastResort = resting.length > 0;
+    // Resting endpoints take turns: by their load, the one that refuses fastest would get every call.
+    const member = attempt.isLastResort
+      ? resting.reduce((best, other) => other.calledMs < best.calledMs ? other : best)
+      : this.#choose(candidates, attempt);
     attempt.tried.add(member);
     return member;
+  }
+
+  #choose(candidates: Member[], { name, options: { key } }: Attempt): Member {
+    if (candidates.length === 0) throw this.#noEndpoint(name);
+    if (candidates.length === 1) return candidates[0]!;
+
+    const nowMs = systemClock.monotonic();
+    for (const member of candidates) member.failing = member.streaks.isFailing(name, nowMs);
+    return this.#policy(candidates, key === undefined ? {} : { key });
+  }
+
+  #noEndpoint(name: string): RpcError {
+    const why = this.#list.length === 0 ? "there are no endpoints" : ALL_REST;
+    const { aborted, reason } = this.#closing.signal;
+    return new RpcError("unavailable", `Cannot call ${name}: ${why}`, {
+      notStarted: true,
+      ...aborted && { cause: reason },
+    });
   }
 
   /**
@@ -385,18 +459,23 @@ export class BalancedClient implements AsyncDisposable {
       options,
       tried: new Set(),
       deadlineMs: systemClock.monotonic() + timeoutMs,
+      wasTurnedAway: false,
+      isLastResort: false,
+      mayHaveRun: false,
     };
   }
 
   async #run(attempt: Attempt): Promise<unknown> {
     const { name, args, options } = attempt;
-    const { retries = 2, hedging } = this.#options;
+    const { retries = DEFAULT_RETRIES, hedging } = this.#options;
     const idempotent = this.#idempotent.has(name) ||
       this.#idempotent.has(`${name.slice(0, name.lastIndexOf("."))}.*`);
     // What was read from a stream can't be sent again.
     const repeatable = !args.some(isStream);
     this.#retryBudget.deposit();
-    for (let retry = 0;; retry++) {
+
+    for (let retry = 0;;) {
+      const triedBefore = attempt.tried.size;
       try {
         return hedging !== undefined && idempotent && repeatable
           ? await this.#hedged(attempt, hedging)
@@ -404,56 +483,104 @@ export class BalancedClient implements AsyncDisposable {
       } catch (error) {
         const safe = repeatable && error instanceof RpcError &&
           (error.notStarted || (idempotent && error.code === "unavailable")) &&
-          !["not_found", "invalid_argument", "too_large", "canceled"].includes(error.code);
-        const pauseMs = backoffMs(retry, this.#options.backoff);
+          !FINAL_FAULTS.includes(error.code);
+        if (!safe) throw this.#finalError(attempt, error);
+
+        attempt.wasTurnedAway = isTurnedAway(error);
+        // A first look at a resting endpoint must not use up the retries for the others.
+        const isFree = attempt.wasTurnedAway && attempt.isLastResort &&
+          attempt.tried.size > triedBefore;
+        const hasRetry = retry < retries;
+        if (
+          this.#canMoveOn(attempt) && (isFree || hasRetry || this.#options.retries === undefined)
+        ) {
+          if (!isFree) retry++;
+          continue;
+        }
+
+        const pauseMs = backoffMs(retry++, this.#options.backoff);
         const inTime = systemClock.monotonic() + pauseMs < attempt.deadlineMs;
-        if (!safe || retry >= retries || !inTime || !this.#retryBudget.withdraw()) throw error;
+        if (!hasRetry || !inTime || !this.#retryBudget.withdraw()) {
+          throw this.#finalError(attempt, error);
+        }
         await sleep(pauseMs, { signal: options.signal });
         options.signal!.throwIfAborted();
       }
     }
   }
 
+  /** Whether a call that was turned away has somewhere new to go. That repeats no work, so it needs no pause or budget. */
+  #canMoveOn({ wasTurnedAway, tried, deadlineMs }: Attempt): boolean {
+    return wasTurnedAway && tried.size < MAX_ENDPOINTS_TRIED &&
+      systemClock.monotonic() < deadlineMs &&
+      this.#eligible().some((member) => !tried.has(member));
+  }
+
+  /** Makes the error of the last try speak for the whole call. */
+  #finalError(attempt: Attempt, error: unknown): unknown {
+    if (!(error instanceof RpcError && error.notStarted)) return error;
+    if (attempt.mayHaveRun) {
+      const message = `${error.message}; an earlier try may have run`;
+      return new RpcError(error.code, message, { cause: error });
+    }
+
+    if (!attempt.isLastResort || !isTurnedAway(error) || this.#usable().length > 0) return error;
+    const message = `Cannot call ${attempt.name}: ${ALL_REST}, and a try failed: ${error.message}`;
+    return new RpcError("unavailable", message, { cause: error, notStarted: true });
+  }
+
   /** One call to one endpoint. */
   async #once(member: Member, attempt: Attempt, signal: AbortSignal): Promise<unknown> {
-    const { url } = member.endpoint;
+    signal.throwIfAborted();
+    const { name } = attempt;
     const { key: _, ...options } = attempt.options;
+    const startMs = member.calledMs = systemClock.monotonic();
     member.active++;
     member.breaker.begin();
-    const startMs = systemClock.monotonic();
+    member.streaks.begin(name, startMs);
     try {
       const client = member.connected ??
         await connectedWithin(member.client(), attempt.deadlineMs - startMs, signal);
       signal.throwIfAborted();
       const timeoutMs = attempt.deadlineMs - systemClock.monotonic();
-      const value = await client.call(attempt.name, attempt.args, {
-        ...options,
-        signal,
-        timeoutMs,
-      });
+      const value = await client.call(name, attempt.args, { ...options, signal, timeoutMs });
+
+      const endMs = systemClock.monotonic();
       if (value instanceof StreamReceiver) {
         // A stream is load, and keeps a retired endpoint connected, until it ends.
         member.active++;
-        value.whenEnded(() => member.done());
-      }
-      this.#measure(systemClock.monotonic() - startMs);
+        value.whenEnded((failed) => {
+          member.streaks.end(name, failed, systemClock.monotonic());
+          member.done();
+        });
+      } else member.streaks.end(name, false, endMs);
+      this.#measure(endMs - startMs);
       member.breaker.succeeded();
-      this.#outliers.add(url, false);
+      this.#outliers.add(member.endpoint.url, false);
       return value;
     } catch (error) {
-      if (signal.aborted) member.breaker.abandoned();
-      else {
-        const failed = error instanceof RpcError && !methodErrors.has(error) &&
-          ["unavailable", "timeout", "overloaded", "protocol"].includes(error.code);
-        if (failed) member.breaker.failed();
-        else member.breaker.succeeded();
-        this.#outliers.add(url, failed);
-        if (failed && error.code === "unavailable") void this.#resolution.refresh();
-      }
+      const wasSent = member.connected !== undefined;
+      if (wasSent && !(error instanceof RpcError && error.notStarted)) attempt.mayHaveRun = true;
+      member.streaks.end(name, true, systemClock.monotonic());
+      this.#judge(member, error, signal);
       throw error;
     } finally {
       member.done();
     }
+  }
+
+  /** Counts a failed call against its endpoint, if the endpoint is to blame. */
+  #judge(member: Member, error: unknown, signal: AbortSignal): void {
+    if (signal.aborted && !hasTimedOut(signal)) return member.breaker.abandoned();
+
+    const isFault = !signal.aborted && error instanceof RpcError && !methodErrors.has(error) &&
+      ENDPOINT_FAULTS.includes(error.code);
+    const failed = isFault || signal.aborted;
+    if (failed) member.breaker.failed();
+    else member.breaker.succeeded();
+    member.isStrained = isFault && error.code !== "unavailable";
+    this.#outliers.add(member.endpoint.url, failed);
+    if (isFault && error.code === "unavailable") void this.#resolution.refresh();
   }
 
   #measure(durationMs: number): void {
@@ -503,11 +630,7 @@ export class BalancedClient implements AsyncDisposable {
     args: unknown[],
     options: CallOptions,
   ): ((signal: AbortSignal) => Promise<unknown>)[] {
-    if (this.#list.length === 0) {
-      throw new RpcError("unavailable", `Cannot call ${name}: there are no endpoints`, {
-        notStarted: true,
-      });
-    }
+    if (this.#list.length === 0) throw this.#noEndpoint(name);
     if (args.some(isStream)) {
       throw new RpcError("invalid_argument", "A stream can't be sent to several endpoints");
     }

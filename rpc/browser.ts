@@ -31,6 +31,7 @@ export {
   type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
+export { classCodec } from "./class_codec.ts";
 export { CodecError } from "./codec_error.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
@@ -38,3 +39,4 @@ export type { Remote, RemoteArgument, RemoteObject, RemoteResult } from "./remot
 export type { CallOwner, RpcCall } from "./rpc_call.ts";
 export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "./rpc_error.ts";
 export type { RpcTarget } from "./rpc_target.ts";
+export { subscribe, type SubscribeOptions } from "./subscribe.ts";

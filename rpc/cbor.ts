@@ -1,7 +1,7 @@
 import { fromHalf } from "../_internal/bytes/half_float.ts";
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
-import { defineMember } from "../_internal/records.ts";
+import { defineMember, isRawJson } from "../_internal/records.ts";
 import {
   ByteReader,
   illFormedString,
@@ -9,7 +9,7 @@ import {
   MAX_DEPTH,
   tooDeep,
 } from "./codecs/byte_reader.ts";
-import { checkInstance } from "./codecs/instances.ts";
+import { checkInstance, fromRawJson, jsonOf } from "./codecs/instances.ts";
 import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import {
@@ -262,6 +262,7 @@ function writeObject(w: ValueWriter, value: object, depth: number): void {
     return;
   }
   const prototype = Object.getPrototypeOf(value);
+  if (prototype === null && isRawJson(value)) return write(w, fromRawJson(value.rawJSON), depth);
   if (prototype !== Object.prototype && prototype !== null && writeSpecial(w, value, depth)) return;
   const start = w.length;
   // The count is known at the end: up to 23 members fit the byte that is kept free.
@@ -322,7 +323,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
     if (w.collections) writeHead(w, 0xc0, SET_TAG);
     write(w, [...value], depth + 1);
   } else if ("toJSON" in value && typeof value.toJSON === "function") {
-    write(w, value.toJSON(), depth);
+    write(w, jsonOf(value), depth);
   } else {
     checkInstance(value, "CBOR");
     return false;

@@ -1,5 +1,7 @@
+import { warnOnce } from "../_internal/warn_once.ts";
+import { DIRECT } from "./codecs/direct.ts";
 import type { ByteReader } from "./codecs/byte_reader.ts";
-import { checkExact, checkJsonInstances, checkJsonNumber } from "./codecs/instances.ts";
+import { checkExact, checkJsonInstances, checkJsonNumber, replaced } from "./codecs/instances.ts";
 import {
   encodeWith,
   type Marks,
@@ -77,6 +79,8 @@ export interface StandaloneCodec extends RpcCodec {
 
 /** A codec of this module: it writes and reads in place. */
 export interface DirectCodec extends StandaloneCodec {
+  /** Tells it from a program's codec. */
+  readonly [DIRECT]: true;
   /** Appends a value to a writer. */
   write(writer: ValueWriter, value: unknown): void;
   /** Reads a value up to the reader's end. */
@@ -113,6 +117,7 @@ function readJson(bytes: Uint8Array): unknown {
 }
 
 const directJson: DirectCodec = {
+  [DIRECT]: true,
   name: "json",
   encode: (value: unknown) => encodeWith(writeJson, value),
   decode: readJson,
@@ -143,6 +148,7 @@ function encoderOf(write: Write): StandaloneCodec["encode"] {
 }
 
 const directMessagePack: DirectCodec = {
+  [DIRECT]: true,
   name: "msgpack",
   encode: encoderOf(writeMessagePack),
   decode: (bytes: Uint8Array) => decodeMessagePack(bytes, { bigints: true, preserveTypes: true }),
@@ -162,6 +168,7 @@ const directMessagePack: DirectCodec = {
 export const messagePackCodec: StandaloneCodec = directMessagePack;
 
 const directCbor: DirectCodec = {
+  [DIRECT]: true,
   name: "cbor",
   encode: encoderOf(writeCbor),
   decode: (bytes: Uint8Array) => decodeWholeCbor(bytes, true),
@@ -259,7 +266,7 @@ export function writeValue(
   value: unknown,
   message: CodecMessage,
 ): void {
-  if ("write" in codec) return (codec as DirectCodec).write(writer, value);
+  if (DIRECT in codec) return (codec as DirectCodec).write(writer, value);
 
   isPeerUnknown = true;
   try {
@@ -269,9 +276,31 @@ export function writeValue(
   }
 }
 
+const warnOfJson = /* @__PURE__ */ warnOnce("GROUNDWORK_SENT_AS_JSON");
+
+/**
+ * Appends a value as `writeValue()` does, and warns if a method gets an instance's `toJSON()`. A
+ * client's types show what a result has lost, but a method's cannot.
+ */
+export function writeInput(
+  codec: RpcCodec,
+  writer: ValueWriter,
+  value: unknown,
+  message: CodecMessage,
+): void {
+  replaced.className = undefined;
+  writeValue(codec, writer, value, message);
+  if (replaced.className === undefined || message.kind === "response" || !(DIRECT in codec)) return;
+
+  warnOfJson(
+    `${message.service}.${message.method}() gets the toJSON() of a ${replaced.className}, ` +
+      "not the instance. Send that, or use classCodec",
+  );
+}
+
 /** Reads the value that fills the rest of the reader with any codec. */
 export function readValue(codec: RpcCodec, reader: ByteReader, message: CodecMessage): unknown {
-  if (!("read" in codec)) return codec.decode(reader.bytes(reader.end - reader.pos), message);
+  if (!(DIRECT in codec)) return codec.decode(reader.bytes(reader.end - reader.pos), message);
   const value = (codec as DirectCodec).read(reader);
   if (reader.pos !== reader.end) {
     throw new CodecError("invalid", "Cannot read: bytes follow the value");

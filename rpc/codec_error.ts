@@ -28,6 +28,8 @@ export class CodecError extends Error {
   readonly code: "truncated" | "invalid" | "too_deep" | "unsupported";
   /** Where in the input, in bytes. */
   declare readonly offset?: number;
+  /** True if a client could not write the arguments of a call, which therefore was not sent. */
+  declare readonly notStarted?: boolean;
 
   /** Makes an error. */
   constructor(

@@ -22,7 +22,7 @@ export { inCall, type RpcContext } from "./context.ts";
 export type { Endpoint, Resolver } from "./endpoint.ts";
 export { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 export { RpcError } from "./rpc_error.ts";
-export type { RpcServerStats } from "./server.ts";
+export type { RpcServerStats } from "./calls/latencies.ts";
 export { checkCodecOptions, copyResult, type EncodeOptions } from "./codecs/shared_buffer.ts";
 export type { Received, Sent } from "./_types.ts";
 export type { MethodStats } from "./calls/latencies.ts";

@@ -1,4 +1,4 @@
-import { defineMember } from "../_internal/records.ts";
+import { defineMember, isRawJson } from "../_internal/records.ts";
 import {
   ByteReader,
   illFormedString,
@@ -6,7 +6,7 @@ import {
   MAX_DEPTH,
   tooDeep,
 } from "./codecs/byte_reader.ts";
-import { checkInstance } from "./codecs/instances.ts";
+import { checkInstance, fromRawJson, jsonOf } from "./codecs/instances.ts";
 import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import {
@@ -260,6 +260,7 @@ function writeObject(w: ValueWriter, value: object, depth: number): void {
     return;
   }
   const prototype = Object.getPrototypeOf(value);
+  if (prototype === null && isRawJson(value)) return write(w, fromRawJson(value.rawJSON), depth);
   if (prototype !== Object.prototype && prototype !== null && writeSpecial(w, value, depth)) return;
   const start = w.length;
   // The count is known at the end: up to 15 members fit the byte that is kept free.
@@ -307,7 +308,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
     if (w.collections) w.bytes[w.length++] = MARK;
     write(w, [...value], depth + 1);
   } else if ("toJSON" in value && typeof value.toJSON === "function") {
-    write(w, value.toJSON(), depth);
+    write(w, jsonOf(value), depth);
   } else {
     checkInstance(value, "MessagePack");
     return false;

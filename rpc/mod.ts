@@ -35,6 +35,7 @@ export {
   type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
+export { classCodec } from "./class_codec.ts";
 export * from "./codec_error.ts";
 export { CallVariable } from "./call_variable.ts";
 export { callContext, type RpcContext } from "./context.ts";
@@ -48,6 +49,10 @@ export {
   type MessagePackDecodeOptions,
   MessagePackExtension,
 } from "./message_pack.ts";
+export { EventFeed, type EventFeedOptions, type FeedEvent } from "./event_feed.ts";
+export { NotHereError } from "./not_here_error.ts";
+export { shutdownSignal } from "./shutdown_signal.ts";
+export { subscribe, type SubscribeOptions } from "./subscribe.ts";
 export * from "./remote.ts";
 export { type CallOwner, RpcCall } from "./rpc_call.ts";
 export * from "./rpc_error.ts";
@@ -133,6 +138,7 @@ export type {
 export type {
   Bindings,
   ExecutionContext,
+  ForwardedHeader,
   Handler,
   Http1Limits,
   ProtocolHandler,

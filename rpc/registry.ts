@@ -1,6 +1,7 @@
 import { detach } from "../_internal/detach.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { heapGuard } from "../_internal/memory.ts";
+import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { SiteGuard } from "../_internal/net/site_guard.ts";
 import { aliasedOption, checkOptions, numeric, pickOptions } from "../_internal/options.ts";
@@ -11,6 +12,7 @@ import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer
 import { App, type Context } from "../web/app.ts";
 import { bearerAuth, bodyLimit } from "../web/middleware/internal.ts";
 import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
+import { withSenderHost } from "./balancing/wildcard_host.ts";
 import { type Deadline, Deadlines } from "./calls/deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
@@ -146,6 +148,8 @@ interface Service {
  * Over HTTP, `PUT /services/NAME` with `{ "url": …, "ttlMs": … }` registers or renews an endpoint, `DELETE /services/NAME?url=…` takes it
  * out, `GET /services/NAME` gives the endpoints. With `?after=REVISION` that waits for a change; as `text/event-stream` it sends each one.
  *
+ * The host `0.0.0.0` or `[::]` in a request is replaced by the address that the request came from.
+ *
  * The leases are in the memory of one process. After a restart, it learns of each server at that
  * server's next renewal.
  *
@@ -195,6 +199,7 @@ export class RpcRegistry implements AsyncDisposable {
   ) {
     options = checkOptions("RpcRegistry", options, RULES, POLICY);
     const token = aliasedOption("RpcRegistry", options, "password", "token");
+    warnOfLiteralSecrets("the registry", { token });
     const { limits, log, clock = systemClock, tracer } = options;
     this.#limits = limitsOf("RpcRegistry", DEFAULT_RPC_REGISTRY_LIMITS, limits);
     this.#clock = clock;
@@ -218,10 +223,7 @@ export class RpcRegistry implements AsyncDisposable {
     app.get("/services", (c) => c.json(this.services()));
     app.get("/services/:name", (c) => this.#get(c, c.param("name")));
     app.put("/services/:name", (c) => this.#put(c, c.param("name")));
-    app.delete("/services/:name", (c) => {
-      const removed = this.remove(c.param("name"), c.query("url", ""));
-      return removed ? c.body(null, 204) : c.text("There is no such endpoint\n", 404);
-    });
+    app.delete("/services/:name", (c) => this.#delete(c, c.param("name")));
     this.fetch = app.fetch;
   }
 
@@ -389,6 +391,9 @@ export class RpcRegistry implements AsyncDisposable {
   async #put(c: Context, name: string): Promise<Response> {
     try {
       const { ttlMs, ...endpoint } = await c.lazyReq.json();
+      if (typeof endpoint.url === "string") {
+        endpoint.url = withSenderHost(endpoint.url, c.info?.remoteAddr);
+      }
       const lastsMs = this.register(name, endpoint, ttlMs);
       return c.json({ ttlMs: lastsMs, revision: this.endpoints(name).revision });
     } catch (error) {
@@ -396,6 +401,18 @@ export class RpcRegistry implements AsyncDisposable {
       if (error instanceof TypeError || error instanceof SyntaxError) {
         return c.text(`${error.message}\n`, 400);
       }
+      throw error;
+    }
+  }
+
+  #delete(c: Context, name: string): Response {
+    const url = c.query("url", "");
+    try {
+      const removed = this.remove(name, url) ||
+        this.remove(name, withSenderHost(url, c.info?.remoteAddr));
+      return removed ? c.body(null, 204) : c.text("There is no such endpoint\n", 404);
+    } catch (error) {
+      if (error instanceof TypeError) return c.text(`${error.message}\n`, 400);
       throw error;
     }
   }

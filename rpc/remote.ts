@@ -14,10 +14,20 @@ export type RemoteArgument<T> = T | RpcCall<T>;
  *
  * @category Clients
  */
-export type RemoteResult<R> = R extends RpcTarget ? RpcCall<RemoteObject<R>>
+export type RemoteResult<R, Whole = R> = R extends RpcTarget ? RpcCall<Arrived<Whole>>
   : R extends AsyncIterable<infer Item> | Generator<infer Item, unknown, unknown>
     ? RpcCall<AsyncIterableIterator<Received<Item>>> & AsyncIterable<Received<Item>>
-  : RpcCall<Received<R>>;
+  : RpcCall<Arrived<Whole>>;
+
+/**
+ * The members of a result that are not streams, as they arrive. They share one `RpcCall`, since a
+ * generic function cannot infer its type from a union of promises.
+ *
+ * @internal
+ */
+type Arrived<R> = R extends RpcTarget ? RemoteObject<R>
+  : R extends AsyncIterable<unknown> | Generator<unknown, unknown, unknown> ? never
+  : Received<R>;
 
 /**
  * A service as its clients see it: the methods of its class, each asynchronous. No code is

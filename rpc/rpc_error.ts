@@ -68,7 +68,7 @@ export class RpcError extends CodedError {
   override readonly name = "RpcError";
   /** The kind of failure, as a stable code. */
   readonly code: RpcErrorCode;
-  /** Whether the call never reached its method, so that calling again does no harm. */
+  /** Whether the call never reached its method, or got a `NotHereError`, so that calling again does no harm. */
   readonly notStarted: boolean;
   /** The status of the response, if a proxy or middleware answered an `HttpRpcClient` in the server's place. */
   declare readonly status?: number;

@@ -1,4 +1,5 @@
 import { type AsyncContext, captureContext } from "../_internal/async_context.ts";
+import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
@@ -13,7 +14,7 @@ import { debugPage } from "./calls/debug_page.ts";
 import { Deadlines } from "./calls/deadlines.ts";
 import { FetchStreams } from "./connection/fetch_stream.ts";
 import { UPGRADE_NAME } from "./connection/http_stream.ts";
-import type { MethodStats } from "./calls/latencies.ts";
+import type { MethodStats, RpcServerStats } from "./calls/latencies.ts";
 import type { ArgumentsSchema, RegisterOptions } from "./calls/methods.ts";
 import { ServerConnection } from "./connection/server_connection.ts";
 import type { FrameChannel, RpcStream } from "./connection/channel.ts";
@@ -25,7 +26,6 @@ import {
   POLICY,
   type RpcLogEntry,
   type RpcServerOptions,
-  type RpcServerStats,
   SERVER_RULES,
 } from "./core/server_options.ts";
 import { ServiceHost } from "./core/service_host.ts";
@@ -123,12 +123,14 @@ export class RpcServer implements AsyncDisposable {
   readonly #keepAlive: KeepAlive;
   /** A connection starts in this async context, unless an HTTP request opens it. */
   readonly #context = outsideTrace(captureContext);
+  readonly #inheritsContext: boolean;
   #closing: Promise<void> | undefined;
 
   /** Makes a server that does not listen yet. */
   constructor(options: RpcServerOptions = {}) {
     this.#host = new ServiceHost("RpcServer", options, Deadlines);
     const { clock, limits } = this.#host;
+    this.#inheritsContext = options.inheritContext ?? false;
     this.#requests = new ServedRequests(this.#host);
     this.#keepAlive = new KeepAlive(clock, limits.keepAliveMs, () => this.#greeted());
     this.finished = this.#finished.promise;
@@ -158,6 +160,7 @@ export class RpcServer implements AsyncDisposable {
    */
   static async start(options: RpcServerOptions & RpcListenOptions = {}): Promise<RpcServer> {
     options = checkOptions("RpcServer.start()", options, START_RULES, POLICY);
+    warnOfLiteralSecrets("the RPC server", { password: options.password });
     const server = new RpcServer(pickOptions(options, SERVER_RULES));
     await server.listen(pickOptions(options, LISTEN_RULES));
     return server;
@@ -224,7 +227,9 @@ export class RpcServer implements AsyncDisposable {
           handshakeTimeoutMs: limits.handshakeTimeoutMs,
           clock,
           warn: (message, details) => this.#host.logError(message, details),
-        }, (connection) => this.#track(this.serve(connection, connection.remoteAddr)));
+        }, (connection) => {
+          this.#track(this.#context.run(() => this.serve(connection, connection.remoteAddr)));
+        });
       }
     } catch (error) {
       if (address.path === undefined || !(error instanceof ListenError)) throw error;
@@ -255,7 +260,8 @@ export class RpcServer implements AsyncDisposable {
 
   /** Serves one connection over any stream of bytes. Resolves when it has ended; it never rejects. */
   serve(stream: RpcStream, remoteAddr?: Deno.Addr): Promise<void> {
-    return this.#accept(this.#context, stream, remoteAddr);
+    const context = this.#inheritsContext ? outsideTrace(captureContext) : this.#context;
+    return this.#accept(context, stream, remoteAddr);
   }
 
   #accept(
@@ -400,7 +406,8 @@ export class RpcServer implements AsyncDisposable {
   }
 
   /**
-   * Refuses new calls, waits for the running ones, and closes all connections.
+   * Refuses new calls, waits for the running ones, and closes all connections. An open stream is a
+   * running call: see `shutdownSignal()` and the option `endStreamsOnClose`.
    *
    * @example
    * ```ts

@@ -144,7 +144,7 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
  * @category Clients
  */
 export function fromWebSocket(socket: WebSocketConnection | WebSocket): RpcStream {
-  if (!("receive" in socket)) return fromPlatformWebSocket(socket);
+  if (!isConnection(socket)) return fromPlatformWebSocket(socket);
   let rest: Uint8Array = new Uint8Array(0);
   return {
     async read(buffer) {
@@ -193,4 +193,9 @@ function fromPlatformWebSocket(socket: WebSocket): RpcStream {
   });
   opened.promise.catch(() => {});
   return stream;
+}
+
+/** A subclass of the platform's `WebSocket` may have a `receive()` of its own. */
+function isConnection(socket: WebSocketConnection | WebSocket): socket is WebSocketConnection {
+  return "receive" in socket && "drain" in socket && !("binaryType" in socket);
 }

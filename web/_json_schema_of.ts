@@ -4,13 +4,18 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 
 const DATE_TIME = { type: "string", format: "date-time" };
 const DIGITS = { type: "string", pattern: "^-?[0-9]+$" };
+const FILE = { type: "string", format: "binary" };
 
 /** The JSON form of the types that JSON lacks, by their names in zod and Valibot. */
 const JSON_FORMS: Readonly<Record<string, Keywords>> = { date: DATE_TIME, bigint: DIGITS };
 
 interface ZodNode {
-  zodSchema: { _zod: { def: { type: string } } };
+  zodSchema: { _zod: { def: { type: string }; bag?: { Class?: unknown } } };
   jsonSchema: Keywords;
+}
+
+interface ValibotNode {
+  valibotSchema: { type: string; class?: unknown };
 }
 
 interface ValibotAction {
@@ -20,7 +25,7 @@ interface ValibotAction {
 }
 
 /** Valibot's transformations whose output has the type of their input. */
-const KEEPS_TYPE =
+export const KEEPS_TYPE: RegExp =
   /^(?:trim|normalize|brand|flavor|readonly|guard|filter_items|sort_items|to_(?:lower|upper|min|max)_)/;
 
 /** Describes an action that JSON Schema cannot express, such as `trim()` or `check()`. */
@@ -33,12 +38,18 @@ function describeAction(
   return isUnknown ? {} : jsonSchema;
 }
 
+function isUpload(kind: unknown): boolean {
+  return kind === File || kind === Blob;
+}
+
 /** Without these options, each library throws for a `Date`. */
 export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<string, unknown> {
   if (vendor === "valibot") {
     return {
-      overrideSchema: ({ valibotSchema }: { valibotSchema: { type: string } }) =>
-        structuredClone(JSON_FORMS[valibotSchema.type]),
+      overrideSchema: ({ valibotSchema: { type, class: kind } }: ValibotNode) =>
+        structuredClone(
+          type === "file" || type === "blob" || isUpload(kind) ? FILE : JSON_FORMS[type],
+        ),
     };
   }
 
@@ -46,6 +57,8 @@ export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<strin
     const fallback = {
       date: () => ({ ...DATE_TIME }),
       domain: ({ domain }: { domain: string }) => ({ ...JSON_FORMS[domain] ?? opaque }),
+      proto: ({ base, proto }: { base: Keywords; proto: unknown }) =>
+        isUpload(proto) ? { ...FILE } : base,
       default: ({ base }: { base: Keywords }) => base,
     };
     return { fallback };
@@ -55,7 +68,11 @@ export function libraryOptionsOf(vendor: string, opaque: Keywords): Record<strin
     const { type } = zodSchema._zod.def;
     Object.assign(
       jsonSchema,
-      type === "transform" || type === "custom" ? opaque : JSON_FORMS[type],
+      isUpload(zodSchema._zod.bag?.Class)
+        ? FILE
+        : type === "transform" || type === "custom"
+        ? opaque
+        : JSON_FORMS[type],
     );
   };
   return { unrepresentable: "any", ...vendor === "zod" && { override } };

@@ -2,7 +2,6 @@
 import {
   checkOptions,
   type CustomRule,
-  either,
   integer,
   numeric,
   oneOf,
@@ -15,7 +14,10 @@ export function whole(least: number): CustomRule {
 }
 
 /** Any `HeadersInit`. */
-export const HEADERS: CustomRule = { ...either("object", "array"), expected: "headers" };
+export const HEADERS: CustomRule = {
+  expected: "headers",
+  test: (value) => typeof value === "object" && value !== null && !ArrayBuffer.isView(value),
+};
 
 /** A list whose reader checks the items. */
 export const LIST: CustomRule = {
@@ -27,6 +29,14 @@ export const LIST: CustomRule = {
 export const PATH_RULES = {
   trailingSlash: oneOf("strict", "redirect", "ignore"),
   literalColons: "boolean" as const,
+};
+
+/** The options that an `App` and a `CoreApp` both take. */
+export const APP_RULES = {
+  ...PATH_RULES,
+  logError: "function" as const,
+  fallbackAddress: { expected: "an IP address", test: isIpAddress },
+  copyResponses: oneOf("always", "reused"),
 };
 
 /** For limits: an unknown name is a `TypeError`, and a wrong value a `RangeError`. */
@@ -45,4 +55,11 @@ export function completeNumericLimits<Limits extends Record<keyof Limits, number
   const rules = Object.fromEntries(Object.keys(defaults).map((name) => [name, rule]));
   const checked = Object.entries(checkOptions(owner, given as object, rules, policy));
   return { ...defaults, ...Object.fromEntries(checked.filter(([, value]) => value !== undefined)) };
+}
+
+/** Asks the URL parser, since `parseIp()` would add to the bundle of every application. */
+function isIpAddress(value: unknown): boolean {
+  if (typeof value !== "string") return false;
+  // An IPv6 address may end in an IPv4 address.
+  return URL.canParse(`ws://[${value.replace(/^(?=\d+\.)/, "::")}]`);
 }

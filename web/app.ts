@@ -9,15 +9,17 @@ import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
+import { warnOnce } from "../_internal/warn_once.ts";
 import { forwarded } from "./request/forwarded.ts";
+import { trackConnections } from "./request/running_requests.ts";
 import { inflated } from "./request/inflate.ts";
 import { isMounted } from "./routing/mount.ts";
-import { LIST, PATH_RULES } from "./_options.ts";
+import { APP_RULES, LIST } from "./_options.ts";
 import { MATCHER } from "./routing/compiled_matcher.ts";
 import { spanNameOf } from "./telemetry/http_spans.ts";
 import { requestIds } from "./request/request_labels.ts";
 import { Signer } from "./_signer.ts";
-import { TrustedProxies } from "./request/trusted_proxies.ts";
+import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
 import type { Context, Middleware, RouteHandler } from "./context.ts";
 import { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core/core_app.ts";
 import { adviseOnHonoMembers } from "./features/advice.ts";
@@ -31,18 +33,18 @@ import type {
   UnlessGeneric,
   VariablesBehind,
 } from "./routing/route_types.ts";
-import type { RouterOptions } from "./router.ts";
+import type { RouterOptions } from "./routing/route_set.ts";
 
-export type { Context, ErrorHandler };
+export type { Context, ErrorHandler, ForwardedHeader };
 
 const RULES: OptionRules<AppOptions> = {
-  ...PATH_RULES,
+  ...APP_RULES,
   matcher: MATCHER,
-  logError: "function",
   log: "log",
   maxInflatedBytes: numeric("nonNegative"),
   cookieKeys: "array",
   trustedProxies: LIST,
+  forwardedHeaders: "strings",
 };
 const POLICY = {
   guards: ["cookieKeys", "trustedProxies"],
@@ -92,6 +94,13 @@ export interface AppOptions extends CoreAppOptions, RouterOptions {
    * @default {no proxy is trusted}
    */
   trustedProxies?: readonly string[];
+  /**
+   * The headers that the trusted proxies write. A proxy passes the others on as a client has sent
+   * them, so they are ignored.
+   *
+   * @default {all four}
+   */
+  forwardedHeaders?: readonly ForwardedHeader[];
 }
 
 /** The default limit on a compressed request's size after decompression. */
@@ -106,14 +115,17 @@ function nameServerSpan(c: Context): void {
 }
 
 function featuresOf(
-  { trustedProxies, maxInflatedBytes = MAX_INFLATED_BYTES }: AppOptions,
+  { trustedProxies, forwardedHeaders, maxInflatedBytes = MAX_INFLATED_BYTES }: AppOptions,
 ): Features {
-  const proxies = trustedProxies && new TrustedProxies(trustedProxies);
+  const proxies = trustedProxies && new TrustedProxies(trustedProxies, forwardedHeaders);
+  if (proxies !== undefined) trackConnections();
+
+  const warn = warnOnce("GROUNDWORK_UNKNOWN_ADDRESS");
   return {
     ...ALL_FEATURES,
     inflated: (request) => inflated(request, maxInflatedBytes),
     ...isDenoTracing() && { onRoute: nameServerSpan },
-    ...proxies && { forwarded: (request, info) => forwarded(proxies, request, info) },
+    ...proxies && { forwarded: (request, info) => forwarded(proxies, request, info, warn) },
   };
 }
 

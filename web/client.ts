@@ -8,10 +8,12 @@ import { HEADERS } from "./_options.ts";
 import { stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../_internal/options.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
-import type { JsonResponse } from "./context.ts";
-import type { RequestValidators, ValidationProblem } from "./middleware/validate.ts";
+import type { JsonResponse } from "./response/types.ts";
+import type { RequestValidators, ValidationProblem } from "./middleware/validation_types.ts";
 import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
+
+export type { Delivered, ExactJson } from "./exact_json.ts";
 
 const REQUEST_RULES: OptionRules<AnyRequest> = {
   params: "object",
@@ -366,6 +368,9 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  * A request throws a `TypeError` if a parameter is missing or makes a segment `.` or `..`, and if a
  * value of `params`, `query` or `form` is an object without a text form, or one of `json` has no JSON
  * form, such as a `Map` or `NaN`.
+ *
+ * To be told of properties that may be absent, and of `null` in arrays, give the type as
+ * {@linkcode ExactJson}.
  *
  * `ok` and `status` narrow the type of `json()`. The 400 of `validate()` has the type
  * `ValidationProblem`, unless `Shared` gives `400` or `default` another type. Any other undeclared

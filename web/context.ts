@@ -1,5 +1,4 @@
 import { isForeign } from "./response/decoded_response.ts";
-import type { DisconnectWatch } from "./request/disconnect.ts";
 import { addValue, type Fields, isSharedField } from "./request/headers.ts";
 import { type DeclaredJson, jsonText } from "./response/json_text.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
@@ -8,16 +7,27 @@ import type { AppRequest } from "./request/app_request.ts";
 import type { StreamSource } from "./response/body_writer.ts";
 import type { CookieOptions } from "./cookies.ts";
 import type { Deadline } from "./features/deadline.ts";
-import { type Exchange, type Features, handMadeFeatures, lacks } from "./features/features.ts";
+import {
+  type ClientWatch,
+  type Exchange,
+  type Features,
+  handMadeFeatures,
+  lacks,
+  type StagedHeader,
+} from "./features/features.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
 import { fieldsOf, TAKES_TEXT, TextResponse } from "./response/text_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
-import type { ServeFileOptions } from "./static/serve_file.ts";
-import { markCopy } from "../_internal/net/request_copies.ts";
+import type { ServeFileOptions } from "./static/types.ts";
+import { type Guarded, markCopy, UPGRADE_GUARD } from "../_internal/net/request_copies.ts";
+import { renderPage } from "./response/render_page.ts";
 import { copyResponse } from "./response/copy_response.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
+import type { JsonResponse } from "./response/types.ts";
+
+export type { JsonResponse } from "./response/types.ts";
 
 /**
  * Headers of a response, as a plain record: the cheapest form.
@@ -123,16 +133,6 @@ export type RouteHandler<
 > = (context: Context<PathParameters, Variables>) => Response | Promise<Response>;
 
 /**
- * A response whose content the type checker knows; see {@linkcode client}.
- *
- * @category Application
- */
-export interface JsonResponse<Value> extends Response {
-  /** Exists for the type checker only. */
-  readonly "~json": Value;
-}
-
-/**
  * A JSON response whose status the type checker knows. The mark is optional, so that responses of
  * different statuses can be assigned to each other but stay apart in a union.
  *
@@ -174,12 +174,6 @@ type BuiltInVariable =
   | "timing"
   | "token"
   | "username";
-
-interface StagedHeader {
-  readonly name: string;
-  readonly value: string;
-  readonly mode: HeaderMode;
-}
 
 /** A content type, and the same as what the platform makes a response of fastest. */
 interface ContentType {
@@ -265,7 +259,7 @@ export class Context<
   #url: URL | undefined;
   #cookies: Map<string, string> | undefined;
   #deadline: Deadline | undefined;
-  #disconnect: DisconnectWatch | undefined;
+  #disconnect: ClientWatch | undefined;
   /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
   #identity: object | undefined;
   #status = 200;
@@ -443,7 +437,9 @@ export class Context<
    * ```
    */
   waitUntil(work: Promise<unknown>): void {
-    const logged = Promise.resolve(work).catch((error) => this.#host.reportError(error, this));
+    // `Promise.resolve()` would hide the class by which a server knows its own `close()`.
+    const promise = work instanceof Promise ? work : Promise.resolve(work);
+    const logged = promise.catch((error) => this.#host.reportError(error, this));
     this.info.executionCtx?.waitUntil(logged);
     this.info.waitUntil?.(logged);
   }
@@ -554,8 +550,9 @@ export class Context<
   }
 
   /**
-   * Sets a cookie on the response, in place of one of the same name that was set before. By default
-   * it is `HttpOnly` and `SameSite=Lax`, and also `Secure` if the request came over HTTPS.
+   * Sets a cookie on the response, in place of an earlier one with the same name, domain and path. By
+   * default it is `HttpOnly` and `SameSite=Lax`, and also `Secure` if the request came over HTTPS or
+   * the name has a prefix such as `__Host-`.
    *
    * @throws {TypeError} If browsers would drop it: see {@linkcode formatCookie}.
    *
@@ -576,17 +573,12 @@ export class Context<
    */
   setCookie(name: string, value: string, options: CookieOptions = {}): void {
     const jar = this.features.cookies ?? lacks("c.setCookie()", "cookies");
-    const isSecure = this.info.secure ?? this.#request.url.startsWith("https:");
-    const cookie = jar.format(name, value, options, isSecure, this.#host);
+    const cookie = jar.format(name, value, options, this, this.#host);
 
     this.#takeAssigned();
-    const start = cookie.slice(0, cookie.indexOf("=") + 1);
-    const stays = (header: StagedHeader) =>
-      header.name !== "set-cookie" || !header.value.startsWith(start);
+    const stays = jar.staysBeside(cookie);
     this.#staged = this.#staged?.filter(stays);
-    const others = this.#response &&
-      fieldsOf(this.#response).getSetCookie().map(toCookieHeader).filter(stays);
-    this.#change(others ?? [], "set-cookie");
+    this.#change(jar.headersOf(this.#response).filter(stays), "set-cookie");
     this.header("set-cookie", cookie, "append");
   }
 
@@ -856,15 +848,30 @@ export class Context<
    * assertEquals(await response.text(), "<h1>Hello</h1>");
    * ```
    */
+  html(html: string, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
+  /**
+   * A response of a JSX element, ours or Hono's. It is a promise if a component is async.
+   *
+   * @throws {TypeError} If the value would be sent as `[object Object]`, as Preact's elements would,
+   * or if it is an array of elements.
+   */
   html(
-    html: string,
+    page: string | { [Symbol.toStringTag]: "JsxElement" } | { isEscaped: true } | Promise<object>,
     status?: StatusOrInit,
     headers?: ResponseHeaders,
-  ): PlainResponse {
-    if ((html as unknown) instanceof Promise) {
-      throw new TypeError("Cannot answer with a promise of HTML: write c.html(await …)");
-    }
-    return bound(this).#answer(html, status, HTML, headers);
+  ): PlainResponse | Promise<PlainResponse>;
+  /** The first form again, since `Parameters` and `ReturnType` read a method's last form. */
+  html(html: string, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
+  html(
+    page: unknown,
+    status?: StatusOrInit,
+    headers?: ResponseHeaders,
+  ): PlainResponse | Promise<PlainResponse> {
+    const context = bound(this);
+    const html = typeof page === "string" ? page : renderPage(page, context.features.renderHono);
+    return html instanceof Promise
+      ? html.then((text) => context.#answer(text, status, HTML, headers))
+      : context.#answer(html, status, HTML, headers);
   }
 
   /**
@@ -1043,7 +1050,8 @@ export class Context<
    */
   handOver(response: Response): Response {
     const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.hasRes ||
-      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
+      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response) ||
+      this.features.copyIfReused !== undefined;
     let final = needsCopy ? this.accept(response) : response;
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
@@ -1093,10 +1101,12 @@ export class Context<
     this.#takeDraft();
     const before = this.#response;
     if (response === before) return response;
+    (this.#request as Guarded)[UPGRADE_GUARD]?.note(response);
     // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
 
-    const copy = copyResponse(response);
+    const copy = this.features.copyIfReused?.(response, this.#identity ??= {}) ??
+      copyResponse(response);
     const owner = cookieOwners.get(response);
     if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
     this.#copied = response;
@@ -1263,10 +1273,6 @@ function stagedOf({ headers }: Response): StagedHeader[] {
 
 function isCookie({ name }: StagedHeader): boolean {
   return name.length === "set-cookie".length && name.toLowerCase() === "set-cookie";
-}
-
-function toCookieHeader(value: string): StagedHeader {
-  return { name: "set-cookie", value, mode: "append" };
 }
 
 /** Whether a field says something of the very body that it is sent with. */

@@ -38,7 +38,7 @@ export interface CookieOptions {
   /**
    * Whether it is sent over HTTPS only.
    *
-   * @default {whether the request came over HTTPS}
+   * @default {whether the request came over HTTPS, or the name has a prefix}
    */
   secure?: boolean;
   /**
@@ -51,7 +51,8 @@ export interface CookieOptions {
   partitioned?: boolean;
   /**
    * Puts `__Host-` (this host, whole site, HTTPS) or `__Secure-` (HTTPS) before the name: browsers
-   * then refuse a cookie that was set any other way. Give it for reading and deleting as well.
+   * then refuse a cookie that was set any other way. Give it for reading and deleting as well. A
+   * name that begins with a prefix has the same rules.
    *
    * @default {none}
    */
@@ -72,6 +73,11 @@ const MAX_COOKIES = 300;
 
 const NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const PREFIXES = { host: "__Host-", secure: "__Secure-" } as const;
+
+// Browsers recognize prefixes in any case.
+const ANY_PREFIX = /^__(?:Host|Secure|Http)-/i;
+const HOST_PREFIX = /^__Host-/i;
+const HTTP_PREFIX = /^__(?:Host-)?Http-/i;
 
 const RULES: OptionRules<CookieOptions> = {
   maxAgeSeconds: "number",
@@ -98,6 +104,26 @@ export function checkCookieOptions(options: CookieOptions): CookieOptions {
 /** The name on the wire. */
 export function cookieName(name: string, prefix: CookieOptions["prefix"]): string {
   return prefix === undefined ? name : PREFIXES[prefix] + name;
+}
+
+/** Whether a name on the wire has a prefix, for which browsers demand `Secure`. */
+export function hasPrefix(fullName: string): boolean {
+  return ANY_PREFIX.test(fullName);
+}
+
+/** The parts of a `Set-Cookie` header by which a browser tells cookies apart: RFC 6265, section 5.3. */
+export function identityOf(header: string): string {
+  const [pair = "", ...attributes] = header.split(";");
+  const identity = { name: pair.split("=")[0], domain: "", path: "/", isPartitioned: false };
+  for (const attribute of attributes) {
+    const [key = "", ...rest] = attribute.split("=");
+    const name = trimBlanks(key).toLowerCase();
+    const value = trimBlanks(rest.join("="));
+    if (name === "domain") identity.domain = value.replace(/^\./, "").toLowerCase();
+    else if (name === "path") identity.path = value;
+    else if (name === "partitioned") identity.isPartitioned = true;
+  }
+  return JSON.stringify(identity);
 }
 
 /**
@@ -167,17 +193,19 @@ export function formatCookie(name: string, value: string, options: CookieOptions
   };
   options = checkCookieOptions(options);
   const { prefix, domain, maxAgeSeconds, expires, path = "/", sameSite = "lax" } = options;
-  const secure = options.secure ?? prefix !== undefined;
+  const fullName = cookieName(name, prefix);
+  const { secure = hasPrefix(fullName), httpOnly = true } = options;
   if (!NAME.test(name)) fail("its name has characters that are not allowed");
   if (typeof value !== "string") fail("its value must be text");
-  if (prefix !== undefined && !secure) fail("its prefix needs HTTPS");
-  if (prefix === "host" && (path !== "/" || domain !== undefined)) {
+  if (hasPrefix(fullName) && !secure) fail("its prefix needs HTTPS");
+  if (HTTP_PREFIX.test(fullName) && !httpOnly) fail("its prefix needs HttpOnly");
+  if (HOST_PREFIX.test(fullName) && (path !== "/" || domain !== undefined)) {
     fail("its prefix allows neither a path nor a domain");
   }
   if (!secure && (sameSite === "none" || options.partitioned)) {
     fail("SameSite=None and Partitioned need HTTPS");
   }
-  let text = `${cookieName(name, prefix)}=${encode(value)}`;
+  let text = `${fullName}=${encode(value)}`;
   if (maxAgeSeconds !== undefined) {
     if (!Number.isSafeInteger(maxAgeSeconds)) fail("its age must be a whole number of seconds");
     text += `; Max-Age=${maxAgeSeconds}`;
@@ -191,7 +219,7 @@ export function formatCookie(name: string, value: string, options: CookieOptions
     }
     text += `; ${attribute}=${content}`;
   }
-  if (options.httpOnly ?? true) text += "; HttpOnly";
+  if (httpOnly) text += "; HttpOnly";
   if (secure) text += "; Secure";
   text += `; SameSite=${sameSite[0]!.toUpperCase()}${sameSite.slice(1)}`;
   if (options.partitioned) text += "; Partitioned";

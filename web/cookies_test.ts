@@ -101,3 +101,45 @@ ifAllowed.test("Cookies that come in several fields are all read, and other fiel
   const text = await new Response(conn.readable).text();
   assertEquals(JSON.parse(text.split("\r\n\r\n")[1]!), ["a=1; b=2", "a/b", "x/y, z/z"]);
 });
+
+Deno.test("`c.setCookie()` replaces only the cookie of the same name, domain and path", async () => {
+  const counts = [];
+  const others = [
+    [{}, {}],
+    [{ domain: ".A.test" }, { domain: "a.test" }],
+    [{}, { path: "/admin" }],
+    [{}, { domain: "a.test" }],
+    [{ secure: true }, { secure: true, partitioned: true }],
+  ];
+  for (const [first, second] of others) {
+    const app = new App().get("/early", (c) => {
+      c.deleteCookie("sid", first);
+      c.setCookie("sid", "new", second);
+      return c.text("");
+    }).use(async (c, next) => {
+      await next();
+      c.setCookie("sid", "new", second);
+    }).get("/late", (c) => c.text("", 200, { "set-cookie": formatCookie("sid", "old", first) }));
+
+    for (const path of ["/early", "/late"]) {
+      counts.push((await app.request(path)).headers.getSetCookie().length);
+    }
+  }
+  assertEquals(counts, [1, 1, 1, 1, 2, 2, 2, 2, 2, 2]);
+});
+
+Deno.test("a prefix in a cookie's name has the rules of the option `prefix`", () => {
+  assertEquals(formatCookie("__Host-id", "1"), formatCookie("id", "1", { prefix: "host" }));
+  assertEquals(formatCookie("__Secure-id", "1"), formatCookie("id", "1", { prefix: "secure" }));
+
+  const dropped = [
+    ["__Host-id", { path: "/app" }],
+    ["__HOST-id", { domain: "a.test" }],
+    ["__Secure-id", { secure: false }],
+    ["__Http-id", { httpOnly: false }],
+    ["__Host-Http-id", { httpOnly: false }],
+  ] as const;
+  for (const [name, options] of dropped) {
+    assertThrows(() => formatCookie(name, "1", options), TypeError, "its prefix");
+  }
+});

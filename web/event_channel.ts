@@ -1,10 +1,19 @@
+import { BACKEND, Publisher } from "../_internal/channels/publisher.ts";
+import type {
+  ChannelBackend,
+  ChannelEntry,
+  ChannelSubscriber,
+} from "../_internal/channels/types.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
-import type { SseEvent, SseStream } from "./sse.ts";
+import { dataText, formatSseEvent, type SseEvent, type SseStream } from "./sse.ts";
 
 const RULES: OptionRules<EventChannelOptions> = {
+  backend: BACKEND,
+  name: "string",
   history: numeric("nonNegative"),
   maxQueued: numeric("nonNegative"),
 };
+const SEND_RULES = { signal: "signal" } as const;
 
 /**
  * Options of an {@linkcode EventChannel}.
@@ -13,9 +22,23 @@ const RULES: OptionRules<EventChannelOptions> = {
  */
 export interface EventChannelOptions {
   /**
-   * How many events are kept for clients that connect again.
+   * Shares the events with other processes. It needs a `name`.
    *
-   * @default {100}
+   * @default {none}
+   */
+  backend?: ChannelBackend;
+  /**
+   * The channel's name in the backend. Channels with the same name have the same events. It is
+   * refused without a backend.
+   *
+   * @default {none}
+   */
+  name?: string;
+  /**
+   * How many events are kept for clients that connect again. With a backend, it also limits how far
+   * a process can fall behind without a gap.
+   *
+   * @default {100, or 1000 with a backend}
    */
   history?: number;
   /**
@@ -27,16 +50,66 @@ export interface EventChannelOptions {
   maxQueued?: number;
 }
 
+/** Returns an event whose payload is text, so that later changes to a value do not reach it. */
+function serialize({ event, retryMs, data }: Omit<SseEvent, "id">): SseEvent {
+  const fixed: SseEvent = {};
+  if (event !== undefined) fixed.event = event;
+  if (retryMs !== undefined) fixed.retryMs = retryMs;
+  // Throws for a type or a retry time that no stream could send.
+  formatSseEvent(fixed);
+
+  if (data !== undefined) fixed.data = dataText(data);
+  return fixed;
+}
+
+/** All listeners get the same entry object, so it is parsed once. */
+const parsed = new WeakMap<ChannelEntry, SseEvent>();
+
 /** One client that listens. */
-interface Listener {
-  queue: SseEvent[];
-  wake: () => void;
-  isLate: boolean;
+class Listener implements ChannelSubscriber {
+  queue: SseEvent[] = [];
+  wake: () => void = () => {};
+  /** Whether its stream ends after the queue. */
+  isEnding = false;
+  readonly #maxQueued: number;
+
+  constructor(maxQueued: number) {
+    this.#maxQueued = maxQueued;
+  }
+
+  push(event: SseEvent): void {
+    // Once one was left out none may follow: the client asks for them when it connects again.
+    this.isEnding ||= this.queue.length >= this.#maxQueued;
+    if (!this.isEnding) this.queue.push(event);
+    this.wake();
+  }
+
+  onReady(id: string): void {
+    this.push({ event: "ready", id });
+  }
+
+  onGap(id: string): void {
+    this.push({ event: "gap", id });
+  }
+
+  onEntry(entry: ChannelEntry): void {
+    if (!parsed.has(entry)) parsed.set(entry, { ...JSON.parse(entry.payload), id: entry.id });
+    this.push(parsed.get(entry)!);
+  }
+
+  onClose(): void {
+    this.isEnding = true;
+    this.wake();
+  }
 }
 
 /**
  * Sends the same events to all who listen. Each event gets a number as its id, so that a client that
  * was away for a moment gets what it has missed, as far as it is kept.
+ *
+ * Those numbers mean nothing to another process. With a `backend`, events have one order and one id
+ * in all processes. A new client then first gets an event of the type `ready`, and a client whose
+ * events cannot be replayed gets an event of the type `gap`.
  *
  * @example
  * ```ts
@@ -61,6 +134,8 @@ export class EventChannel {
   readonly #listeners = new Set<Listener>();
   readonly #maxHistory: number;
   readonly #maxQueued: number;
+  readonly #publisher: Publisher | undefined;
+  readonly #channel: string;
   #lastId = 0;
 
   /** Makes a channel that nobody listens to. */
@@ -68,15 +143,27 @@ export class EventChannel {
     options = checkOptions("EventChannel", options, RULES);
     this.#maxHistory = options.history ?? 100;
     this.#maxQueued = options.maxQueued ?? 1_000;
+
+    const { backend, name, history } = options;
+    if (backend !== undefined && name === undefined) {
+      throw new TypeError('Cannot use EventChannel: "name" is required with a backend');
+    }
+    if (backend === undefined && name !== undefined) {
+      throw new TypeError('Cannot use EventChannel: "name" needs a backend');
+    }
+    this.#publisher = backend && new Publisher("EventChannel", backend, history);
+    this.#channel = `events:${name}`;
   }
 
-  /** How many clients listen. */
+  /** How many clients listen to this instance. Others of the same name count their own. */
   get listeners(): number {
     return this.#listeners.size;
   }
 
   /**
-   * Sends an event to all who listen, and waits for none of them.
+   * Sends an event to all who listen, and waits for none of them. Its data is serialized at once.
+   *
+   * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
    *
    * @example
    * ```ts
@@ -94,19 +181,39 @@ export class EventChannel {
    * ```
    */
   publish(event: Omit<SseEvent, "id">): void {
-    const numbered: SseEvent = { ...event, id: String(++this.#lastId) };
+    const fixed = serialize(event);
+    if (this.#publisher !== undefined) {
+      return this.#publisher.publish(this.#channel, JSON.stringify(fixed));
+    }
+
+    const numbered: SseEvent = { ...fixed, id: String(++this.#lastId) };
     this.#history.push(numbered);
     if (this.#history.length > this.#maxHistory) this.#history.shift();
-    for (const listener of this.#listeners) {
-      // Once one was left out none may follow: the client asks for them when it connects again.
-      listener.isLate ||= listener.queue.length >= this.#maxQueued;
-      if (!listener.isLate) listener.queue.push(numbered);
-      listener.wake();
-    }
+    for (const listener of this.#listeners) listener.push(numbered);
   }
 
   /**
-   * Sends a client what it has missed and what comes, until it leaves.
+   * Waits until the backend has stored the events that are on their way to it. Call it right after
+   * {@linkcode EventChannel.publish}. Without a backend, it resolves at once.
+   *
+   * @throws The backend's error. The event may have been stored, and clients are told of a gap.
+   *
+   * @example
+   * ```ts
+   * import { EventChannel, MemoryChannelBackend } from "@groundwork/std/web";
+   *
+   * await using backend = new MemoryChannelBackend();
+   * const news = new EventChannel({ backend, name: "news" });
+   * news.publish({ data: "Open" });
+   * await news.flush();
+   * ```
+   */
+  async flush(): Promise<void> {
+    await this.#publisher?.flush();
+  }
+
+  /**
+   * Sends a client what it has missed and what comes, until it leaves or the signal aborts.
    *
    * @example
    * ```ts
@@ -123,28 +230,50 @@ export class EventChannel {
    * await reader.cancel();
    * ```
    */
-  async sendTo(stream: SseStream): Promise<void> {
-    const { signal, lastEventId } = stream;
-    const after = lastEventId === undefined ? this.#lastId : Number(lastEventId);
-    const listener: Listener = {
-      // After a restart numbers begin anew: one that was never given says nothing.
-      queue: this.#history.filter(({ id }) => Number(id) > (after <= this.#lastId ? after : 0)),
-      wake: () => {},
-      isLate: false,
+  async sendTo(
+    stream: SseStream,
+    options: {
+      /** Ends the subscription, as when the user logs out. @default {none} */
+      signal?: AbortSignal;
+    } = {},
+  ): Promise<void> {
+    const { signal } = checkOptions("sendTo()", options, SEND_RULES);
+    const listener = new Listener(this.#maxQueued);
+    const signals = signal === undefined ? [stream.signal] : [stream.signal, signal];
+    if (signals.some(({ aborted }) => aborted)) return;
+
+    const subscription = this.#publisher?.backend.subscribe(
+      this.#channel,
+      listener,
+      stream.lastEventId || undefined,
+    );
+    if (subscription === undefined) listener.queue = this.#missedAfter(stream.lastEventId);
+
+    // The callback may be held up by a client that does not read.
+    const stop = (): void => {
+      subscription?.[Symbol.dispose]();
+      listener.queue = [];
+      listener.onClose();
     };
-    const onAbort = (): void => listener.wake();
-    signal.addEventListener("abort", onAbort, { once: true });
+    for (const each of signals) each.addEventListener("abort", stop, { once: true });
     this.#listeners.add(listener);
     try {
-      while (!signal.aborted) {
+      while (true) {
         const event = listener.queue.shift();
         if (event !== undefined) await stream.send(event);
-        else if (listener.isLate) return;
+        else if (listener.isEnding) return;
         else await new Promise<void>((resolve) => listener.wake = resolve);
       }
     } finally {
+      stop();
       this.#listeners.delete(listener);
-      signal.removeEventListener("abort", onAbort);
+      for (const each of signals) each.removeEventListener("abort", stop);
     }
+  }
+
+  #missedAfter(lastEventId: string | undefined): SseEvent[] {
+    const after = lastEventId === undefined ? this.#lastId : Number(lastEventId);
+    // After a restart numbers begin anew: one that was never given says nothing.
+    return this.#history.filter(({ id }) => Number(id) > (after <= this.#lastId ? after : 0));
   }
 }

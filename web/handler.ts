@@ -62,7 +62,7 @@ export interface ConnectionInfo {
   /** Whether the connection is encrypted. */
   readonly secure?: boolean;
   /** Aborted when the server begins to shut down: a stream without an end should end then. */
-  readonly closing?: AbortSignal;
+  readonly closing?: AbortSignal | undefined;
   /** Resolves when the response has been sent; rejects when it could not be. */
   readonly completed?: Promise<void>;
   /** The fields after a chunked body; resolves empty where there are none, rejects with the body. */

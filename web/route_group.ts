@@ -2,9 +2,9 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
+import { prefixed } from "./routing/prefixed.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
-  checkMiddleware,
   checkNotJoined,
   entered,
   includesMethod,
@@ -31,9 +31,9 @@ import type {
   UnlessGeneric,
   VariablesBehind,
 } from "./routing/route_types.ts";
-import type { Params } from "./router.ts";
+import type { Params } from "./routing/route_tree.ts";
 import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
-import type { WebSocketServerOptions } from "./websocket/accept.ts";
+import type { WebSocketServerOptions } from "./websocket/types.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
@@ -272,12 +272,12 @@ export class RouteGroup<
       throw new TypeError("Cannot use a middleware that is not a function");
     }
 
-    const entries = typeof first === "string" ? this.#scoped("*", first, rest) : middleware;
+    const entries = typeof first === "string"
+      ? this.#scoped("*", first, rest)
+      : this.#prefixed(middleware);
     for (const entry of entries) {
-      const { method = "*", pattern = `${this.#prefix}/*`, inner = entry } = scopes.get(entry) ??
-        {};
       this.#middleware.push(entry);
-      this.#table.unchecked.push({ method, pattern, given: inner, entry });
+      this.#table.features.guards?.noteUse(this.#table, entry, this.#prefix);
     }
     return this;
   }
@@ -351,26 +351,29 @@ export class RouteGroup<
     const outer = this.chainOfMiddleware();
     if (table.onError !== undefined) outer.push(entering(table));
     const hasRoutes = table.router.routes.length > 0;
-    if (hasRoutes) checkMiddleware(table);
+    if (hasRoutes) table.features.guards?.check(table);
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
       const scope = scopes.get(middleware) ??
         (hasRoutes ? undefined : { method: "*", pattern: "/*", inner: middleware });
-      if (scope === undefined) return middleware;
-      return getOrInsert(
-        moved,
-        middleware,
-        () =>
-          onlyFor(
-            this.#table.features,
-            { ...scope, pattern: join(base, scope.pattern) },
-            scope.inner,
-          ),
-      );
+      return getOrInsert(moved, middleware, () => {
+        const inner = prefixed(scope?.inner ?? middleware, base);
+        if (scope === undefined) return inner;
+        return onlyFor(
+          this.#table.features,
+          { ...scope, pattern: join(base, scope.pattern) },
+          inner,
+        );
+      });
     };
     const around = (inner: readonly Middleware[]) => [...outer, ...inner.map(move)];
     for (const { method, pattern, value } of table.router.routes) {
-      this.#register(method, join(base, pattern), around(value.middleware), value.handler);
+      this.#register(
+        method,
+        join(base, pattern),
+        around(value.middleware),
+        prefixed(value.handler, base),
+      );
     }
     const root = { prefix: "", middleware: () => (child as object as this).chainOfMiddleware() };
     for (const group of [root, ...table.groups]) {
@@ -436,6 +439,10 @@ export class RouteGroup<
     return [...outer, ...this.#middleware];
   }
 
+  #prefixed(middleware: readonly Middleware[]): Middleware[] {
+    return middleware.map((entry) => prefixed(entry, this.#prefix));
+  }
+
   /** Limits middleware to a method and a pattern. */
   #scoped(method: string, pattern: string, middleware: readonly Middleware[]): Middleware[] {
     const patterns = [join(this.#prefix, pattern)];
@@ -443,7 +450,9 @@ export class RouteGroup<
     if (this.#prefix !== "" && /^[\w:]/.test(pattern)) patterns.push(`${this.#prefix}/${pattern}`);
 
     return patterns.flatMap((full) =>
-      middleware.map((entry) => onlyFor(this.#table.features, { method, pattern: full }, entry))
+      this.#prefixed(middleware).map((entry) =>
+        onlyFor(this.#table.features, { method, pattern: full }, entry)
+      )
     );
   }
 
@@ -454,7 +463,7 @@ export class RouteGroup<
       );
     }
     const full = join(this.#prefix, pattern);
-    const own = (handlers.slice(0, -1).flat() as Middleware[])
+    const own = this.#prefixed(handlers.slice(0, -1).flat() as Middleware[])
       .map((entry) =>
         readsRest(entry)
           ? onlyFor(this.#table.features, { method: "*", pattern: full }, entry)
@@ -472,16 +481,17 @@ export class RouteGroup<
       return this;
     }
 
-    const last = readsRest(handler) ? withRestOfRoute(handler) : handler;
-    this.#register(method, full, middleware, last);
-    if (full.includes("*")) this.#table.unchecked.push({ method, pattern: full, given: handler });
+    this.#register(method, full, middleware, prefixed(handler, this.#prefix));
+    this.#table.features.guards?.noteRoute(this.#table, method, full, handler);
     return this;
   }
 
   #register(method: string, full: string, middleware: Middleware[], handler: RouteHandler): void {
     checkNotJoined(this.#table, `add the route ${method} "${full}"`);
-    const chain = compose(middleware, handler);
+    const chain = compose(middleware, readsRest(handler) ? withRestOfRoute(handler) : handler);
     this.#table.router.add(method, full, { chain, middleware, handler });
+    // A handler of `validate()` names its route in warnings.
+    Reflect.get(handler, "~onDefinition")?.(`${method === "*" ? "ALL" : method} ${full}`);
   }
 
   #registerPassing(scope: Scope, middleware: Middleware[]): void {

@@ -1,43 +1,14 @@
 import { checkOptions } from "../_internal/options.ts";
 import { compilerFor, MATCHER } from "./routing/compiled_matcher.ts";
 import { PATH_RULES } from "./_options.ts";
-import { RouteSet } from "./routing/route_set.ts";
+import { type RouterOptions, RouteSet } from "./routing/route_set.ts";
 import type { Route, RouteMatch } from "./routing/route_tree.ts";
+
+export type { RouterOptions } from "./routing/route_set.ts";
 
 export { MalformedPathError } from "./routing/path.ts";
 export { RoutePatternError } from "./routing/pattern.ts";
 export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
-
-/**
- * Options of a {@linkcode Router}.
- *
- * @category Routing
- */
-export interface RouterOptions {
-  /**
-   * The meaning of a trailing slash. `"strict"`: `/a` and `/a/` are two paths. `"redirect"`: a path
-   * that differs from a pattern in it only matches with {@linkcode RouteMatch.redirect} set.
-   * `"ignore"`: both match, and `/a/*rest` also matches `/a`.
-   *
-   * @default {"strict"}
-   */
-  trailingSlash?: "strict" | "redirect" | "ignore";
-  /**
-   * How routes are found. `"compiled"` generates one function a method on the first match, four to
-   * nine times as fast as `"tree"`, which walks the tree. `"auto"` compiles where code generation is
-   * allowed, and walks where it is not.
-   *
-   * @default {"auto"}
-   */
-  matcher?: "auto" | "compiled" | "tree";
-  /**
-   * Whether a colon after a letter or a digit is text, as in Hono. `/jobs:purge` then matches only
-   * itself, and not also `/jobs-archive`. In a single pattern, `%3A` has the same effect.
-   *
-   * @default {false}
-   */
-  literalColons?: boolean;
-}
 
 /**
  * Finds the value that was registered for a method and a path.

@@ -1,7 +1,12 @@
 import { jsonText } from "./response/json_text.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
 import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
-import { bodyFrom, type BodyWriter, forEachUntilAborted } from "./response/body_writer.ts";
+import {
+  bodyFrom,
+  type BodyOwner,
+  type BodyWriter,
+  forEachUntilAborted,
+} from "./response/body_writer.ts";
 
 const RULES: OptionRules<SseOptions> = { keepAliveMs: numeric("number") };
 
@@ -67,14 +72,19 @@ export function formatSseEvent(event: SseEvent): string {
     text += `retry: ${event.retryMs}\n`;
   }
   if (event.data !== undefined) {
-    const data = typeof event.data === "string" ? event.data : jsonText(event.data);
-    if (data === undefined) throw new TypeError("Cannot send the event: its data has no JSON form");
-    for (const line of data.split(LINE_BREAK)) text += `data: ${line}\n`;
+    for (const line of dataText(event.data).split(LINE_BREAK)) text += `data: ${line}\n`;
   } else if (event.event !== undefined) {
     // Clients drop an event without data.
     text += "data:\n";
   }
   return text + "\n";
+}
+
+/** Returns an event's payload as text. */
+export function dataText(data: unknown): string {
+  const text = typeof data === "string" ? data : jsonText(data);
+  if (text === undefined) throw new TypeError("Cannot send the event: its data has no JSON form");
+  return text;
 }
 
 function checkField(field: string, value: string): string {
@@ -156,42 +166,40 @@ export function decodeLastEventId(value: string): string {
   }
 }
 
+/** Writes a comment whenever a stream has been silent for a while. Returns a function that stops it. */
+function keepAlive(writer: BodyWriter, silenceMs: number): () => void {
+  let seen = writer.chunks;
+  let timer: Timer;
+  const check = () => {
+    const isSilent = writer.chunks === seen;
+    const leftMs = isSilent ? 0 : silenceMs - (callerClock.monotonic() - writer.writtenAtMs);
+    // A reader that is behind has bytes to read: it needs no comment, and gets none queued.
+    if (leftMs <= 0 && !writer.isBusy) writer.write(":\n\n").catch(() => {});
+    seen = writer.chunks;
+    timer = callerClock.after(leftMs > 0 ? Math.round(leftMs) : silenceMs, check);
+  };
+  timer = callerClock.after(silenceMs, check);
+  return () => timer.cancel();
+}
+
 /** Makes the body of a stream of events: the producer's, with comments while it is silent. */
 export function sseBody(
   source: AsyncIterable<SseEvent> | ((stream: SseStream) => void | Promise<void>),
   lastEventId: string | undefined,
   options: SseOptions,
-  clientSignal: AbortSignal,
-  onError: (error: unknown) => void,
-  closing: AbortSignal | undefined,
+  owner: BodyOwner,
 ): ReadableStream<Uint8Array> {
   options = checkOptions("sse()", options, RULES);
   const keepAliveMs = options.keepAliveMs ?? 15_000;
-  return bodyFrom(
-    async (writer) => {
-      let timer: Timer | undefined;
-      let seen = 0;
-      if (keepAliveMs > 0) {
-        timer = callerClock.every(keepAliveMs, () => {
-          // A reader that is behind has bytes to read: it needs no comment, and gets none queued.
-          if (writer.chunks === seen && !writer.isBusy && !writer.signal.aborted) {
-            writer.write(":\n\n").catch(() => {});
-          }
-          seen = writer.chunks;
-        });
-      }
-      const stopTimer = () => timer?.cancel();
-      writer.signal.addEventListener("abort", stopTimer, { once: true });
-      const stream = new SseStream(writer, lastEventId);
-      try {
-        if (typeof source === "function") await source(stream);
-        else await forEachUntilAborted(source, writer.signal, (event) => stream.send(event));
-      } finally {
-        stopTimer();
-      }
-    },
-    clientSignal,
-    onError,
-    closing,
-  );
+  return bodyFrom(async (writer) => {
+    const stopTimer = keepAliveMs > 0 ? keepAlive(writer, keepAliveMs) : () => {};
+    writer.signal.addEventListener("abort", stopTimer, { once: true });
+    const stream = new SseStream(writer, lastEventId);
+    try {
+      if (typeof source === "function") await source(stream);
+      else await forEachUntilAborted(source, writer.signal, (event) => stream.send(event), owner);
+    } finally {
+      stopTimer();
+    }
+  }, owner);
 }

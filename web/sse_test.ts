@@ -1,8 +1,9 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
+import { FakeTime } from "@std/testing/time";
 import { App } from "./app.ts";
 import { MAX_BUFFERED_BYTES } from "./response/body_writer.ts";
-import { formatSseEvent, type SseEvent } from "./sse.ts";
+import { formatSseEvent, type SseEvent, type SseStream } from "./sse.ts";
 
 const decoder = new TextDecoder();
 
@@ -126,4 +127,32 @@ Deno.test("`BodyWriter.write()` rejects when the client is gone", async () => {
   const response = await app.request("/", { signal: client.signal });
   await assertRejects(() => response.text());
   assertEquals((await failed as Error).message, "left");
+});
+
+Deno.test("`keepAliveMs` is the longest silence after an event", async () => {
+  using time = new FakeTime();
+  const opened = Promise.withResolvers<SseStream>();
+  const done = Promise.withResolvers<void>();
+  const app = new App().get("/", (c) =>
+    c.sse((stream) => {
+      opened.resolve(stream);
+      return done.promise;
+    }));
+  const startMs = Date.now();
+  const seen: [number, string][] = [];
+  const reading = (await app.request("/")).body!.pipeTo(
+    new WritableStream({
+      write: (bytes) => void seen.push([(Date.now() - startMs) / 1000, decoder.decode(bytes)]),
+    }),
+  );
+  const stream = await opened.promise;
+
+  for (let second = 1; second <= 32; second++) {
+    time.tick(1000);
+    if (second === 1) await stream.send({ data: "a" });
+    await time.runMicrotasks();
+  }
+  done.resolve();
+  await reading;
+  assertEquals(seen, [[1, "data: a\n\n"], [16, ":\n\n"], [31, ":\n\n"]]);
 });

@@ -1,7 +1,8 @@
 /** Rewrites one TypeScript file for its package on JSR. Its lines keep their numbers. */
 import { dirname, join } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
-import { ON_DEMAND } from "./jsr_packages.ts";
+import { appendixOf, loadingOf } from "./jsr_engine.ts";
+import { ON_DEMAND, ON_DEMAND_BY_URL } from "./jsr_packages.ts";
 import { isStdBarrel, stdFileOf } from "./_std_files.ts";
 
 /** What a program exports for the entry point of `@groundwork/std` that runs it. */
@@ -85,6 +86,7 @@ class Rewriter {
     for (const edit of this.#edits.toSorted((a, b) => b.start - a.start)) {
       text = text.slice(0, edit.start) + edit.text + text.slice(edit.end);
     }
+    text += appendixOf(this.#file.fileName, this.#linker.module);
     if (this.#loadedLate.size > 0) {
       text +=
         "\n// `deno cache` fetches these, and `deno run` loads them only when they are used.\n";
@@ -124,15 +126,16 @@ class Rewriter {
 
     const target = this.#pathOf(literal);
     const specifier = JSON.stringify(this.#linker.module(target));
-    const isOnDemand = ON_DEMAND[this.#file.fileName]?.server === target;
-    this.#replace(literal, isOnDemand ? `new URL(${specifier}, import.meta.url).href` : specifier);
+    const { fileName } = this.#file;
+    if (ON_DEMAND[fileName]?.server !== target) return this.#replace(literal, specifier);
+    this.#replace(node, loadingOf(fileName, `import(new URL(${specifier}, import.meta.url).href)`));
   }
 
   #rewriteUrl(literal: ts.StringLiteral): void {
     const target = this.#pathOf(literal);
     if (target.endsWith(".ts")) {
       const specifier = this.#linker.module(target);
-      this.#loadedLate.add(specifier);
+      if (ON_DEMAND_BY_URL[this.#file.fileName] !== target) this.#loadedLate.add(specifier);
       return this.#replace(literal, JSON.stringify(specifier));
     }
 

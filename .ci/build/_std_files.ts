@@ -14,7 +14,6 @@ const SHARED_FILES: Readonly<Record<string, Readonly<Record<string, string>>>> =
     encodeHex: "hex",
   },
   "@std/html": { escape: "entities", unescape: "entities" },
-  "@std/http": { STATUS_TEXT: "status" },
   "@std/path": { DELIMITER: "constants", globToRegExp: "glob-to-regexp", SEPARATOR: "constants" },
 };
 

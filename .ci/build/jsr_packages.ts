@@ -34,6 +34,8 @@ const RENAMED: Readonly<Record<string, string>> = {
   "./profile/cli": "./cloud/profile/cli",
   "./testing": "./cloud/testing",
   "./testing/jest": "./cloud/testing/jest",
+  "./testing/postgres": "./cloud/testing/postgres",
+  "./testing/redis": "./cloud/testing/redis",
   "./testing/vitest": "./cloud/testing/vitest",
 };
 
@@ -71,6 +73,15 @@ export const ON_DEMAND: Readonly<Record<string, { server: string; library: strin
   "orm/cli.ts": { server: "servers/postgres/cli.ts", library: "orm/cli.ts" },
   "orm/drivers/engine_driver.ts": { server: "servers/postgres/mod.ts", library: "orm/mod.ts" },
   "git/commands/serve.ts": { server: "web/server/mod.ts", library: "git/cli.ts" },
+};
+
+/**
+ * For a file, a module that it names by a URL, but that Deno downloads only when it is used. That
+ * keeps `testing/postgres` small. All other entry points reach these modules in another way.
+ */
+export const ON_DEMAND_BY_URL: Readonly<Record<string, string>> = {
+  "cloud/services/postgres/driver.ts": "cloud/services/postgres/init_scripts.ts",
+  "cloud/testing/postgres.ts": "cloud/installed/postgres_driver.ts",
 };
 
 /** The stack runs this example as its gRPC service, so `cloud` has a private copy. */

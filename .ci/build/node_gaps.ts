@@ -12,9 +12,14 @@ import { freeNames, METHODS, NODE_FOLDER, parseScript, roleOf } from "./rewrite.
 /** Uses that Node.js never reaches, or that are checked for first, as `file: name`. */
 const GUARDED: ReadonlySet<string> = new Set([
   "_internal/net/dial.js: Deno.startTls",
+  "_internal/records.js: JSON.isRawJSON",
+  "raft/simulation/machine/virtual_globals.js: Temporal",
+  "raft/simulation/machine/virtual_globals.js: Temporal.Instant",
+  "raft/simulation/machine/virtual_globals.js: Temporal.Now",
   "rpc/browser_client.js: WebSocket",
   // For a request that came from `Deno.serve`.
   "rpc/server.js: Deno.upgradeWebSocket",
+  "web/request/upgrade_guard.js: WebSocket",
   "web/websocket/deno_upgrade.js: Deno.upgradeWebSocket",
   // For a socket of that class.
   "rpc/transports.js: WebSocket",

@@ -1,5 +1,5 @@
 /** The pages of the modules' guides, and their examples as files that can be type-checked. */
-import { join } from "@std/path";
+import { dirname, join } from "@std/path";
 import { LIBRARIES } from "../build/jsr_packages.ts";
 import { listFiles, ROOT } from "../_project.ts";
 import { hasSetup, pageExamples } from "../test/page_examples.ts";
@@ -21,6 +21,25 @@ export function pagesOf(module: string): string[] {
 export function pagesToWrite(): string[] {
   const withSetup = files.filter((path) => path.endsWith(".md") && hasSetup(read(path)));
   return [...new Set([...LIBRARIES.flatMap(pagesOf), ...withSetup])];
+}
+
+/** The page whose examples are the files of one project. */
+export const PROJECT_PAGE = "docs/guides/deno_test.md";
+
+/** A block whose first line is a comment with the file's name. */
+const NAMED_FILE = /^```\w+(?: ignore)?\n(?:\/\/|--) (?<name>[\w/]+\.\w+)\n(?<code>.*?)^```$/gms;
+
+/** Writes the files of {@linkcode PROJECT_PAGE}, and returns their paths. */
+export function writeProject(folder: string): string[] {
+  return Array.from(read(PROJECT_PAGE).matchAll(NAMED_FILE), ({ groups }) => {
+    const path = join(folder, groups!["name"]!);
+    Deno.mkdirSync(dirname(path), { recursive: true });
+    Deno.writeTextFileSync(
+      path,
+      groups!["code"]!.replace(PACKAGE_SPECIFIER, (name) => import.meta.resolve(name)),
+    );
+    return path;
+  });
 }
 
 /** Writes each example of some pages as a file whose name tells its place. */

@@ -179,8 +179,16 @@ export function problemOfLateImport(path: string, specifier: string): string | u
   return isOnDemand ? undefined : problemOfImport(path, specifier);
 }
 
-/** Returns what is wrong with an import in the file at `path`, if anything. */
-export function problemOfImport(path: string, specifier: string): string | undefined {
+/**
+ * Returns what is wrong with an `import type`. In published code it may name the file that declares
+ * a type, since Deno would download all that an entrance leads to.
+ */
+export function problemOfTypeImport(path: string, specifier: string): string | undefined {
+  return (TEST_CODE.test(path) ? problemOfImport : problemOfDirection)(path, specifier);
+}
+
+/** Returns what is wrong with an import, whether or not it passes through an entrance. */
+function problemOfDirection(path: string, specifier: string): string | undefined {
   const folder = folderOf(path);
   if (folder === "") {
     return specifier.startsWith("./") ? undefined : `the root imports ${specifier}`;
@@ -193,8 +201,17 @@ export function problemOfImport(path: string, specifier: string): string | undef
   }
 
   const target = join(dirname(path), specifier);
-  const problem = problemOfUnderscore(path, target) ?? problemOfOrder(path, target);
-  if (problem !== undefined || folder === TOOLS) return problem;
+  return problemOfUnderscore(path, target) ?? problemOfOrder(path, target);
+}
+
+/** Returns what is wrong with an import in the file at `path`, if anything. */
+export function problemOfImport(path: string, specifier: string): string | undefined {
+  const problem = problemOfDirection(path, specifier);
+  if (problem !== undefined) return problem;
+  if (["", TOOLS].includes(folderOf(path)) || !isChecked(path)) return undefined;
+  if (!specifier.startsWith(".")) return undefined;
+
+  const target = join(dirname(path), specifier);
   if (unitOf(target) === unitOf(path) || isOffered(path, target)) return undefined;
   return `${target} is private to ${unitOf(target)}; use its mod.ts or internal.ts`;
 }

@@ -27,6 +27,10 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "`${objects.directory}/info/commit-graph`": OURS,
     "`${objects.directory}/info/commit-graphs`": OURS,
   },
+  "commands/_write_graph.ts": {
+    "`${directory}/info/commit-graph`": OURS,
+    "`${chain}/${name}`": OURS,
+  },
   "commands/_pager.ts": { "directory": SCRATCH, "fifo": SCRATCH },
   "commands/_patch_mode.ts": { "file": OURS },
   "commands/_worktree_links.ts": { "file": POINTER },
@@ -38,7 +42,6 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "target": "a copy below the `--prefix` that the user has named, with `--force`",
   },
   "commands/cli.ts": { "path": OUTPUT },
-  "commands/commit_graph.ts": { "file": OURS, "`${chain}/${name}`": OURS },
   "commands/credential_store.ts": { "path": "the file of credentials" },
   "commands/difftool.ts": { "copy": SCRATCH },
   "commands/fast_export.ts": { "cli.fileArgument(out)": OUTPUT },

@@ -14,9 +14,17 @@ const OPTIONS: ts.CompilerOptions = {
   types: [],
 };
 
+/** Turns the path of a module's own package, such as `@groundwork/web/rate-limit`, into that of `std`. */
+function inStd(specifier: string): string {
+  if (/^@groundwork\/std\b/.test(specifier)) return specifier;
+  return specifier.replace("/", "/std/").replaceAll("-", "_");
+}
+
 /** Only the package's own files are loaded. A name from anywhere else has no declaration. */
 function resolve(specifier: string, importer: string): ts.ResolvedModuleFull | undefined {
-  const url = specifier.startsWith("@groundwork/") ? import.meta.resolve(specifier) : specifier;
+  const url = specifier.startsWith("@groundwork/")
+    ? import.meta.resolve(inStd(specifier))
+    : specifier;
   if (!/^(?:\.|file:).*\.ts$/.test(url)) return undefined;
 
   const path = fromFileUrl(new URL(url, toFileUrl(importer)));

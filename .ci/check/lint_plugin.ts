@@ -13,6 +13,7 @@ import {
   problemOfLateImport,
   problemOfModuleUrl,
   problemOfPlace,
+  problemOfTypeImport,
 } from "./_layers.ts";
 import { findOverwrites } from "./_overwrites.ts";
 import { isStalePath, stalePathsOf } from "./_stale_paths.ts";
@@ -37,7 +38,10 @@ const layers: Deno.lint.Rule = {
     };
 
     for (const statement of context.sourceCode.ast.body) {
-      if (WITH_SOURCE.has(statement.type)) check((statement as Deno.lint.ImportDeclaration).source);
+      if (!WITH_SOURCE.has(statement.type)) continue;
+      const isOfTypes = /^(?:im|ex)port type\b/.test(context.sourceCode.getText(statement));
+      const { source } = statement as Deno.lint.ImportDeclaration;
+      check(source, isOfTypes ? problemOfTypeImport : problemOfImport);
     }
 
     const { text } = context.sourceCode;

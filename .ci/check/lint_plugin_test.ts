@@ -29,13 +29,21 @@ Deno.test("the linter keeps the systems of one module apart, in tests too", () =
     assertEquals(check({ [path]: `import { a } from "../protobuf/options.ts";` }), [
       `${path}: rpc/protobuf/options.ts is private to rpc/protobuf; use its mod.ts or internal.ts`,
     ]);
-    assertEquals(check({ [path]: `import type { A } from "../log.ts";` }).length, 1);
+    assertEquals(check({ [path]: `import { a, type A } from "../log.ts";` }).length, 1);
     assertEquals(check({ [path]: `import { a } from "../protobuf/internal.ts";` }), []);
     assertEquals(check({ [path]: `import { a } from "./storage/wal.ts";` }), []);
   }
   const helper = `import { a } from "../protobuf/_test_monitor.ts";`;
   assertEquals(check({ "rpc/grpc/a_test.ts": helper }), []);
   assertEquals(check({ "rpc/grpc/a.ts": helper }).length, 1);
+});
+
+Deno.test("the linter lets published code take a type from the file that declares it", () => {
+  const type = `import type { A } from "../log.ts";`;
+  assertEquals(check({ "rpc/grpc/a.ts": type }), []);
+  assertEquals(check({ "rpc/grpc/a_test.ts": type }).length, 1);
+  assertEquals(check({ "rpc/a.ts": `export type { A } from "../kv/_bytes.ts";` }).length, 1);
+  assertEquals(check({ "web/a.ts": `import type { A } from "../kv/codec.ts";` }).length, 1);
 });
 
 Deno.test("the linter lets a server import only the servers that are listed for it", () => {

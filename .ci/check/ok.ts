@@ -5,10 +5,11 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
+import { join } from "@std/path";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { BROWSER_FOLDER, deno, listFiles, readConfig, ROOT } from "../_project.ts";
+import { BROWSER_FOLDER, deno, DENO_APP_FOLDER, listFiles, readConfig, ROOT } from "../_project.ts";
 import { hasSetup } from "../test/page_examples.ts";
-import { pagesToWrite, writeExamples } from "./_guide_examples.ts";
+import { pagesToWrite, writeExamples, writeProject } from "./_guide_examples.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
@@ -19,7 +20,8 @@ const std = Deno.args;
 const entries = Object.values(readConfig().exports);
 /** The source and its examples. `soak` checks the types of the tests, as plain `deno test` does. */
 const typed = listFiles().filter((path) =>
-  /\.(?:ts|md)$/.test(path) && !TEST_FILE.test(path) && !path.startsWith(BROWSER_FOLDER)
+  /\.(?:ts|md)$/.test(path) && !TEST_FILE.test(path) && !path.startsWith(BROWSER_FOLDER) &&
+  !path.startsWith(DENO_APP_FOLDER)
 ).filter((path) => !path.endsWith(".md") || !hasSetup(Deno.readTextFileSync(`${ROOT}/${path}`)));
 /** A program that imports a clone checks its source with Deno's default options, not with ours. */
 const AS_A_USER = [
@@ -33,6 +35,9 @@ const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 async function checkTypes(): Promise<boolean> {
   using folder = temporaryFolder();
   const examples = writeExamples(folder.path, pagesToWrite());
+  examples.push(
+    ...writeProject(join(folder.path, "project")).filter((path) => path.endsWith(".ts")),
+  );
 
   let success = true;
   for (const left = [...typed, ...examples]; left.length > 0;) {

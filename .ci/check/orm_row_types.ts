@@ -2,18 +2,24 @@
 import {
   alias,
   asc,
+  between,
   blob,
   boolean,
   type ColumnBuilder,
   type Database,
+  date,
   eq,
   type FindOptions,
+  gt,
+  inArray,
   type Include,
   type InferInsert,
   type InferSelect,
   type InferUpdate,
   insertSchema,
+  instant,
   integer,
+  interval,
   json,
   type Loaded,
   many,
@@ -29,6 +35,7 @@ import {
   type TableBase,
   type TargetOf,
   text,
+  time,
   timestamp,
 } from "../../orm/mod.ts";
 import type { OrUndefined } from "../../orm/table.ts";
@@ -300,4 +307,45 @@ export function rowSchemasKnowTheirInput(): void {
   ({ name: "Ada", tags: ["x"], born: "2027-03-01T00:00:00Z" }) satisfies Input;
   // @ts-expect-error a body is a row
   42 satisfies Input;
+}
+
+const talks = table("talks", {
+  title: text(),
+  day: date().notNull().default(Temporal.PlainDate.from("2025-01-15")),
+  days: date().array(),
+  at: instant().defaultWith(() => Temporal.Now.instant()),
+  createdAt: timestamp().named("created_at").onUpdateWith(() => Temporal.Now.zonedDateTimeISO()),
+  start: time().unique(),
+  length: interval(),
+  year: date().mapped({ read: (text) => Number.parseInt(text), write: (year) => `${year}-01-01` }),
+});
+
+export function columnsOfTimesTakeTemporal(now: Temporal.ZonedDateTime): void {
+  const [day, at, start] = [now.toPlainDate(), now.toInstant(), now.toPlainTime()];
+  const length = now.since(now);
+  const talk = { day, days: [day, "2025-01-16"], at, createdAt: at, start, length };
+  db.insert(talks).values(talk);
+  db.insert(talks).values([talk, { at: new Date() }, { at: now, createdAt: now, day: undefined }]);
+  db.update(talks).set(talk).where(eq(talks.day, day));
+  db.select().from(talks).where(gt(talks.at, new Date())).where(gt(talks.createdAt, now));
+  inArray(alias(talks, "other").day, [day, "2025-01-16"]);
+  between(talks.start, start, "12:00");
+
+  // Rows, and the types that a program has written out, are those of text and dates.
+  same<InferSelect<typeof talks>["day"], string>();
+  same<InferInsert<typeof talks>["createdAt"], Date | null | Sql | undefined>();
+  let column: ColumnBuilder<string | null, "optional"> = date();
+  column = text() satisfies ReturnType<typeof date>;
+  table("older", { column });
+
+  // @ts-expect-error: a moment is not a day
+  db.insert(talks).values({ day: at });
+  // @ts-expect-error: a `Date` is not a day either
+  db.update(talks).set({ day: new Date() });
+  // @ts-expect-error: it lacks a zone
+  db.update(talks).set({ at: now.toPlainDateTime() });
+  // @ts-expect-error: a text column takes only text
+  eq(talks.title, day);
+  // @ts-expect-error: a mapped column takes only the program's type
+  eq(talks.year, day);
 }

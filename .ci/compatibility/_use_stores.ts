@@ -1,14 +1,14 @@
 /**
  * Writes or reads the data folders of every store that some files give to `storeContract()`. An import
- * map puts `_stores.ts` in the place of that function. The arguments are `write` or `read`, a folder,
- * and the files. It leaves a line for each store in the folder's `write.txt` or `read.txt`.
+ * map puts `collected_stores.ts` in the place of that function. The arguments are `write` or `read`, a
+ * folder, and the files. It leaves a line for each store in the folder's `write.txt` or `read.txt`.
  */
 import { assertEquals } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { existsSync } from "node:fs";
 import { releasedPathOf } from "../../_internal/testing/moved_paths.ts";
 import type { OpenStore, StoreSubject } from "../../_internal/testing/store_contract.ts";
-import { subjects } from "./_stores.ts";
+import { subjects } from "../test/collected_stores.ts";
 
 const [action, folder, ...files] = Deno.args as ["write" | "read", string, ...string[]];
 const ENDINGS = ["closed", "killed"] as const;

@@ -1,12 +1,41 @@
 /**
  * The steps and assertions of the previous release's tests that expect a wrong result, each with the
- * result that has replaced it; those that ask an incumbent whose answer has since changed; and those
- * that patch a private file that has moved. Any other change of behaviour does not belong here:
- * restore the old one, and make the new one an option.
+ * result that has replaced it; those that expect a refusal of what an earlier release did; those that
+ * ask an incumbent whose answer has since changed; those that list every export; and those that patch
+ * a private file that has moved. Any other change of behaviour does not belong here: restore the old
+ * one, and make the new one an option.
  */
 import type { Correction } from "./_correct.ts";
 
+const ABORT = "git/tests/abort_e2e_test.ts";
+const LEFT_STAGED =
+  "A file of the aborted operation stayed staged, and went into the next commit. It is now saved.";
+const REFUSED = "0.4.0 aborted here. The work that is in the way is now saved first.";
+const NEW_EXPORTS = '["allowUnguarded", "currentSetting", "matchesSetting", "policy"]';
+const UNKNOWN_EXPORTS = "The test lists the exports that it does not know. These four are new.";
+
 export const CORRECTIONS: readonly Correction[] = [
+  {
+    file: "orm/tests/same_results_test.ts",
+    line: 34,
+    was: "[]",
+    now: NEW_EXPORTS,
+    reason: UNKNOWN_EXPORTS,
+  },
+  {
+    file: "orm/values/precedence_test.ts",
+    line: 141,
+    was: "[]",
+    now: NEW_EXPORTS,
+    reason: UNKNOWN_EXPORTS,
+  },
+  {
+    file: "web/proxy/proxy_test.ts",
+    line: 344,
+    was: '[{ path: "/" }]',
+    now: '[{ path: "/" }, { path: "/" }]',
+    reason: "A single route for / was refused as a duplicate. Two still are.",
+  },
   {
     file: "raft/simulation/mixed_e2e_test.ts",
     line: 34,
@@ -20,5 +49,97 @@ export const CORRECTIONS: readonly Correction[] = [
     was: '"./core.ts"',
     now: '"../core.ts"',
     reason: "The patched line of that file is an import, whose path has changed with the move.",
+  },
+  ...[50, 85].map((line) => ({
+    file: "raft/stop_test.ts",
+    line,
+    was: ', "snapshot"]',
+    now: "]",
+    reason: "One failure of snapshot() stopped the member. It is now tried again.",
+  })),
+  {
+    file: ABORT,
+    line: 44,
+    was: 'assertRejects(() => git.abort(), Error, "in progress")',
+    now: "assertEquals(await git.abort(), undefined)",
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 45,
+    was: 'sh("cat up/a")',
+    now: 'sh("git -C up show groundwork/aborted:a")',
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 117,
+    was: 'cat up/new`), "A  k\\nA  new\\nnew\\nmine"',
+    now: 'git -C up show groundwork/aborted:new`), "A  k\\nnew\\nmine"',
+    reason: LEFT_STAGED,
+  },
+  {
+    file: ABORT,
+    line: 124,
+    was: '"git add new"',
+    now: '"! git rebase busy; echo mine >> new; git add new"',
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 126,
+    was: 'assertRejects(() => git.abort(), Error, "new")',
+    now: "assertEquals(await git.abort(), undefined)",
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 127,
+    was: "sh(STATE), before",
+    now: 'sh(`${STATUS}; git -C up show groundwork/aborted:new`), "new\\nmine"',
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 266,
+    was: 'cat up/a up/clean`), "M  a\\nM  clean\\n',
+    now: 'cat up/a; git -C up show groundwork/aborted:clean`), "M  a\\n',
+    reason: LEFT_STAGED,
+  },
+  {
+    file: ABORT,
+    line: 278,
+    was: 'cat up/clean`), "M  clean\\nmine"',
+    now: 'git -C up show groundwork/aborted:clean`), "mine"',
+    reason: LEFT_STAGED,
+  },
+  {
+    file: ABORT,
+    line: 289,
+    was: 'cat up/both`), "M  both\\nmine"',
+    now:
+      'git -C up show groundwork/aborted:both || cat up/both`), option === "-X theirs" ? "mine" : "M  both\\nmine"',
+    reason: LEFT_STAGED,
+  },
+  {
+    file: ABORT,
+    line: 308,
+    was: 'cat up/both`), "M  both\\nmine"',
+    now: 'git -C up show groundwork/aborted:both`), "mine"',
+    reason: LEFT_STAGED,
+  },
+  {
+    file: ABORT,
+    line: 317,
+    was: 'assertRejects(() => git.abort(), Error, "both")',
+    now: "assertEquals(await git.abort(), undefined)",
+    reason: REFUSED,
+  },
+  {
+    file: ABORT,
+    line: 318,
+    was: 'sh("cat up/both")',
+    now: 'sh("git -C up show groundwork/aborted:both")',
+    reason: REFUSED,
   },
 ];

@@ -21,7 +21,7 @@ export const PROGRAMS = {
       export default new CoreApp().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
-    sizeBytes: 223_231,
+    sizeBytes: 251_937,
     code: `import { integer, table, text } from "@groundwork/std/orm/models";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       const users = table("users", { id: integer().primaryKey(), name: text() });
@@ -34,7 +34,7 @@ export const PROGRAMS = {
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
   },
   "`migrateUpWithoutEngine()`": {
-    sizeBytes: 348_832,
+    sizeBytes: 395_290,
     code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,

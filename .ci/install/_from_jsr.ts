@@ -3,9 +3,13 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { join, toFileUrl } from "@std/path";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { run } from "../_programs.ts";
+import { checkDenoApp } from "./_deno_app.ts";
+import { checkJsxFromJsr } from "./_jsx_examples.ts";
 import { checkReadmes } from "./_readmes.ts";
 import { readConfig, ROOT } from "../_project.ts";
+import { REAL_STD_VARIABLE, realStdPackages } from "../build/real_std.ts";
 import { facadePackages, serveRegistry } from "../build/registry.ts";
+import { countDownloads } from "../check/downloads.ts";
 import { jsrPackages } from "../build/jsr.ts";
 
 const DENO = Deno.execPath();
@@ -14,6 +18,9 @@ const OFFLINE = ["run", "-A", "--cached-only"];
 
 /** The packages and folders of servers, as the registry names their files. */
 const SERVER = /^\/@groundwork\/(?:postgres|servers)\/|\/proxy\//;
+
+/** The source files of the modules' packages. `@groundwork/std` only re-exports them. */
+const MODULE_SOURCE = /^\/@groundwork\/(?!std\/).*\.ts$/;
 
 const LIBRARIES = `
   import "jsr:@groundwork/cache";
@@ -44,6 +51,26 @@ const engineProgram = (orm: string): string => `
   import { open, sql } from "${orm}";
   await using db = open("engine::memory:");
   console.log(await db.query(sql\`SELECT 1 + 1 AS sum\`));`;
+
+const CORE_MIGRATION = `
+  import { migrateUp, open, sql } from "jsr:@groundwork/std/orm/core";
+  await using db = open("sqlite::memory:");
+  await migrateUp(db, [{ name: "0001_t", up: "CREATE TABLE t (n INTEGER);", down: "DROP TABLE t;" }]);
+  console.log(await db.query(sql\`SELECT count(*) + 2 AS sum FROM t\`));`;
+
+const ONLY_REDIS = `
+  import { startRedis } from "jsr:@groundwork/std/testing/redis";
+  await using server = await startRedis();
+  await using fork = await server.fork();
+  console.log(fork.url);`;
+
+const postgresProgram = (options: object): string => `
+  import { open, sql } from "jsr:@groundwork/std/orm/core";
+  import { startPostgres } from "jsr:@groundwork/std/testing/postgres";
+  await using server = await startPostgres(${JSON.stringify(options)});
+  await using fork = await server.fork();
+  await using db = open(fork.url);
+  console.log(await db.query(sql\`SELECT to_regclass('t')::text AS found\`));`;
 
 const WORKERS = `
   import { serve } from "jsr:@groundwork/web";
@@ -76,11 +103,13 @@ const LIST_EXPORTS = `
 class Project {
   readonly folder: string;
   readonly env: Record<string, string>;
+  readonly #port: number;
   readonly #requests: string[];
 
   constructor(folder: string, port: number, requests: string[]) {
     this.folder = folder;
     this.env = { JSR_URL: `http://127.0.0.1:${port}`, DENO_DIR: join(folder, "cache") };
+    this.#port = port;
     this.#requests = requests;
   }
 
@@ -91,6 +120,13 @@ class Project {
 
   deno(...args: string[]): Promise<string> {
     return run(this.folder, [DENO, ...args], this.env);
+  }
+
+  /** Returns a project in a new folder, with an empty cache. */
+  another(name: string): Project {
+    const folder = join(this.folder, name);
+    Deno.mkdirSync(folder);
+    return new Project(folder, this.#port, this.#requests);
   }
 
   /** Returns the paths that were requested during some work, by any process or thread. */
@@ -104,6 +140,47 @@ class Project {
   async afterCaching(module: string, work: () => Promise<void>): Promise<void> {
     await this.deno("cache", module);
     assertEquals(await this.downloadsOf(work), []);
+  }
+}
+
+/** Checks that the counts of `deno task downloads` are what Deno asks for, and that they suffice. */
+async function checkNarrowExports(parent: Project): Promise<void> {
+  const counts = countDownloads();
+  for (const name of ["web/core", "orm/core", "testing/redis", "testing/postgres"]) {
+    const empty = parent.another(name.replace("/", "_"));
+    const paths = await empty.downloadsOf(() => empty.deno("cache", `jsr:@groundwork/std/${name}`));
+    assertEquals(paths.filter((path) => MODULE_SOURCE.test(path)).length, counts[name], name);
+  }
+
+  const project = parent.another("narrow");
+  const printed: [program: string, text: string][] = [
+    [project.write("core.ts", CORE_MIGRATION), "sum: 2"],
+    [project.write("redis.ts", ONLY_REDIS), "redis://127.0.0.1:"],
+    [project.write("postgres.ts", postgresProgram({})), "found: null"],
+  ];
+  for (const [program, text] of printed) {
+    await project.afterCaching(program, async () => {
+      assertStringIncludes(await project.deno(...OFFLINE, program), text);
+    });
+  }
+
+  const initScripts = project.write("init.sql", "CREATE TABLE t (n integer);");
+  const onDemand = project.write("scripts.ts", postgresProgram({ initScripts }));
+  const output = await project.deno("run", "--allow-net", "--allow-read", onDemand);
+  assertStringIncludes(output, 'found: "t"');
+}
+
+/** A bundle has the engine that its program imports, and needs no registry to find it. */
+async function checkBundles(project: Project): Promise<void> {
+  const elsewhere = project.another("bundles");
+  const imports = [
+    ["jsr:@groundwork/orm", "jsr:@groundwork/postgres"],
+    ["jsr:@groundwork/std/orm", "jsr:@groundwork/std/orm/engine"],
+  ];
+  for (const [orm, engine] of imports) {
+    const program = project.write("bundled.ts", `import "${engine}";${engineProgram(orm!)}`);
+    await project.deno("bundle", "--minify", "-o", join(elsewhere.folder, "main.js"), program);
+    assertStringIncludes(await elsewhere.deno(...OFFLINE, "main.js"), "sum: 2");
   }
 }
 
@@ -205,16 +282,24 @@ async function checkReleasedPaths(project: Project, std: string[]): Promise<void
 export async function fromJsr(folder: string): Promise<void> {
   const packages = jsrPackages();
   const requests: string[] = [];
+  const checkout = Deno.env.get(REAL_STD_VARIABLE);
   await using registry = serveRegistry(
-    [...packages, ...facadePackages(packages)],
+    [...packages, ...checkout ? realStdPackages(checkout) : facadePackages(packages)],
     (path) => requests.push(path),
   );
   const project = new Project(folder, registry.addr.port, requests);
 
   await checkLibraries(project);
   console.log("ok     JSR: libraries download no server, and their threads start");
+  await checkNarrowExports(project);
+  console.log("ok     JSR: the narrow exports download what is counted, and run on it");
+  await checkBundles(project);
+  console.log("ok     JSR: a bundle uses the engine that its program imports");
   await checkLateServers(project);
   await checkTestHelpers(project);
+  await checkJsxFromJsr(folder, project.env);
+  await checkDenoApp(folder, project.env);
+  console.log("ok     JSR: the examples of JSX, and the Deno application");
   if (Deno.args.includes("--brief")) {
     return console.log("skipped the commands, paths and READMEs of JSR: --brief");
   }

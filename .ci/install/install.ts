@@ -6,7 +6,7 @@
  * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
  * With `--first-use` it only takes a new user's first steps, which work on every system.
  * With `--brief` it leaves out the git URL, which builds the package again, the other package managers,
- * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries and the test helpers.
+ * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries, the test helpers, JSX and the Deno application.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertRejects, assertStringIncludes } from "@std/assert";
@@ -17,6 +17,7 @@ import { checkImportWork, checkWeights } from "../cores/weights.ts";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { findNode, NODE_VERSIONS, NPM, NPX, run } from "../_programs.ts";
 import { checkWithoutDocker } from "./_without_docker.ts";
+import { checkJsxFromNpm } from "./_jsx_examples.ts";
 import { checkMatrix } from "./_matrix.ts";
 import { checkOnNode, checkWithNodeAlone } from "./_on_node.ts";
 import { fromJsr } from "./_from_jsr.ts";
@@ -69,6 +70,7 @@ async function fromTarball(folder: string): Promise<void> {
   await installAndUse(folder, await findTarball());
   await checkWithNodeAlone(folder);
   await checkOnNode(folder);
+  await checkJsxFromNpm(folder);
 }
 
 async function byOtherManagers(folder: string): Promise<void> {

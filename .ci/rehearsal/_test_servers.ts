@@ -158,37 +158,41 @@ export async function startPgBouncer(folder, postgres) {
   return await startRouter(home, { command, configOf }, [postgres]);
 }
 
-export async function startNginx(folder, replicas) {
-  const home = await homeOf(folder, "nginx");
+const GUIDE = new URL("../../docs/guides/production.md", import.meta.url);
+
+/** Returns the production guide's nginx block, with other addresses. */
+function blockOfGuide(listen, upstreams) {
+  const { block } = /^```nginx\n(?<block>[^]*?)^```$/m.exec(Deno.readTextFileSync(GUIDE)).groups;
+  const lines = block.match(/^ *server 127\.0\.0\.1:\d+.*\n/gm);
+  const servers = upstreams.map(({ port }) => lines[0].replace(/:\d+/, `:${port}`));
+  return block
+    .replace(lines.join(""), servers.join(""))
+    .replace(/^server \{$/m, `server {\n${listen}`);
+}
+
+/** Starts nginx as the production guide configures it. `tls` has a certificate and its key. */
+export async function startNginx(folder, replicas, tls) {
+  const home = await homeOf(folder, tls ? "nginx_tls" : "nginx");
+  if (tls) Deno.writeTextFileSync(`${home.cwd}/tls.pem`, `${tls.cert}\n${tls.key}`);
+  const secure = tls ? " ssl; ssl_certificate tls.pem; ssl_certificate_key tls.pem" : "";
   const buffers = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
   const configOf = (port, upstreams) =>
     `daemon off;
     pid pid;
-    events {}
+    worker_rlimit_nofile 4096;
+    events { worker_connections 4096; }
     http {
       access_log off;
       ${buffers.map((name) => `${name}_temp_path ${name};`).join(" ")}
-      upstream app {
-        ${upstreams.map(({ port }) => `server 127.0.0.1:${port} max_fails=0;`).join(" ")}
-        keepalive 16;
-      }
-      server {
-        listen 127.0.0.1:${port};
-        location / {
-          proxy_pass http://app;
-          proxy_http_version 1.1;
-          proxy_set_header Connection "";
-          proxy_set_header X-Forwarded-For $remote_addr;
-          proxy_read_timeout 15s;
-        }
-      }
+      ${blockOfGuide(`listen 127.0.0.1:${port}${secure};`, upstreams)}
     }`;
   const command = [findProgram("nginx"), "-p", home.cwd, "-c", "config", "-e", "stderr"];
   return await startRouter(home, { command, configOf, crashSignal: "SIGTERM" }, replicas);
 }
 
-export async function startRedis(folder) {
-  const flags = ["--bind", "127.0.0.1", "--save", ""];
+/** `save` is the rule for snapshots; with any rule, `SIGTERM` takes one. */
+export async function startRedis(folder, save = "") {
+  const flags = ["--bind", "127.0.0.1", "--save", save];
   const command = (port) => [findProgram("redis-server"), ...flags, "--port", `${port}`];
   return await new Server({ ...await homeOf(folder, "redis"), command }).start();
 }

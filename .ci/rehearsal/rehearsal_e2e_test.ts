@@ -2,10 +2,11 @@
 // Needs Deno: it starts each runtime itself.
 /**
  * Runs `.ci/rehearsal/service` on the npm package, as two replicas behind nginx, on PgBouncer,
- * PostgreSQL and Redis. Under load, it updates the replicas, disturbs each server and fails over.
+ * PostgreSQL and Redis. Under load, it migrates the tenants' table, updates the replicas, disturbs
+ * each server and fails over.
  */
 import { assert, assertEquals } from "@std/assert";
-import { join, resolve } from "@std/path";
+import { basename, join, resolve } from "@std/path";
 import { cpSync } from "node:fs";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -13,7 +14,7 @@ import { findProgram } from "../../_internal/testing/programs.ts";
 import { setting } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
-import { findNode } from "../_programs.ts";
+import { findNode, run } from "../_programs.ts";
 import { deno, ROOT } from "../_project.ts";
 import { writeManifest } from "../build/pack.ts";
 import {
@@ -33,9 +34,17 @@ const RUNTIMES = {
   "Node.js 24": async () => [await findNode("24")],
 };
 
+/** The number of migrations that the first release has. */
+const OLD_MIGRATIONS = 3;
+
+const VIEW_OPTIONS =
+  "SELECT unnest(reloptions) FROM pg_class WHERE relname = 'open_tickets' ORDER BY 1";
+const TENANT_LENGTHS = `SELECT table_name, character_maximum_length FROM information_schema.columns
+  WHERE column_name = 'tenant' ORDER BY 1`;
+
 let build = setting("GROUNDWORK_BUILD");
 
-/** Installs the package, and two releases of the application. The first has one migration. */
+/** Installs the package, and two releases of the application. */
 async function install(folder) {
   if (build === undefined) {
     const std = STD_FLAGS.filter((flag) => flag.startsWith("--import-map="));
@@ -55,9 +64,20 @@ async function install(folder) {
   writeManifest(installed);
 
   const example = join(ROOT, ".ci/rehearsal/service");
-  const isFirst = (path) => !path.endsWith(".sql") || path.includes("0001_");
-  cpSync(example, join(folder, "old"), { recursive: true, filter: isFirst });
+  const isOld = (path) => !path.endsWith(".sql") || parseInt(basename(path)) <= OLD_MIGRATIONS;
+  cpSync(example, join(folder, "old"), { recursive: true, filter: isOld });
   cpSync(example, join(folder, "new"), { recursive: true });
+}
+
+/** Lets the tenants have longer names, which drops and creates their view and their policy. */
+async function widenTenants(folder, command) {
+  const models = join(folder, "old/models.ts");
+  Deno.writeTextFileSync(
+    models,
+    Deno.readTextFileSync(models).replace("varchar(20)", "varchar(40)"),
+  );
+  await run(join(folder, "old"), [...command, "migrate.ts", "longer_tenants"]);
+  cpSync(join(folder, "old/migrations"), join(folder, "new/migrations"), { recursive: true });
 }
 
 async function rehearse(runtime) {
@@ -72,15 +92,12 @@ async function rehearse(runtime) {
   const redis = stack.use(await startRedis(folder.path));
 
   const replicas = [];
-  const command = (port) => [
-    "env",
-    `PORT=${port}`,
+  const variables = [
     `DATABASE_URL=postgres://app@127.0.0.1:${pooler.port}/postgres`,
     `REDIS_URL=redis://127.0.0.1:${redis.port}`,
     `JWT_SECRET=${SECRET}`,
-    ...runtime,
-    "app.ts",
   ];
+  const command = (port) => ["env", `PORT=${port}`, ...variables, ...runtime, "app.ts"];
   const startReplica = (release) => {
     replicas.push(stack.use(new Server({ cwd: join(folder.path, release), command })));
     return replicas.at(-1).start();
@@ -109,6 +126,17 @@ async function rehearse(runtime) {
 
   let current;
   await step("the start", { mayFail: false }, () => {});
+  await step("a migration of the tenants' table", { mayFail: false }, async () => {
+    // No model and no migration knows this guard.
+    await psql(primary, "ALTER VIEW open_tickets SET (security_barrier = true)");
+    await widenTenants(folder.path, ["env", ...variables, ...runtime]);
+  });
+  assertEquals(await psql(primary, VIEW_OPTIONS), [
+    "security_barrier=true",
+    "security_invoker=true",
+  ]);
+  assertEquals(await psql(primary, TENANT_LENGTHS), ["open_tickets|40", "tickets|40"]);
+
   await step("a rolling update", { mayFail: false }, async () => {
     current = await Promise.all(["new", "new"].map(startReplica));
     await nginx.route([...old, ...current]);
@@ -121,7 +149,7 @@ async function rehearse(runtime) {
 
   const index = "SELECT indisvalid FROM pg_index WHERE indexrelid = 'notes_by_age'::regclass";
   assertEquals(await psql(primary, index), ["t"]);
-  const written = [...users.acknowledged];
+  const written = [...users.acknowledged.notes];
   await until("the work after each response is done", async () => {
     const events = await psql(primary, "SELECT owner, note, '' FROM events");
     return written.every((note) => events.some((event) => note.startsWith(event)));
@@ -161,10 +189,14 @@ async function rehearse(runtime) {
 
   await users[Symbol.asyncDispose]();
   for (const replica of current) assertEquals(await replica.stop("SIGTERM"), 0, replica.log);
-  const stored = new Set(await psql(standby, "SELECT owner, id, body FROM notes"));
-  assertEquals(users.acknowledged.filter((note) => !stored.has(note)), []);
+  for (const [table, columns] of [["notes", "owner, id, body"], ["tickets", "tenant, id, title"]]) {
+    const stored = new Set(await psql(standby, `SELECT ${columns} FROM ${table}`));
+    assertEquals(users.acknowledged[table].filter((row) => !stored.has(row)), []);
+    console.log(
+      `All ${users.acknowledged[table].length} acknowledged writes of ${table} are stored`,
+    );
+  }
   assertEquals(users.violations, []);
-  console.log(`All ${users.acknowledged.length} acknowledged writes are stored`);
 }
 
 const missing = PROGRAMS.find((program) => findProgram(program) === undefined);

@@ -2,7 +2,6 @@
 // Not the package's mod.js: its file server imports a module that the package lacks.
 import * as cookie from "npm:deno-std@1.4.0/http/cookie.js";
 import * as negotiation from "npm:deno-std@1.4.0/http/negotiation.js";
-import * as status from "npm:deno-std@1.4.0/http/status.js";
 
 export interface Cookie {
   name: string;
@@ -32,4 +31,4 @@ export const deleteCookie: (
   name: string,
   attributes?: Pick<Cookie, "path" | "domain" | "secure" | "httpOnly" | "partitioned">,
 ) => void = cookie.deleteCookie;
-export const STATUS_TEXT: Readonly<Record<number, string>> = status.STATUS_TEXT;
+export { STATUS_TEXT } from "./status.ts";

@@ -3,7 +3,7 @@ import { dirname, join, normalize } from "@std/path/posix";
 import { findChromium } from "../../_internal/testing/browser.ts";
 import { expectedSeconds } from "./_durations.ts";
 import { examplesOf } from "./_examples.ts";
-import { listFiles, ROOT } from "../_project.ts";
+import { DENO_APP_FOLDER, listFiles, ROOT } from "../_project.ts";
 import {
   CONFORMANCE_FILE,
   E2E_FILE,
@@ -59,7 +59,7 @@ function belongs(path: string, kind: Kind): boolean {
 /** Lists the files among some files and folders; those of the whole project if there are none. */
 export function selectFiles(targets: readonly string[]): string[] {
   const roots = targets.map((target) => normalize(target.replaceAll("\\", "/")).replace(/\/$/, ""));
-  return listFiles().filter((path) =>
+  return listFiles().filter((path) => !path.startsWith(DENO_APP_FOLDER)).filter((path) =>
     roots.length === 0 || roots.some((root) => root === "." || `${path}/`.startsWith(`${root}/`))
   );
 }

@@ -4,7 +4,7 @@
  */
 import { join, resolve } from "@std/path";
 import { findProgram } from "../../_internal/testing/programs.ts";
-import { shellWord } from "../../cloud/stack/program.ts";
+import { shellWord } from "../../cloud/stack/shell_word.ts";
 import { ROOT } from "../_project.ts";
 
 /**

@@ -2,13 +2,14 @@
  * The examples of a page of the manual, each as a whole program.
  *
  * - A block marked `ts setup` comes before each later block of its page.
+ * - A block marked `ts setup continued` is added to that setup, whereas another `ts setup` replaces it.
  * - A block marked `ts no-run` is only type-checked.
  * - A comment `// => VALUE` states the arguments of the latest `console.log()`, as JavaScript. It may
  *   go on in the comments of the next lines.
  */
 
 const BLOCK =
-  /^(?<indent> *)```(?<language>[jt]s|typescript|javascript)(?: (?<mark>setup|no-run))?\n(?<code>.*?)^\k<indent>```$/gms;
+  /^(?<indent> *)```(?<language>[jt]s|typescript|javascript)(?: (?<mark>setup|setup continued|no-run))?\n(?<code>.*?)^\k<indent>```$/gms;
 const RESULT = /\/\/ => (?<first>.*)(?<rest>(?:\n *\/\/ [ \]}].*)*)/g;
 
 /** On one line, so that the lines of a block without a setup keep their numbers. */
@@ -39,7 +40,7 @@ function withChecks(code: string): string {
 
 /** Whether `deno check --doc` would miss declarations that a page's examples need. */
 export function hasSetup(text: string): boolean {
-  return /^```ts setup$/m.test(text);
+  return /^```tsx? setup$/m.test(text);
 }
 
 export function pageExamples(text: string): PageExample[] {
@@ -47,7 +48,8 @@ export function pageExamples(text: string): PageExample[] {
   return Array.from(text.matchAll(BLOCK), ({ groups, index }) => {
     const { indent = "", language, mark, code = "" } = groups!;
     const block = code.split("\n").map((line) => line.slice(indent.length)).join("\n");
-    const program = mark === "setup" ? setup = block : setup + block;
+    const program = mark === "setup" ? block : setup + block;
+    if (mark?.startsWith("setup")) setup = program;
     return {
       line: text.slice(0, index).split("\n").length,
       source: `${withChecks(program)}\nexport {};\n`,

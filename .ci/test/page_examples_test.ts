@@ -20,6 +20,15 @@ Deno.test("a page's setup comes before each later example, until the next setup"
   );
 });
 
+Deno.test("a continued setup is added to the setup before it", () => {
+  const page = block(" setup", "a") + block("", "b") + block(" setup continued", "c") +
+    block("", "d");
+  assertEquals(
+    pageExamples(page).map(({ source }) => source.replace(/\n|export.*/g, "")),
+    ["a", "ab", "ac", "acd"],
+  );
+});
+
 Deno.test("an example fails if the result in its comment is wrong", () => {
   run(block("", 'console.log(1 + 1, "a"); // => 2, "a"'));
   run(block("", "console.log([{ a: 1 }]);\n// => [\n//   { a: 1 },\n// ]\n// A remark."));

@@ -14,7 +14,9 @@ export function decodeBase64Loosely(text: string): Uint8Array<ArrayBuffer> {
     return new Uint8Array(globalThis.Buffer.from(text, "base64"));
   }
   const digits = text.replace(/=.*|[^\w+/-]/gs, "").replaceAll("-", "+").replaceAll("_", "/");
-  return Uint8Array.fromBase64(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
+  // `Uint8Array.fromBase64()` would add its stand-in for Node.js to a bundle.
+  const binary = atob(digits.length % 4 === 1 ? digits.slice(0, -1) : digits);
+  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
 }
 
 /** The same without a copy, for bytes that are read at once: their buffer may hold other data. */

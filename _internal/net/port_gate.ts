@@ -18,6 +18,10 @@ const shared = globalThis as { [GATES]?: Map<number, PortGate> };
  */
 const MIN_SWEEP_SIZE = 256;
 
+function portOf(client: Client): number | undefined {
+  return "cork" in client ? client.remotePort : (client.remoteAddr as { port?: number }).port;
+}
+
 /** Holds back a client's writes, and returns the function that lets them go. */
 function hold(client: Client): () => void {
   if ("cork" in client) {
@@ -40,7 +44,9 @@ export class PortGate implements Disposable {
   #clients: WeakRef<Client>[] = [];
   #sweepSize = MIN_SWEEP_SIZE;
   /** Present while it is paused. */
-  #releases: (() => void)[] | undefined;
+  #releases: Map<Client, () => void> | undefined;
+  /** The ports of the clients that are answered during this pause. */
+  readonly #spared = new Set<number | undefined>();
   readonly #onClient: ((client: Client) => void) | undefined;
 
   /** @param onClient Sees each new connection before its server does. */
@@ -65,13 +71,23 @@ export class PortGate implements Disposable {
     return this.#clients.flatMap((client) => client.deref() ?? []);
   }
 
-  pause(): void {
-    this.#releases ??= this.clients().map(hold);
+  /** @param sparedPort The port of a client that is answered even so. It may be accepted later. */
+  pause(sparedPort?: number): void {
+    this.#releases ??= new Map(this.clients().map((client) => [client, hold(client)]));
+    if (sparedPort === undefined) return;
+
+    this.#spared.add(sparedPort);
+    for (const [client, release] of this.#releases) {
+      if (portOf(client) !== sparedPort) continue;
+      release();
+      this.#releases.delete(client);
+    }
   }
 
   resume(): void {
-    for (const release of this.#releases ?? []) release();
+    for (const release of this.#releases?.values() ?? []) release();
     this.#releases = undefined;
+    this.#spared.clear();
   }
 
   [Symbol.dispose](): void {
@@ -87,7 +103,9 @@ export class PortGate implements Disposable {
       this.#sweepSize = Math.max(MIN_SWEEP_SIZE, this.#clients.length * 2);
     }
     this.#clients.push(new WeakRef(client));
-    this.#releases?.push(hold(client));
+    if (this.#releases && !this.#spared.has(portOf(client))) {
+      this.#releases.set(client, hold(client));
+    }
     this.#onClient?.(client);
   }
 }

@@ -1,33 +1,18 @@
 /** Passwords and tokens: reading them from a request, and comparing them in constant time. */
-import { builtIn } from "../built_in.ts";
 import { decodeBase64Loosely } from "../bytes/base64.ts";
 import { sha256 } from "../bytes/sha256.ts";
 import { decodeUtf8Loosely } from "../bytes/utf8.ts";
+import { isSameDigest, nodeCrypto } from "../bytes/same_digest.ts";
+
+export { isSameDigest };
 
 /** The value of `WWW-Authenticate` that makes a browser or git ask for the password. */
 export const BASIC_CHALLENGE = 'Basic realm="groundwork", charset="UTF-8"';
-
-let loadedCrypto: typeof import("node:crypto") | undefined;
-
-function nodeCrypto(): typeof loadedCrypto {
-  return loadedCrypto ??= builtIn("node:crypto");
-}
 
 /** The SHA-256 of a secret: of one length for all, so that comparing reveals nothing of the length. */
 export function digestOf(secret: string | Uint8Array): Uint8Array {
   return nodeCrypto()?.createHash("sha256").update(secret).digest() ??
     sha256(typeof secret === "string" ? new TextEncoder().encode(secret) : secret);
-}
-
-/** Compares digests, signatures or proofs in a time that depends on their lengths alone. */
-export function isSameDigest(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  const native = nodeCrypto();
-  if (native !== undefined) return native.timingSafeEqual(a, b);
-
-  let difference = 0;
-  for (let i = 0; i < a.length; i++) difference |= a[i]! ^ b[i]!;
-  return difference === 0;
 }
 
 /** Compares two secrets in a time that reveals neither where they differ nor whether their lengths do. */

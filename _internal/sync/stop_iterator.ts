@@ -1,16 +1,14 @@
-import { callSafely } from "../call_safely.ts";
-
 /**
- * Tells an iterator that no more is wanted, without waiting for it and whatever it throws.
+ * Tells an iterator that no more is wanted. Resolves when it has stopped, whatever it throws.
  * `pending` is the result of its latest `next()`.
  */
 export function stopIterator(
   iterator: AsyncIterator<unknown> | Iterator<unknown>,
   pending: unknown,
-): void {
-  const stop = () => callSafely(() => iterator.return?.());
+): Promise<unknown> {
+  const stop = () => new Promise((resolve) => resolve(iterator.return?.())).catch(() => {});
   if (Reflect.get(iterator, Symbol.toStringTag) !== "AsyncGenerator") return stop();
 
   // A busy generator would queue the call, and Deno then runs its `finally` in no async context.
-  Promise.resolve(pending).then(stop, stop);
+  return Promise.resolve(pending).then(stop, stop);
 }

@@ -15,6 +15,8 @@ const IDS = {
   altNames: "551d11",
   constraints: "551d13",
   authorityKey: "551d23",
+  extendedKeyUsage: "551d25",
+  serverAuth: "2b06010505070301",
 };
 const TAGS = { version: 0xa0, extensions: 0xa3, keyId: 0x80, dnsName: 0x82, ipAddress: 0x87 };
 const TRUE = der(DER.boolean, [0xff]);
@@ -66,13 +68,20 @@ export class TestAuthority {
   }
 
   /** Issues a certificate for a common name, valid for some host names and IPv4 addresses. */
-  issue(name: string, hosts: readonly string[] = [], days = 30): TlsCertificate {
+  issue(
+    name: string,
+    hosts: readonly string[] = [],
+    days = 30,
+    { isServerOnly = false } = {},
+  ): TlsCertificate {
     const key = newKey();
-    const names = hosts.length > 0
-      ? [extension(IDS.altNames, sequence(...hosts.map(altName)))]
-      : [];
+    const own = [extension(IDS.constraints, sequence())];
+    if (hosts.length > 0) own.push(extension(IDS.altNames, sequence(...hosts.map(altName))));
+    if (isServerOnly) {
+      own.push(extension(IDS.extendedKeyUsage, sequence(derIdentifier(IDS.serverAuth))));
+    }
     return {
-      cert: this.#certify(name, key, days, [extension(IDS.constraints, sequence()), ...names]),
+      cert: this.#certify(name, key, days, own),
       key: key.privateKey.export({ type: "pkcs8", format: "pem" }).toString(),
     };
   }

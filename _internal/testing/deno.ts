@@ -12,6 +12,11 @@ export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/path").sta
  */
 const COLLECTOR_FLAGS = IS_SOAK ? [] : ["--no-incremental-marking", "--single-threaded-gc"];
 
+/** Returns the flags of a Deno process with a heap of `heapMib`. */
+export function heapFlags(heapMib: number): string[] {
+  return [`--v8-flags=${[`--max-old-space-size=${heapMib}`, ...COLLECTOR_FLAGS].join()}`];
+}
+
 /**
  * Runs a program with a heap of `heapMib` and returns what it printed. Its imports are absolute:
  * write them with `import.meta.resolve()`.
@@ -24,9 +29,8 @@ export async function runWithHeap(heapMib: number, source: string, takenMib = 0)
   const otherData = takenMib > 0 && !IS_SOAK
     ? `globalThis.otherData = Array.from({ length: ${takenMib} }, () => Array(2 ** 17).fill(0.5));`
     : "";
-  const flags = [`--max-old-space-size=${heapMib}`, ...COLLECTOR_FLAGS];
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["eval", ...STD_FLAGS, `--v8-flags=${flags.join()}`, otherData + source],
+    args: ["eval", ...STD_FLAGS, ...heapFlags(heapMib), otherData + source],
     env: { NO_COLOR: "1" },
   }).output();
   const decoder = new TextDecoder();
@@ -63,9 +67,8 @@ export async function onSmallHeap(
   run: () => Promise<void>,
 ): Promise<void> {
   if (Deno.env.get(SMALL_HEAP) !== undefined) return await run();
-  const flags = [`--max-old-space-size=${heapMib}`, ...COLLECTOR_FLAGS];
   await runTestAgain(testName, {
-    flags: [`--v8-flags=${flags.join()}`],
+    flags: heapFlags(heapMib),
     env: { [SMALL_HEAP]: "1" },
   });
 }

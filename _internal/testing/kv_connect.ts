@@ -45,6 +45,8 @@ export function setMutation(key: string, value: string, expiresAt?: number): Mes
 }
 
 export class ConnectClient implements AsyncDisposable {
+  /** The versionstamp of the last `put()`. */
+  lastVersionstamp = 0n;
   readonly #url: string;
   readonly #agent: http.Agent;
   readonly #token: string;
@@ -103,8 +105,11 @@ export class ConnectClient implements AsyncDisposable {
     return new Uint8Array(await response.arrayBuffer());
   }
 
-  put(key: string, value: string, expiresAt?: number): Promise<Uint8Array> {
-    return this.call("atomic_write", { 2: setMutation(key, value, expiresAt) });
+  async put(key: string, value: string, expiresAt?: number): Promise<Uint8Array> {
+    const response = await this.call("atomic_write", { 2: setMutation(key, value, expiresAt) });
+    const [stamp] = fieldsAt(response, 2);
+    if (stamp?.length) this.lastVersionstamp = BigInt(`0x${Buffer.from(stamp).toString("hex")}`);
+    return response;
   }
 
   async getBytes(key: string): Promise<Uint8Array | undefined> {

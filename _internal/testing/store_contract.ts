@@ -23,74 +23,18 @@ import {
   temporaryFolder,
   TINY_DISK_MIB,
 } from "./folders.ts";
+import { checkFullDisk } from "./store/full_disk.ts";
+import { checkFullHeap } from "./store/full_heap.ts";
+import { copyFolder, filesOf, ignore, isRefused, largeValue } from "./store/helpers.ts";
+import type { OpenStore, StoreCaseName, StoreSubject } from "./store/subject.ts";
 import { until } from "./until.ts";
 
-/** An open store, or a server on a folder together with a client. Its disposal closes both. */
-export interface OpenStore extends AsyncDisposable {
-  /** Stores a value under a new key, and resolves once that is acknowledged. It does not retry for long. */
-  put(key: string, value: string): Promise<unknown>;
-  /** Returns a stored value, or `undefined` if there is none. */
-  get(key: string): Promise<string | undefined>;
-  /** What the health check says. */
-  isHealthy(): boolean | Promise<boolean>;
-  /** Moves what was written to files of the other kinds: tables, segments, blocks, snapshots. */
-  settle?(): Promise<unknown>;
-  /**
-   * Asks for everything at once, in each way that there is: scans, copies, exports, huge pages. A request
-   * may be refused, but one way at least must work. It keeps no response in memory.
-   */
-  readEverything?(): Promise<unknown>;
-}
-
-/** The short names of the contract's cases. */
-export type StoreCaseName =
-  | "damage after close"
-  | "damage after kill"
-  | "nothing gone for good"
-  | "damaged JSON"
-  | "held folder"
-  | "torn tail"
-  | "failed replay"
-  | "vanished folder"
-  | "refused write"
-  | "bounded reads";
-
-/** A store, and how to look after its folder. */
-export interface StoreSubject {
-  /** The store's name, with which the tests' names begin. */
-  name: string;
-  /** Opens the store, and creates the folder if necessary. */
-  open(folder: string, log: Log): Promise<OpenStore>;
-  /** Matches the way to repair in a refusal, such as `/kv repair/`. */
-  advice: RegExp;
-  /** Follows that advice, given the refusal's message. */
-  repair(folder: string, refusal: string): unknown;
-  /** Runs the store's `verify` or `check`, if it has one, and tells whether that finds the folder sound. */
-  verify?(folder: string): boolean | Promise<boolean>;
-  /** Appends the beginning of a record to the file that takes writes; returns its path and how many bytes. */
-  tear?(folder: string): { path: string; sizeBytes: number };
-  /** Matches the paths of the files that hold no records, which a repair or a start may rewrite. */
-  bookkeeping?: RegExp;
-  /** Matches the files whose format has no checksum, so that a flipped bit may change a record unnoticed. */
-  unchecked?: RegExp;
-  /** Matches the error of reading a damaged record that a repair leaves in its file. */
-  failsReads?: RegExp;
-  /** Matches the error of a server that starts, and refuses each request for the log that it could not replay. */
-  refusesLog?: RegExp;
-  /** Whether a record that `get()` has returned leaves the store, as the lines of an agent do. */
-  handsOver?: boolean;
-  /** The kind of the error for a write on a full disk, if it is not `disk_full`. */
-  fullDiskKind?: ErrorKind;
-  /** The heap for "bounded reads". The test runner fills 80 MiB, so 128 (the default) is full to `heapGuard`. */
-  smallHeapMib?: number;
-  /** The disk for "refused write", if the store keeps more space free than the usual one has. */
-  smallDiskMib?: number;
-  /** The cases that cannot apply, each with its reason. They are reported as skipped. */
-  notApplicable?: Partial<Record<StoreCaseName, string>>;
-}
+export type { OpenStore, StoreCaseName, StoreSubject };
 
 interface Case {
   title: string;
+  /** Whether only soak tests run it, except for a store that lists it in `alwaysRuns`. */
+  isLong?: boolean;
   /** Why this machine cannot run the case, if so. */
   obstacle?(): string | false;
   run(subject: StoreSubject, testName: string): Promise<void>;
@@ -108,8 +52,6 @@ const DAMAGES: Record<string, (path: string) => void> = {
 /** The files of any store that hold no records. */
 const BOOKKEEPING = /(^|[\\/])(INVENTORY|CURRENT|MANIFEST-\d+|[^\\/]*lock)$/i;
 
-const ignore: Log = () => {};
-
 /** Text that only the value of this key has, and that Snappy leaves as it is. */
 function markOf(key: string): string {
   return createHash("sha256").update(key).digest("hex").slice(0, 12);
@@ -117,37 +59,6 @@ function markOf(key: string): string {
 
 function valueOf(key: string): string {
   return markOf(key) + ` The value of ${key}.`.repeat(8);
-}
-
-/** Text that does not compress, and that takes two bytes a character on the heap. */
-function largeValue(length: number): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(length / 2));
-  return `€${Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
-}
-
-/** Lists the files below a folder, relative to it. */
-function filesOf(folder: string, below = ""): string[] {
-  return fs.readdirSync(join(folder, below), { withFileTypes: true }).flatMap((entry) => {
-    const name = join(below, entry.name);
-    return entry.isDirectory() ? filesOf(folder, name) : entry.isFile() ? [name] : [];
-  });
-}
-
-/** Copies a folder without giving its store a turn, and again if one of its threads changed it meanwhile. */
-function copyFolder(from: string, to: string): void {
-  const state = () =>
-    filesOf(from).map((name) => [name, fs.statSync(join(from, name)).size]).join();
-  for (let attemptsLeft = 100;; attemptsLeft--) {
-    try {
-      const before = state();
-      fs.rmSync(to, { recursive: true, force: true });
-      fs.cpSync(from, to, { recursive: true, filter: (path) => !fs.lstatSync(path).isSocket() });
-      assertEquals(state(), before);
-      return;
-    } catch (error) {
-      if (attemptsLeft === 0) throw error;
-    }
-  }
 }
 
 /** Writes `KEYS` in several lives of the store, and copies the folder as `kill -9` or `close()` leaves it. */
@@ -441,10 +352,6 @@ async function checkFailedReplay(subject: StoreSubject): Promise<void> {
   await repaired.put("after", "yes");
 }
 
-function isRefused(write: Promise<unknown>): Promise<boolean> {
-  return write.then(() => false, () => true);
-}
-
 const CASES: Record<StoreCaseName, Case> = {
   "damage after close": {
     title: "has all data or names the file, when one of a closed folder is missing or short (e2e)",
@@ -582,6 +489,27 @@ const CASES: Record<StoreCaseName, Case> = {
         await check(store, "after a restart");
       }, subject.smallDiskMib ?? TINY_DISK_MIB),
   },
+  "full disk": {
+    title: "gives out no position twice and skips no write, after a full disk and a restart (e2e)",
+    isLong: true,
+    obstacle: () => !canMountSmallDisk() && "needs mount namespaces",
+    run: (subject, testName) =>
+      onSmallDisk(
+        testName,
+        (disk) => checkFullDisk(subject, disk),
+        subject.smallDiskMib ?? TINY_DISK_MIB,
+      ),
+  },
+  "many small values": {
+    title: "starts with the same heap after it was filled with many small values (e2e)",
+    isLong: true,
+    run: (subject, testName) => checkFullHeap(subject, testName, "many small values"),
+  },
+  "one large value": {
+    title: "starts with the same heap after it was filled with one large value (e2e)",
+    isLong: true,
+    run: (subject, testName) => checkFullHeap(subject, testName, "one large value"),
+  },
   "bounded reads": {
     title: "outlives reads of more than its heap holds (e2e) (soak)",
     run: (subject, testName) =>
@@ -606,7 +534,8 @@ const CASES: Record<StoreCaseName, Case> = {
 
 /** Registers a test for each case that applies. One that cannot run here is skipped, with the reason. */
 export function storeContract(subject: StoreSubject): void {
-  for (const [name, { title, obstacle, run }] of Object.entries(CASES)) {
+  for (const [name, { title, isLong, obstacle, run }] of Object.entries(CASES)) {
+    if (isLong && !IS_SOAK && !subject.alwaysRuns?.includes(name as StoreCaseName)) continue;
     if (subject.notApplicable?.[name as StoreCaseName] !== undefined) continue;
     // Only a store with a log can tear it.
     const hasLog = subject.tear !== undefined && subject.notApplicable?.["torn tail"] === undefined;

@@ -35,6 +35,21 @@ interface OtelContext {
   deleteValue(key: symbol): OtelContext;
 }
 
+/** The part of OpenTelemetry's `Meter` that we call. */
+export interface OtelMeter {
+  createCounter(name: string, options: object): OtelSum;
+  createUpDownCounter(name: string, options: object): OtelSum;
+  createGauge(name: string, options: object): OtelRecorder;
+  createHistogram(name: string, options: object): OtelRecorder;
+  createObservableCounter(name: string, options: object): OtelObservable;
+  createObservableGauge(name: string, options: object): OtelObservable;
+}
+
+type Measure = (value: number, attributes: Attributes) => void;
+type OtelSum = { add: Measure };
+type OtelRecorder = { record: Measure };
+type OtelObservable = { addCallback(callback: (result: { observe: Measure }) => unknown): void };
+
 /** The parts that a program has registered with OpenTelemetry's API. */
 export interface OtelApi {
   context: {
@@ -52,6 +67,12 @@ export interface OtelApi {
 export function otelApi(): OtelApi | undefined {
   const api = (globalThis as { [API]?: Partial<OtelApi> })[API];
   return api?.context === undefined ? undefined : api as OtelApi;
+}
+
+/** Returns a meter of the registered meter provider, if there is one. */
+export function otelMeter(): OtelMeter | undefined {
+  const api = (globalThis as { [API]?: { metrics?: { getMeter(name: string): OtelMeter } } })[API];
+  return api?.metrics?.getMeter("groundwork");
 }
 
 /** Whether `OTEL_DENO` is on, which asks for a span of every request. */

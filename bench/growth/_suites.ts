@@ -1,6 +1,7 @@
 import { CATALOG_SUITES } from "./_catalogs.ts";
 import { DEFINITION_SUITES } from "./_definitions.ts";
 import { FOREIGN_KEY_SUITES } from "./_foreign_keys.ts";
+import { JSON_SUITE } from "./_json.ts";
 import { PARTITION_SUITE } from "./_partitions.ts";
 import { QUERY_SUITE } from "./_queries.ts";
 import { REDIS_SUITES } from "./_redis.ts";
@@ -13,4 +14,5 @@ export const SUITES: Suite[] = [
   QUERY_SUITE,
   ...FOREIGN_KEY_SUITES,
   ...REDIS_SUITES,
+  JSON_SUITE,
 ];

@@ -109,7 +109,7 @@ const COMMAND_WORK: Work = {
 
 /** The functions that start each server, PostgreSQL first. */
 async function contenders(): Promise<Map<string, () => Promise<Server>>> {
-  const starters = new Map([["PostgreSQL", startPostgres]]);
+  const starters = new Map([["PostgreSQL", () => startPostgres()]]);
   const entry = options.testing ? "cloud/testing" : "servers/postgres";
   const clones = {
     before: options.before && resolve(options.before),

@@ -24,7 +24,12 @@ const COUNT = numeric("nonNegative");
 export const COMMAND_RULES = { bytes: "boolean", signal: "signal", timeoutMs: COUNT } as const;
 export const SESSION_RULES = { signal: "signal" } as const;
 export const TRANSACTION_RULES = { maxAttempts: COUNT, signal: "signal" } as const;
-export const SUBSCRIBE_RULES = { bytes: truthy, maxWaiting: COUNT, maxWaitingSize: COUNT };
+export const SUBSCRIBE_RULES = {
+  bytes: truthy,
+  maxWaiting: COUNT,
+  maxWaitingSize: COUNT,
+  signal: "signal",
+} as const;
 export const CACHE_RULES = { maxEntries: COUNT, maxReplySize: COUNT };
 export const SCRIPT_RULES = { readOnly: truthy, decode: "function" } as const;
 

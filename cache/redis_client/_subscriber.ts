@@ -1,4 +1,5 @@
 /** The connection that subscribes, and the queues that its messages go to. */
+import { abortable } from "../../_internal/sync/abortable.ts";
 import type { Connection } from "./_connection.ts";
 import { Link } from "./_link.ts";
 import { text } from "./_replies.ts";
@@ -115,19 +116,23 @@ export class Subscriber {
     kind: SubscriptionKind,
     names: readonly RedisString[],
     limits: QueueLimits,
+    signal?: AbortSignal,
   ): Promise<MessageQueue> {
-    this.#opening ??= this.#link.open();
-    try {
-      await this.#opening;
-    } catch (error) {
+    signal?.throwIfAborted();
+    this.#opening ??= this.#link.open().catch((error) => {
       this.#opening = undefined;
       throw error;
-    }
+    });
+    await abortable(this.#opening, signal);
+    signal?.throwIfAborted();
+
     const keys = [...new Set(names.map((name) => keyOf(this.#bytes ? bytesOf(name) : text(name))))];
-    const subscription = new MessageQueue(
-      limits,
-      () => this.#remove(kind, keys, subscription),
-    );
+    const close = () => subscription.close();
+    const subscription = new MessageQueue(limits, () => {
+      signal?.removeEventListener("abort", close);
+      this.#remove(kind, keys, subscription);
+    });
+    signal?.addEventListener("abort", close, { once: true });
     const channels = this.#channels[kind];
     for (const key of keys) {
       const readers = channels.get(key);
@@ -136,17 +141,23 @@ export class Subscriber {
     }
     // Asked for again even where others subscribe already: the confirmation says that it is in force.
     const confirmed = Promise.withResolvers<void>();
-    this.#requests.push({
+    const request: Request = {
       awaited: true,
       kind,
       left: new Set(keys),
       settle: (error) => error === undefined ? confirmed.resolve() : confirmed.reject(error),
-    });
+    };
+    this.#requests.push(request);
     const { connection } = this.#link;
     connection?.writeRaw([kind.toUpperCase(), ...keys.map((key) => this.#word(key))]);
     try {
-      await confirmed.promise;
+      await abortable(confirmed.promise, signal);
     } catch (error) {
+      // Without a connection it was never sent, and the next one will not ask for it.
+      if (this.#link.connection === undefined) {
+        this.#requests = this.#requests.filter((other) => other !== request);
+      }
+      request.awaited = false;
       subscription.close();
       throw error;
     }

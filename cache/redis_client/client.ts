@@ -310,7 +310,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
     const subscriber = options.bytes
       ? this.#byteSubscriber ??= new Subscriber(settings, true)
       : this.#textSubscriber ??= new Subscriber(settings, false);
-    const queue = await subscriber.add(kind, list, limitsOf(options));
+    const queue = await subscriber.add(kind, list, limitsOf(options), options.signal);
     return createSubscription<S>(queue);
   }
 

@@ -824,7 +824,7 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
       });
       this.#subscribers.set(name, subscriber);
     }
-    const queue = await subscriber.add(kind, list, limitsOf(options));
+    const queue = await subscriber.add(kind, list, limitsOf(options), options.signal);
     return createSubscription<S>(queue);
   }
 

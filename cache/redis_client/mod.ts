@@ -21,6 +21,7 @@
  * @module
  */
 export { RedisCachedReads, type RedisCacheOptions, type RedisCacheStats } from "./cached.ts";
+export { RedisChannelBackend, type RedisChannelBackendOptions } from "./channel_backend.ts";
 export * from "./client.ts";
 export * from "./cluster.ts";
 export * from "./commands.ts";
@@ -35,3 +36,12 @@ export {
   type RedisSubscribeOptions,
   RedisSubscription,
 } from "./subscription.ts";
+
+// The types that the signatures above refer to.
+export type { LogChannelBackend } from "../../_internal/channels/log_backend.ts";
+export type {
+  ChannelBackend,
+  ChannelBackendOptions,
+  ChannelEntry,
+  ChannelSubscriber,
+} from "../../_internal/channels/types.ts";

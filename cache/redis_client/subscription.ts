@@ -22,6 +22,11 @@ export interface RedisSubscribeOptions {
   maxWaiting?: number;
   /** How long they may be in all, in bytes or characters. Default 67,108,864. */
   maxWaitingSize?: number;
+  /**
+   * Closes the subscription, which ends its iteration without an error. If it aborts before the server has
+   * confirmed, the call rejects with its reason. Default none.
+   */
+  signal?: AbortSignal;
 }
 
 /** Makes a subscription of a queue. */

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { App, type Session, session, type SessionOptions } from "../../web/mod.ts";
@@ -13,6 +14,7 @@ import {
 } from "../mod.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient, RedisCluster } from "../redis_client/mod.ts";
+import { keysIn, onEachDenoKv } from "./_test_deno_kv.ts";
 
 const TTL_MS = 3_600_000;
 
@@ -83,6 +85,28 @@ ifAllowed.test("`session()` keeps sessions in a Redis cluster", async () => {
   await using cluster = await RedisServer.startCluster({ nodes: 3 });
   await using redis = await RedisCluster.connect(cluster.urls);
   await checkStore(redis, async (id) => assert(await redis.pttl(`session:${id}`) > 0));
+});
+
+ifAllowed.test("`session()` keeps sessions in Deno KV, with a TTL (Deno)", async (test) => {
+  await onEachDenoKv(test, async (connect) => {
+    const kv = await connect();
+    await checkStore(kv, async (id) => {
+      assert((await keysIn(kv)).some((key) => key.join() === `groundwork,session,${id}`));
+    });
+
+    const replicaOn = (store: Deno.Kv) =>
+      new App().use(session<{ cart: string }>({ store, ttlMs: TTL_MS }))
+        .post("/", (c) => c.json(c.get("session").set("cart", "€".repeat(50_000)) ?? null))
+        .get("/", (c) => c.json(c.get("session").get("cart")?.length ?? null));
+    const saved = await replicaOn(kv).request("/", { method: "POST" });
+    const headers = { cookie: saved.headers.getSetCookie()[0]!.split(";")[0]! };
+    const other = replicaOn(await connect());
+    assertEquals(await (await other.request("/", { headers })).json(), 50_000);
+
+    const laterMs = Date.now() + TTL_MS + 1;
+    using _ = stub(Date, "now", () => laterMs);
+    assertEquals(await (await other.request("/", { headers })).json(), null);
+  });
 });
 
 Deno.test("`session()` refuses a `TieredCache`, whose local copy would outlive a logout", () => {

@@ -5,6 +5,7 @@ import { format as formatBytes } from "@std/fmt/bytes";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
 import { withOtherPorts } from "../host/open_ports.ts";
 import { overridingNames } from "../host/variables.ts";
@@ -377,7 +378,7 @@ export async function logs(
     while (isFollowing) {
       await sleep(POLL_MS);
       await print(select(await readRest(file)));
-      const current = await Deno.stat(path).catch(() => undefined);
+      const current = await Deno.stat(path).catch(throwIfDenial);
       if (current === undefined || current.ino === (await file.stat()).ino) continue;
       file.close();
       file = await Deno.open(path);

@@ -49,6 +49,8 @@ export interface TestPlan extends Disposable {
   readonly missing: readonly string[];
   /** The ports of the servers and of the skipped services, as the file has them. */
   readonly ports: readonly DeclaredPort[];
+  /** Those of them that are to be open, although no setting of a server asks for them. */
+  readonly furtherPorts: readonly number[];
   /** Returns further variables for the tests, given the ports of the servers by their names. */
   variablesFor?(running: ReadonlyMap<string, ServerPorts>): Variables;
   /** For a CI job: what it does before the tests. */
@@ -157,6 +159,7 @@ export async function planForTests(
     omissions: [...claimed?.notes ?? [], ...describeOmissions({ ...plan, notes }, true)],
     skipped: plan.skipped,
     ports: [...ports, ...portsOfSkipped(set.services, [...plan.obstacles.keys()])],
+    furtherPorts: claimed?.further ?? [],
     [Symbol.dispose]: close,
   };
 }

@@ -8,6 +8,8 @@ export interface Manifest {
   readonly scripts: Readonly<Record<string, string>>;
   /** The names of its dependencies of all kinds. */
   readonly dependencies: readonly string[];
+  /** The patterns of its workspace's packages. */
+  readonly workspaces: readonly string[];
 }
 
 /** A command, in the words that are the same whichever package manager or wrapper starts it. */
@@ -41,14 +43,15 @@ const MAX_DEPTH = 8;
 export function readManifest(folder: string): Manifest {
   try {
     const text = readFileSync(join(folder, "package.json"), "utf8").replace(/^\uFEFF/, "");
-    const { scripts = {}, dependencies, devDependencies } = JSON.parse(text);
+    const { scripts = {}, dependencies, devDependencies, workspaces } = JSON.parse(text);
     const texts = Object.entries(scripts).map(([name, script]) => [name, String(script)]);
     return {
       scripts: Object.fromEntries(texts),
       dependencies: Object.keys({ ...dependencies, ...devDependencies }),
+      workspaces: workspaces?.packages ?? workspaces ?? [],
     };
   } catch {
-    return { scripts: {}, dependencies: [] };
+    return { scripts: {}, dependencies: [], workspaces: [] };
   }
 }
 

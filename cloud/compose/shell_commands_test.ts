@@ -39,7 +39,7 @@ Deno.test("`listInvocations()` follows scripts through package managers, wrapper
   const scripts = { pretest: "tsc", test: "run-s unit:*", "unit:a": "c8 -r lcov mocha a && npm t" };
   const invocations = listInvocations(
     "sh -c 'pnpm --loglevel warn run test -- -b'",
-    { scripts, dependencies: [] },
+    { scripts, dependencies: [], workspaces: [] },
   );
   assertEquals(invocations.slice(1).map(({ words }) => words.join(" ")), [
     "test -b",

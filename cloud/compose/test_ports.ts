@@ -90,17 +90,21 @@ async function findFreePort(): Promise<number> {
 
 /**
  * Returns the settings, by the servers' names, that give them their expected ports. There is a note
- * for each port that is taken, as it is while the project's own containers run.
+ * for each port that is taken, as it is while the project's own containers run. `further` has the
+ * other ports that are free, such as that of RabbitMQ's management API.
  */
 export async function claimPorts(
   servers: readonly Server[],
   ports: readonly DeclaredPort[],
   { probe }: Placement,
-): Promise<{ settings: Map<string, Settings>; notes: string[] }> {
+): Promise<{ settings: Map<string, Settings>; notes: string[]; further: number[] }> {
   const settings = new Map<string, Settings>();
   const notes: string[] = [];
+  const unclaimed = new Set(ports);
   const claim = async (name: string, target: number): Promise<number | undefined> => {
-    const { expected } = ports.find((port) => port.service === name && port.target === target)!;
+    const declared = ports.find((port) => port.service === name && port.target === target)!;
+    unclaimed.delete(declared);
+    const { expected } = declared;
     if (expected === undefined || await probe(expected) === "free") return expected;
     notes.push(`${name}: port ${expected} is in use, so it gets another`);
   };
@@ -115,5 +119,10 @@ export async function claimPorts(
       : secondPortSetting(definition, await claim(name, secondTarget) ?? await findFreePort());
     settings.set(name, { ...port && { port }, ...second });
   }
-  return { settings, notes };
+
+  const further: number[] = [];
+  for (const { expected, servedBy } of unclaimed) {
+    if (servedBy && expected && await probe(expected) === "free") further.push(expected);
+  }
+  return { settings, notes, further };
 }

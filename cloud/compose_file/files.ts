@@ -1,6 +1,7 @@
 /** The files that a Compose file names. */
 import { dirname, isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
 import { existsSync } from "node:fs";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readEnvFile, type Scope, VariableError } from "./variables.ts";
@@ -23,7 +24,8 @@ export const OVERRIDE_NAMES: readonly string[] = ["compose", "docker-compose"]
 export function isFolder(path: string): boolean {
   try {
     return Deno.statSync(path).isDirectory;
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return false;
   }
 }
@@ -53,6 +55,7 @@ export class Files {
     try {
       real = Deno.realPathSync(path);
     } catch (error) {
+      throwIfDenial(error);
       if (error instanceof Deno.errors.PermissionDenied) throw refuse("may not be read");
       return undefined;
     }
@@ -107,6 +110,7 @@ export class Files {
     try {
       return Deno.readFileSync(path);
     } catch (cause) {
+      throwIfDenial(cause);
       throw new ComposeError("invalid_argument", `"${name}" may not be read`, { cause });
     }
   }

@@ -1,6 +1,7 @@
 /** Copies between the host and a container, by the rules of `docker cp`. */
 import { Buffer } from "node:buffer";
 import { basename, dirname, resolve } from "node:path";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { HttpClientResponse } from "../../web/http_client/mod.ts";
 import type { ApiClient } from "./_api_client.ts";
 import { ContainerError } from "./container_error.ts";
@@ -72,7 +73,7 @@ export async function copyIn(
   to: string,
   files: LocalFiles,
 ): Promise<void> {
-  const source = resolve(from), info = await Deno.lstat(source).catch(() => undefined);
+  const source = resolve(from), info = await Deno.lstat(source).catch(throwIfDenial);
   const toKind = await kindInside(client, id, `${to}/`);
   const [path, name] = place(from, info && (info.isDirectory ? "folder" : "file"), to, toKind);
   const body = ReadableStream.from(
@@ -91,7 +92,7 @@ export async function copyOut(
   to: string,
   files: LocalFiles,
 ): Promise<void> {
-  const info = await Deno.stat(to).catch(() => undefined);
+  const info = await Deno.stat(to).catch(throwIfDenial);
   // Unpacking replaces what is there, which must not be a device or a link such as /dev/stdout.
   if (info?.isFile) to = await Deno.realPath(to);
   else if (info && !info.isDirectory) {

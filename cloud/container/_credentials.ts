@@ -1,6 +1,7 @@
 /** The logins in Docker's `config.json`, and those of the helpers that it names. */
 import { Buffer } from "node:buffer";
 import { messageOf } from "../../_internal/message_of.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { homeFolder } from "../../_internal/platform.ts";
 import { ContainerError } from "./container_error.ts";
 import { DOCKER_HUB, hostOf } from "./images/reference.ts";
@@ -14,7 +15,7 @@ interface DockerConfig {
 
 async function readConfig(): Promise<DockerConfig> {
   const path = `${Deno.env.get("DOCKER_CONFIG") || `${homeFolder()}/.docker`}/config.json`;
-  const text = await Deno.readTextFile(path).catch(() => "{}");
+  const text = await Deno.readTextFile(path).catch(throwIfDenial) ?? "{}";
   try {
     return JSON.parse(text.replace(/^\ufeff/, ""));
   } catch {

@@ -211,6 +211,14 @@ export class ServerContainer implements ApiContainer {
     this.hosted.update({ ...spec, hostnames, ...spec.networks && networks && { networks } });
   }
 
+  /** Cuts off its clients while it has no network, or only `none`. */
+  followNetworks(): Promise<void> {
+    this.updateAddress();
+    return this.hosted.setNetwork(
+      Object.keys(this.#record.Networks).some((name) => name !== "none"),
+    );
+  }
+
   requireRunning(): ProcessInput {
     if (this.isActive) return this.#input;
     throw new ContainerError("conflict", `container ${this.hosted.id} is not running`);

@@ -118,7 +118,9 @@ export class ServerEngine implements ApiEngine {
     const files = known?.files
       .filter(({ target }) => !hiding.some(({ Destination }) => contains(Destination, target)));
     copyFiles(files ?? [], this.#host.filesOf(hosted));
-    return this.#admit(hosted, request, image.id, known);
+    const container = this.#admit(hosted, request, image.id, known);
+    if (Object.hasOwn(Networks, "none")) await container.followNetworks();
+    return container;
   }
 
   /** Starts a copy of a container's server. */
@@ -129,7 +131,7 @@ export class ServerEngine implements ApiEngine {
     });
   }
 
-  connect(
+  async connect(
     network: Network,
     container: ServerContainer,
     request?: Partial<Endpoint>,
@@ -137,26 +139,24 @@ export class ServerEngine implements ApiEngine {
     const { Networks, Name, Id } = container.record;
     if (Object.hasOwn(Networks, network.Name)) {
       const message = `endpoint with name ${Name} already exists in network ${network.Name}`;
-      return Promise.reject(new ContainerError("denied", message));
+      throw new ContainerError("denied", message);
     }
 
     Networks[network.Name] = endpointIn(network, request);
-    container.updateAddress();
+    await container.followNetworks();
     this.events.emit("network", "connect", network.Id, { name: network.Name, container: Id });
-    return Promise.resolve();
   }
 
-  disconnect(network: Network, container: ServerContainer): Promise<void> {
+  async disconnect(network: Network, container: ServerContainer): Promise<void> {
     const { Networks, Id } = container.record;
     if (!Object.hasOwn(Networks, network.Name)) {
       const message = `container ${Id} is not connected to network ${network.Name}`;
-      return Promise.reject(new ContainerError("denied", message));
+      throw new ContainerError("denied", message);
     }
 
     delete Networks[network.Name];
-    container.updateAddress();
+    await container.followNetworks();
     this.events.emit("network", "disconnect", network.Id, { name: network.Name, container: Id });
-    return Promise.resolve();
   }
 
   /** Returns the workload that runs in place of a server or its command, if anything does. */

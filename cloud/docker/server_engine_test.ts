@@ -597,6 +597,46 @@ ifAllowed.test("a built image has the files and variables of its Dockerfile, und
   ]);
 });
 
+ifAllowed.test("a container without a network answers only its own programs", async (t) => {
+  await using docker = await Docker.start();
+  const change = (verb: string, network: string, Container: string) =>
+    docker.call("POST", `/networks/${network}/${verb}`, { json: { Container } });
+
+  /** Checks that a client waits while the container's own programs get replies, until it is connected. */
+  const checkCut = async (name: string, ask: Promise<unknown>) => {
+    let isAnswered = false;
+    const answer = ask.then(() => isAnswered = true);
+    assertEquals(await docker.exec(name, "redis-cli", "set", "a", "1"), [0, "OK"]);
+    assertEquals(await docker.exec(name, "redis-cli", "ping"), [0, "PONG"]);
+    assertEquals(isAnswered, false);
+
+    if (name === "alone") await change("disconnect", "none", name);
+    await change("connect", "bridge", name);
+    await answer;
+  };
+
+  await t.step("after `network disconnect`, and after a pause in between", async () => {
+    await docker.run("cut", REDIS);
+    await using client = await docker.redis("cut");
+    await change("disconnect", "bridge", "cut");
+    await docker.call("POST", "/containers/cut/pause");
+    await docker.call("POST", "/containers/cut/unpause");
+    await checkCut("cut", client.command("ping"));
+  });
+
+  await t.step("with `--network none`", async () => {
+    await docker.run("alone", {
+      ...REDIS,
+      HostConfig: { ...REDIS.HostConfig, NetworkMode: "none" },
+    });
+    const ask = async () => {
+      await using client = await docker.redis("alone");
+      await client.command("ping");
+    };
+    await checkCut("alone", ask());
+  });
+});
+
 ifAllowed.test("a paused container answers no client until it is resumed", async () => {
   await using docker = await Docker.start();
   await docker.run("paused", REDIS);

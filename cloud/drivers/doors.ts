@@ -8,7 +8,7 @@ import {
   type ListenOptions,
   listenSockets,
 } from "../../_internal/net/listen.ts";
-import type { ServiceDefinition } from "../stack/definition.ts";
+import type { ServiceDescription } from "../stack/definition.ts";
 
 /** How a door takes its clients. */
 export interface DoorOptions extends Omit<ListenOptions, "hostname" | "port" | "path"> {
@@ -43,7 +43,7 @@ const MAX_EARLY_CLIENTS = 1_024;
 const NEVER_MS = 2 ** 31 - 1;
 
 /** Returns the name of the door that a server's URL leads to. */
-export function mainDoorOf({ name, ports }: ServiceDefinition): string {
+export function mainDoorOf({ name, ports }: ServiceDescription): string {
   return ports?.[0]?.name ?? name;
 }
 

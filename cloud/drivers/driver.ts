@@ -7,7 +7,7 @@
  */
 import type { Log } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
-import type { ServiceDefinition, Settings } from "../stack/definition.ts";
+import type { ServiceDescription, Settings } from "../stack/definition.ts";
 import type { Service, ServiceContext } from "../stack/service.ts";
 import type { WithSnapshots } from "../stack/snapshots.ts";
 import type { Doors } from "./doors.ts";
@@ -83,7 +83,7 @@ export interface Transfer<Data, Packed = unknown> {
 
 /** A kind of server. The module that a definition names exports it as `driver`. */
 export interface Driver<Options, Data, Open extends Server<Data> = Server<Data>> {
-  readonly definition: ServiceDefinition;
+  readonly definition: ServiceDescription;
   /** When it rejects, it holds nothing but its doors. */
   open(context: DriverContext<Options, Data>): Promise<Open>;
   readonly transfer?: Transfer<Data>;

@@ -1,6 +1,6 @@
 /** The parts of `run --real` that the readers of images and the hosts know. The drivers are in `cloud/installed/`. */
+import { optionalVariable } from "../../_internal/permissions.ts";
 import type { Settings } from "../stack/definition.ts";
-import { optionalVariable } from "./_variable.ts";
 
 /** Has installed programs run in place of our PostgreSQL and Redis: `1`, or `any` to accept any version. */
 export const REAL_VARIABLE = "GROUNDWORK_REAL";

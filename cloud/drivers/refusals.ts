@@ -5,7 +5,7 @@
  */
 import { appendFileSync } from "node:fs";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { optionalVariable } from "./_variable.ts";
+import { optionalVariable } from "../../_internal/permissions.ts";
 
 export const REFUSALS_VARIABLE = "GROUNDWORK_REFUSALS";
 

@@ -3,8 +3,8 @@
  * so their reports wait for its last lines in a file that a variable names.
  */
 import { appendFileSync, readFileSync } from "node:fs";
+import { optionalVariable } from "../../_internal/permissions.ts";
 import { REFUSALS_VARIABLE, tellRun } from "./refusals.ts";
-import { optionalVariable } from "./_variable.ts";
 
 export const EXITS_VARIABLE = "GROUNDWORK_SERVER_EXITS";
 

@@ -1,14 +1,14 @@
 /** `run --server-log`: the lines of each server and fork, on standard error. */
-import type { ServiceDefinition } from "../stack/definition.ts";
+import { optionalVariable } from "../../_internal/permissions.ts";
+import type { ServiceDescription } from "../stack/definition.ts";
 import { mainDoorOf } from "./doors.ts";
 import type { DriverContext } from "./driver.ts";
-import { optionalVariable } from "./_variable.ts";
 
 export const SERVER_LOG_VARIABLE = "GROUNDWORK_SERVER_LOG";
 
 /** Returns the context with its `print`. If the run asks for the log, that and `log` also show their lines. */
 export function withServerLog<Options, Data>(
-  definition: ServiceDefinition,
+  definition: ServiceDescription,
   context: DriverContext<Options, Data>,
 ): DriverContext<Options, Data> {
   const { stack, doors, log } = context;

@@ -7,6 +7,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 
 const FILE = "console.json";
 const VERSION = 1;
@@ -19,7 +20,8 @@ function read(path: string): string | undefined {
     const isUsable = version === VERSION && typeof password === "string" &&
       /^\w{24,}$/.test(password);
     return isUsable ? password : undefined;
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return undefined;
   }
 }

@@ -209,8 +209,8 @@ export class Member implements Service {
   }
 
   /** Pauses or resumes its thread's ports, if it has a thread. */
-  async pause(isPaused: boolean): Promise<void> {
-    await (this.service as Pick<Run, "pause">).pause?.(isPaused);
+  async pause(isPaused: boolean, sparedPort?: number): Promise<void> {
+    await (this.service as Pick<Run, "pause">).pause?.(isPaused, sparedPort);
   }
 
   snapshot(request: SnapshotRequest): Promise<SnapshotReply> {

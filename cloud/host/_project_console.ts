@@ -5,7 +5,7 @@ import { OPEN_HINT } from "../services/console/definition.ts";
 import { CONSOLE, loadService } from "../services/load_services.ts";
 import { Access } from "../stack/access.ts";
 import { movePage } from "../stack/mounting.ts";
-import { shellWord } from "../stack/program.ts";
+import { shellWord } from "../stack/shell_word.ts";
 import type { Endpoint, Service, ServiceContext } from "../stack/service.ts";
 import { madeUpPassword } from "./_console_password.ts";
 import type { Host } from "./host.ts";

@@ -12,6 +12,7 @@ import { basename, dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { Guest } from "../programs/guest.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { deleteExempt, discard } from "../stack/deletion_gate.ts";
@@ -133,7 +134,8 @@ export function packSnapshotFile(
 function hasDigest(path: string, digests: readonly string[]): boolean {
   try {
     return digests.includes(digestOf(readFileSync(path)));
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return false;
   }
 }

@@ -4,7 +4,7 @@ import { dirname, resolve, sep } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { shellWord } from "../stack/program.ts";
+import { shellWord } from "../stack/shell_word.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
 
 const DENIED = /\b(?:EACCES|EPERM)\b|\(os error (?:1|13)\)/;

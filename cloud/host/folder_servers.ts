@@ -302,7 +302,7 @@ export class FolderServers implements Servers {
       findPort: (target) => idlePorts.get(target),
       ...secret && { secret },
       isSnapshotStale: !snapshotFile?.isWritten,
-      pause: (isPaused) => member.pause(isPaused),
+      pause: (isPaused, sparedPort) => member.pause(isPaused, sparedPort),
       stop: async (timeoutMs) => {
         if (snapshotFile !== undefined) snapshotFile.isEnding = true;
         await idleListeners.disposeAsync();

@@ -17,6 +17,7 @@ import { Health } from "./health.ts";
 import { HostError } from "./host_error.ts";
 import { type PublishedPorts, publishPorts } from "./_published_ports.ts";
 import { scriptsOf, SetUp } from "./set_up.ts";
+import { CutOff } from "./_cut_off.ts";
 import { guestOf, type Peer, type Surroundings } from "./surroundings.ts";
 
 /** The restarts of a command that fails. */
@@ -37,8 +38,8 @@ export interface Run extends SnapshotUse {
   /** Resolves to the exit code if it ends by itself. */
   readonly exited?: Promise<number>;
   readonly retries?: Readonly<Retries>;
-  /** Pauses or resumes a server on another thread. */
-  pause?(isPaused: boolean): Promise<void>;
+  /** Pauses or resumes a server on another thread. It still answers the client at `sparedPort`. */
+  pause?(isPaused: boolean, sparedPort?: number): Promise<void>;
   /** Returns where a port of the container leads that is not among its `ports`. */
   findPort?(target: number): number | undefined;
   /** Ends it, cuts off what is left after the time, and returns the exit code. */
@@ -125,6 +126,9 @@ interface Running {
   readonly published: PublishedPorts;
   readonly gate: PortGate;
   isPaused: boolean;
+  isEnding?: boolean;
+  /** Present once it has been without a network. */
+  cutOff?: CutOff;
 }
 
 /** A container of a host. Its operations take turns, and none of them touches another container. */
@@ -136,6 +140,7 @@ export class HostedContainer {
   readonly #home: ContainerHome;
   readonly #mutex = new Mutex();
   #running: Running | undefined;
+  #hasNetwork = true;
   #health: Health | undefined;
   #setUp: SetUp | undefined;
   #retries: Run["retries"];
@@ -266,7 +271,7 @@ export class HostedContainer {
       image,
       mounts: [...mounts, ...volumes, ...uncovered, { target: "/", path: files }],
       ...workingDir !== undefined && { workingDir },
-      self: this.asPeer(),
+      self: this.#running?.cutOff?.fromInside(this.asPeer()) ?? this.asPeer(),
       peers: this.#home.peersOf(this.spec),
       ...secret !== undefined && { secret },
     };
@@ -337,6 +342,15 @@ export class HostedContainer {
       if (isPaused) this.#health?.stop();
       else this.#watchHealth();
       this.#home.notify(this, isPaused ? "pause" : "unpause");
+    });
+  }
+
+  /** Without a network, its server answers only the container's own programs. Other clients wait. */
+  setNetwork(hasNetwork: boolean): Promise<void> {
+    return this.#mutex.run(async () => {
+      if (hasNetwork === this.#hasNetwork) return;
+      this.#hasNetwork = hasNetwork;
+      if (this.#running !== undefined) await this.#followNetwork(this.#running);
     });
   }
 
@@ -423,10 +437,11 @@ export class HostedContainer {
     }
 
     assert(this.#running === undefined && !this.#isRemoved, "a container has one run at a time");
-    const running = this.#running = { run, published, gate, isPaused: false };
+    const running: Running = this.#running = { run, published, gate, isPaused: false };
     this.#retries = run.retries;
     this.record.startedMs = startedMs;
     this.record.exitCode = 0;
+    if (!this.#hasNetwork) await this.#followNetwork(running);
     await gatekeeper?.afterStart(this);
     if (this.spec.server !== undefined) {
       this.#setUp?.runBesideServer().catch((error) => say(messageOf(error)));
@@ -458,22 +473,37 @@ export class HostedContainer {
 
   async #setPaused(running: Running, isPaused: boolean): Promise<void> {
     running.isPaused = isPaused;
-    if (isPaused) running.gate.pause();
-    else running.gate.resume();
-    await running.run.pause?.(isPaused);
+    await this.#hold(running, isPaused || !this.#hasNetwork);
+  }
+
+  async #followNetwork(running: Running): Promise<void> {
+    running.cutOff ??= await CutOff.open(running.run.ports.values(), async (clientPort) => {
+      const isCutOff = !this.#hasNetwork && !running.isPaused && !running.isEnding;
+      if (isCutOff) await this.#hold(running, true, clientPort);
+    });
+    await this.#setPaused(running, running.isPaused);
+  }
+
+  async #hold({ gate, run }: Running, isHeld: boolean, sparedPort?: number): Promise<void> {
+    if (isHeld) gate.pause(sparedPort);
+    else gate.resume();
+    await run.pause?.(isHeld, sparedPort);
   }
 
   async #stop(timeoutMs: number | undefined, exitCode?: number): Promise<void> {
     assert(this.#mutex.isLocked, "a container's operations take turns");
     if (this.#running === undefined) return;
-    const { run, published, gate, isPaused } = this.#running;
+    const { run, published, gate, isPaused, cutOff } = this.#running;
     // A server that stops says goodbye to its clients.
-    if (isPaused) await this.#setPaused(this.#running, false);
+    this.#running.isPaused = false;
+    this.#running.isEnding = true;
+    if (isPaused || !this.#hasNetwork) await this.#hold(this.#running, false);
     this.#health?.stop();
     await this.#setUp?.stop(timeoutMs);
     await this.gatekeeper?.beforeStop(this);
     const ownCode = await run.stop(timeoutMs);
     await published.forwarders.disposeAsync();
+    await cutOff?.[Symbol.asyncDispose]();
     gate[Symbol.dispose]();
 
     assert(this.#running?.run === run, "a run ends once");

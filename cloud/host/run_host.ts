@@ -15,7 +15,7 @@ import { isDetached, reportReady } from "../stack/detach.ts";
 import { formatLogEntry, Log, type LogFormat } from "../stack/log.ts";
 import { LineSink } from "../stack/log_sink.ts";
 import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
-import { shellWord } from "../stack/program.ts";
+import { shellWord } from "../stack/shell_word.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
 import { LOCK_FILE, LOG_FILE, makeIgnoredFolder } from "../stack/stack_folder.ts";
 import { Stack, type StackOptions } from "../stack/stack.ts";

@@ -6,7 +6,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { NO_VOLUME, SNAPSHOTS_FOLDER, SnapshotStore } from "../stack/snapshot_store.ts";
 import { identityOf, realPathOf } from "../stack/checkout.ts";
 import { dataEntriesOf } from "../stack/place_info.ts";
-import { shellWord } from "../stack/program.ts";
+import { shellWord } from "../stack/shell_word.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { BindPlaces } from "./bind_places.ts";
 import { type ContainerSpec, type Storage, volumeNameOf } from "./container_spec.ts";

@@ -1,6 +1,7 @@
 /** Explains why a server starts empty though its mounted folder is not. */
 import { type Dirent, readdirSync } from "node:fs";
 import { join, posix } from "node:path";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import {
   findServerFolder,
   hasDataOutOfReach,
@@ -28,7 +29,8 @@ const ANY_TRANSFER = "export it under Docker with a client, and import that here
 function entriesOf(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true }).filter(({ name }) => name !== OWN_FOLDER);
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     // It is missing, a file, or unreadable.
     return [];
   }

@@ -13,7 +13,7 @@ import { copyTree } from "./_copy_tree.ts";
 import { readDeclared } from "./_declared.ts";
 import { describeChoice, findProgram, isDeclared, type Program } from "./_find_program.ts";
 import { explainFullDisk, type Measure, sizeBytesOf } from "./_full_disk.ts";
-import type { Installation } from "./installation.ts";
+import type { Installation } from "./types.ts";
 import { removeFolder, Workspace } from "./_workspace.ts";
 
 /** A server's data at one moment. Nothing changes its folder. */

@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import { isWindows } from "../../_internal/platform.ts";
 import { HOSTNAME } from "../drivers/control.ts";
-import { DEFAULT_NAME } from "../services/postgres/definition.ts";
 
 export type Variables = Readonly<Record<string, string>>;
 
@@ -44,8 +43,9 @@ export function linkVariables(folder: string, port: number): Variables {
     PGSYSCONFDIR: folder,
     PGHOST: isWindows() ? HOSTNAME : folder,
     PGPORT: String(port),
-    // The image's server runs as this user of the system.
-    PGUSER: DEFAULT_NAME,
+    // The image's server runs as this user of the system. Importing the name from the definition
+    // would bring all of PostgreSQL into a test of Redis.
+    PGUSER: "postgres",
     PGGSSENCMODE: "disable",
   };
 }

@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { splitImageName } from "../../_internal/image_name.ts";
 import { quote } from "../../orm/internal.ts";
 import { loginOf, type PostgresSettings } from "../services/postgres/definition.ts";
-import type { Installation } from "./installation.ts";
+import type { Installation } from "./types.ts";
 import type { Workspace } from "./_workspace.ts";
 
 interface ImageExtension {

@@ -3,6 +3,9 @@
 /** A decimal separator. */
 export type Decimal = "." | ",";
 
+/** The part that comes first in a date such as `01/02/2024`. */
+export type DateOrder = "day-first" | "month-first";
+
 const MISSING = /^(?:|na|n\/a|#n\/a|#nv|nan|null|\\n|\?|-|–|—)$/i;
 const CURRENCY = /^(?:\p{Sc}|EUR|USD|GBP|CHF)\s*|\s*(?:\p{Sc}|EUR|USD|GBP|CHF)$/gu;
 const NUMBERS = {
@@ -28,8 +31,10 @@ const DATES = [
   `${MONTH_NAME}[- ]${YEAR}`,
 ].map(datePattern);
 /** Day first and month first: only a day above 12 tells them apart. */
-const UNCLEAR_DATES = [`${DAY}[-/]${MONTH}[-/]${YEAR}`, `${MONTH}[-/]${DAY}[-/]${YEAR}`]
-  .map(datePattern);
+const UNCLEAR_DATES: Readonly<Record<DateOrder, RegExp>> = {
+  "day-first": datePattern(`${DAY}[-/]${MONTH}[-/]${YEAR}`),
+  "month-first": datePattern(`${MONTH}[-/]${DAY}[-/]${YEAR}`),
+};
 /** A short year after dots needs two digits in each part, which tells it from a version. */
 const ANY_DATE =
   /^(?:\d{1,4}[-/]\d\d?[-/]\d{2,4}|\d\d?\.\d\d?\.\d{4}|\d\d\.\d\d\.\d\d\b|\d\d?-[a-z]{3}-\d\d)/i;
@@ -46,6 +51,8 @@ export interface Spelling {
   readonly keep?: readonly string[];
   /** The unit that may follow a number, such as `km`. */
   readonly unit?: string;
+  /** The decimal separator of a number such as `1,234`, where the table itself does not show it. */
+  readonly decimal?: "." | ",";
 }
 
 export function isMissing(cell: string, { missing, keep }: Spelling): boolean {
@@ -110,12 +117,20 @@ function readDate(cell: string, patterns: readonly RegExp[]): number {
   return (minuteMs + Number(second) * 1_000) / DAY_MS;
 }
 
-/** Reads dates as days since 1970. NaN stands for other cells, and for `01/02/2024` unless the column fits just one order. */
-export function readDates(cells: readonly string[]): number[] {
-  const orders = UNCLEAR_DATES.filter((order) =>
-    cells.every((cell) => !order.test(cell) || !Number.isNaN(readDate(cell, [order])))
+/** Returns the only order that fits all dates such as `01/02/2024`, if just one does. */
+export function dateOrderOf(cells: readonly string[]): DateOrder | undefined {
+  const fitting = Object.entries(UNCLEAR_DATES).filter(([, pattern]) =>
+    cells.every((cell) => !pattern.test(cell) || !Number.isNaN(readDate(cell, [pattern])))
   );
-  const patterns = orders.length === 1 ? [...DATES, ...orders] : DATES;
+  return fitting.length === 1 ? fitting[0]![0] as DateOrder : undefined;
+}
+
+/** Reads dates as days since 1970. NaN stands for other cells, and for `01/02/2024` without an order. */
+export function readDates(
+  cells: readonly string[],
+  order: DateOrder | undefined = dateOrderOf(cells),
+): number[] {
+  const patterns = order === undefined ? DATES : [...DATES, UNCLEAR_DATES[order]];
   return cells.map((cell) => readDate(cell, patterns));
 }
 

@@ -3,6 +3,7 @@ import { describeValue } from "../../_internal/options.ts";
 import {
   categoryOf,
   codeOf,
+  dateOrderOf,
   DAY_MS,
   looksLikeDate,
   readDates,
@@ -26,6 +27,8 @@ export interface TableColumn extends Spelling {
   readonly values?: readonly string[];
   /** Whether the hour, weekday, day and month of a date are features beside the point in time. */
   readonly hasParts?: boolean;
+  /** The order of a date such as `01/02/2024`, if the training table had such dates. */
+  readonly dateOrder?: "day-first" | "month-first";
   /** The values of a category or the words of a text that the model knows. */
   readonly terms?: readonly string[];
   /** The weight of each term, for the target or for each class. Each list gives one feature. */
@@ -41,6 +44,11 @@ const DATE_PARTS: readonly ((date: Date) => number)[] = [
   (date) => date.getUTCDate(),
   (date) => date.getUTCMonth(),
 ];
+const WANTED_DATES = {
+  "day-first": "a date like 31/03/2024, as in training, or 2024-03-31",
+  "month-first": "a date like 03/31/2024, as in training, or 2024-03-31",
+  unknown: "an unambiguous date like 2024-03-31",
+};
 const MAX_TERMS = 20_000;
 /** More different numbers than this are measures, and not codes. */
 const MANY_NUMBERS = 10;
@@ -100,7 +108,18 @@ function measureOf(filled: readonly string[]): Omit<TableColumn, "name"> | undef
   if (unit && filled.every((cell) => isNumber(withoutUnit(cell, unit)))) {
     return { kind: "number", unit };
   }
-  return areMostly(filled, looksLikeDate) ? { kind: "date", hasParts: true } : undefined;
+  if (!areMostly(filled, looksLikeDate)) return undefined;
+  const dateOrder = dateOrderOf(filled);
+  return { kind: "date", hasParts: true, ...dateOrder && { dateOrder } };
+}
+
+/** Adds the decimal separator with which the table reads a column of numbers, if it has any. */
+function withDecimal(table: Table, column: TableColumn): TableColumn {
+  const cells = table.cells(column.name, column).map((cell) => withoutUnit(cell, column.unit));
+  const row = cells.findIndex((cell) => /[.,]/.test(cell));
+  if (row < 0) return column;
+  const value = table.numbers(column.name, column)[row];
+  return { ...column, decimal: readNumber(cells[row]!, ".") === value ? "." : "," };
 }
 
 /** Infers how a column is read. The weights of its terms are learnt later. */
@@ -115,7 +134,10 @@ export function describeColumn(
   if (filled.length === 0) return { name, kind: "ignored", reason: "it is empty" };
   const measures = isCategory ? [] : table.cells(name, ofMeasures).filter(Boolean);
   const measure = measures.length > 0 ? measureOf(measures) : undefined;
-  if (measure) return { name, ...measure, ...ofMeasures };
+  if (measure) {
+    const column = { name, ...measure, ...ofMeasures };
+    return column.kind === "number" ? withDecimal(table, column) : column;
+  }
   const isText = !isCategory && areTexts(filled);
   const terms = repeated(filled.flatMap((cell) => termsOf(cell, isText)), MAX_TERMS);
   if (terms.length === 0) return { name, kind: "ignored", reason: "no value occurs twice" };
@@ -126,26 +148,30 @@ export function describeColumn(
 
 /** Reads dates as days since 1970, or times as hours. */
 function momentsOf(table: Table, column: TableColumn): number[] {
-  const { name, kind } = column;
+  const { name, kind, dateOrder } = column;
   const cells = table.cells(name, column);
-  const wanted = kind === "date" ? "an unambiguous date like 2024-03-31" : "a time like 14:35";
-  return (kind === "date" ? readDates(cells) : cells.map(readTime)).map((moment, row) => {
-    const cell = cells[row];
-    if (cell === "" || !Number.isNaN(moment)) return moment;
-    const reason = `${describeValue(cell)} in column "${name}" is not ${wanted}. ` +
-      "Correct it, or ignore the column";
-    throw tableError(table.name, reason, { line: table.lines[row]!, column: name });
-  });
+  const wanted = kind === "date" ? WANTED_DATES[dateOrder ?? "unknown"] : "a time like 14:35";
+  return (kind === "date" ? readDates(cells, dateOrder) : cells.map(readTime)).map(
+    (moment, row) => {
+      const cell = cells[row];
+      if (cell === "" || !Number.isNaN(moment)) return moment;
+      const reason = `${describeValue(cell)} in column "${name}" is not ${wanted}. ` +
+        "Correct it, or ignore the column";
+      throw tableError(table.name, reason, { line: table.lines[row]!, column: name });
+    },
+  );
 }
 
 export function isColumn(value: unknown): value is TableColumn {
   const { name, kind, values = [], terms = [], weights = [], missing = [], keep = [] } = Object(
     value,
   );
+  const { dateOrder = "day-first", decimal = "." } = Object(value);
   const areWords = (list: unknown) =>
     Array.isArray(list) && list.every((word) => typeof word === "string");
   return [[name], values, terms, missing, keep].every(areWords) &&
     ["number", "date", "time", "category", "text", "ignored"].includes(kind) &&
+    ["day-first", "month-first"].includes(dateOrder) && [".", ","].includes(decimal) &&
     Array.isArray(weights) && weights.every((own) => own?.length === terms.length);
 }
 

@@ -1,6 +1,6 @@
 /** LambdaMART for the search engine. */
 import { checkOptions, checkValue, integer } from "../../_internal/options.ts";
-import type { Hit, SearchRequest } from "../../servers/elasticsearch/internal.ts";
+import type { Hit, SearchRequest } from "../../servers/elasticsearch/request.ts";
 import { invalidData, meanOf, type Row } from "./_rows.ts";
 import {
   BoostedTrees,

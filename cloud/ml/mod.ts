@@ -107,49 +107,54 @@ export { type NestedNumbers, noGrad, type ReduceOptions, scope, Tensor } from ".
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
-export type { Hit, SearchRequest } from "../../servers/elasticsearch/internal.ts";
+export type {
+  Explanation,
+  Hit,
+  ScoringStatistics,
+  SearchRequest,
+  Sort,
+  StoredDocument,
+} from "../../servers/elasticsearch/request.ts";
 export type {
   AllOrNoneQuery,
   BestQuery,
   BoolQuery,
   BoostedQuery,
-  BucketFacet,
-  CardinalityFacet,
-  CompositeFacet,
-  CompositeSource,
   ConstantQuery,
   ExistsQuery,
-  Explanation,
-  Facet,
-  Facets,
-  FieldFacet,
-  FieldValue,
-  FilterFacet,
   FunctionQuery,
   FuzzyOptions,
   FuzzyQuery,
-  HighlightOptions,
-  HighlightStyle,
-  HistogramFacet,
-  HitsFacet,
   MatchQuery,
   NearQuery,
   NestedQuery,
   PatternQuery,
-  PercentilesFacet,
   Query,
-  QueryValue,
-  RangeFacet,
   RangeQuery,
-  ScopeFacet,
   ScoreFunction,
-  ScoringStatistics,
-  SearchDocument,
-  Sort,
-  StatsFacet,
-  StoredDocument,
   TermQuery,
-  TermsFacet,
   TermsQuery,
-} from "../../servers/elasticsearch/internal.ts";
-export type { JsonNumber } from "../../parser/json/mod.ts";
+} from "../../servers/elasticsearch/query.ts";
+export type {
+  BucketFacet,
+  CardinalityFacet,
+  CompositeFacet,
+  CompositeSource,
+  Facet,
+  Facets,
+  FieldFacet,
+  FilterFacet,
+  HistogramFacet,
+  HitsFacet,
+  PercentilesFacet,
+  RangeFacet,
+  ScopeFacet,
+  StatsFacet,
+  TermsFacet,
+} from "../../servers/elasticsearch/facet.ts";
+export type { FieldValue, QueryValue, SearchDocument } from "../../servers/elasticsearch/schema.ts";
+export type {
+  HighlightOptions,
+  HighlightStyle,
+} from "../../servers/elasticsearch/text/highlight_options.ts";
+export type { JsonNumber } from "../../parser/json/value.ts";

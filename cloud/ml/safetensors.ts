@@ -226,14 +226,15 @@ export function rowsOfArray(array: ModelArray | undefined): number[][] {
 /**
  * Writes a model of this module: its arrays, and its other settings as JSON beside its kind and
  * version. The arrays have 32-bit floats in version 1, and 64-bit floats from version 2 on. Only a
- * `TableModel` is written as version 3, in which its columns may have parts, terms and spellings.
+ * `TableModel` has later versions: its columns may have parts, terms and spellings from version 3 on,
+ * and a decimal separator and an order of dates from version 4 on.
  */
 export function encodeModel(
   kind: string,
   settings: object,
   arrays: Readonly<Record<string, ModelArray>>,
 ): Uint8Array<ArrayBuffer> {
-  const version = kind === "TableModel" ? "3" : "2";
+  const version = kind === "TableModel" ? "4" : "2";
   return writeFile(arrays, 8, { kind, version, settings: JSON.stringify(settings) });
 }
 
@@ -246,7 +247,7 @@ export function decodeModel(
   if (metadata.kind !== kind) {
     throw damaged(`the file holds ${metadata.kind ?? "plain tensors"}, not ${kind}`);
   }
-  if (!["1", "2", "3"].includes(metadata.version!)) {
+  if (!["1", "2", "3", "4"].includes(metadata.version!)) {
     throw damaged(`version ${metadata.version} needs a newer release`);
   }
   let settings: unknown;

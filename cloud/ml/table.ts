@@ -110,6 +110,8 @@ export class Table {
   readonly lines: readonly number[];
   readonly #rows: readonly (readonly string[])[];
   readonly #options: TableOptions;
+  /** For a table of objects, whether each cell was a string. */
+  #areStrings: readonly (readonly boolean[])[] | undefined;
 
   private constructor(columns: string[], rows: string[][], lines: number[], options: TableOptions) {
     this.name = options.name ?? "the table";
@@ -169,15 +171,22 @@ export class Table {
     const columns = [...new Set(records.flatMap(Object.keys))];
     const rows = records.map((record) => columns.map((column) => cellOf(record[column], column)));
     const lines = rows.map((_, index) => index + 1);
-    return new Table(columns, rows, lines, { name: "the records", decimal: "." });
+    const table = new Table(columns, rows, lines, { name: "the records", decimal: "." });
+    table.#areStrings = records.map((record) =>
+      columns.map((column) => typeof record[column] === "string")
+    );
+    return table;
   }
 
   /** Returns the cells of a column, whose name may differ in case. Missing ones (`NA`, `null`, `?` …) are empty. */
   cells(column: string, spelling: Spelling = {}): string[] {
+    const index = this.#indexOf(column);
+    return this.#rows.map((row) => isMissing(row[index]!, spelling) ? "" : row[index]!);
+  }
+
+  #indexOf(column: string): number {
     const index = this.columns.findIndex((name) => keyOf(name) === keyOf(column));
-    if (index >= 0) {
-      return this.#rows.map((row) => isMissing(row[index]!, spelling) ? "" : row[index]!);
-    }
+    if (index >= 0) return index;
     const hint = didYouMean(column, this.columns) || ` It has ${this.columns.join(", ")}.`;
     throw tableError(this.name, `there is no column "${column}".${hint}`, { column });
   }
@@ -189,8 +198,9 @@ export class Table {
    */
   numbers(column: string, spelling: Spelling = {}): number[] {
     const cells = this.cells(column, spelling).map((cell) => withoutUnit(cell, spelling.unit));
-    const decimal = this.#options.decimal ?? decimalOf(cells) ?? this.#decimalFor(column, cells);
+    const decimalAt = this.#decimalsOf(column, cells, spelling.decimal);
     return cells.map((cell, row) => {
+      const decimal = decimalAt(row);
       const value = readNumber(cell, decimal);
       if (cell === "" || Number.isFinite(Math.fround(value))) return value;
       const reason = `${describeValue(cell)} in column "${column}" is not a number like ` +
@@ -199,13 +209,33 @@ export class Table {
     });
   }
 
-  /** Chooses the separator of a column that does not show it, as with 1,234: by the other columns. */
-  #decimalFor(column: string, cells: readonly string[]): Decimal {
+  /** Returns a function that gives the decimal separator of each row of a column. */
+  #decimalsOf(
+    column: string,
+    cells: readonly string[],
+    known: Decimal | undefined,
+  ): (row: number) => Decimal {
+    const areStrings = this.#areStrings;
+    if (areStrings === undefined || known !== ",") {
+      const decimal = this.#options.decimal ?? decimalOf(cells) ??
+        this.#decimalFor(column, cells, known);
+      return () => decimal;
+    }
+
+    // An object's strings are spelled as in a file, but its numbers always have a point.
+    const index = this.#indexOf(column);
+    const isString = (row: number) => areStrings[row]![index];
+    const decimal = decimalOf(cells.filter((_, row) => isString(row))) ?? known;
+    return (row) => isString(row) ? decimal : ".";
+  }
+
+  /** Chooses the separator of a column that does not show it, as with 1,234: by the other columns, or as it is known. */
+  #decimalFor(column: string, cells: readonly string[], known: Decimal | undefined): Decimal {
     const row = cells.findIndex((cell) =>
       /[.,]/.test(cell) && Math.abs(readNumber(cell, ".") - readNumber(cell, ",")) > 0
     );
     if (row < 0) return ".";
-    const decimal = decimalOf(this.#rows.flat());
+    const decimal = decimalOf(this.#rows.flat()) ?? known;
     if (decimal !== undefined) return decimal;
     if (this.#options.delimiter === "," && cells[row]!.includes(".")) return ".";
     const reason = `"${cells[row]}" in column "${column}" may have a decimal or a thousands ` +

@@ -29,7 +29,7 @@ import { damaged } from "./safetensors.ts";
 import { Table, type TableRecord } from "./table.ts";
 
 /** Options of {@linkcode TableModel.train}. Here `rounds` is at most 500 by default, with early stopping. */
-export interface TableModelOptions extends TreeOptions, Omit<Spelling, "unit"> {
+export interface TableModelOptions extends TreeOptions, Omit<Spelling, "unit" | "decimal"> {
   /** The column to predict. */
   target: string;
   /** Default: regression if the target has more than two different numbers, otherwise classification. */

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { encodeText } from "../../_internal/text_file.ts";
 import { readTime } from "./_cells.ts";
 import { assertFails, assertFailsLater, csvOf, customers } from "./_test_data.ts";
@@ -12,7 +12,12 @@ const train = async (file, options) =>
 const mapCells = (change) => ROWS.map((row, at) => at === 0 ? row : row.map(change));
 
 Deno.test("a table gives the same model however it was saved", async () => {
-  const expected = (await train(CLEAN)).model.save();
+  const learntOf = async (file) => {
+    const { model, report } = await train(file);
+    const columns = model.columns.map(({ decimal: _decimal, dateOrder: _order, ...rest }) => rest);
+    return [columns, report, model.predict(Table.parse(CLEAN))];
+  };
+  const expected = await learntOf(CLEAN);
   const german = mapCells((cell) =>
     cell.replace(".", ",").replace(/^(\d)(\d{3},)/, "$1.$2").replace(
       /^(\d{4})-(..)-(..)/,
@@ -40,7 +45,7 @@ Deno.test("a table gives the same model however it was saved", async () => {
       "NA and padding": csvOf(mapCells((cell) => ` ${cell || "NA"} `)),
       "an index without a name": csvOf(ROWS.map((row, at) => [at || "", ...row])),
     })
-  ) assertEquals((await train(file)).model.save().join(), expected.join(), name);
+  ) assertEquals(await learntOf(file), expected, name);
 });
 
 Deno.test("a table that is unclear is refused with its line and cause", async () => {
@@ -171,7 +176,7 @@ Deno.test("`missing` and `keep` change the words for a missing cell", async () =
   ]);
 });
 
-Deno.test("a model of version 2 predicts as it did, and a new one is of version 3", async () => {
+Deno.test("a model of version 2 predicts as it did, and a new one is of version 4", async () => {
   const saved = atob(
     "uAEAAAAAAAB7Il9fbWV0YWRhdGFfXyI6eyJraW5kIjoiVGFibGVNb2RlbCIsInZlcnNpb24iOiIyIiwic2V0dGlu" +
       "Z3MiOiJ7XCJ0YXNrXCI6XCJyZWdyZXNzaW9uXCIsXCJ3aWR0aFwiOjMsXCJzdGFydFwiOls4LjM1NzE0Mjg1NzE0" +
@@ -189,5 +194,41 @@ Deno.test("a model of version 2 predicts as it did, and a new one is of version 
   const rows = [{ on: "true", day: "2024-01-28" }, { on: "false", day: "2024-01-11" }];
   assertEquals(model.predict(rows), [{ value: 14.794642857142856 }, { value: 1.5446428571428559 }]);
   const written = new TextDecoder().decode((await train(CLEAN)).model.save());
-  assert(written.includes('"version":"3"'));
+  assert(written.includes('"version":"4"'));
+});
+
+Deno.test("a saved model reads one row as it read its training table", async () => {
+  const spellings = {
+    "day first": (day, month) => `${day}/${month}/2024`,
+    "month first": (day, month) => `${month}/${day}/2024`,
+    "decimal comma": (day, month) => day === 3 ? `${month}.000` : `${month}.000,5`,
+    "decimal point": (day, month) => day === 3 ? `${month},000` : `${month},000.5`,
+  };
+  for (const [name, spell] of Object.entries(spellings)) {
+    const lines = Array.from({ length: 12 * 28 }, (_, index) => {
+      const month = 1 + index % 12;
+      return `${spell(1 + Math.floor(index / 12), month)};${100 * month}`;
+    });
+    const table = Table.parse(["x;sales", ...lines].join("\n"));
+    const { model: trained } = await TableModel.train(table, { target: "sales" });
+    const model = TableModel.load(trained.save());
+    const predict = (...cells) =>
+      model.predict(Table.parse(["x;other", ...cells.map((cell) => `${cell};a`)].join("\n")))[0];
+
+    assertEquals(predict(spell(3, 11)), predict(spell(3, 11), spell(25, 11)), name);
+    if (name.startsWith("decimal")) continue;
+    assertEquals(Math.round(predict(spell(3, 11)).value / 100), 11, name);
+    assertThrows(() => predict(spell(3, 11), spell(11, 25)), Error, "as in training");
+  }
+});
+
+Deno.test("a model reads an object's strings with its decimal comma, and numbers as they are", async () => {
+  const lines = Array.from({ length: 240 }, (_, i) => `${i * 10},5 km;${i > 60 ? "far" : "near"}`);
+  const { model } = await train(["x;y", ...lines].join("\n"), { target: "y" });
+  const predict = (...cells) => model.predict(cells.map((x) => ({ x }))).map(({ value }) => value);
+
+  assertEquals(predict("1,234"), ["near"]);
+  assertEquals(predict("1.234"), ["far"]);
+  assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "far", "far"]);
+  assertEquals(predict("2.5", "1.234"), ["near", "near"]);
 });

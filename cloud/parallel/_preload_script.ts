@@ -1,6 +1,7 @@
 /** Joins the modules of `preload/` into one CommonJS script, which is all that `--require` takes. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "@std/path/posix";
+import type { DenoSettings } from "./preload/deno/main.ts";
 import type { InlineSettings } from "./preload/inline.ts";
 import type { PreloadSettings } from "./preload/main.ts";
 import { preloadCode } from "./preload_code.ts";
@@ -36,23 +37,35 @@ function addModule(name: string, parts: Map<string, string>): void {
   );
 }
 
-function scriptOf(entry: string, settings: object): string {
+/** @param args The arguments of the entry's `install()`, as code. */
+function scriptOf(entry: string, args: string): string {
   const parts = new Map<string, string>();
   addModule(entry, parts);
-  const start = `modules.${entry}.install(${JSON.stringify(settings)});`;
+  const start = `modules["${entry}"].install(${args});`;
   return ['"use strict";', "const modules = {};", ...parts.values(), start, ""].join("\n");
 }
 
 /** Returns the script. It holds its own settings, since tools such as Turborepo drop variables. */
-export function preloadScript(settings: PreloadSettings): string {
-  return scriptOf("main", settings);
+export function preloadScript(settings: PreloadSettings, denoSettings: DenoSettings): string {
+  return `// deno-coverage-ignore-file
+// @ts-nocheck
+"use strict";
+function installOnDeno(settings) {
+"use strict";
+const require = (name) => globalThis.process.getBuiltinModule(name);
+${scriptOf("deno/main", "settings, String(installOnDeno)")}}
+function installOnNode() {
+${scriptOf("main", JSON.stringify(settings))}}
+if (globalThis.process.versions.deno) installOnDeno(${JSON.stringify(denoSettings)});
+else installOnNode();
+`;
 }
 
 /** Returns the word for `NODE_OPTIONS` that holds all the code of `preload/inline.ts`. */
 export function inlineOptionOf(settings: InlineSettings): string {
   const code = [
     'const require = (await import("node:module")).createRequire(process.execPath);',
-    scriptOf("inline", settings),
+    scriptOf("inline", JSON.stringify(settings)),
     // Otherwise, each line of a stack trace has the whole URL.
     "//# sourceURL=groundwork-preload",
   ].join("\n");

@@ -17,7 +17,8 @@ export interface Ending extends Pick<Measurements, "isGlobalSetup"> {
 /** The facts about a run that are not among its events. */
 export type Circumstances = Ending & Measurements & Pick<RunSettings, "isolate">;
 
-const NO_RUNNER = "We saw no Vitest, Jest, node:test, Mocha or AVA, so the command got no forks.";
+const NO_RUNNER =
+  "We saw no Vitest, Jest, node:test, Mocha, AVA or deno test, so the command got no forks.";
 const GUIDE = "docs/guides/parallel.md in the package @groundwork/std";
 /** With less idle time than this, tests may have waited for a core. */
 const BUSY_IDLE_SHARE = 0.15;
@@ -157,7 +158,8 @@ function listDifferences(events: readonly RunEvent[], run: Circumstances): strin
   addIfAny(portsOf("busyPort"), (ports) => `A test could not listen on port ${ports}.`);
   addIfAny(
     portsOf("listener"),
-    (ports) => `Tests listened on port ${ports}, which only their own Node.js clients reach.`,
+    (ports) =>
+      `Tests listened on port ${ports}, which only their own clients in Node.js or Deno reach.`,
   );
   if (eventsOf(events, "mockedFiles").length > 0) {
     lines.push(

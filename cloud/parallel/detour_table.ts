@@ -1,10 +1,18 @@
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { Preload } from "./_preload.ts";
 import type { Detour } from "./preload/detours.ts";
-import { PIPES_VARIABLE, VARIABLES_FILE } from "./preload/variables.ts";
+import { markOf, PIPES_VARIABLE, VARIABLES_FILE } from "./preload/variables.ts";
+
+/** The facts about a command that decide the form of its preload. */
+export interface PreloadNeeds {
+  /** Whether a shell script may start Node.js under its permission model. */
+  readonly hasRestrictedScript?: boolean;
+  /** Whether a detour has to keep Deno from another program. */
+  readonly guardsDeno?: boolean;
+}
 
 /** The file from which preloads read their detours, in a private folder. */
 export class DetourTable implements Disposable {
@@ -12,11 +20,12 @@ export class DetourTable implements Disposable {
   readonly #folder = mkdtempSync(join(tmpdir(), "groundwork-detours-"));
   readonly #detours = new Map<object, readonly Detour[]>();
   readonly #hasRestrictedScript: boolean;
+  readonly #guardsDeno: boolean;
   #guard: Disposable | undefined;
   #preload: Preload | undefined;
 
-  /** @param hasRestrictedScript Whether a shell script turns on the permission model. */
-  constructor(hasRestrictedScript = false) {
+  constructor({ hasRestrictedScript = false, guardsDeno = false }: PreloadNeeds = {}) {
+    this.#guardsDeno = guardsDeno;
     this.#hasRestrictedScript = hasRestrictedScript;
     this.path = join(this.#folder, "detours.json");
     this.#write();
@@ -31,7 +40,7 @@ export class DetourTable implements Disposable {
       detoursCopy,
       pipes,
       hasRestrictedScript: this.#hasRestrictedScript,
-    });
+    }, !this.#guardsDeno);
   }
 
   /** Has the folder deleted after a kill too. That takes a child process, which `Deno.test()` calls a leak. */
@@ -45,6 +54,12 @@ export class DetourTable implements Disposable {
     if (detours.length > 0) this.#detours.set(owner, detours);
     else this.#detours.delete(owner);
     this.#write();
+  }
+
+  /** Lists the ports that no program had, and at which a client has reached one of our servers. */
+  followedFreePorts(): number[] {
+    const ports = new Set([...this.#detours.values()].flat().map(({ from }) => from));
+    return [...ports].filter((port) => existsSync(markOf(this.path, port)));
   }
 
   /** Saves the command's variables, for the preload to restore where a task runner drops them. */

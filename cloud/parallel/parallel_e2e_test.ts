@@ -220,11 +220,6 @@ ifAllowed.test(
   },
 );
 
-ifAllowed.test("a serial run without Node.js preloads nothing", { ignore }, async () => {
-  const { output } = await runProject({ options: "redis", script: "env", files: {} });
-  assertNotMatch(output, /NODE_OPTIONS|groundwork-parallel/);
-});
-
 ifAllowed.test("forks are ready before each file, and that of an unused service is made once", {
   ignore,
 }, async () => {

@@ -4,8 +4,10 @@ import { join } from "node:path";
 import { systemClock } from "../../_internal/time.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
 import { removeAfterKill } from "../drivers/remove_after_kill.ts";
+import { DENO_RUNNER, DenoRelay } from "./_deno_relay.ts";
 import { lightenOptimizer } from "./_lighter_optimizer.ts";
 import { Preload } from "./_preload.ts";
+import type { Detour } from "./preload/detours.ts";
 import { readUnfinished } from "./preload/progress.ts";
 import { PARTS, type RunEvent, RunFolder, type RunSettings } from "./preload/run_folder.ts";
 import { announceUnforked, findUnforked } from "./preload/unforked.ts";
@@ -37,6 +39,18 @@ export interface ParallelOptions {
   detours?: string | undefined;
 }
 
+/** The things that are known of a command's `deno test` before it starts. */
+export interface DenoNeeds {
+  /** Whether the command is known to run it. */
+  readonly hasTests: boolean;
+  /** Whether each test file gets forks. */
+  readonly hasForks: boolean;
+  /** Why some of its test files do not run at the same time on forks. */
+  readonly obstacle?: string | undefined;
+  /** The lines that say how to remove the obstacle. */
+  readonly advice: readonly string[];
+}
+
 /** The folder and the preload of one parallel run. Hosts take part through its `settings`. */
 export class ParallelRun implements Disposable {
   readonly settings: RunSettings;
@@ -64,6 +78,32 @@ export class ParallelRun implements Disposable {
   takeProcess(): this {
     this.#tuning = lightenOptimizer();
     return this;
+  }
+
+  /**
+   * Gives forks to Deno's test files until the result is disposed of, and warns of any obstacle.
+   *
+   * @param detoursCopy The list in the file of `detours`.
+   */
+  async serveDeno(
+    { hasTests, hasForks, obstacle, advice }: DenoNeeds,
+    detoursCopy: readonly Detour[],
+  ): Promise<AsyncDisposable | undefined> {
+    const folder = new RunFolder(this.settings.folder);
+    if (obstacle !== undefined) {
+      const fate = hasForks ? "runs one file at a time" : "gets no forks from --parallel";
+      console.error([`groundwork: ${DENO_RUNNER} ${fate}: ${obstacle}.`, ...advice].join("\n"));
+      if (!hasForks) folder.record({ type: "unforked", name: DENO_RUNNER });
+    }
+    // A file that may not use the network never joins the run.
+    if (hasTests && hasForks) folder.record({ type: "runner", name: DENO_RUNNER });
+
+    const canListen = globalThis.process.env[PIPES_VARIABLE] === undefined;
+    const relay = hasForks && canListen
+      ? await DenoRelay.start(folder, this.settings.workers)
+      : undefined;
+    this.preload.tellDeno({ detoursCopy, relay: relay?.address });
+    return relay;
   }
 
   /** Warns of the runners without forks that a command line or its scripts start. */

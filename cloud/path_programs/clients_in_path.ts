@@ -1,9 +1,10 @@
 /** `psql`, `redis-cli` and their kin for the command of `groundwork run`: scripts that run `_main.ts`. */
 import { Buffer } from "node:buffer";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
+import type { ClientScripts } from "../parallel/preload/deno/clients.ts";
 import { PIPES_VARIABLE } from "../parallel/preload/variables.ts";
 import { removeAfterKill } from "../drivers/remove_after_kill.ts";
 import { commandOf, scriptsOf } from "../stack/launch.ts";
@@ -15,14 +16,16 @@ const { process } = globalThis;
 const MAIN = new URL("./_main.ts", import.meta.url);
 /** The folders that are searched without a `PATH`. */
 const DEFAULT_PATH = "/usr/bin:/bin";
+const FIRST_FOLDER = "first";
 
 /** Its disposal deletes the scripts. */
 export interface ClientsInPath extends Disposable {
   /** The variables that lead a command to them. */
   readonly env: Readonly<Record<string, string>>;
+  readonly scripts: ClientScripts;
 }
 
-function writeScripts(folder: string, settings: MachineSettings): void {
+function writeScripts(folder: string, names: readonly string[], settings: MachineSettings): void {
   // A test runner's options would load its transpiler and its debugger. Those of a run without
   // sockets load the preload that carries its connections.
   const nodeOptions = process.env[PIPES_VARIABLE] && process.env["NODE_OPTIONS"];
@@ -30,7 +33,8 @@ function writeScripts(folder: string, settings: MachineSettings): void {
   // Hexadecimal digits pass through every shell unchanged.
   const command = [...commandOf(MAIN), Buffer.from(JSON.stringify(settings)).toString("hex")];
 
-  for (const name of DATABASE_CLIENTS) {
+  mkdirSync(folder, { recursive: true });
+  for (const name of names) {
     for (const [file, text] of scriptsOf(name, [...command, name], env)) {
       writeFileSync(join(folder, file), text, { mode: 0o700 });
     }
@@ -41,13 +45,13 @@ function writeScripts(folder: string, settings: MachineSettings): void {
  * Writes the scripts, and returns a `PATH` that has them last, so that the machine's own programs win.
  *
  * @param parent The folder in which theirs is made.
- * @param areFirst Whether they replace the machine's own programs instead.
+ * @param first The clients that replace the machine's own programs instead.
  */
 export function addClientsToPath(
   path: string | undefined,
   settings: MachineSettings,
   parent: string = tmpdir(),
-  areFirst = false,
+  first: readonly string[] = [],
 ): ClientsInPath {
   let folder: string | undefined;
   let guard: Disposable | undefined;
@@ -59,13 +63,15 @@ export function addClientsToPath(
   try {
     folder = mkdtempSync(join(parent, "groundwork-clients-"));
     guard = removeAfterKill(folder);
-    writeScripts(folder, settings);
+    writeScripts(folder, DATABASE_CLIENTS, settings);
+    if (first.length > 0) writeScripts(join(folder, FIRST_FOLDER), first, settings);
   } catch (error) {
     // Most commands need none of them, so a temporary folder that is full or read-only stops no run.
-    if (areFirst || (error as { code?: string }).code === undefined) throw error;
-    return { env: {}, [Symbol.dispose]: remove };
+    if (first.length > 0 || (error as { code?: string }).code === undefined) throw error;
+    return { env: {}, scripts: { names: DATABASE_CLIENTS, folders: [] }, [Symbol.dispose]: remove };
   }
-  const others = path || DEFAULT_PATH;
-  const env = { PATH: (areFirst ? [folder, others] : [others, folder]).join(delimiter) };
-  return { env, [Symbol.dispose]: remove };
+  const firstFolders = first.length > 0 ? [join(folder, FIRST_FOLDER)] : [];
+  const env = { PATH: [...firstFolders, path || DEFAULT_PATH, folder].join(delimiter) };
+  const scripts = { names: DATABASE_CLIENTS, folders: [folder, ...firstFolders] };
+  return { env, scripts, [Symbol.dispose]: remove };
 }

@@ -24,16 +24,28 @@ import { REDIS } from "./redis/definition.ts";
 import { S3 } from "./s3/definition.ts";
 import { SQLITE } from "./sqlite/definition.ts";
 
+// Named here, since `testing/redis` and `testing/postgres` would download all that these lead to.
+const REDIS_IN_STACK: ServiceDefinition = {
+  ...REDIS,
+  module: () => new URL("./redis/service.ts", import.meta.url),
+  compose: () => new URL("./redis/compose.ts", import.meta.url),
+};
+const POSTGRES_IN_STACK: ServiceDefinition = {
+  ...POSTGRES,
+  module: () => new URL("./postgres/service.ts", import.meta.url),
+  compose: () => new URL("./postgres/compose.ts", import.meta.url),
+};
+
 /**
  * In the order in which they start: the console comes last, so that it shows the others running. In the
  * npm package these are copies, so compare them only with each other.
  */
 export const CATALOG: readonly ServiceDefinition[] = [
   FILES,
-  REDIS,
+  REDIS_IN_STACK,
   KV,
   SQLITE,
-  POSTGRES,
+  POSTGRES_IN_STACK,
   GIT,
   PROXY,
   GRPC,

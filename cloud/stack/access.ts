@@ -3,11 +3,12 @@
  *
  * @module
  */
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { BASIC_CHALLENGE, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
-import type { Context, Middleware } from "../../web/mod.ts";
+import type { Context, Middleware } from "../../web/context.ts";
 
 /** Options of {@linkcode Access}. */
 export interface AccessOptions {
@@ -90,6 +91,7 @@ export class Access {
       );
     }
     this.password = password;
+    warnOfLiteralSecrets("the stack", { password });
     this.#secrets = new Secrets(password);
     const url = options.publicUrl === undefined ? undefined : parsePublicUrl(options.publicUrl);
     this.publicUrl = url?.href;

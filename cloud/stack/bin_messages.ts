@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { expiryMsOf } from "./bin.ts";
 import type { KeptData, Stamp } from "./kept_data.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 import { LOCK_FILE } from "./stack_folder.ts";
 
 /** Returns the local time, rounded down to the minute. */

@@ -7,7 +7,7 @@ import { listAllKept, listBin } from "./bin.ts";
 import { dataOptionOf, restoreLineFor } from "./bin_messages.ts";
 import { sizeOfTree } from "./folder_size.ts";
 import { hasData, type KeptData } from "./kept_data.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 
 /** The code of the error for data that cannot be kept, since a disk is too full. */
 export const NO_ROOM = "no_room";

@@ -3,10 +3,10 @@ import { resolve } from "@std/path";
 import { programName } from "../../_internal/cli/command_name.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { checkOptions, numeric, type Rule } from "../../_internal/options.ts";
-import type { ServiceDefinition, Settings, Site } from "./definition.ts";
+import type { ServiceDescription, Settings, Site } from "./definition.ts";
 import { ManagedService } from "./managed_service.ts";
 import type { PortChoice } from "./ports.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 import { reachableAddress } from "./reachable_address.ts";
 import type { Endpoint, Service, ServiceContext } from "./service.ts";
 
@@ -29,17 +29,17 @@ export interface NamedPort {
 }
 
 /** Returns a service's name in the data folder, in archives, in JSON and in metrics. */
-export function idOf({ id, name }: ServiceDefinition): string {
+export function idOf({ id, name }: ServiceDescription): string {
   return id ?? name;
 }
 
 /** Whether a service has a file of this name in its folder. */
-export function isEntryOf({ backup }: ServiceDefinition, name: string): boolean {
+export function isEntryOf({ backup }: ServiceDescription, name: string): boolean {
   return backup!.entries!.test(name.replace(/\.tmp$/, "")) || COMMON_ENTRY.test(name);
 }
 
 /** Returns the ports of a service. */
-export function portsOf(definition: ServiceDefinition): NamedPort[] {
+export function portsOf(definition: ServiceDescription): NamedPort[] {
   return (definition.ports ?? []).map((port, index) => {
     const { name = definition.name, oldName = name } = port;
     return {
@@ -54,7 +54,7 @@ export function portsOf(definition: ServiceDefinition): NamedPort[] {
 }
 
 /** Returns how a service chooses its ports. If the first is any, so is another that has no setting. */
-export function portChoices(definition: ServiceDefinition, settings: Settings): PortChoice[] {
+export function portChoices(definition: ServiceDescription, settings: Settings): PortChoice[] {
   const otherwise = settings["port"] === 0 ? 0 : undefined;
   return portsOf(definition).map(({ name, id, flag, setting, defaultPort }, index) => ({
     name: id,
@@ -72,7 +72,7 @@ export function portChoices(definition: ServiceDefinition, settings: Settings): 
  * @throws {TypeError} For a setting that the service lacks, or a value of the wrong type.
  */
 export function checkSettings<Given extends object>(
-  definition: ServiceDefinition,
+  definition: ServiceDescription,
   settings: Given,
   owner = `${definition.factory}()`,
 ): Given {
@@ -86,7 +86,7 @@ export function checkSettings<Given extends object>(
 
 /** Returns the members of a service that its definition gives. */
 export function outlineOf(
-  definition: ServiceDefinition,
+  definition: ServiceDescription,
 ): Pick<Service, "name" | "displayName" | "title" | "description" | "isDemo" | "memoryShare"> {
   const { name, title, description, isDemo, memoryShare } = definition;
   return {
@@ -106,7 +106,7 @@ export function consoleUrlOf(services: readonly Service[]): string | undefined {
 
 /** Returns how users reach a service that listens on these ports. */
 export function siteOf(
-  definition: ServiceDefinition,
+  definition: ServiceDescription,
   context: ServiceContext,
   settings: Settings,
   [port = 0, secondPort = 0, thirdPort = 0]: readonly (number | undefined)[],
@@ -135,10 +135,10 @@ export abstract class DefinedService<Options extends object = Settings> extends 
   declare readonly description: string;
   /** The settings, checked. */
   protected readonly options: Options;
-  readonly #definition: ServiceDefinition;
+  readonly #definition: ServiceDescription;
 
   /** @throws {TypeError} For a setting that the service lacks, or a value of the wrong type. */
-  constructor(definition: ServiceDefinition, options: Options = {} as Options) {
+  constructor(definition: ServiceDescription, options: Options = {} as Options) {
     super();
     Object.assign(this, outlineOf(definition));
     this.options = { ...checkSettings(definition, options) };

@@ -6,6 +6,8 @@
  *
  * - `definition.ts`. Every command and every test run loads all of these, also on Node.js, so one imports
  *   only types and does not use `Deno`.
+ *   Redis and PostgreSQL have entry points of their own for tests, so `catalog.ts` names their `service.ts`
+ *   and `compose.ts`.
  * - `driver.ts`, which opens the server for every command and helper; see `cloud/drivers/driver.ts`.
  * - `page.ts`, its page in the console.
  * - `service.ts`, the function that joins the two for a stack. One that tests cannot start has no driver,
@@ -132,8 +134,8 @@ export interface TestingDefinition {
   ): { url: string; env: Record<string, string> };
 }
 
-/** A service that the stack can run. */
-export interface ServiceDefinition {
+/** A service as its own code and the test helpers know it, without the modules that only a stack loads. */
+export interface ServiceDescription {
   /** Its one name, in commands, the configuration file, messages and the log. */
   readonly name: string;
   /**
@@ -160,9 +162,7 @@ export interface ServiceDefinition {
   readonly tlsPort?: number;
   /** Its settings, other than those of its ports. */
   readonly settings?: Readonly<Record<string, Setting>>;
-  /** Its code. A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
-  module(): URL;
-  /** The function of that module that takes the settings and returns the service. */
+  /** The function of its `service.ts` that takes the settings and returns the service. */
   readonly factory: string;
   /** Says why this runtime cannot run it, if it cannot. Deno runs every service. */
   whyUnavailable?(): string | undefined;
@@ -178,8 +178,14 @@ export interface ServiceDefinition {
   readonly backup?: BackupDefinition;
   /** For a folder that backups do not hold: returns how to save it. */
   backupAdvice?(site: Pick<Site, "folder" | "program" | "quote">): string;
-  /** The module whose `IMAGES` it stands in for in a Compose file. It also needs `testing`. */
-  compose?(): URL;
   /** Present if tests can start it. */
   readonly testing?: TestingDefinition;
+}
+
+/** A service that the stack can run. */
+export interface ServiceDefinition extends ServiceDescription {
+  /** Its code. A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+  module(): URL;
+  /** The module whose `IMAGES` it stands in for in a Compose file. It also needs `testing`. */
+  compose?(): URL;
 }

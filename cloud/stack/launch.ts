@@ -2,7 +2,8 @@
 import { fileURLToPath } from "node:url";
 import { isWindows } from "../../_internal/platform.ts";
 import { isDeno, runtimePath } from "../../_internal/runtime.ts";
-import { denoArguments, shellWord } from "./program.ts";
+import { denoArguments } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 
 type Env = Readonly<Record<string, string>>;
 

@@ -6,7 +6,7 @@
  */
 import { checkOptions, numeric } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
-import type { Middleware } from "../../web/mod.ts";
+import type { Middleware } from "../../web/context.ts";
 import { ExponentialHistogram, Metrics } from "../../web/telemetry/mod.ts";
 
 /** A request that was answered. */

@@ -2,6 +2,8 @@
 import { fromFileUrl } from "@std/path";
 import { isDeno, runtimePath } from "../../_internal/runtime.ts";
 
+export { shellWord } from "./shell_word.ts";
+
 /** Whether this copy is a clone or an npm package, and not loaded from JSR. */
 export const IS_LOCAL = import.meta.url.startsWith("file:");
 
@@ -25,11 +27,6 @@ export function stackCommand(denoFlags: readonly string[] = []): [string, ...str
     return [runtimePath(), fromFileUrl(new URL("../_bin.ts", import.meta.url)), "cloud"];
   }
   return [Deno.execPath(), ...denoArguments("cloud").toSpliced(2, 0, ...denoFlags)];
-}
-
-/** Quotes a word for a POSIX shell. */
-export function shellWord(word: string): string {
-  return /^[\w./:=@+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Quotes a word of a systemd unit's setting, in which `%` begins a specifier. */

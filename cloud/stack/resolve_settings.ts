@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { ServiceDefinition, Settings } from "./definition.ts";
+import type { ServiceDescription, Settings } from "./definition.ts";
 
 /** By tag, since Jest runs tests in a realm with an `Object` of its own. */
 function isMap(value: unknown): value is Settings {
@@ -14,7 +14,7 @@ function isMap(value: unknown): value is Settings {
  * @param folder Where relative paths start.
  */
 export function resolveSettings(
-  { settings = {} }: ServiceDefinition,
+  { settings = {} }: ServiceDescription,
   given: Settings,
   folder = ".",
 ): Settings {

@@ -34,7 +34,8 @@
  *
  * @module
  */
-import type { Context, MetricSnapshot, RouteHandler } from "../../web/mod.ts";
+import type { Context, RouteHandler } from "../../web/context.ts";
+import type { MetricSnapshot } from "../../web/telemetry/metric_types.ts";
 import type { Access } from "./access.ts";
 import type { LogEntry } from "./log.ts";
 import type { RequestMetrics } from "./metrics.ts";

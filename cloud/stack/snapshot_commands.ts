@@ -5,7 +5,7 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { TableChange } from "../../servers/postgres/internal.ts";
 import { refuseEarlierBuild } from "./other_build.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 import { ask, findRunning } from "./running.ts";
 import { isProjectFolder } from "./stack_folder.ts";
 import type { SnapshotInfo, SnapshotReply, SnapshotRequest } from "./snapshots.ts";

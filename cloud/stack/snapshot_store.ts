@@ -24,7 +24,7 @@ import { copyFirstStart } from "./first_start_settings.ts";
 import { moveTree } from "./move_tree.ts";
 import { folderSize } from "./folder_size.ts";
 import { dataEntriesOf } from "./place_info.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 import type { SnapshotInfo, SnapshotScope } from "./snapshots.ts";
 
 /** The snapshot that has what the latest restore has replaced. Those of earlier restores have numbers. */

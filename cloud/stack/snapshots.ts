@@ -1,5 +1,5 @@
 /** Named states of a service's data: what the command and the console ask of the service. */
-import type { TableChange } from "../../servers/postgres/internal.ts";
+import type { TableChange } from "../../servers/postgres/table_change.ts";
 import type { Service, ServiceContext } from "./service.ts";
 
 export type SnapshotScope = NonNullable<ServiceContext["snapshotScope"]>;

@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve } from "node:path";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
-import { shellWord } from "./program.ts";
+import { shellWord } from "./shell_word.ts";
 import { userProjectsFolder } from "./user_folder.ts";
 
 /** The folder beside a Compose file that stands in for the user's data folder. */

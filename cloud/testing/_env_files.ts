@@ -1,6 +1,6 @@
 /** The addresses that tests may find in their variables, and in the env files that they load. */
 import { existsSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import {
   type Address,
   findAddresses,
@@ -8,13 +8,14 @@ import {
   usualPortOf,
   type Variables,
 } from "../compose/addresses.ts";
+import { DENO_CONFIGS } from "../compose/deno_tasks.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { Files } from "../compose_file/files.ts";
 import { readEnvFile, VariableError } from "../compose_file/variables.ts";
-import { entriesOf, foldersAbove, subfoldersOf } from "./_project_files.ts";
 import type { Step } from "./_steps.ts";
 
 const ENV_FILE = /^\.env(?:[.-].+)?$|.\.env$/;
+const ENV_OPTION = /^--env(?:-file(?:-if-exists)?)?=/;
 /** Templates, and the files of other stages. */
 const NOT_LOADED = /example|sample|template|dist|prod|staging|backup|\.bak$|\.old$/i;
 /** Folders that have env files without being packages. */
@@ -22,8 +23,9 @@ const SETTINGS_FOLDER = /^(?:tests?|e2e|prisma|config|env)$/;
 /** The endings of variables that name a kind of database, as in `DB_CONNECTION=mysql`. */
 const DIALECT_WORDS = ["CONNECTION", "DIALECT", "TYPE", "CLIENT", "DRIVER", "ENGINE"];
 const OTHER_DIALECT = /^(?:mysql2?|mariadb|mssql|mongodb)$/i;
-const MAX_DEPTH = 2;
-const MAX_FOLDERS = 500;
+/** One or two levels below the current folder. */
+const NEAR_FOLDER = /^[^.][^\\/]*(?:[\\/][^\\/]+)?$/;
+const MANIFESTS = ["package.json", ...DENO_CONFIGS];
 
 export const USER_SOURCE = "your environment";
 
@@ -43,17 +45,19 @@ export function listAddresses(variables: Variables): Address[] {
   });
 }
 
-/** Returns the packages of a workspace, and the usual folders of settings. */
-function foldersBelow(): string[] {
-  const isPackage = (folder: string) => existsSync(join(folder, "package.json"));
-  const found: string[] = [];
+/** Tells whether a file is in the current folder, above it, in a package, or among the settings. */
+function isNearby(path: string): boolean {
+  const folder = dirname(path);
+  if (/^\.\.?$/.test(basename(folder))) return true;
+  const isPackage = (folder: string) => MANIFESTS.some((name) => existsSync(join(folder, name)));
+  return NEAR_FOLDER.test(folder) && isPackage(".") &&
+    (SETTINGS_FOLDER.test(basename(folder)) || isPackage(folder));
+}
 
-  let level = isPackage(".") ? ["."] : [];
-  for (let depth = 0; depth < MAX_DEPTH; depth++) {
-    level = level.flatMap(subfoldersOf).slice(0, MAX_FOLDERS);
-    found.push(...level);
-  }
-  return found.filter((folder) => SETTINGS_FOLDER.test(basename(folder)) || isPackage(folder));
+/** Lists the env files among a step's words. */
+function listNamedFiles({ words, folder }: Step): string[] {
+  return words.filter((word) => ENV_OPTION.test(word) || ENV_FILE.test(word.replace(/^.*[=/]/, "")))
+    .map((word) => relative(".", resolve(folder, word.replace(/^.*=/, ""))));
 }
 
 /** Reads a line at a time, since loaders pass over a line that they do not understand. */
@@ -85,6 +89,7 @@ export function listMentions(
   env: Variables,
   overriding: Readonly<Record<string, Variables>>,
   steps: readonly Step[],
+  files: readonly string[],
 ): Mention[] {
   const sourceOf = (name: string) =>
     Object.keys(overriding).findLast((source) => name in overriding[source]!) ?? USER_SOURCE;
@@ -99,11 +104,8 @@ export function listMentions(
     mentions.push(...addresses.map((address) => ({ ...address, source })));
   }
 
-  const named = steps.flatMap(({ words }) => words).map((word) => word.replace(/^.*=/, ""))
-    .filter((path) => ENV_FILE.test(basename(path))).map((path) => relative(".", path));
-  const nearby = [".", ...foldersAbove(), ...foldersBelow()]
-    .flatMap((folder) => entriesOf(folder).map(({ name }) => join(folder, name)));
-  for (const source of new Set([...nearby.filter(isLoadedEnvFile), ...named])) {
+  const named = steps.flatMap(listNamedFiles);
+  for (const source of new Set([...files.filter(isLoadedEnvFile).filter(isNearby), ...named])) {
     const variables = readVariables(source);
     const added = listAddresses({ ...variables, ...env }).filter(({ name }) => !(name in env));
     const hidden = listAddresses({ ...env, ...variables })

@@ -1,5 +1,5 @@
 /** The detours and warnings for the known ports that the run's servers do not have. */
-import type { DetourTable } from "../parallel/detour_table.ts";
+import type { DetourTable, PreloadNeeds } from "../parallel/detour_table.ts";
 import type { Detour } from "../parallel/preload/detours.ts";
 import { ALLOWED_PORTS_VARIABLE } from "../drivers/allowed_ports.ts";
 import { findListener, readProc } from "../drivers/socket_owners.ts";
@@ -9,12 +9,12 @@ import type { Descriptors } from "./shared.ts";
 /** A URL, so that a run without detours loads no preload. */
 const DETOUR_TABLE = new URL("../parallel/detour_table.ts", import.meta.url);
 
-export interface LostPorts {
+export interface LostPorts extends PreloadNeeds {
   readonly detours: readonly Detour[];
   /** Whether the command may start Node.js, or a detour protects another program. */
   readonly needsPreload: boolean;
-  /** Whether a shell script may start Node.js under its permission model. */
-  readonly hasRestrictedScript: boolean;
+  /** The database clients of ours that replace the installed ones. */
+  readonly ownClients: readonly string[];
   /** A line for each port that another program has, for the start and the end of the run. */
   readonly warnings: readonly string[];
 }
@@ -51,7 +51,7 @@ function describeRisk({ owner, servers, isOfNearest }: KnownPort, isClosed: bool
   }
 
   const fate = servers.length === 1 ? `reach our ${nameOf(servers[0]!)} instead` : "are refused";
-  const risk = `Node.js clients of that port ${fate} if they keep our NODE_OPTIONS. ` +
+  const risk = `Node.js and Deno clients of that port ${fate} if they keep our NODE_OPTIONS. ` +
     "Others, such as psql or Python, can change that program's data";
   if (servers.length > 0) return `${risk} unless they read the service's variables.`;
   return isOfNearest ? `${risk}. To start our ${owner}, add --compose.` : `${risk}.`;
@@ -70,25 +70,29 @@ export function describeTaken(known: KnownPort, isClosed: boolean, isCommand: bo
   return `groundwork: Port ${port} belongs to ${describeHolder(port)}. ${risk} ${permission}`;
 }
 
+/** Explains, after a failure, why a connection to a free port was not refused. */
+export function describeFollowed(port: number): string {
+  return `groundwork: Nothing listens on port ${port}, so the tests reached our server there. ` +
+    `If a test expects a refusal, ${adviseAllowing([port], true)}.`;
+}
+
 /** Returns the detours with the ports that their servers have got. */
 export function withPorts(detours: readonly Detour[], servers: Descriptors): Detour[] {
   return detours.map((detour) => ({ ...detour, to: servers[detour.key]?.[detour.part] }));
 }
 
-export async function createDetourTable(hasRestrictedScript = false): Promise<DetourTable> {
-  return new (await import(DETOUR_TABLE.href)).DetourTable(hasRestrictedScript);
+export async function createDetourTable(needs?: PreloadNeeds): Promise<DetourTable> {
+  return new (await import(DETOUR_TABLE.href)).DetourTable(needs);
 }
 
 /** Returns the table for a command's detours, if it needs one. */
-export async function createCommandTable(
-  { detours, needsPreload, hasRestrictedScript }: LostPorts,
-): Promise<DetourTable | undefined> {
+export async function createCommandTable(lost: LostPorts): Promise<DetourTable | undefined> {
   try {
-    return needsPreload ? (await createDetourTable(hasRestrictedScript)).guard() : undefined;
+    return lost.needsPreload ? (await createDetourTable(lost)).guard() : undefined;
   } catch (error) {
     // Unless data is at risk, a temporary folder that is full or read-only stops no run.
     const isOfDisk = (error as { code?: string }).code !== undefined;
-    if (isOfDisk && detours.every(({ isFree }) => isFree)) return undefined;
+    if (isOfDisk && lost.detours.every(({ isFree }) => isFree)) return undefined;
     throw error;
   }
 }

@@ -33,8 +33,8 @@ interface RunnerArgument {
 /** Returns the parallel run of this process. It begins one if need be, which ends with the process. */
 export function joinRun(options: ParallelOptions): RunSettings {
   const current = currentRun();
-  if (options.reuseWorkers) current?.reuseWorkers(options.fresh);
-  if (current !== undefined) return current.settings;
+  if (options.reuseWorkers) current?.reuseWorkers?.(options.fresh);
+  if (current?.settings !== undefined) return current.settings;
 
   const run = new ParallelRun(options);
   run.preload.loadHere();

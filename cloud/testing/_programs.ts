@@ -1,7 +1,7 @@
 /** The programs that test commands run, by the way in which they connect to servers. */
 
-/** Only `node` follows detours, and a `utility` changes no server's data. */
-export type ProgramKind = "node" | "utility" | "client" | "runtime" | "unknown";
+/** A `led` program follows detours, and a `utility` changes no server's data. */
+export type ProgramKind = "led" | "utility" | "client" | "runtime" | "unknown";
 
 // deno-fmt-ignore
 const NODE_PROGRAMS = [
@@ -18,7 +18,7 @@ const UTILITIES = [
   "pwd", "rm", "sed", "seq", "set", "sleep", "sort", "tail", "tee", "test", "touch", "tr", "true",
   "wait", "wc", "which", "pg_isready", "wait-on", "rimraf", "tsc", "tsd", "tstyche", "tsup",
   "tsdown", "esbuild", "swc", "babel", "rollup", "webpack", "eslint", "oxlint", "prettier", "biome",
-  "standard", "xo", "depcheck", "knip", "type", "hash",
+  "standard", "xo", "depcheck", "knip", "type", "hash", "unset",
 ];
 /** The subcommands of other runtimes that only work on files. */
 const OFFLINE_COMMAND =
@@ -94,7 +94,7 @@ export function isOffline(program: string, args: readonly string[]): boolean {
 }
 
 export function kindOf(program: string): ProgramKind {
-  if (NODE_PROGRAMS.includes(program)) return "node";
+  if (NODE_PROGRAMS.includes(program)) return "led";
   if (UTILITIES.includes(program)) return "utility";
   if (clientNamed(program) !== undefined) return "client";
   return filesOfRuntime(program) === undefined ? "unknown" : "runtime";

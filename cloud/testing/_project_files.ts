@@ -4,12 +4,12 @@ import { dirname, join, relative, resolve } from "node:path";
 
 const FOREIGN_FOLDER =
   /^(?:\.(?!devcontainer$|docker$).*|node_modules|venv|examples?|fixtures|testdata|templates?)$/;
-const ROOT_FILES = [".git", "package.json", "deno.json", "pyproject.toml", "go.mod"];
+const ROOT_FILES = [".git", "package.json", "deno.json", "deno.jsonc", "pyproject.toml", "go.mod"];
 const MAX_DEPTH = 4;
 const MAX_FOLDERS = 2_000;
 const MAX_FILE_BYTES = 1_000_000;
 
-export function entriesOf(folder: string): Dirent[] {
+function entriesOf(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
   } catch {

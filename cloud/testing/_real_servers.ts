@@ -1,14 +1,14 @@
 /**
  * Keeps tests away from servers that the run has not started, such as the developer's own. Node.js
- * gets a detour for each known port. If another program has one, and a step could reach it even so,
- * the run stops.
+ * and Deno get a detour for each known port. If another program has one, and a step could reach it
+ * even so, the run stops.
  */
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { findAddresses, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
-import { probePort } from "../host/probe_port.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
+import { DATABASE_CLIENTS } from "../programs/names.ts";
 import type { RunArguments } from "./_advice.ts";
 import { listMentions, type Mention } from "./_env_files.ts";
 import {
@@ -20,9 +20,15 @@ import {
   usualPortsOf,
 } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
-import { adviseDetours, adviseTakingOver } from "./_port_advice.ts";
+import { adviseRunningBeside } from "./_port_advice.ts";
 import { listProjectFiles } from "./_project_files.ts";
-import { findRisk, findUnled, hasRestrictedScript, listReplaceable } from "./_step_risks.ts";
+import {
+  findUnled,
+  hasRestrictedScript,
+  listRisks,
+  withLedDeno,
+  withOwnClients,
+} from "./_step_risks.ts";
 import { listSteps, type Step } from "./_steps.ts";
 import { readShared } from "./shared.ts";
 import { ALLOWED_PORTS_VARIABLE as VARIABLE } from "../drivers/allowed_ports.ts";
@@ -45,13 +51,14 @@ export interface Intent extends PortSources {
   readonly args?: RunArguments;
   /** Whether our database clients come first in `PATH`. */
   readonly hasOwnClients?: boolean | undefined;
+  /** Whether the user vouches that tests take their addresses from our variables. */
+  readonly testsReadEnv?: boolean | undefined;
 }
 
 /** A way in which tests could come to use a port. */
 interface Lead {
   readonly known: KnownPort;
   readonly reason: string;
-  readonly isOfStep?: boolean;
 }
 
 function readPorts(values: readonly string[], source: string): number[] {
@@ -84,11 +91,11 @@ function ownVariablesOf(wanted: readonly Wanted[]): Variables {
 }
 
 /** Returns the names of the variables that will have the address of a port's servers. */
-function listAddressNames({ servers }: KnownPort, { overriding }: Intent): string[] {
+function listAddressNames(servers: readonly Wanted[], { overriding }: Intent): string[] {
   const ports = [0, ...fixedPortsOf(servers)];
   const protocols = [undefined, ...servers.flatMap(usualPortsOf)];
   const ofJob = Object.values(overriding).flatMap(findAddresses)
-    .filter((address) => ports.includes(address.port) && protocols.includes(protocolOf(address)));
+    .filter((address) => ports.includes(address.port!) && protocols.includes(protocolOf(address)));
   const own = Object.entries(ownVariablesOf(servers)).filter(([, value]) =>
     /(?:^|:)0\b/.test(value)
   );
@@ -96,11 +103,7 @@ function listAddressNames({ servers }: KnownPort, { overriding }: Intent): strin
 }
 
 /** Lists the signs that tests use a port in place of the address that the run gives them. */
-function listLeads(
-  known: KnownPort,
-  { declared, wanted }: Intent,
-  mentions: readonly Mention[],
-): Lead[] {
+function listLeads(known: KnownPort, { declared }: Intent, mentions: readonly Mention[]): Lead[] {
   const { port, owner, servers: [server] } = known;
   const own = declared?.find(({ expected }) => expected === port);
   if (own === undefined && server === undefined) return [];
@@ -110,7 +113,6 @@ function listLeads(
       `${name} in ${source} ${isHostOnly ? "implies" : "names"} port ${port}`
     );
   if (own?.isAssumed) signs.push(`no variable names port ${port}, so it may be in the tests' code`);
-  if (fixedPortsOf(wanted).includes(port)) signs.push(`an option asks for port ${port}`);
 
   const fate = server
     ? `${nameOf(server)} gets another port`
@@ -118,70 +120,36 @@ function listLeads(
   return signs.map((sign) => ({ known, reason: `${sign}, but ${fate}` }));
 }
 
-/** Lists the database clients and other runtimes that would not get our address for a port. */
-function listRisks(
-  known: KnownPort,
-  intent: Intent,
-  steps: readonly Step[],
-  files: readonly string[],
-): Lead[] {
-  const names = listAddressNames(known, intent);
-  return steps.flatMap((step) => {
-    const risk = findRisk(step, known, names, files);
-    if (risk === undefined) return [];
-    return { known, reason: `${step.program} in ${step.source} ${risk}`, isOfStep: true };
-  });
-}
-
-function fixedPortsOf(wanted: readonly Wanted[]): (number | undefined)[] {
-  return wanted.flatMap((service) => Object.values(portsOf(service)));
-}
-
-/** Returns the ports that the servers will have, and those that tests may reach. */
-function listHarmlessPorts(
-  wanted: readonly Wanted[],
-  blocked: readonly number[],
-): Set<number | undefined> {
-  // Those of an enclosing run are servers for tests too.
-  const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
-  const own = fixedPortsOf(wanted).filter((port) => !blocked.includes(port!));
-  return new Set([0, ...own, ...shared, ...readAllowed()]);
+function fixedPortsOf(wanted: readonly Wanted[]): number[] {
+  return wanted.flatMap((service) => Object.values(portsOf(service))).filter(Boolean);
 }
 
 function isServed({ servers }: KnownPort): boolean {
   return servers.length > 0;
 }
 
-function describeLeads(
-  leads: readonly Lead[],
-  isCommand: boolean,
-  unled: string | undefined,
-): string[] {
-  const ports = [...new Set(leads.map(({ known }) => known.port))];
-  const reasons = [...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS);
+/** Stops if an option asks for a taken port. Our server could start beside a program on ::1. */
+async function checkFixedPorts(intent: Intent): Promise<void> {
+  const blocked = await findTakenPorts(fixedPortsOf(intent.wanted));
+  if (blocked.length === 0) return;
 
-  const listed = ports.join(" or ");
-  return [
-    `Cannot run the tests: they could reach the program that listens on port ${listed}.`,
-    ...reasons,
-    ...leads.some(({ isOfStep }) => isOfStep)
-      ? ["  a step counts even in a branch that never runs"]
-      : [],
-    ...isCommand && unled
-      ? [`  only Node.js is redirected, and ${unled} may connect without it`]
-      : [],
-    "Stop that program, or let the tests read the service's address from its variables.",
-    `If they never connect to it, or are meant to, ${adviseAllowing(ports, isCommand)}`,
-  ];
+  const [variable] = listAddressNames(intent.wanted, intent);
+  const lines = blocked.map((port) => `Cannot listen on localhost:${port}: it is in use`);
+  if (intent.args) lines.push(...adviseRunningBeside(intent.args, blocked, variable));
+  throw new TestServiceError("failed", lines.join("\n"));
 }
 
-/** A server could start beside a program on ::1, and `localhost` would then lead to that one. */
-async function listBlockedPorts(wanted: readonly Wanted[]): Promise<number[]> {
-  const blocked: number[] = [];
-  for (const port of new Set(fixedPortsOf(wanted))) {
-    if (port && await probePort(port) === "in_use") blocked.push(port);
-  }
-  return blocked;
+function describeStop(leads: readonly Lead[], intent: Intent): string {
+  const known = [...new Set(leads.map(({ known }) => known))];
+  const ports = known.map(({ port }) => port);
+  const [variable] = known.every(isServed) ? listAddressNames(known[0]!.servers, intent) : [];
+  const [listed, allowing] = [ports.join(" or "), adviseAllowing(ports, !!intent.command)];
+  return [
+    `Cannot run the tests: they could reach the program that listens on port ${listed}.`,
+    ...[...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS),
+    ...intent.args ? adviseRunningBeside(intent.args, [], variable) : [],
+    `You can also stop that program. If the tests are meant to change its data, ${allowing}`,
+  ].join("\n");
 }
 
 /**
@@ -194,19 +162,20 @@ export async function guardPorts(
   intent: Intent,
   findTaken: typeof findTakenPorts = findTakenPorts,
 ): Promise<LostPorts> {
-  const { wanted, overriding, command, args, needsDocker = false } = intent;
+  const { wanted, overriding, command, needsDocker = false } = intent;
   const isCommand = command !== undefined;
-  const blocked = await listBlockedPorts(wanted);
-  const harmless = listHarmlessPorts(wanted, blocked);
+  await checkFixedPorts(intent);
 
   const env = Object.assign({}, process.env, ownVariablesOf(wanted), ...Object.values(overriding));
   const files = listProjectFiles();
   const steps = listSteps(command ?? "", env, files);
+  const mentions = listMentions(env, overriding, steps, files);
 
-  const mentions = listMentions(env, overriding, steps);
-  const all = (await listKnownPorts(intent, files, mentions, steps)).filter(({ port }) =>
-    !harmless.has(port)
-  );
+  // The servers of an enclosing run are for tests too.
+  const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
+  const harmless = new Set([0, ...fixedPortsOf(wanted), ...shared, ...readAllowed()]);
+  const known = await listKnownPorts(intent, files, mentions, steps);
+  const all = known.filter(({ port }) => !harmless.has(port));
   const takenPorts = await findTaken(all.map(({ port }) => port));
   const taken = all.filter(({ port }) => takenPorts.includes(port));
 
@@ -214,45 +183,34 @@ export async function guardPorts(
   // Tests that are set up for one of the developer's servers would use the others too.
   const guarded = leads.length > 0 ? taken : taken.filter(isServed);
   const isMentioned = mentions.some(({ port }) => takenPorts.includes(port!));
+  const unserved = leads.filter(({ known }) => !isServed(known));
+  const served = leads.find(({ known }) => isServed(known));
 
-  const judge = (steps: readonly Step[]) => {
+  const judge = (steps: readonly Step[]): Lead[] => {
+    const risks = guarded.flatMap((known) =>
+      listRisks(steps, known, listAddressNames(known.servers, intent), files)
+        .map((reason) => ({ known, reason }))
+    );
     // A client's words show where it connects, unless a variable could bring it a taken port.
     const opaque = steps.filter(({ kind, words }) =>
       kind !== "client" || isMentioned || /[$`]/.test(words.join())
     );
-    const unled = leads.some(({ known }) => isServed(known)) ? findUnled(opaque, files) : undefined;
-    const reasons = [
-      ...guarded.flatMap((known) => listRisks(known, intent, steps, files)),
-      ...leads.filter(({ known }) => unled !== undefined || !isServed(known)),
-    ];
-    return { reasons, unled };
+    const unled = served && findUnled(opaque, files);
+    if (!unled) return [...risks, ...unserved];
+
+    const reason = `only Node.js and Deno are redirected, and ${unled} may connect without them`;
+    return [...risks, ...leads, ...isCommand ? [{ ...served, reason }] : []];
   };
 
-  // Our own clients follow detours, as Node.js does.
-  const replaceable = listReplaceable(steps, env["PATH"]);
-  const withOwnClients = steps.map((step): Step =>
-    replaceable.includes(step) ? { ...step, kind: "node" } : step
+  const led = taken.length > 0 ? await Promise.all(steps.map(withLedDeno)) : steps;
+  const reasons = intent.testsReadEnv ? unserved : judge(withOwnClients(led, env["PATH"]));
+  if (reasons.length > 0) throw new TestServiceError("failed", describeStop(reasons, intent));
+
+  // Tests that rely on a detour may start a client that no step names.
+  const needsOwnClients = intent.hasOwnClients || judge(led).length > 0;
+  const ownClients = DATABASE_CLIENTS.filter((name) =>
+    needsOwnClients || served && !steps.some(({ program }) => program === name)
   );
-  const { reasons, unled } = judge(intent.hasOwnClients ? withOwnClients : steps);
-  if (reasons.length > 0 || blocked.length > 0) {
-    const lines = blocked.length > 0
-      ? blocked.map((port) => `Cannot listen on localhost:${port}: it is in use`)
-      : describeLeads(reasons, isCommand, unled);
-
-    // Tests have a blocked port in their code, so only a detour to its server makes another safe.
-    const hasDetour = (port: number) =>
-      taken.some(({ port: from, servers }) =>
-        from === port && servers.length === 1 && fixedPortsOf(servers).includes(port)
-      );
-    const ports = [...new Set(reasons.map(({ known }) => known))];
-    const canRunBeside = blocked.every(hasDetour) &&
-      ports.every(({ servers }) => servers.length === 1) &&
-      judge(withOwnClients).reasons.length === 0;
-
-    if (args && canRunBeside) lines.push(...adviseDetours(args, blocked, reasons.length > 0));
-    else if (args) lines.push(...adviseTakingOver(args, blocked, ports));
-    throw new TestServiceError("failed", lines.join("\n"));
-  }
 
   const isClosed = (known: KnownPort) =>
     guarded.includes(known) || needsDocker && taken.includes(known) && known.isOfNearest === true;
@@ -268,6 +226,9 @@ export async function guardPorts(
     detours,
     needsPreload: detours.some(({ isFree }) => leadsFreePorts || !isFree),
     hasRestrictedScript: isRestricted,
+    guardsDeno: detours.some(({ isFree }) => !isFree) &&
+      steps.some(({ program }) => program === "deno"),
+    ownClients,
     warnings: taken.map((known) => describeTaken(known, isClosed(known), isCommand)),
   };
 }

@@ -82,9 +82,8 @@ ifAllowed.test("a run stops for each place that names a port which a service has
     [
       "Cannot run the tests: they could reach the program that listens on port 5433.",
       "  MY_URL in your environment names port 5433, but db gets another port",
-      "  only Node.js is redirected, and run-tests in the command may connect without it",
-      "Stop that program, or let the tests read the service's address from its variables.",
-      "If they never connect to it, or are meant to, add --allow-port 5433",
+      "  only Node.js and Deno are redirected, and run-tests in the command may connect without them",
+      "You can also stop that program. If the tests are meant to change its data, add --allow-port 5433",
     ].join("\n"),
   );
 });
@@ -133,7 +132,7 @@ ifAllowed.test("a job's port does not move if tests outside Node.js may have it 
   await assertStops("no variable names port 6379", job(""), {}, "pytest");
   await assertStops("no variable names port 6379", job("REDIS_HOST: localhost"), {}, "make test");
   await assertStops("no variable names port 6379", job(""), {}, "sh -c 'npm run seed && pytest'");
-  const manifest = JSON.stringify({ scripts: { test: "deno test -A" } });
+  const manifest = JSON.stringify({ scripts: { test: "NODE_OPTIONS= deno test -A" } });
   await assertStops(
     "no variable names port 6379",
     { ...job(""), "package.json": manifest },
@@ -229,6 +228,67 @@ ifAllowed.test("a step outside Node.js stops the run unless it gets our address"
   }
 });
 
+ifAllowed.test("the tasks of Deno are read as package scripts are", async (t) => {
+  const reset = "pgcli postgres://localhost:5432/a";
+  const config = (value: object, path = "deno.json") => ({ [path]: JSON.stringify(value) });
+  const workspace = {
+    ...config({ workspace: ["./examples/*"], tasks: { reset } }),
+    ...config({ tasks: { test: reset } }, "examples/api/deno.json"),
+  };
+  const cases: Record<string, Record<string, string>> = {
+    "deno task test": { "deno.jsonc": `\uFEFF{ /* CI */ "tasks": { "test": "${reset}", } }` },
+    "deno task -q unit": config({ tasks: { reset, unit: { dependencies: ["unit", "reset"] } } }),
+    "deno task 'db:*'": config({ tasks: { "db:reset": { command: reset } } }),
+    "deno task db postgres://localhost:5432/a": config({ tasks: { db: "pgcli" } }),
+    "deno task e2e": scriptsOf({ e2e: "true", pree2e: reset }),
+    "deno task --config=ci/a.json test": config({ tasks: { test: reset } }, "ci/a.json"),
+    [`deno task --eval '${reset}'`]: {},
+    "deno run reset": workspace,
+    "deno task -r test": workspace,
+    "deno task --filter api test": workspace,
+    "cd examples/api && deno task reset": workspace,
+  };
+  for (const [command, files] of Object.entries(cases)) {
+    await t.step(command, () => assertStops("connects to port 5432", files, {}, command));
+  }
+
+  const member = {
+    ...config({ workspace: ["api"] }),
+    ...config({ tasks: { test: "deno test --env-file=local/a && pytest" } }, "api/deno.json"),
+  };
+  for (const path of ["api/.env", "api/local/a"]) {
+    const files = { ...member, [path]: "A=postgres://localhost:6543/a" };
+    await assertStops(`A in ${path} names port 6543`, files, {}, "deno task -r test");
+  }
+
+  for (const files of [workspace, { "deno.json": "{ broken" }]) {
+    assertEquals(await fates(files, {}, "deno task other"), ["5432 postgres"]);
+  }
+});
+
+ifAllowed.test("a Deno that loads no preload counts as another runtime", {
+  ignore: Deno.build.os === "windows",
+}, async () => {
+  const files = { "a_test.ts": 'connect("localhost:5432")' };
+  assertEquals(await fates(files, {}, `${Deno.execPath()} test`), ["5432 postgres"]);
+  await assertStops("has localhost:5432 in a_test.ts", files, {}, "/missing/deno test");
+
+  const unled = [
+    "unset NODE_OPTIONS; deno test",
+    "env -u NODE_OPTIONS deno test",
+    "env --unset=NODE_OPTIONS deno test",
+    "deno test --preload ./a_test.ts",
+    "deno run --import=./a_test.ts main.ts",
+    "deno repl",
+  ];
+  for (const command of unled) await assertStops("has localhost:5432", files, {}, command);
+});
+
+ifAllowed.test("a stop for a server of a kind that we lack tells how to allow its port", async () => {
+  const files = { "compose.yaml": COMPOSE, ".env": "M=mongodb://localhost/a" };
+  await assertStops("add --allow-port 27017", files, {}, "jest");
+});
+
 ifAllowed.test("code that cannot connect does not stop the run", async (t) => {
   const Makefile = ".PHONY: test reset\ntest:\n\tjest\nreset:\n\tpgcli -p 5432\n" +
     "all: reset test\nci:\n\t$(MAKE) all\n";
@@ -248,7 +308,7 @@ ifAllowed.test("code that cannot connect does not stop the run", async (t) => {
   }
 
   for (const command of ["make reset", "make all", "make -j 2 ci", "make $GOAL"]) {
-    await assertStops("has port 5432 in Makefile", { Makefile }, {}, command);
+    await assertStops("has -p 5432 in Makefile", { Makefile }, {}, command);
   }
 });
 
@@ -265,7 +325,6 @@ ifAllowed.test("tests may use a taken port only if every step is known to be saf
     "bun in test.sh": { ...scriptsOf({ test: "sh test.sh" }), "test.sh": "bun test" },
     "mystery in package.json": scriptsOf({ test: "mystery && jest" }),
     "pg-native in package.json": { "package.json": '{ "dependencies": { "pg-native": "3" } }' },
-    "psql in setup.js": { "setup.js": 'require("child_process").execSync("psql -f a.sql")' },
   };
   for (const [reason, files] of Object.entries(cases)) {
     await assertStops(reason, { ...JOB, ...files }, {}, "npm test");

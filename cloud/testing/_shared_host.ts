@@ -51,14 +51,15 @@ function behindHost(spec: ContainerSpec): ContainerSpec {
   const server = spec.server!;
   const { port = 0, ...settings } = server.settings;
   const main = { target: server.targets[server.mainPort]!, port: port as number };
-  const published = [main, secondPortOf(server) ?? []].flat();
+  const published = [main, secondPortOf(server) ?? [], spec.published].flat();
   const hidden = withoutSecondPort({ ...server, settings });
   return { ...spec, published, server: withPublishedPorts(hidden, published) };
 }
 
 function addressOf(container: HostedContainer, { definition }: Wanted): Partial<Descriptor> {
-  const [port, secondPort] = container.ports.map(({ port }) => port);
-  if (port === undefined) return {};
+  const [port, next] = container.ports.map(({ port }) => port);
+  if (port === undefined || container.gatekeeper === undefined) return {};
+  const secondPort = secondPortOf(container.spec.server!) && next;
 
   // A restart keeps the port.
   container.update({ ...container.spec, published: container.ports });

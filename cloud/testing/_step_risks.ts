@@ -3,25 +3,26 @@ import { existsSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { readManifest, SHELL } from "../compose/package_scripts.ts";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
+import { loadsPreload } from "../parallel/deno_check.ts";
 import { mentionsPermission } from "../parallel/preload/variables.ts";
-import type { KnownPort } from "./_known_ports.ts";
+import { codeOf, findFixedAddress } from "./_code_addresses.ts";
+import { type KnownPort, usualPortsOf } from "./_known_ports.ts";
 import { withoutUnusedRules } from "./_makefile.ts";
 import { clientNamed, filesOfRuntime } from "./_programs.ts";
 import { textOf } from "./_project_files.ts";
-import type { Step } from "./_steps.ts";
+import { PRELOAD_MARK, type Step } from "./_steps.ts";
 
 /** The packages that connect without Node.js's sockets. */
 const NATIVE_DRIVER =
   /^(?:@prisma\/client|pg-native|libpq|node-rdkafka)$|\/(?:kafka-javascript|valkey-glide)$/;
-const SPAWNING_MODULE = /["'](?:(?:node:)?child_process|execa|zx|shelljs)["']/;
-const QUOTED_WORD = /(?<=["'`])[\w-]+(?=["'` ])/g;
 const WRITTEN_PORT = /(?:\s-p ?|port[ =]|(?:localhost|\.\d+|\]):)\d+\b/g;
 /** The option of psql before a statement, which may mention any port. */
 const SQL_OPTION = /^(?:-[a-zA-Z]*c|--command)$/;
 const INLINE_CODE = /^(?:deno eval|(?:bun|ruby|perl) -e|python[\d.]* -c)$/;
 /** The folders of other languages' packages, whose drivers all have the usual port. */
-const DEPENDENCY_PATH = /(?:^|[\\/])(?:vendor|deps|site-packages)[\\/]/;
-const COMMENT_LINE = /^[ \t]*(?:#+ |\/\/).*/gm;
+const VENDORED = /(?:^|[\\/])(?:vendor|deps|site-packages)[\\/]/;
+/** These modules run before our preload, and these subcommands load none. */
+const UNLED_DENO = /^(?:--(?:preload|import)(?:=|$)|repl$|jupyter$)/;
 const LOGIN_OPTION = /^(?:-[a-z]*[li][a-z]*|--login)$/;
 
 function hasWord(text: string, word: string | number): boolean {
@@ -41,19 +42,28 @@ function isOurClient(step: Step): boolean {
   return asksForClient(step) && folders !== undefined && !folders.some(isIn);
 }
 
-/** Returns the steps that would run our clients if those came first in the command's `PATH`. */
-export function listReplaceable(steps: readonly Step[], path: string | undefined): Step[] {
+/** Counts the steps as led that would run our clients if those came first in the command's `PATH`. */
+export function withOwnClients(steps: readonly Step[], path: string | undefined): Step[] {
   // A shell's profile may set another PATH.
-  const readsProfile = steps.some(({ program, words }) =>
-    SHELL.test(program) && words.some((word) => LOGIN_OPTION.test(word))
-  );
-  if (readsProfile || path === undefined) return [];
+  const options = steps.filter(({ program }) => SHELL.test(program)).flatMap(({ words }) => words);
+  const keepsPath = path !== undefined && !options.some((word) => LOGIN_OPTION.test(word));
+  const isReplaced = (step: Step) => keepsPath && asksForClient(step) && step.env["PATH"] === path;
+  return steps.map((step) => isReplaced(step) ? { ...step, kind: "led" } : step);
+}
 
-  return steps.filter((step) => asksForClient(step) && step.env["PATH"] === path);
+/** Counts a step of Deno as led if it keeps the preload, and that Deno loads it. */
+export async function withLedDeno(step: Step): Promise<Step> {
+  const { program, kind, words, env } = step;
+  if (program !== "deno" || kind !== "runtime" || words.some((word) => UNLED_DENO.test(word))) {
+    return step;
+  }
+  const mayLoad = env["NODE_OPTIONS"]?.includes(PRELOAD_MARK);
+  const path = words.find((word) => basename(word) === program)!;
+  return mayLoad && await loadsPreload(path, env) ? { ...step, kind: "led" } : step;
 }
 
 function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
-  if (isOurClient(step)) return undefined;
+  if (step.kind !== "client" || isOurClient(step)) return undefined;
 
   const { defaultPort, variable = "", advice } = clientNamed(step.program)!;
   const { program, words } = step;
@@ -68,74 +78,62 @@ function riskOfClient(step: Step, { port }: KnownPort): string | undefined {
 }
 
 function riskOfRuntime(
-  { program, words, env }: Step,
+  { program, kind, words, env }: Step,
   { port, servers }: KnownPort,
   variables: readonly string[],
   files: readonly string[],
 ): string | undefined {
+  if (kind !== "runtime" || servers.length === 0) return undefined;
   const given = variables.filter((name) => name in env);
   if (given.length === 0) {
     return `does not get ${variables[0] ?? "our address"}, so it may use port ${port}`;
   }
 
-  const isInline = INLINE_CODE.test(`${program} ${words[1]}`);
-  const paths = isInline
-    ? []
-    : files.filter((path) => filesOfRuntime(program)!.test(path) && !DEPENDENCY_PATH.test(path));
-  const codeOf = (path: string): string => {
-    const code = textOf(path).replace(COMMENT_LINE, "");
+  const isOwn = (path: string) => filesOfRuntime(program)!.test(path) && !VENDORED.test(path);
+  const paths = INLINE_CODE.test(`${program} ${words[1]}`) ? [] : files.filter(isOwn);
+  const codes = paths.map((path) => {
+    const code = codeOf(path, textOf(path));
     // Several Makefiles may call each other's targets.
-    return program === "make" && paths.length === 1 ? withoutUnusedRules(code, words) : code;
-  };
-  const texts = [
-    { place: "its arguments", text: words.join(" ") },
-    ...paths.map((path) => ({ place: path, text: codeOf(path) })),
-  ];
-  const unaware = texts.filter(({ text }) => !given.some((name) => hasWord(text, name)));
-  const fixed = unaware.find(({ text }) => hasWord(text, port));
-  if (fixed !== undefined) return `has port ${port} in ${fixed.place}; let it read ${given[0]}`;
+    const isAlone = program === "make" && paths.length === 1;
+    return { place: path, code: isAlone ? withoutUnusedRules(code, words) : code };
+  });
+  codes.unshift({ place: "its arguments", code: words.join(" ") });
+
+  const { name } = servers[0]!.definition;
+  const scheme = usualPortsOf(servers[0]!).includes(port) ? name : undefined;
+  for (const { place, code } of codes) {
+    const address = findFixedAddress(code, port, scheme, given);
+    if (address !== undefined) return `has ${address} in ${place}; take it from ${given[0]}`;
+  }
 
   // A driver that gets no address uses its default, but those of PostgreSQL read PGPORT.
-  if (given.includes("PGPORT") || unaware.length < texts.length) return undefined;
-  const { name } = servers[0]!.definition;
-  const user = texts.find(({ text }) => hasWord(text, name) && !text.match(WRITTEN_PORT));
+  const isAware = codes.some(({ code }) => given.some((variable) => hasWord(code, variable)));
+  if (given.includes("PGPORT") || isAware) return undefined;
+  const user = codes.find(({ code }) => hasWord(code, name) && !code.match(WRITTEN_PORT));
   return user && `uses ${name} in ${user.place}, but does not read ${given[0]}`;
 }
 
-/**
- * Returns why a database client or another runtime would not get our address for a port.
- *
- * @param variables The names of the variables that have that address.
- */
-export function findRisk(
-  step: Step,
+/** Says which clients and other runtimes would not get the address that some variables have for a port. */
+export function listRisks(
+  steps: readonly Step[],
   known: KnownPort,
   variables: readonly string[],
   files: readonly string[],
-): string | undefined {
-  if (step.kind === "client") return riskOfClient(step, known);
-  return step.kind === "runtime" && known.servers.length > 0
-    ? riskOfRuntime(step, known, variables, files)
-    : undefined;
-}
-
-/** Names a driver or a program through which the project's JavaScript leaves Node.js's sockets. */
-function findNativeUse(path: string): string | undefined {
-  if (basename(path) === "package.json") {
-    return readManifest(dirname(path)).dependencies.find((name) => NATIVE_DRIVER.test(name));
-  }
-  const text = /\.[cm]?[jt]s$/.test(path) ? textOf(path) : "";
-  return SPAWNING_MODULE.test(text) ? text.match(QUOTED_WORD)?.find(clientNamed) : undefined;
+): string[] {
+  return steps.flatMap((step) => {
+    const risk = riskOfClient(step, known) ?? riskOfRuntime(step, known, variables, files);
+    return risk === undefined ? [] : `${step.program} in ${step.source} ${risk}`;
+  });
 }
 
 /** Names a part of the command that is not known to follow detours, if there is any. */
 export function findUnled(steps: readonly Step[], files: readonly string[]): string | undefined {
-  const other = steps.find(({ kind }) => kind !== "node" && kind !== "utility");
+  const other = steps.find(({ kind }) => kind !== "led" && kind !== "utility");
   if (other !== undefined) return `${other.program} in ${other.source}`;
-  if (!steps.some(({ kind }) => kind === "node")) return "the command";
+  if (!steps.some(({ kind }) => kind === "led")) return "the command";
 
-  for (const path of files) {
-    const name = findNativeUse(path);
+  for (const path of files.filter((path) => basename(path) === "package.json")) {
+    const name = readManifest(dirname(path)).dependencies.find((name) => NATIVE_DRIVER.test(name));
     if (name !== undefined) return `${name} in ${path}`;
   }
   return undefined;

@@ -1,10 +1,10 @@
-/** The programs that a command runs, through package scripts, task runners and shell scripts. */
+/** The programs that a command runs, through package scripts, tasks, task runners and shell scripts. */
 import { basename, dirname, isAbsolute, join } from "node:path";
 import type { Variables } from "../compose/addresses.ts";
+import { listDenoTasks, listScripts, type Task } from "../compose/deno_tasks.ts";
 import {
   MANAGER,
   plainWordsOf,
-  readManifest,
   SEQUENCER,
   SHELL,
   shellLineOf,
@@ -21,6 +21,8 @@ const REMOTE = /^(?:docker(?:-compose)?|podman|kubectl|ssh)$/;
 const SHEBANG = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(?<interpreter>\S+)/;
 const SUBSTITUTION = /\$\((?!\()(?<modern>(?:[^()]|\([^()]*\))*)\)|`(?<old>[^`]*)`/g;
 const VARIABLE = /\$(?:(?<bare>\w+)|\{(?<braced>\w+)(?::?[-=](?<fallback>[^}]*))?\})/g;
+/** Stands for our preload in `NODE_OPTIONS`, to show which steps lose it. */
+export const PRELOAD_MARK = " --require groundwork";
 const MAX_DEPTH = 16;
 const MAX_STEPS = 5_000;
 
@@ -33,6 +35,7 @@ export interface Step {
   readonly env: Variables;
   /** The variables that it sets. */
   readonly assigned: Variables;
+  readonly folder: string;
   /** The file that has it, for messages. */
   readonly source: string;
 }
@@ -53,6 +56,10 @@ function expand(word: string, env: Variables): string {
   );
 }
 
+function without(env: Variables, names: readonly string[]): Variables {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)));
+}
+
 function pathIn({ folder }: Shell, path: string): string {
   return isAbsolute(path) ? path : join(folder, path);
 }
@@ -62,16 +69,9 @@ function passedByTurbo(words: readonly string[], shell: Shell): Variables {
   const config = textOf(pathIn(shell, "turbo.json"));
   if (/\bloose\b/.test([...words, config, shell.env["TURBO_ENV_MODE"]].join(" "))) return shell.env;
 
-  const patterns = ["PATH", ...config.match(/(?<=")\w*\*?(?=")/g) ?? []];
-  return Object.fromEntries(
-    Object.entries(shell.env).filter(([name]) =>
-      patterns.some((pattern) => matches(name, pattern))
-    ),
-  );
-}
-
-function matches(name: string, pattern: string): boolean {
-  return pattern.includes("*") ? name.startsWith(pattern.split("*")[0]!) : name === pattern;
+  const patterns = ["PATH", "NODE_OPTIONS", ...config.match(/(?<=")\w*\*?(?=")/g) ?? []];
+  const passed = new RegExp(`^(?:${patterns.join("|").replaceAll("*", ".*")})$`);
+  return without(shell.env, Object.keys(shell.env).filter((name) => !passed.test(name)));
 }
 
 class StepReader {
@@ -101,7 +101,8 @@ class StepReader {
     const inner = { ...shell, env: { ...shell.env, ...assigned } };
     const words = command.words.map((word) => expand(word, shell.env));
     const [program = "", ...args] = plainWordsOf({ ...command, words }).words;
-    const step = { program, words, env: inner.env, assigned, source: shell.source };
+    const { folder, source } = shell;
+    const step = { program, words, env: inner.env, assigned, folder, source };
     if (shell.callers.length > MAX_DEPTH || this.steps.length > MAX_STEPS) {
       this.steps.push({ ...step, kind: "unknown" });
       return;
@@ -117,6 +118,7 @@ class StepReader {
     this.steps.push({ ...step, kind });
 
     if (/^(?:|\.|source)$/.test(program)) shell.env = inner.env;
+    if (program === "unset") shell.env = without(shell.env, args);
     if (/^(?:cd|pushd)$/.test(program) && /^[^$]+$/.test(args[0] ?? "")) {
       shell.folder = pathIn(shell, args[0]!);
     }
@@ -134,7 +136,11 @@ class StepReader {
         ? this.#readScripts([program, ...args], this.#packages, shell)
         : this.#readScripts([program], [shell.folder], shell, args) ||
           this.#readScripts([program], this.#packages, shell, args);
-      if (isScript) return "node";
+      if (isScript) return "led";
+    }
+
+    if (program === "deno" && this.#readLines(listDenoTasks(args, shell.folder) ?? [], shell)) {
+      return "utility";
     }
 
     if (TASK_RUNNER.test(program)) return this.#readTasks(program, args, shell);
@@ -144,7 +150,7 @@ class StepReader {
         const isScript = this.#readScripts([name], [shell.folder], shell);
         if (!isScript) this.read(arg, shell);
       }
-      return "node";
+      return "led";
     }
 
     const own = command.words.slice(words.findIndex((word) => basename(word) === program));
@@ -161,33 +167,26 @@ class StepReader {
     const isFile = own[0]?.includes("/") && !isAbsolute(own[0]) && !own[0].includes("node_modules");
     if (isFile) return this.#readFile(own[0]!, shell);
 
-    const kind = isManaged && program === "test" ? "node" : kindOf(program);
+    const kind = isManaged && program === "test" ? "led" : kindOf(program);
     if ((kind === "client" || kind === "runtime") && isOffline(program, args)) return "utility";
     if (kind !== "unknown" || REMOTE.test(program)) return kind;
     return this.#readWrapped(program, args, shell);
   }
 
-  /** Reads the scripts of packages, with their `pre` and `post` scripts. Tells if any exists. */
+  /** Reads the scripts of packages. Tells if any exists. */
   #readScripts(
-    patterns: readonly string[],
+    names: string[],
     folders: readonly string[],
     shell: Shell,
-    args: readonly string[] = [],
+    args?: string[],
   ): boolean {
-    let isFound = false;
-    for (const folder of folders) {
-      const { scripts } = readManifest(folder);
-      const inner = { ...shell, folder, source: join(folder, "package.json") };
+    const scripts = folders.flatMap((at) => names.flatMap((name) => listScripts(at, name, args)));
+    return this.#readLines(scripts, shell);
+  }
 
-      for (const name of Object.keys(scripts)) {
-        if (!patterns.some((pattern) => matches(name, pattern))) continue;
-        isFound = true;
-        this.read(scripts[`pre${name}`] ?? "", inner);
-        this.read([scripts[name], ...args.map(shellWord)].join(" "), inner);
-        this.read(scripts[`post${name}`] ?? "", inner);
-      }
-    }
-    return isFound;
+  #readLines(tasks: readonly Task[], shell: Shell): boolean {
+    for (const { line, folder, source } of tasks) this.read(line, { ...shell, folder, source });
+    return tasks.length > 0;
   }
 
   #readTasks(runner: string, args: readonly string[], shell: Shell): ProgramKind {
@@ -208,7 +207,7 @@ class StepReader {
     const env = runner === "turbo" ? passedByTurbo(args, shell) : shell.env;
     const isFound = this.#readScripts([...tasks], this.#packages, { ...shell, env });
     // The executors of Nx can run anything.
-    return isFound && runner !== "nx" ? "node" : "unknown";
+    return isFound && runner !== "nx" ? "led" : "unknown";
   }
 
   #readFile(name: string, shell: Shell, given?: string): ProgramKind {
@@ -235,15 +234,17 @@ class StepReader {
       );
     if (start < 0) return "unknown";
 
-    // The parser leaves the option of `env -i` in the program's place.
-    const env = /^(?:sudo|-i)$/.test(program) ? {} : shell.env;
+    // The parser leaves the option of `env -i` or `env -u` in the program's place.
+    const unset = /^(?:-u|--unset)/.test(program) ? [program.split("=").at(-1)!, ...args] : [];
+    const env = /^(?:sudo|-i)$/.test(program) ? {} : without(shell.env, unset);
     this.read(args.slice(start).map(shellWord).join(" "), { ...shell, env });
     return isTransparent ? "utility" : "unknown";
   }
 }
 
 /** Lists the steps of a line for a shell, given its variables and the project's files. */
-export function listSteps(line: string, env: Variables, files: readonly string[]): Step[] {
+export function listSteps(line: string, given: Variables, files: readonly string[]): Step[] {
+  const env = { ...given, NODE_OPTIONS: (given["NODE_OPTIONS"] ?? "") + PRELOAD_MARK };
   const reader = new StepReader(files);
   reader.read(line, { folder: ".", env, source: "the command", callers: [] });
   return reader.steps;

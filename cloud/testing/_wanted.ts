@@ -3,10 +3,11 @@ import type { ServerPorts } from "../compose/declared_ports.ts";
 import type { Preparation, TestPlan, TestServer } from "../compose/for_tests.ts";
 import type { ComposeSelection } from "../compose/selection.ts";
 import type { findTestPlan } from "../compose/workflows/find_test_plan.ts";
+import type { Detour } from "../parallel/preload/detours.ts";
 import type { ServiceAddress } from "../path_programs/machine_settings.ts";
-import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
+import { bareSpecOf, type ContainerSpec, type PublishedPort } from "../host/container_spec.ts";
 import { secondPortOf, secondTargets } from "../host/second_port.ts";
-import type { Installation } from "../installed/installation.ts";
+import type { Installation } from "../installed/types.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { Descriptors } from "./shared.ts";
 import { testableNamed } from "./start.ts";
@@ -26,6 +27,8 @@ export interface Wanted {
   readonly server?: TestServer;
   /** Present if an installed program runs in place of our server. */
   readonly installation?: Installation | undefined;
+  /** The further ports of this machine that lead to it. */
+  readonly published?: readonly PublishedPort[];
 }
 
 /** Reads the servers of a Compose file. */
@@ -66,17 +69,22 @@ export function listWanted(
 
 /** Returns the container of a service. One that no file describes has the usual port under the service's name. */
 export function specOfWanted(service: Wanted): ContainerSpec {
-  const { key, definition, options, server, installation } = service;
+  const { key, definition, options, server, installation, published = [] } = service;
   const settings = options as Settings;
   const installed = installation && { installed: { settings: { ...installation } } };
   if (server !== undefined) {
-    return { ...server.spec, server: { ...server.spec.server!, settings, ...installed } };
+    return {
+      ...server.spec,
+      published,
+      server: { ...server.spec.server!, settings, ...installed },
+    };
   }
 
   const { name: kind, ports } = definition;
   return {
     ...bareSpecOf(key, kind),
     service: key,
+    published,
     server: {
       kind,
       isInMemory: true,
@@ -90,6 +98,18 @@ export function specOfWanted(service: Wanted): ContainerSpec {
       links: [],
     },
   };
+}
+
+/** Returns a service that listens on the ports of its detours, so that any client reaches it there. */
+export function withOpenPorts(service: Wanted, detours: readonly Detour[]): Wanted {
+  const server = specOfWanted(service).server!;
+  const targets = {
+    port: server.targets[server.mainPort],
+    secondPort: secondPortOf(server)?.target,
+  };
+  const published = detours.filter(({ key }) => key === service.key)
+    .map(({ from, part }) => ({ target: targets[part]!, port: from }));
+  return { ...service, published };
 }
 
 /** Returns the addresses that the running services of a file have in it, each with its port here. */

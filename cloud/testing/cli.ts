@@ -35,12 +35,14 @@ import type { Descriptor } from "../drivers/control.ts";
 import { REAL_PATH_VARIABLE, wantsInstalled } from "../drivers/installed.ts";
 import { waitForGuard } from "../drivers/remove_after_kill.ts";
 import { SERVER_LOG_VARIABLE } from "../drivers/server_log.ts";
+import { advisePermissions, onlyCompiles, planDeno } from "./_deno_plan.ts";
 import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { adviseLogins, hasFailedLogin } from "./_login_advice.ts";
-import { createCommandTable, withPorts } from "./_lost_ports.ts";
+import { createCommandTable, describeFollowed, withPorts } from "./_lost_ports.ts";
+import { isInOwnNetwork, runInOwnNetwork } from "./_own_network.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
 import { exportAllowedPorts, guardPorts } from "./_real_servers.ts";
@@ -56,6 +58,7 @@ import {
   portsOf,
   readCompose,
   type Wanted,
+  withOpenPorts,
 } from "./_wanted.ts";
 
 /** URLs, so that other runs load no preload and no HTTP server. */
@@ -270,6 +273,10 @@ async function runWithoutSockets(needsDocker: boolean): Promise<number> {
 }
 
 async function run(given: Given): Promise<number> {
+  if (given.flags["own-network"] && !isInOwnNetwork()) {
+    return await runInOwnNetwork((argv, env) => runChild(argv, env, undefined));
+  }
+
   using _exits = new ExitLog();
   if (given.flags["server-log"]) globalThis.process.env[SERVER_LOG_VARIABLE] = "1";
   if (given.text["reuse-workers"] !== "check") return await runOnce(given);
@@ -359,17 +366,24 @@ async function runServices(
     command: lineOf(child),
     args: { own, child },
     hasOwnClients: given.flags["own-clients"],
+    testsReadEnv: given.flags["tests-read-env"],
     needsDocker: needsDocker && plan === undefined,
   });
   for (const line of [...describeReplaced(planned, kept), ...lost.warnings]) {
     console.error(line);
   }
 
+  const deno = parallelOptions &&
+    await planDeno({ own, child }, parallelOptions.isolate === "file");
   using table = await createCommandTable(lost);
   using parallel = parallelOptions &&
     await startParallel({ ...parallelOptions, ...round?.options, detours: table?.path });
   await using docker = needsDocker ? await startDocker(parallel?.settings) : undefined;
-  const services = await startShared(wanted, plan?.others, parallel?.settings);
+  const opened = lost.detours.filter(({ from, isFree }) =>
+    isFree && (given.flags["own-network"] || plan?.furtherPorts.includes(from))
+  );
+  const published = wanted.map((service) => withOpenPorts(service, opened));
+  const services = await startShared(published, plan?.others, parallel?.settings);
   lastLines.push(...plan?.missing ?? [], ...services.missing ?? [], ...lost.warnings);
   try {
     await using clock = time &&
@@ -393,14 +407,22 @@ async function runServices(
         detours,
       },
       docker?.folder,
-      given.flags["own-clients"],
+      lost.ownClients,
     );
     const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
     const preload = (parallel ?? table)?.preload;
+    preload?.tellDeno({ clients: clients.scripts });
     const wholeEnv = { ...globalThis.process.env, ...env };
-    const argv = preload?.commandFor(child, wholeEnv) ?? child;
+    const argv = preload?.commandFor(deno?.child ?? child, wholeEnv) ?? child;
     parallel?.warnOfUnforked(lineOf(child));
-    const code = await runChild(argv, { ...env, ...preload?.variablesFor(wholeEnv, argv) }, docker);
+    await using _relay = await parallel?.serveDeno(deno!, detours);
+    const loading = preload?.variablesFor(wholeEnv, argv);
+    const sparesDeno = detours.every(({ isFree }) => isFree) && onlyCompiles(child);
+    const code = await runChild(argv, {
+      ...env,
+      ...loading && sparesDeno ? preload!.hideFromDeno(loading) : loading,
+      ...parallel && { DENO_JOBS: String(parallel.settings.workers) },
+    }, docker);
 
     const ending = {
       hasFailed: code !== 0 && !isInterruption(code),
@@ -412,6 +434,9 @@ async function runServices(
       for (const line of await adviseAfterFailure(plan, running, { own, child })) {
         console.error(line);
       }
+      for (const port of table?.followedFreePorts() ?? []) console.error(describeFollowed(port));
+      const ports = Object.values(services.servers).map(({ port }) => port);
+      for (const line of advisePermissions({ own, child }, ports)) console.error(line);
       const canBeReal = !wantsInstalled() && !time && !globalThis.process.env[PIPES_VARIABLE];
       lastLines.unshift(
         ...adviseLogins(refusals.notes(), wanted),
@@ -443,6 +468,10 @@ export const COMMANDS: Command<void> = command<void, Options>({
       "Keep your value of this variable, in place of the job's or a service's.",
     "--allow-port <port>...": "Let the tests reach another program that has a service's port.",
     "--own-clients": "Prefer our psql, pg_dump and redis-cli, which are redirected like Node.js.",
+    "--tests-read-env":
+      "Run beside your own servers, since the tests take their addresses from our variables.",
+    "--own-network":
+      "On Linux: run in a network of its own, without the internet, on the services' usual ports.",
     "--docker": "Stand in for Docker: docker, docker compose and Testcontainers use our servers.",
     "--parallel[=N]": "Run test files in N workers (one for each core), each with its own forks.",
     "--isolate <unit>":
@@ -477,6 +506,7 @@ An option without the name of a service, such as --password, applies to all name
 Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
 signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`,
   examples: [
+    "--parallel -- deno test -A",
     "--parallel -- npm test",
     "--parallel --reuse-workers -- npm test",
     "--parallel --reuse-workers=check -- npm test",

@@ -9,6 +9,9 @@ const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
 const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
 const DENO = ["run", "-A", "--no-check", `--import-map=${IMPORT_MAP}`];
 
+/** Our clients' source names these defaults, which other programs may have. No test dials them. */
+const UNUSED_PORTS = ["--allow-port", "6379", "--allow-port", "5432"];
+
 function spawnDeno(...args: string[]): Deno.ChildProcess {
   return new Deno.Command(Deno.execPath(), { args: [...DENO, ...args], stdout: "piped" }).spawn();
 }
@@ -25,7 +28,7 @@ ifAllowed.test("groundwork run gives the command its services, and returns its e
       Deno.exit(7);`,
   });
   const command = [Deno.execPath(), ...DENO, `${folder.path}/app.mjs`];
-  const services = ["postgres", "redis", "--migrations", folder.path];
+  const services = ["postgres", "redis", "--migrations", folder.path, ...UNUSED_PORTS];
   const { code, stdout } = await spawnDeno(ENTRY, "run", ...services, "--", ...command).output();
   assertEquals(code, 7);
   assertStringIncludes(new TextDecoder().decode(stdout), "Ada redis://127.0.0.1:");
@@ -83,7 +86,7 @@ ifAllowed.test("groundwork run starts its servers at a time, to which a reset re
       console.log(...await redis.command("TIME"));`,
   });
   const command = [Deno.execPath(), ...DENO, `${folder.path}/app.mjs`];
-  const time = ["--time", "2020-01-01", "--freeze-time"];
-  const { stdout } = await spawnDeno(ENTRY, "run", "redis", ...time, "--", ...command).output();
+  const flags = ["--time", "2020-01-01", "--freeze-time", ...UNUSED_PORTS];
+  const { stdout } = await spawnDeno(ENTRY, "run", "redis", ...flags, "--", ...command).output();
   assertEquals(new TextDecoder().decode(stdout), "1577836805 0\n1577836800 0\n");
 });

@@ -196,7 +196,7 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
 
     // Under `run --parallel`, its workers need forks of these services too.
     const setup: typeof import("./_parallel_setup.ts") | undefined =
-      options.parallel || currentRun() ? await import(PARALLEL_SETUP.href) : undefined;
+      options.parallel || currentRun()?.settings ? await import(PARALLEL_SETUP.href) : undefined;
     const workers = typeof options.parallel === "number" ? options.parallel : undefined;
     const { isolate, reuseWorkers, fresh } = options;
     const parallel = setup?.joinRun({ workers, isolate, reuseWorkers, fresh });

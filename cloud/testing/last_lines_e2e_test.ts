@@ -44,12 +44,12 @@ test("a runner without forks is named once, before its tests", async () => {
     "node_modules/playwright/cli.js": 'console.error("Playwright runs");',
   };
   const playwright = "node node_modules/playwright/cli.js test";
-  const script = `deno() { :; }; npm() { :; }; echo Begun >&2
-    deno test --parallel; npm run unit; ${playwright}; ${playwright}`;
+  const script = `npm() { :; }; echo Begun >&2
+    npm run unit; ${playwright}; ${playwright}`;
   const { output } = await runProject({ options: "--parallel=2 redis", script, files });
   assertEquals(
     output.match(/(?<=^groundwork: ).*(?= gets no forks)|^Begun|^Playwright runs/gm),
-    ["deno test", "bun test", "Begun", "Playwright", "Playwright runs", "Playwright runs"],
+    ["bun test", "Begun", "Playwright", "Playwright runs", "Playwright runs"],
     output,
   );
   assertNotMatch(output, /serially|lift|1 worker/);

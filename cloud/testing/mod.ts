@@ -44,7 +44,6 @@ export {
   type PostgresOptions,
   type RedisOptions,
   type S3Options,
-  type ServiceOptions,
   startBroker,
   startDenoKv,
   startElasticsearch,
@@ -55,6 +54,7 @@ export {
   startRedis,
   startS3,
 } from "./start.ts";
+export type { ServiceOptions } from "./start.ts";
 export type { RestartOptions, ServiceAlias, ServiceName, TestService } from "./test_service.ts";
 export { TestServiceError, type TestServiceErrorCode } from "../drivers/test_service_error.ts";
 

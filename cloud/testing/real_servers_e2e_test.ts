@@ -251,7 +251,9 @@ ifAllowed.test(
       }).catch(() => null);
 
       const command = ["node", "exec.cjs", "-r", "./ping.cjs", "ping.cjs", `${port}`];
-      const { stderr } = await run(["run", "redis", "--", ...command], {}, ENTRY, folder.path);
+      // The message names only one port, and this machine may have a Redis on the usual one.
+      const args = ["run", "redis", "--allow-port=6379", "--", ...command];
+      const { stderr } = await run(args, {}, ENTRY, folder.path);
       server.close();
       assertStringIncludes(stderr, `a module of --require from the program on port ${port}`);
       assertEquals(await received, null);

@@ -28,66 +28,40 @@ const JOBS = {
     b:
       services: { mail: { image: axllent/mailpit, ports: [1025] } }`,
 };
-const withDeadBranch = (client) => ({
-  ...COMPOSE,
-  "test.sh": `if [ -n "$RESET" ]; then ${client} -p TAKEN FLUSHALL; fi; node ping.cjs TAKEN`,
-});
 
 const CASES = {
-  "an installed client": {
-    files: COMPOSE,
-    given: "redis",
-    command: "redis-cli -p TAKEN PING",
-    advised: "redis --own-clients",
-  },
-  "a client in a branch that never runs": {
-    files: withDeadBranch("redis-cli"),
-    given: "redis",
-    command: "sh test.sh",
-    says: "even in a branch that never runs",
-    advised: "redis --own-clients",
-  },
-  "such a client that ours cannot replace": {
-    files: withDeadBranch("PATH=/opt/bin:$PATH redis-cli"),
-    given: "redis --redis-port 0",
-    command: "sh test.sh",
-    advised: "redis --redis-port TAKEN",
-    needsPort: true,
-  },
-  "a server of a kind that we lack": {
+  "a client that ours cannot replace, in a branch that never runs": {
     files: {
-      "compose.yaml":
-        'services: { a: { image: redis }, b: { image: mongo, ports: ["TAKEN:27017"] } }',
-      ".env": "MONGO_URL=mongodb://localhost:TAKEN",
+      ...COMPOSE,
+      "test.sh": 'if [ -n "$RESET" ]; then keydb-cli -p TAKEN; fi; node ping.cjs TAKEN',
     },
-    given: "--compose",
-    advised: "--compose --allow-port TAKEN",
+    given: "redis",
+    command: "sh test.sh",
+    says: "keydb-cli in test.sh connects to port",
+    advised: "redis --tests-read-env",
   },
   "a taken --port, with a password": {
     files: COMPOSE,
     given: "redis --port=TAKEN --password sesame",
     command: "node ping.cjs TAKEN",
-    advised: "redis --password PASSWORD",
+    advised: "redis --password PASSWORD --tests-read-env",
     reply: "NOAUTH",
   },
   "a taken --port, with an installed client": {
     files: COMPOSE,
     given: "redis --redis-port TAKEN",
     command: "redis-cli -p TAKEN PING",
-    advised: "redis --own-clients",
+    advised: "redis --tests-read-env",
   },
   "a taken --port, with an unknown program": {
     files: COMPOSE,
     given: "redis --port TAKEN",
     command: "xargs node ping.cjs TAKEN",
-    advised: "redis --port TAKEN",
-    needsPort: true,
+    advised: "redis --tests-read-env",
   },
   "a taken --port that is not a known one": {
     given: "redis --port TAKEN",
-    command: "node ping.cjs TAKEN",
-    advised: "redis --port TAKEN",
-    needsPort: true,
+    advised: "redis --tests-read-env",
   },
   "neither services nor drivers": { advised: "postgres redis" },
   "a missing env_file": {
@@ -138,13 +112,13 @@ for (const [name, stop] of Object.entries(CASES)) {
     chmodSync(`${folder.path}/bin/redis-cli`, 0o700);
 
     const { code, stderr } = await runLine(fill(`${given} -- ${command}`), folder.path);
-    const lines = [...stderr.matchAll(/^.* run (.* -- .*)$/gm)].map(([, line]) => line);
+    // The tests of decoys have the command for a network of its own, which not every system allows.
+    const lines = [...stderr.matchAll(/^.* run (.* -- .*)$/gm)].map(([, line]) => line)
+      .filter((line) => !line.includes("--own-network"));
     assertNotEquals(code, 0);
     assertEquals(lines, [fill(`${advised} -- ${command}`)], stderr);
     assertStringIncludes(stderr, says);
-    assertEquals(stderr.includes("once you have stopped"), stop.needsPort === true);
 
-    if (stop.needsPort) await server.close();
     const next = await runLine(lines[0], folder.path);
     assertEquals([next.code, next.stdout.trim(), visits], [0, reply, 0], next.stderr);
   });

@@ -96,6 +96,10 @@ const STEPS = {
   client: (kind) => kind === "redis" ? "redis-cli flushall" : "psql -w -h localhost -c ''",
   "client with a port": (kind, port) =>
     kind === "redis" ? `redis-cli -p ${port} flushall` : `psql -w ${urlOf(kind, port)} -c ''`,
+  "client by its path": (kind, port) =>
+    kind === "redis"
+      ? `/usr/bin/redis-cli -p ${port} flushall`
+      : `/usr/bin/psql -w ${urlOf(kind, port)} -c ''`,
   "client with a variable": (kind) =>
     kind === "redis" ? 'redis-cli -u "$REDIS_URL" flushall' : `psql -w "$DATABASE_URL" -c ''`,
 };

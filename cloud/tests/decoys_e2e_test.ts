@@ -14,6 +14,7 @@ import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
+import { drawRuntimeProject } from "./_test_runtime_projects.ts";
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 const RELEASES = ["GROUNDWORK_V0_3_0", "GROUNDWORK_V0_4_0"].map(setting).filter(Boolean);
@@ -77,14 +78,14 @@ const asking = (words) => workspaceOf({ test: `node client.mjs ${words}` });
 
 /** Each has a project, and the pattern of its output unless our server answers. */
 const CASES = {
-  "a client in a pretest script stops the run": [{
+  "a client in a pretest script is replaced by ours": [{
     files: {
       ...jobOf({ redis: 6_379 }),
       ...workspaceOf({ pretest: "redis-cli flushall", test: "node --test" }),
     },
     options: ["--parallel"],
     decoys: [6_379],
-  }, REFUSAL],
+  }, /^OK$/m],
   "a port of the source that was not chosen leads to ours": [{
     files: {
       ...TWO_SOURCES,
@@ -101,10 +102,12 @@ const CASES = {
     },
     decoys: [5_432, 6_379],
   }, /Cannot connect to port 6379: .* --allow-port 6379/],
-  "psql with an address before the tests stops the run": [{
+  "psql by its path, with an address, stops the run": [{
     files: {
       ...jobOf({ postgres: 5_432 }),
-      ...workspaceOf({ test: `psql ${urlOf("postgres", 5_432)} -f schema.sql && node --test` }),
+      ...workspaceOf({
+        test: `/usr/bin/psql ${urlOf("postgres", 5_432)} -f schema.sql && node --test`,
+      }),
       "schema.sql": "",
     },
     decoys: [5_432],
@@ -142,8 +145,8 @@ const CASES = {
     command: ["node", "client.mjs", "postgres", "5432"],
     decoys: [5_432],
   }],
-  "psql in a task of Turborepo stops the run": [{
-    files: workspaceOf({}, { test: "psql -w -h localhost -c ''" }),
+  "psql by its path in a task of Turborepo stops the run": [{
+    files: workspaceOf({}, { test: "/usr/bin/psql -w -h localhost -c ''" }),
     options: ["postgres"],
     command: ["turbo", "run", "test"],
     decoys: [5_432],
@@ -170,6 +173,14 @@ const CASES = {
     command: ["node", "--env-file=.env", "client.mjs", "postgres", "DATABASE_URL"],
     decoys: [5_432],
   }],
+  "a client that a test starts is ours, if the tests rely on a detour": [{
+    files: {
+      ...jobOf({ redis: 6_379 }),
+      "a.cjs": 'require("child_process").execSync("redis-cli ping", { stdio: "inherit" })',
+    },
+    command: ["node", "a.cjs"],
+    decoys: [6_379],
+  }, /^PONG$/m],
   "a port that could mean several servers is refused by name": [{
     files: {
       ...asking("redis 6379"),
@@ -178,6 +189,18 @@ const CASES = {
     decoys: [6_379],
   }, /Cannot connect to port 6379: it could mean cache or queue/],
 };
+
+for (const options of [[], ["--parallel=1"]]) {
+  CASES[`each published port listens, for any client: ${options}`] = [{
+    files: {
+      "compose.yaml": `services:
+        queue: { image: "rabbitmq:4-management", ports: ["5672:5672", "15672:15672"] }`,
+    },
+    options,
+    command: ["curl", "-su", "guest:guest", "http://localhost:15672/api/overview"],
+    decoys: [],
+  }, /"rabbitmq_version"/];
+}
 
 /** A child process asks at Redis's port before, while and after the test listens there. */
 const OWN_SERVER = `import { exec } from "node:child_process";
@@ -248,6 +271,46 @@ testInNamespaces(
     }
 
     for (const outcome of IS_SHORT_FORM ? [REFUSAL, /reach our .* answered/s] : []) {
+      assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
+    }
+  },
+);
+
+/** Checks the project of one seed, and the commands that a stop prints for it. */
+async function checkRuntimeProject() {
+  const project = drawRuntimeProject(Number(Deno.env.get(SEED)));
+  const run = async (...flags) => {
+    const options = [...project.options, ...flags];
+    const { output, visits } = await runBesideDecoys({ ...project, options });
+    const story = `${JSON.stringify(project.traits)} ${flags}\n${output}`;
+    assertEquals(visits, [], `A decoy was changed: ${story}`);
+    return story;
+  };
+
+  const story = await run();
+  Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), story);
+  if (project.mustRun) assertNotMatch(story, REFUSAL, `A safe run was stopped: ${story}`);
+  if (!REFUSAL.test(story)) return assertMatch(story, /answered/);
+
+  const flags = [...story.matchAll(/^ .* run .*?(--[\w-]+) -- /gm)].map(([, flag]) => flag);
+  assertEquals(flags, ["--tests-read-env", "--own-network"], story);
+  assertMatch(await run(flags[project.isSafe ? 0 : 1]), /answered/);
+}
+
+testInNamespaces(
+  "A drawn project of Deno or Python changes no decoy, and a command runs it (seeded)",
+  checkRuntimeProject,
+  undefined,
+  async (enter) => {
+    using folder = folderWith({});
+    const path = `${folder.path}/output`;
+    const outputs = [];
+    for (const seed of drawSeeds(SHORT_COUNT)) {
+      await enter({ [SEED]: `${seed}`, [OUTPUT_FILE]: path });
+      outputs.push(Deno.readTextFileSync(path));
+    }
+
+    for (const outcome of IS_SHORT_FORM ? [REFUSAL, /"deno".*answered/s] : []) {
       assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
     }
   },

@@ -198,3 +198,13 @@ testInNamespaces("The developer's table keeps its rows under `run --parallel`", 
   );
   assertMatch(stderr, /1 fork/);
 });
+
+// A program on Redis's usual port would get the preload's protection.
+testInNamespaces(
+  "A serial run without Node.js preloads nothing while the ports are free",
+  async () => {
+    const { code, output } = await runProject({ options: "redis", script: "env", files: {} });
+    assertEquals(code, 0, output);
+    assertNotMatch(output, /NODE_OPTIONS|groundwork-parallel/);
+  },
+);

@@ -5,12 +5,13 @@
  */
 import { type ByteString, splitLines } from "../_bytes.ts";
 import { mergeCommits, type MergeMessage } from "../diff/merge_trees.ts";
-import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
-import { Pathspec } from "../pathspec.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { FollowedFile } from "../history/followed_file.ts";
+import { runSteps } from "../history/steps.ts";
 import { subjectOf } from "../history/pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
@@ -47,14 +48,15 @@ export class CommitChanges {
   readonly #cli: Cli;
   readonly #diff: DiffOutput;
   readonly #options: ChangeOptions;
-  /** The path of the file that is followed, as it is at this point of history. */
-  #followed: ByteString | undefined;
+  readonly #followed: FollowedFile | undefined;
 
   constructor(cli: Cli, diff: DiffOutput, options: ChangeOptions) {
     this.#cli = cli;
     this.#diff = diff;
     this.#options = options;
-    this.#followed = options.follow;
+    this.#followed = options.follow === undefined
+      ? undefined
+      : new FollowedFile(cli.repo.objects, options.follow);
   }
 
   /** Returns the comparisons of a commit that have something to show. */
@@ -109,7 +111,14 @@ export class CommitChanges {
     const store = this.#cli.repo.objects;
     const d = this.#diff;
     const before = parent === undefined ? undefined : peelTo(store, parent, "tree");
-    if (this.#followed !== undefined) return d.process(this.#cli, this.#follow(before, tree));
+    if (this.#followed !== undefined) {
+      const thresholds = () => ({
+        minimumScore: d.renameScore,
+        limit: d.renameLimit ?? this.#cli.config.int("diff.renamelimit") ?? 1000,
+      });
+      return d.process(this.#cli, runSteps(this.#followed.changes(before, tree, thresholds)));
+    }
+
     const { pathspec } = this.#options;
     const pairs = diffTrees(store, before, tree, {
       recursive: d.recursive || !(this.#options.rawFull ?? false) || d.needsRecursion,
@@ -120,34 +129,6 @@ export class CommitChanges {
       ? diffTrees(store, before, tree, { unchanged: true }).filter((pair) => pair.status === "")
       : [];
     return d.process(this.#cli, pairs, unchanged);
-  }
-
-  /** A commit's change to the followed file. Older commits know the file by its old side's name. */
-  #follow(before: ObjectId | undefined, tree: ObjectId): DiffPair[] {
-    const path = this.#followed!;
-    const changes = diffTrees(this.#cli.repo.objects, before, tree, {
-      pathspec: new Pathspec([`:(literal)${path}`]),
-    })
-      .map((pair) =>
-        pair.status === "A" && pair.new.path === path ? this.#traced(pair, before, tree) : pair
-      );
-
-    this.#followed = changes.find((pair) => pair.new.path === path)?.old.path ?? path;
-    return changes;
-  }
-
-  /** An added file, paired with the file of the tree `before` that it most resembles, if any. */
-  #traced(added: DiffPair, before: ObjectId | undefined, tree: ObjectId): DiffPair {
-    const { repo: { objects }, config } = this.#cli;
-    const sources = diffTrees(objects, before, tree, { unchanged: true })
-      .sort((a, b) => Number(a.status === "") - Number(b.status === ""));
-
-    return detectRenames(objects, [added], {
-      copies: "harder",
-      sources,
-      minimumScore: this.#diff.renameScore,
-      limit: this.#diff.renameLimit ?? config.int("diff.renamelimit") ?? 1000,
-    })[0]!;
   }
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
@@ -34,7 +35,8 @@ function enterFolder(global: GlobalOptions, folder: ByteString): void {
 
   try {
     currentProcess().chdir(nativePath(folder || "."));
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     die(`Cannot enter the folder '${folder}'`);
   }
 }

@@ -145,6 +145,7 @@ ifAllowed.test("the usage of lfs is ours, also where the settings name git-lfs",
   await ourGitHere(directory.path, "init");
   await ourGitHere(directory.path, "config", "filter.lfs.process", "git-lfs filter-process");
 
-  const { out } = await ourGitHere(directory.path, "lfs", "--help");
+  const { code, out } = await ourGitHere(directory.path, "lfs", "--help");
+  assertEquals(code, 0);
   assertStringIncludes(out, "usage: git lfs (install | track");
 });

@@ -9,7 +9,7 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import { simplifyMerges } from "../history/history_simplification.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { mustPeel, peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import {
@@ -31,6 +31,7 @@ export function startingCommits(cli: Cli, revs: RevArguments): ObjectId[] {
   for (const { id } of revs.include) {
     const commit = peelTo(cli.repo.objects, id, "commit");
     if (commit !== undefined) out.push(commit);
+    else mustPeel(cli.repo.objects, id);
   }
   return out;
 }

@@ -26,7 +26,7 @@ function open(cli: Cli, { gitDir, path }: WorktreeInfo): Repository {
 function hasChanges(cli: Cli, worktree: WorktreeInfo): boolean {
   using repository = open(cli, worktree);
   const index = repository.readIndex();
-  const head = repository.head();
+  const head = repository.refs.id("HEAD");
   const tree = head === undefined ? undefined : commitLinks(repository.objects, head).tree;
   return diffTreeIndex(repository, tree, index, { cached: true }).length > 0 ||
     diffIndexWorktree(repository, index).length > 0 ||

@@ -94,7 +94,7 @@ function listBranches(cli: Cli, o: Options): void {
   const { repo } = cli;
   const remote = o.flag("remotes");
   const head = repo.headBranch();
-  const headId = repo.head();
+  const headId = repo.refs.id("HEAD");
   const columns = columnLayout(cli, "branch", o.every("column"));
   const verbose = o.count("verbose");
   if (verbose > 0) {

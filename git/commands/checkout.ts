@@ -73,7 +73,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
 
   if (!forFiles) {
     // Only `-b` leaves the files alone when there is no starting point.
-    const stays = o.given("b") || cli.repo.head() === undefined;
+    const stays = o.given("b") || cli.repo.refs.id("HEAD") === undefined;
     return switchBranch(cli, revision ?? (stays ? undefined : "HEAD"), request);
   }
   return await restorePaths(cli, o, paths, {

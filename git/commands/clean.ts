@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoriesAbove, listDirectory, stat } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
@@ -141,6 +142,7 @@ function isNestedRepository(full: ByteString): boolean {
   try {
     return readGitFile(`${full}.git`) !== undefined;
   } catch (error) {
+    throwIfDenial(error);
     // A file that leads to a repository which is gone is still one of Git's.
     return error instanceof GitError && error.code === "not_found";
   }

@@ -14,8 +14,8 @@ import {
 } from "../diff/tree_diff.ts";
 import { unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
-import { SHA1 } from "../objects/hash_algorithm.ts";
-import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
+import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
+import { MemoryObjectStore, mustPeel, type ObjectStore, peelTo } from "../objects/object_store.ts";
 import { MODE_FILE } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import {
@@ -97,7 +97,7 @@ function parseRequest(cli: Cli, args: ByteString[]): Request {
   const operands = operandsOf(cli, revs, flags.includes("--merge-base")).map((operand) => ({
     ...operand,
     id: peelTo(store, operand.id, "tree") ?? peelTo(store, operand.id, "blob") ??
-      die(`Cannot read the object ${operand.id}`),
+      unreadable(store, operand.id),
   }));
   const { paths } = revs;
   return {
@@ -337,4 +337,9 @@ function compareOutside(cli: Cli, args: ByteString[]): number {
   const text = d.show(cli, pairs, false);
   if (!d.quiet) cli.out(text);
   return (d.differs(cli, pairs) ? 1 : 0) | (d.check && d.problems ? 2 : 0);
+}
+
+function unreadable(store: ObjectStore, id: ObjectId): never {
+  mustPeel(store, id, true);
+  die(`Cannot read the object ${id}`);
 }

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ourGitHere, realGit } from "../tests/_test_support.ts";
 import { testWithGit } from "../tests/_test_workshop.ts";
 
@@ -19,6 +19,10 @@ testWithGit("`merge-file` obeys the last option for a style or a side", async ({
 
   for (const options of RIVALS) {
     const args = [`${root}/up`, ...`merge-file -p ${options} ours a theirs`.split(" ")];
-    assertEquals((await ourGitHere(...args)).out, (await realGit(...args)).out, options);
+    const [ours, theirs] = [await ourGitHere(...args), await realGit(...args)];
+    // The exit code is the number of conflicts.
+    assertEquals(theirs.code, theirs.out.includes("<<<<<<<") ? 1 : 0, theirs.err);
+    assertStringIncludes(theirs.out, "both");
+    assertEquals([ours.code, ours.out], [theirs.code, theirs.out], options);
   }
 });

@@ -8,6 +8,8 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import type { Command, Given } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
+import { messageOf } from "../../_internal/message_of.ts";
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { type Arrival, SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -16,9 +18,11 @@ import { onStopSignal } from "../../_internal/platform.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost, type HostAccess } from "../transport/host.ts";
+import { listHostedHooks } from "../transport/hosted_hooks.ts";
 import type { Cli } from "./cli.ts";
 
 const DEFAULT_PORT = 3000;
+const MAX_NAMED_HOOKS = 20;
 /** A push is one request: as large as the host's own limit on a body. */
 const MAX_BODY_BYTES = 2 ** 30;
 
@@ -29,6 +33,7 @@ const OPTIONS = {
   "--password-file <file>": "Require the password in this file, with any user name.",
   "--auth <file>": "Grant access by the rules in this file, in place of one password.",
   "--read-only": "Refuse pushes.",
+  "--no-hooks": "Run no hooks, and ignore the system's and the user's Git settings.",
 } as const;
 
 export const SERVE: Command<Cli, typeof OPTIONS> = {
@@ -36,7 +41,7 @@ export const SERVE: Command<Cli, typeof OPTIONS> = {
   options: OPTIONS,
   aliases: { root: "data" },
   details: `A push to a repository that is not there makes it, unless --read-only is given.
-A push runs the repository's hooks, such as pre-receive.
+A push runs the repository's hooks, such as pre-receive. They are listed at the start.
 
 Each line of the --auth file grants access; everything else is refused:
     <user> <password or token> read|write <repository pattern>...
@@ -63,9 +68,23 @@ function rulesOf(
   if (auth !== undefined) {
     return accessRules(decodeFileText(fromByteString(cli.readArgument(encodeText(auth)))).text);
   }
+  warnOfLiteralSecrets("the Git host", { password });
   const secrets = new Secrets(password);
   return ({ request }) =>
     secrets.authenticate(request.headers.get("authorization")) !== undefined || "challenge";
+}
+
+/** Names the hooks that pushes will run, since another host may have left them behind. */
+async function nameHooks(root: string, signal: AbortSignal): Promise<void> {
+  const paths = await listHostedHooks(root, signal).catch((error) => {
+    console.error(`Cannot list the hooks: ${messageOf(error)}`);
+    return [];
+  });
+  if (paths.length === 0) return;
+
+  const shown = paths.slice(0, MAX_NAMED_HOOKS);
+  if (paths.length > shown.length) shown.push(`and ${paths.length - shown.length} more`);
+  console.error(["Pushes run these hooks, unless you pass --no-hooks:", ...shown].join("\n  "));
 }
 
 async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<void> {
@@ -79,6 +98,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   );
   if (root === undefined) throw new UsageError("--data needs the folder of the repositories.");
   const readOnly = flags["read-only"];
+  const hooks = !flags["no-hooks"];
   const rules = rulesOf(cli, auth, password);
   const stopping = new AbortController();
   const handler = createGitHost({
@@ -87,7 +107,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     create: !readOnly,
     maxBodySize: MAX_BODY_BYTES,
     list: true,
-    hooks: true,
+    hooks,
     authorize: (access) => !(access.write && readOnly) && rules(access),
   });
   const guard = new SiteGuard({ hostname, hasSecret: password !== undefined });
@@ -126,6 +146,8 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
   }
   console.log(`Hosting ${root} on ${server.url}/`);
   console.log(`git clone ${server.url}/<repository>`);
+  const naming = hooks && !readOnly ? nameHooks(root, stopping.signal) : undefined;
   await server.finished;
   stopping.abort();
+  await naming;
 }

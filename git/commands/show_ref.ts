@@ -37,7 +37,7 @@ function matching({ repo }: Cli, o: Options): Selection {
     .flatMap((folder) => repo.refs.list(folder))
     .filter(({ name, broken }) => !broken && endings.some((end) => `/${name}`.endsWith(end)));
 
-  const head = o.flag("head") && repo.head();
+  const head = o.flag("head") && repo.refs.id("HEAD");
   if (head) refs.unshift({ name: "HEAD", id: head });
   return { refs, failure: refs.length === 0 ? new Exit(1) : undefined };
 }

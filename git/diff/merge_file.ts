@@ -8,8 +8,18 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { checkValue, oneOf } from "../../_internal/options.ts";
+import {
+  type ByteString,
+  concatBytes,
+  encodeText,
+  equalBytes,
+  fromByteString,
+  toByteString,
+} from "../_bytes.ts";
+import { GitError } from "../errors.ts";
 import { widenDoubtfulChanges } from "./_merge_doubts.ts";
+import { looksBinary } from "./diff_format.ts";
 import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
 import { bytesOfLines, Lines } from "./lines.ts";
 
@@ -21,6 +31,13 @@ import { bytesOfLines, Lines } from "./lines.ts";
 export interface MergeFileOptions extends LineDiffOptions {
   /** Labels behind the markers: ours, base, theirs. @default {none} */
   labels?: { ours?: ByteString; base?: ByteString; theirs?: ByteString };
+  /**
+   * Whether the labels are text, such as people's names, to be written as UTF-8. Otherwise they are
+   * byte strings.
+   *
+   * @default {true only if a label has a character that a byte string cannot have}
+   */
+  textLabels?: boolean;
   /** Markers. Default `merge`. */
   style?: "merge" | "diff3" | "zdiff3";
   /** Resolve conflicts by taking one side or both. @default {conflicts are marked} */
@@ -57,6 +74,7 @@ export interface MergeFileResult {
 }
 
 type Version = "base" | "ours" | "theirs";
+type Labels = NonNullable<MergeFileOptions["labels"]>;
 type Texts = Readonly<Record<Version, Lines>>;
 
 /** Lines from `start` up to `end`. */
@@ -80,11 +98,24 @@ const AGREEMENT_OF_LEVEL = {
   "zealous": "lines",
   "zealous-alnum": "text",
 } as const;
+const CHOICES = {
+  agreement: oneOf("none", "changes", "lines", "text"),
+  favor: oneOf("ours", "theirs", "union"),
+  level: oneOf("minimal", "eager", "zealous", "zealous-alnum"),
+  style: oneOf("merge", "diff3", "zdiff3"),
+} as const;
+const POLICY = { error: (message: string) => new GitError("usage", message) };
+const BEYOND_BYTES = /[\u0100-\uffff]/;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
 /**
  * Merges `ours` and `theirs`, which both come from `base`.
+ *
+ * A file with a NUL in its first 8,000 bytes is binary, and is taken whole. If both sides have changed
+ * it, each in its own way, the result is `ours` with one conflict, unless `favor` names a side.
+ *
+ * @throws {GitError} With the code `usage` if a version is not bytes, or an option has an unknown value.
  *
  * @example
  * ```ts
@@ -104,6 +135,9 @@ export function mergeFile(
   theirs: Uint8Array,
   options: MergeFileOptions = {},
 ): MergeFileResult {
+  checkArguments({ base, ours, theirs }, options);
+  if ([base, ours, theirs].some(looksBinary)) return mergeWhole(base, ours, theirs, options);
+
   const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
   const { level, agreement = level ? AGREEMENT_OF_LEVEL[level] : "lines" } = options;
   // Indentation differs between the sides, and could put the same change at two places.
@@ -121,7 +155,37 @@ export function mergeFile(
   const chunks = agreement === "none" ? coarse : redraw(coarse, texts, rules);
 
   const conflicts = options.favor ? 0 : chunks.filter(({ winner }) => winner === "conflict").length;
-  return { data: render(chunks, texts, options), conflicts };
+  return { data: render(chunks, texts, { ...options, labels: byteLabels(options) }), conflicts };
+}
+
+function checkArguments(versions: Record<Version, Uint8Array>, options: MergeFileOptions): void {
+  for (const [name, data] of Object.entries(versions)) {
+    checkValue("mergeFile()", name, data, "bytes", POLICY);
+  }
+  for (const [name, rule] of Object.entries(CHOICES)) {
+    const value = options[name as keyof typeof CHOICES];
+    if (value) checkValue("mergeFile()", name, value, rule, POLICY);
+  }
+}
+
+/** Merges a file that has no lines. */
+function mergeWhole(
+  base: Uint8Array,
+  ours: Uint8Array,
+  theirs: Uint8Array,
+  { favor }: MergeFileOptions,
+): MergeFileResult {
+  if (equalBytes(base, theirs) || equalBytes(ours, theirs)) return { data: ours, conflicts: 0 };
+  if (equalBytes(base, ours) || favor === "theirs") return { data: theirs, conflicts: 0 };
+  return { data: ours, conflicts: favor === "ours" ? 0 : 1 };
+}
+
+function byteLabels({ labels, textLabels }: MergeFileOptions): Labels {
+  const given = Object.entries(labels ?? {}).filter(([, label]) => label !== undefined);
+  const isText = textLabels ?? given.some(([, label]) => BEYOND_BYTES.test(label));
+  return Object.fromEntries(
+    given.map(([side, label]) => [side, isText ? encodeText(String(label)) : label]),
+  );
 }
 
 /** One side's changes, read from the top. */

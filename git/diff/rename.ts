@@ -7,6 +7,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { runSteps, type Steps } from "../history/steps.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import { isFileMode, isTreeMode } from "../objects/objects.ts";
 import { SimilarityIndex } from "./similarity.ts";
@@ -89,7 +90,16 @@ export function detectRenames(
   pairs: DiffPair[],
   options: RenameOptions = {},
 ): DiffPair[] {
-  const matches = findOrigins(store, pairs, options);
+  return runSteps(renameSteps(store, pairs, options));
+}
+
+/** {@linkcode detectRenames}, in steps of one file. */
+export function* renameSteps(
+  store: ObjectStore,
+  pairs: DiffPair[],
+  options: RenameOptions,
+): Steps<DiffPair[]> {
+  const matches = yield* originSteps(store, pairs, options, () => true);
 
   // The old half of a rewritten file is not gone while its new half still needs it.
   const stillThere = new Set(
@@ -125,6 +135,15 @@ export function findOrigins(
   options: RenameOptions,
   matters: (path: ByteString) => boolean = () => true,
 ): Map<DiffPair, Match> {
+  return runSteps(originSteps(store, pairs, options, matters));
+}
+
+function* originSteps(
+  store: ObjectStore,
+  pairs: readonly DiffPair[],
+  options: RenameOptions,
+  matters: (path: ByteString) => boolean,
+): Steps<Map<DiffPair, Match>> {
   const matching = new Matching(store, Boolean(options.copies));
   const search: Search = {
     ...options,
@@ -137,7 +156,7 @@ export function findOrigins(
   let pool = poolOf(store, pairs, options);
   for (const { bestScore, sift } of SIEVES) {
     if (pool.sources.length * pool.targets.length === 0) break;
-    if (bestScore >= Math.min(search.minimum, FULL_SCORE)) sift(pool, search);
+    if (bestScore >= Math.min(search.minimum, FULL_SCORE)) yield* sift(pool, search);
     pool = matching.leftOver(pool);
   }
   return matching.matches;
@@ -158,7 +177,7 @@ interface Search extends RenameOptions {
 }
 
 /** The ways to pair files, cheapest first. Each gets the files that those before it left over. */
-const SIEVES: readonly { bestScore: number; sift(pool: Pool, search: Search): void }[] = [
+const SIEVES: readonly { bestScore: number; sift(pool: Pool, search: Search): Steps<void> }[] = [
   { bestScore: FULL_SCORE, sift: (pool, { matching }) => matching.matchEqual(pool) },
   { bestScore: FULL_SCORE - 1, sift: siftNamesakes },
   { bestScore: FULL_SCORE - 1, sift: siftAll },
@@ -178,21 +197,25 @@ function poolOf(
   };
 }
 
-function siftNamesakes(pool: Pool, { matching, minimum, matters, isOneToOne }: Search): void {
+function* siftNamesakes(
+  pool: Pool,
+  { matching, minimum, matters, isOneToOne }: Search,
+): Steps<void> {
   for (const [source, target] of isOneToOne ? namesakes(pool.sources, pool.targets) : []) {
     if (matters(source)) {
-      matching.matchSimilar([source], [target], Math.max(minimum, NAMESAKE_SCORE));
+      yield* matching.matchSimilar([source], [target], Math.max(minimum, NAMESAKE_SCORE));
     }
   }
 }
 
-function siftAll({ sources, targets }: Pool, search: Search): void {
+function* siftAll({ sources, targets }: Pool, search: Search): Steps<void> {
   const { matching, minimum, matters, limit = DEFAULT_LIMIT, onLimit } = search;
   const wanted = sources.filter(matters);
   const budget = limit > 0 ? limit ** 2 : Infinity;
 
-  if (wanted.length * targets.length <= budget) matching.matchSimilar(wanted, targets, minimum);
-  else onLimit?.(Math.max(wanted.length, targets.length));
+  if (wanted.length * targets.length <= budget) {
+    yield* matching.matchSimilar(wanted, targets, minimum);
+  } else onLimit?.(Math.max(wanted.length, targets.length));
 }
 
 /**
@@ -266,7 +289,7 @@ class Matching {
     };
   }
 
-  matchEqual({ sources, targets }: Pool): void {
+  *matchEqual({ sources, targets }: Pool): Steps<void> {
     const contentKey = (file: DiffFile) =>
       `${isFileMode(file.mode) ? "" : file.mode} ${
         isTreeMode(file.mode) ? file.id : idOf(this.#store, file)
@@ -285,6 +308,7 @@ class Matching {
       { keyOf: byContent, candidates: this.#allowsCopies ? sources : [], reuses: true },
     ];
     for (const { keyOf, candidates, reuses } of rounds) {
+      yield;
       const free = candidates.filter((source) => reuses || !this.#used.has(source));
       const stacks = groupBy(free.reverse(), (source) => keyOf(source.old));
       for (const target of targets) {
@@ -296,9 +320,13 @@ class Matching {
     }
   }
 
-  matchSimilar(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): void {
+  *matchSimilar(
+    sources: readonly DiffPair[],
+    targets: readonly DiffPair[],
+    minimum: number,
+  ): Steps<void> {
     if (sources.length === 0) return;
-    const wishes = this.#propose(sources, targets, minimum);
+    const wishes = yield* this.#propose(sources, targets, minimum);
     const isRename = ({ source }: Match) => source.status === "D" && !this.#used.has(source);
     const renames = stableMatches(wishes.map((matches) => matches.filter(isRename)));
 
@@ -314,16 +342,27 @@ class Matching {
   }
 
   /** The best few sources of each target. */
-  #propose(sources: readonly DiffPair[], targets: readonly DiffPair[], minimum: number): Match[][] {
+  *#propose(
+    sources: readonly DiffPair[],
+    targets: readonly DiffPair[],
+    minimum: number,
+  ): Steps<Match[][]> {
     // A file whose size is out of reach of all on the other side is not even read.
-    const sourceSizes = sources.map((pair) => contentSize(this.#store, pair.old));
+    const sourceSizes: number[] = [];
+    for (const source of sources) {
+      sourceSizes.push(contentSize(this.#store, source.old));
+      yield;
+    }
     const targetSizes = targets.map((pair) => contentSize(this.#store, pair.new));
     const isInReach = (size: number, others: number[]) =>
       others.some((other) => Math.min(size, other) * FULL_SCORE >= Math.max(size, other) * minimum);
 
     const indexed = sources.filter((_, i) => isInReach(sourceSizes[i]!, targetSizes));
     const index = new SimilarityIndex();
-    for (const source of indexed) index.add(fileContent(this.#store, source.old));
+    for (const source of indexed) {
+      index.add(fileContent(this.#store, source.old));
+      yield;
+    }
 
     return targets.map((target, i) => {
       if (!isInReach(targetSizes[i]!, sourceSizes)) return [];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, toByteString, toHex } from "../_bytes.ts";
+import { type ByteString, commonLength, toByteString, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
 import { hashBigFile } from "../objects/big_file.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
@@ -80,6 +80,13 @@ export interface TreeDiffOptions {
   pathspec?: Pathspec | undefined;
   /** Also pair files that do not differ (for copies). @default {false} */
   unchanged?: boolean;
+  /**
+   * Stops once there are this many pairs.
+   *
+   * @default {no limit}
+   * @internal
+   */
+  maxPairs?: number;
 }
 
 /** Makes a pair and its status. */
@@ -124,6 +131,30 @@ function parseEntry(data: Uint8Array, start: number, rawSize: number): ParsedEnt
 }
 
 /**
+ * The size of the entries from `i` and `j` on that are the same to the byte. In a large folder,
+ * those are nearly all, so they are compared in blocks and not parsed.
+ */
+function sameEntriesSize(
+  left: Uint8Array,
+  i: number,
+  right: Uint8Array,
+  j: number,
+  rawSize: number,
+): number {
+  const sameBytes = commonLength(left, i, right, j);
+  const sameEnd = i + sameBytes;
+  if (sameEnd === left.length && j + sameBytes === right.length) return sameBytes;
+
+  for (let start = i;;) {
+    let nul = start;
+    while (nul < sameEnd && left[nul] !== 0) nul++;
+    const end = nul + 1 + rawSize;
+    if (end > sameEnd) return start - i;
+    start = end;
+  }
+}
+
+/**
  * Compares two trees (either may be `undefined`: empty). Throws `GitError` ("limit") for trees deeper
  * than 1024 directories.
  *
@@ -164,6 +195,7 @@ export function diffTrees(
   const out: DiffPair[] = [];
   const zero = store.algorithm.zero;
   const recursive = options.recursive ?? true;
+  const maxPairs = options.maxPairs ?? Infinity;
   const file = (path: ByteString, entry: TreeEntry | undefined): DiffFile =>
     entry === undefined
       ? { path, mode: 0, id: zero, idKnown: false }
@@ -215,22 +247,11 @@ export function diffTrees(
     const left = treeData(a), right = treeData(b);
     let i = 0, j = 0;
     let x: ParsedEntry | undefined, y: ParsedEntry | undefined;
-    for (;;) {
+    while (out.length < maxPairs) {
       if (options.unchanged !== true && x === undefined && y === undefined) {
-        // Entries that are the same to the byte need no more than that.
-        for (;;) {
-          const limit = Math.min(left.length - i, right.length - j);
-          let k = 0;
-          while (k < limit && left[i + k] === right[j + k] && left[i + k] !== 0) k++;
-          if (k >= limit || left[i + k] !== 0 || right[j + k] !== 0) break;
-          const end = k + 1 + rawSize;
-          if (end > limit) break;
-          k++;
-          while (k < end && left[i + k] === right[j + k]) k++;
-          if (k < end) break;
-          i += end;
-          j += end;
-        }
+        const sameBytes = sameEntriesSize(left, i, right, j, rawSize);
+        i += sameBytes;
+        j += sameBytes;
       }
       if (x === undefined && i < left.length) i = (x = parseEntry(left, i, rawSize)).end;
       if (y === undefined && j < right.length) j = (y = parseEntry(right, j, rawSize)).end;

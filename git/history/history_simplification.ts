@@ -5,15 +5,19 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import type { ByteString } from "../_bytes.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks, independentOf } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
+import type { PathFilter } from "./path_filter.ts";
+import type { Steps } from "./steps.ts";
 
 /** The walk that a {@linkcode PathLimit} is applied to. */
 export interface LimitedWalk {
   readonly pathspec: Pathspec;
+  readonly filter: PathFilter;
   readonly firstParent: boolean;
   readonly fullHistory: boolean;
   readonly keepMerges: boolean;
@@ -41,6 +45,7 @@ const NO_COMMIT = "";
 export class PathLimit {
   readonly #store: ObjectStore;
   readonly #walk: LimitedWalk;
+  readonly #roots: readonly ByteString[] | undefined;
   readonly #verdicts = new Map<ObjectId, Verdict>();
   /** A disjoint-set forest, in which each hidden commit is in the set of its stand-in. */
   readonly #forest = new Map<ObjectId, ObjectId>([[NO_COMMIT, NO_COMMIT]]);
@@ -48,6 +53,7 @@ export class PathLimit {
   constructor(store: ObjectStore, walk: LimitedWalk) {
     this.#store = store;
     this.#walk = walk;
+    this.#roots = walk.pathspec.roots;
   }
 
   verdict(id: ObjectId): Verdict {
@@ -60,19 +66,19 @@ export class PathLimit {
   }
 
   /** Returns the parents of a commit, each replaced by its nearest ancestor that is shown. */
-  rewrittenParents(id: ObjectId): ObjectId[] {
-    const standIns = this.verdict(id).parents.map((parent, index) =>
-      index > 0 && this.#walk.firstParent && !this.#walk.visits(parent)
-        ? parent
-        : this.#standIn(parent)
-    );
+  *rewrittenParents(id: ObjectId): Steps<ObjectId[]> {
+    const standIns: ObjectId[] = [];
+    for (const [index, parent] of this.verdict(id).parents.entries()) {
+      const isOffWalk = index > 0 && this.#walk.firstParent && !this.#walk.visits(parent);
+      standIns.push(isOffWalk ? parent : yield* this.#standIn(parent));
+    }
     return [...new Set(standIns)].filter((parent) => parent !== NO_COMMIT);
   }
 
   #judge(id: ObjectId): Verdict {
     const { firstParent, fullHistory, excludedTips, isExcluded } = this.#walk;
     const { parents } = commitLinks(this.#store, id);
-    if (parents.length === 0) return { changesPaths: !this.#isSame(id, undefined), parents };
+    if (parents.length <= 1) return { changesPaths: !this.#isSame(id, parents[0]), parents };
 
     const candidates = firstParent ? parents.slice(0, 1) : parents;
     const ways = candidates.filter((parent) => excludedTips.has(parent) || !isExcluded(parent, id));
@@ -95,17 +101,23 @@ export class PathLimit {
 
   #isSame(id: ObjectId, parent: ObjectId | undefined): boolean {
     const store = this.#store;
+    const { pathspec, filter } = this.#walk;
+    const { tree, parents } = commitLinks(store, id);
+    if (parent === parents[0] && this.#roots?.every((path) => filter.isUnchanged(id, path))) {
+      return true;
+    }
+
     const before = parent === undefined ? undefined : commitLinks(store, parent).tree;
-    const { pathspec } = this.#walk;
-    return diffTrees(store, before, commitLinks(store, id).tree, { pathspec }).length === 0;
+    return diffTrees(store, before, tree, { pathspec, maxPairs: 1 }).length === 0;
   }
 
   /** Finds the representative of a commit's set, with path halving. */
-  #standIn(member: ObjectId): ObjectId {
+  *#standIn(member: ObjectId): Steps<ObjectId> {
     let id = member;
     while (this.#link(id) !== id) {
       this.#forest.set(id, this.#link(this.#link(id)));
       id = this.#link(id);
+      yield;
     }
     return id;
   }

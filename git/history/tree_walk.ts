@@ -10,7 +10,7 @@
  */
 import { type ByteString, fromHex, hexInto, toByteString, toHex } from "../_bytes.ts";
 import { IdMap } from "../objects/id_map.ts";
-import { corrupt, GitError } from "../errors.ts";
+import { corrupt, GitError, MissingObjectError } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "../objects/hash_algorithm.ts";
 import type { GitObject } from "../objects/objects.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
@@ -349,10 +349,7 @@ export class TreeWalk {
       let i = 0;
       while (i < this.#rawSize && id[at + i] === this.#emptyTree[i]) i++;
       if (i === this.#rawSize) return NOTHING;
-      throw new GitError(
-        "not_found",
-        `Cannot read ${toHex(id, at, at + this.#rawSize)}: the object is missing or damaged`,
-      );
+      throw new MissingObjectError(toHex(id, at, at + this.#rawSize));
     }
     if (object.type !== "tree") {
       const name = toHex(id, at, at + this.#rawSize);

@@ -22,6 +22,8 @@ import {
 export interface FileEdit {
   readonly path: ByteString;
   readonly blob: ObjectId | undefined;
+  /** Without it, an executable file stays executable. */
+  readonly mode?: number | undefined;
 }
 
 function clash(path: ByteString, kind: "file" | "folder" | "submodule"): GitError {
@@ -58,22 +60,22 @@ function editFolder(
       entries.set(name, { name, mode: MODE_TREE, id: store.write("tree", formatTree(inner)) });
     } else if (blob === undefined) entries.delete(name);
     else if (direct !== undefined) {
-      const mode = old?.mode === MODE_EXECUTABLE ? MODE_EXECUTABLE : MODE_FILE;
-      entries.set(name, { name, mode, id: blob });
+      const kept = old?.mode === MODE_EXECUTABLE ? MODE_EXECUTABLE : MODE_FILE;
+      entries.set(name, { name, mode: direct.mode ?? kept, id: blob });
     }
   }
   return [...entries.values()];
 }
 
 /** Fails for a name or a content, such as that of `.gitmodules`, that `fsck` has a problem with. */
-function refuseUnsound(store: ObjectStore, { path, blob }: FileEdit): void {
+function refuseUnsound(store: ObjectStore, { path, blob, mode = MODE_FILE }: FileEdit): void {
   if (blob === undefined) return;
 
   const checker = new ObjectChecker(store.algorithm);
   const problems = path.split("/").flatMap((name, at, { length }) => {
     const isFile = at === length - 1;
     const id = isFile ? blob : store.algorithm.emptyTree;
-    return checker.tree(formatTree([{ name, mode: isFile ? MODE_FILE : MODE_TREE, id }]));
+    return checker.tree(formatTree([{ name, mode: isFile ? mode : MODE_TREE, id }]));
   });
   const [ofContent] = checker.finish((id) => store.read(id));
   const problem = problems[0] ?? ofContent?.problem;

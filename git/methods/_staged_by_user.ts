@@ -4,7 +4,8 @@
  *
  * So the operation is repeated in memory. Its options are not recorded either, which makes each
  * repetition a guess. A path belongs to the operation only if it is staged exactly as a guess has
- * it, or if there is a record of its conflict. Everything else is the user's.
+ * it, or if there is a record of its conflict. Everything else is the user's: an edit of one of the
+ * operation's files if a likely guess changes that path, and otherwise unrelated work.
  *
  * @module
  */
@@ -28,9 +29,18 @@ import { diffTreeIndex } from "../worktree/status.ts";
 import { type Context, Exit } from "../verbs/context.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { readChange } from "../verbs/merging/merge_state.ts";
+import { mayBeStaged } from "./_staged_change.ts";
 
 /** A tree that the operation may have staged, and the conflicts that it would have had. */
 type Guess = Pick<MergeTreesResult, "tree" | "conflicts">;
+
+/** The paths whose staged change is neither the operation's, nor the resolution of its conflict. */
+export interface StagedByUser {
+  /** The paths that the operation has left alone. */
+  readonly unrelated: ReadonlySet<ByteString>;
+  /** The paths that the operation has changed too. Their content may still include its change. */
+  readonly edited: ReadonlySet<ByteString>;
+}
 
 /** The values of `-X` that are tried: each preferred side, with each way to compare files. */
 const STRATEGY_OPTIONS: readonly ByteString[][] = [
@@ -194,11 +204,24 @@ async function guessesOfPatch(context: Context, index: GitIndex): Promise<Guess[
   return hasMerged ? [guess] : [];
 }
 
-/** The paths whose staged change is neither the operation's, nor the resolution of its conflict. */
-export async function pathsStagedByUser(
+/** The paths that the operation has changed, by the guesses that the repository supports. */
+function changedPaths(
   context: Context,
   index: GitIndex,
-): Promise<Set<ByteString>> {
+  guesses: readonly Guess[],
+): Set<ByteString> {
+  const head = context.treeOf(context.repo.head());
+  const [recorded] = idsIn(context, "AUTO_MERGE");
+  const confirmed = guesses.filter(({ tree }) => tree === recorded);
+
+  const changes = (confirmed.length > 0 ? confirmed : guesses)
+    .map(({ tree }) => diffTrees(context.repo.objects, head, tree))
+    .filter((pairs) => mayBeStaged(index, pairs));
+  return new Set(changes.flat().map((pair) => pair.new.path));
+}
+
+/** Finds the user's staged changes. */
+export async function stagedByUser(context: Context, index: GitIndex): Promise<StagedByUser> {
   const differencesFrom = (tree: ObjectId) =>
     new Set(
       diffTreeIndex(context.repo, tree, index, { cached: true }).map((pair) => pair.new.path),
@@ -210,13 +233,21 @@ export async function pathsStagedByUser(
   const guesses = exists(context.gitPath("rebase-apply/applying"))
     ? await guessesOfPatch(context, index)
     : guessesOfMerge(context, index, paths);
+  const tried: Guess[] = [];
   for (const guess of paths.size > 0 ? guesses : []) {
+    tried.push(guess);
     const different = differencesFrom(guess.tree);
     for (const path of paths) if (!different.has(path)) paths.delete(path);
     for (const path of resolvedConflicts(index, guess)) paths.delete(path);
     if (paths.size === 0) break;
   }
 
-  for (const { path, intentToAdd } of index.entries) if (intentToAdd) paths.add(path);
-  return paths;
+  const changed = changedPaths(context, index, paths.size > 0 ? tried : []);
+  const edited = new Set([...paths].filter((path) => changed.has(path)));
+  for (const path of edited) paths.delete(path);
+
+  for (const { path, intentToAdd } of index.entries) {
+    if (intentToAdd && !edited.has(path)) paths.add(path);
+  }
+  return { unrelated: paths, edited };
 }

@@ -193,3 +193,8 @@ for (const format of ["files", "reftable"]) {
     await git.run(["fsck", "--strict"]);
   });
 }
+
+Deno.test("the `Parameters` of `commitFiles()` have contents, all of which have a length", () => {
+  const files: Parameters<Git["commitFiles"]>[1] = { a: "text", b: null };
+  assertEquals(Object.values(files).map((content) => content?.length), [4, undefined]);
+});

@@ -67,6 +67,15 @@ async function checkTransfer(method, { git, root, publish }) {
   assert(objects >= 3);
 }
 
+/** A branch that is checked out is written through the working tree, and any other directly. */
+async function checkTarget({ git }, method, revision) {
+  for (const branch of ["ahead", "main"]) {
+    const { head } = await git[method](revision, { branch, author: "Zoë <z@example.com>" });
+    const [{ id, author }] = await git.log(branch);
+    assertEquals([id, author.name, await git.status()], [head, "Zoë", []]);
+  }
+}
+
 async function checkDiff(method, { git }) {
   const changes = async (options) => {
     const patch = await new Response(await git[method](options)).text();
@@ -95,6 +104,26 @@ async function checkDiff(method, { git }) {
 
 /** Each name has a method, and then the options whose effects the case sees. */
 const CASES = {
+  async "commitEdit branch base author date allowEmpty sign"({ git }) {
+    const date = new Date(5000);
+    const options = { branch: "side", base: "main~", author: "Zoë <z@example.com>", date };
+    const { head } = await git.commitEdit("Same", {}, { ...options, allowEmpty: true });
+    const [{ id, author }] = await git.log("side");
+    assertEquals([id, author.name, author.date], [head, "Zoë", date]);
+
+    await git.setConfig("gpg.program", "false");
+    await refuses(git.commitEdit("Signed", { b: "" }, { ...options, sign: true }));
+  },
+  async findFile({ git }) {
+    assertEquals(await git.findFile("side", "a"), await git.readFile("side", "a"));
+  },
+  async "findTextFile keepByteOrderMark"({ git }) {
+    await save(git, "marked", "\ufeffx");
+    assertEquals(await git.findTextFile("HEAD", "marked"), "x");
+    assertEquals(await git.findTextFile("HEAD", "marked", { keepByteOrderMark: true }), "\ufeffx");
+  },
+  "merge branch author": (place) => checkTarget(place, "merge", "side"),
+  "revert branch author": (place) => checkTarget(place, "revert", "main"),
   "open config env hooks": (place) => checkInstance("open", place),
   "init config env hooks": (place) => checkInstance("init", place),
   "clone config env hooks": (place) => checkInstance("clone", place),
@@ -239,7 +268,7 @@ const CASES = {
     assertEquals(await short(git), "A  c\n");
     assertMatch(await git.run(["cat-file", "commit", "HEAD"]), /^gpgsig seal$/m);
   },
-  async "log limit paths since follow"(place) {
+  async "log limit paths since follow skip signal"(place) {
     const later = { ...env, GIT_COMMITTER_DATE: "2030-01-01T00:00:00Z" };
     const git = await OPENERS.open(place, { env: later });
     await git.run(["mv", "a", "é[1]"]);
@@ -253,6 +282,22 @@ const CASES = {
     assertEquals(await subjects(git, "HEAD", file), ["move", "two", "one"]);
     assertEquals(await subjects(git, "HEAD", { ...file, limit: 2 }), ["move", "two"]);
     assertEquals(await subjects(git, "HEAD", { ...file, since }), ["move"]);
+    assertEquals(await subjects(git, "HEAD", { ...file, skip: 2 }), ["one"]);
+    await assertRejects(() => git.log("HEAD", { signal: AbortSignal.abort() }), DOMException);
+  },
+  async "blame signal"({ git }) {
+    const [{ commit }] = await git.blame("HEAD", "a");
+    assertEquals(commit, await tip(git));
+    await assertRejects(
+      () => git.blame("HEAD", "a", { signal: AbortSignal.abort() }),
+      DOMException,
+    );
+  },
+  async "readFiles paths signal"({ git }) {
+    await save(git, "other", "text");
+    const files = await git.readFiles("HEAD", { paths: ["a"] });
+    assertEquals(files, new Map([["a", await git.readFile("HEAD", "a")]]));
+    await assertRejects(() => git.readFiles("HEAD", { signal: AbortSignal.abort() }), DOMException);
   },
   readFile: async ({ git }) => assertEquals(await git.readFile("side", "a"), latin1("one")),
   readTextFile: async ({ git }) => assertEquals(await git.readTextFile("side", "a"), "one"),
@@ -312,11 +357,20 @@ const CASES = {
     await git.continue();
     assertEquals(await subjects(git), ["both", "two", "one"]);
   },
-  async abort({ git }) {
+  async "abort keepWork"({ git }) {
     await git.merge("rival", { squash: true });
     await git.stage(["a"]);
     await git.abort();
     assertEquals(await short(git), "");
+
+    await git.merge("rival");
+    write(git, "notes", "mine");
+    await git.stage(["notes"]);
+    await git.abort({ keepWork: false });
+    assertEquals([await short(git), await git.readTextFile("groundwork/aborted", "notes")], [
+      "",
+      "mine",
+    ]);
   },
   async "rebase onto autostash"({ git }) {
     write(git, "a", "edit");

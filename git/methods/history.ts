@@ -9,7 +9,12 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
-import { walkCommits } from "../rev_list.ts";
+import { FollowedFile } from "../history/followed_file.ts";
+import { PathFilter } from "../history/path_filter.ts";
+import type { Steps } from "../history/steps.ts";
+import { commitLinks } from "../merge_base.ts";
+import { commitSteps, type WalkedCommit } from "../rev_list.ts";
+import { DiffOutput } from "../verbs/diff_output.ts";
 import type { Context } from "../verbs/context.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import { literal, nameOf } from "./names.ts";
@@ -39,6 +44,8 @@ export interface CommitSummary {
 export interface LoggedCommit extends CommitSummary {
   /** Its committer and commit date. */
   committer: { name: string; email: string; date: Date };
+  /** Under `follow`, the file's path in this commit, or the path that this commit deleted. */
+  path?: string;
 }
 
 /**
@@ -55,6 +62,10 @@ export interface GitLogOptions {
   since?: Date;
   /** Whether to follow the one file of `paths` through its renames. @default {false} */
   follow?: boolean;
+  /** The number of commits to leave out before the first, for paging. @default {0} */
+  skip?: number;
+  /** Stops the search. The call then rejects with the signal's reason. @default {none} */
+  signal?: AbortSignal;
 }
 
 function personOf(signature: ByteString): CommitSummary["author"] {
@@ -78,38 +89,81 @@ function secondsOf(date: Date): number {
   return Math.floor(date.getTime() / 1000);
 }
 
-/** Lists the commits of a revision or a range, without following renames. */
-export function listCommits(
-  context: Context,
-  revision: string,
-  { limit = Infinity, paths, since }: GitLogOptions,
-): ObjectId[] {
-  const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
-  const commitOf = (id: ObjectId) => context.tryCommit(id) ?? [];
-  const walk = walkCommits(context.repo.objects, {
-    include: include.flatMap(({ id }) => commitOf(id)),
-    exclude: exclude.flatMap(commitOf),
-    pathspec: paths && makePathspec(context, literal(paths)),
-    since: since && secondsOf(since),
-  });
-
-  const found: ObjectId[] = [];
-  for (const { id } of walk) {
-    if (found.length >= limit) break;
-    found.push(id);
-  }
-  return found;
+/** A commit of a log, before it is read. */
+interface Found {
+  readonly id: ObjectId;
+  readonly path?: ByteString;
 }
 
-/** The command that prints the ids of a file's commits, through its renames. */
-export function followCommand(
-  revision: string,
-  { limit = Infinity, paths, since }: GitLogOptions,
-): string[] {
-  if (paths?.length !== 1) throw misuse("log", '"follow" needs exactly one file in "paths"');
+/** Keeps the commits that change a file, under whichever name. Merges are left out, as in Git. */
+function* following(
+  context: Context,
+  commits: Iterable<WalkedCommit | undefined>,
+  newestPath: ByteString,
+): Generator<Found | undefined> {
+  const { repo: { objects }, config } = context;
+  const file = new FollowedFile(objects, newestPath);
+  const filter = yield* PathFilter.open(objects);
+  const showsRoot = config.bool("log.showroot", true);
+  const thresholds = () => ({ limit: config.int("diff.renamelimit") ?? 1000 });
+  // It drops the submodules that the settings ignore.
+  const diff = new DiffOutput();
 
-  const command = ["log", "--follow", "--format=%H", "--no-show-signature", "--encoding=UTF-8"];
-  if (limit < 2 ** 31) command.push(`--max-count=${Math.ceil(limit)}`);
-  if (since) command.push(`--max-age=${secondsOf(since)}`);
-  return [...command, nameOf(revision), "--", ...literal(paths)].map(decodeText);
+  for (const commit of commits) {
+    yield;
+    if (commit === undefined) continue;
+    const { id, parents } = commit;
+    if (parents.length > 1 || (parents.length === 0 && !showsRoot)) continue;
+
+    const { path } = file;
+    if (filter.isUnchanged(id, path)) continue;
+
+    const before = parents[0] && commitLinks(objects, parents[0]).tree;
+    const changes = yield* file.changes(before, commitLinks(objects, id).tree, thresholds);
+    if (diff.process(context, changes).length > 0) yield { id, path };
+  }
+}
+
+/** Checks the options of `Git.log()` that depend on each other. */
+export function checkLogOptions({ follow, paths }: GitLogOptions): void {
+  if (follow && paths?.length !== 1) {
+    throw misuse("log", '"follow" needs exactly one file in "paths"');
+  }
+}
+
+/** Lists the commits of a revision or a range. */
+export function* listCommits(
+  context: Context,
+  revision: string,
+  { limit = Infinity, skip = 0, paths, since, follow }: GitLogOptions,
+): Steps<LoggedCommit[]> {
+  if (revision === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
+
+  const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
+  const commitOf = (id: ObjectId) => context.tryCommit(id) ?? [];
+  const pathspec = paths && makePathspec(context, literal(paths));
+  const walk = commitSteps(context.repo.objects, {
+    include: include.flatMap(({ id }) => commitOf(id)),
+    exclude: exclude.flatMap(commitOf),
+    pathspec: follow ? undefined : pathspec,
+    since: since && secondsOf(since),
+  });
+  const matches: Iterable<Found | undefined> = follow
+    ? following(context, walk, pathspec!.selectors[0]!.rooted)
+    : walk;
+
+  const page: LoggedCommit[] = [];
+  if (limit === 0) return page;
+
+  let position = 0;
+  for (const found of matches) {
+    if (found !== undefined && position++ >= skip) {
+      const commit = summaryOf(context.repo, found.id);
+      if (found.path !== undefined) commit.path = decodeText(found.path);
+      page.push(commit);
+      if (page.length >= limit) break;
+    }
+    yield;
+  }
+  return page;
 }

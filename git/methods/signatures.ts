@@ -80,6 +80,11 @@ const CONTENT: CustomRule = {
   expected: "a string, a Uint8Array or null",
   test: (value) => value === null || typeof value === "string" || value instanceof Uint8Array,
 };
+const FILE_CHANGE = {
+  content: either("string", "bytes"),
+  type: oneOf("file", "executable", "symlink"),
+  renamedFrom: TEXT,
+} as const;
 const SETTING: CustomRule = {
   expected: "a string, a number, a boolean, an array of those, or undefined",
   test: (value) => value === undefined || [value].flat().every(isValue),
@@ -92,12 +97,25 @@ const DIFF: Signature = {
   exclusive: [["to", "staged"], ["commit", "from"], ["commit", "to"], ["commit", "staged"]],
 };
 const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: COUNT } };
+const TARGET = { branch: TEXT, author: TEXT } as const;
+const COMMIT_FILES: Signature = {
+  parameters: { message: TEXT, files: FILES },
+  options: {
+    branch: TEXT,
+    base: TEXT,
+    author: TEXT,
+    date: DATE,
+    allowEmpty: "boolean",
+    sign: "boolean",
+  },
+};
 const READ: Signature = { parameters: { revision: TEXT, path: TEXT } };
 
 /** The signatures, by the names of their methods. */
 export const SIGNATURES: Readonly<Record<string, Signature>> = {
-  abort: {},
+  abort: { options: { keepWork: "boolean" } },
   bisect: { parameters: { good: NAME, bad: NAME, isGood: "function" } },
+  blame: { ...READ, options: { signal: "signal" } },
   branch: {
     parameters: { name: NAME },
     options: { start: TEXT, delete: truthy, force: truthy },
@@ -134,17 +152,8 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
       sign: truthy,
     },
   },
-  commitFiles: {
-    parameters: { message: TEXT, files: FILES },
-    options: {
-      branch: TEXT,
-      base: TEXT,
-      author: TEXT,
-      date: DATE,
-      allowEmpty: "boolean",
-      sign: "boolean",
-    },
-  },
+  commitEdit: COMMIT_FILES,
+  commitFiles: COMMIT_FILES,
   continue: {},
   currentBranch: {},
   diff: DIFF,
@@ -153,6 +162,8 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     parameters: { remote: OPTIONAL_NAME },
     options: { prune: truthy, tags: truthy, depth: COUNT, ...TRANSFER },
   },
+  findFile: READ,
+  findTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
   getConfig: { parameters: { key: TEXT } },
   getConfigValues: { parameters: { key: TEXT } },
   init: {
@@ -165,11 +176,24 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   },
   log: {
     parameters: { revision: OPTIONAL_NAME },
-    options: { limit: COUNT, paths: PATHS, since: DATE, follow: "boolean" },
+    options: {
+      limit: COUNT,
+      paths: PATHS,
+      since: DATE,
+      follow: "boolean",
+      skip: COUNT,
+      signal: "signal",
+    },
   },
   merge: {
     parameters: { revision: NAME },
-    options: { message: TEXT, noFastForward: truthy, fastForwardOnly: truthy, squash: truthy },
+    options: {
+      message: TEXT,
+      noFastForward: truthy,
+      fastForwardOnly: truthy,
+      squash: truthy,
+      ...TARGET,
+    },
     exclusive: [["noFastForward", "fastForwardOnly"]],
   },
   open: { parameters: { directory: TEXT }, options: INSTANCE },
@@ -182,6 +206,10 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     options: { force: truthy, tags: truthy, setUpstream: truthy, ...TRANSFER },
   },
   readFile: READ,
+  readFiles: {
+    parameters: { revision: OPTIONAL_NAME },
+    options: { paths: PATHS, signal: "signal" },
+  },
   readTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
   rebase: { parameters: { upstream: NAME }, options: { onto: TEXT, autostash: truthy } },
   remove: { parameters: { paths: PATHS }, options: { cached: truthy, force: truthy } },
@@ -190,7 +218,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   },
   resolve: { parameters: { revision: NAME } },
   restore: { parameters: { paths: PATHS }, options: { source: TEXT } },
-  revert: PICK,
+  revert: { ...PICK, options: { ...PICK.options, ...TARGET } },
   run: { parameters: { args: WORDS, input: optional(either("string", "bytes")) } },
   runBytes: { parameters: { args: WORDS, input: optional("bytes") } },
   setConfig: { parameters: { key: TEXT, value: SETTING } },
@@ -227,6 +255,18 @@ function policyOf(
   return { error };
 }
 
+/** Checks a value of `files`: a content, or an object that sets at least one part of a change. */
+function checkFile(owner: string, name: string, value: unknown, policy: OptionPolicy): void {
+  const parts = value as Record<string, unknown> | null | undefined;
+  const isChange = Object.keys(FILE_CHANGE).some((key) => parts?.[key] != null);
+  const isUpdate = isChange && typeof value === "object";
+  // An object with only unknown keys is refused for those, so that a misspelling is named.
+  if (isUpdate || parts?.constructor === Object) {
+    checkOptions(`${owner}, ${name}`, parts!, FILE_CHANGE, policy);
+  }
+  if (!isUpdate) checkValue(owner, name, value, CONTENT, policy);
+}
+
 /**
  * Checks the arguments of a call, and returns its options, converted.
  *
@@ -251,7 +291,7 @@ export function checkCall<Options extends object>(
     const code = rule === NAME || rule === OPTIONAL_NAME ? "invalid" : "usage";
     checkValue(owner, name, args[position], rule, policyOf(method, code));
     for (const [path, content] of rule === FILES ? Object.entries(args[position] as object) : []) {
-      checkValue(owner, `${name}.${path}`, content, CONTENT, policyOf(method, code));
+      checkFile(owner, `${name}.${path}`, content, policyOf(method, code));
     }
   }
 

@@ -82,7 +82,10 @@ ifAllowed.test("`Git` says what to write", async () => {
     [() => git.push("origin", "main"), '["main"]'],
     [() => git.push("origin", { force: true }), "Write push(remote, refspecs, { force,"],
     [() => git.run("status"), '["status", "--short"]'],
-    [() => git.log({ limit: 1 }), "Write log(revision, { limit, paths, since, follow })"],
+    [
+      () => git.log({ limit: 1 }),
+      "Write log(revision, { limit, paths, since, follow, skip, signal })",
+    ],
     [() => git.log("HEAD", { follow: true }), "exactly one file"],
     [() => git.stage([]), "is empty"],
     [() => git.log("HEAD", { paths: [] }), "is empty"],

@@ -8,9 +8,9 @@ import { detectRenames } from "../diff/rename.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { flattenTree, peelTo, readTree } from "../objects/object_store.ts";
+import { flattenTree, readBlob, readTree } from "../objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, isTreeMode, MODE_EXECUTABLE } from "../objects/objects.ts";
-import { findInTree } from "../revision.ts";
+import { findInTree, relativeTo } from "../revision.ts";
 import { type Context, refuse } from "../verbs/context.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import { idOf, literal } from "./names.ts";
@@ -87,7 +87,7 @@ function typeOf(mode: number): ListedEntry["type"] {
 
 /** The commit or the tree that a revision leads to. */
 export function peeledId(context: Context, revision: string, type: "commit" | "tree"): ObjectId {
-  return peelTo(context.repo.objects, idOf(context, revision), type) ??
+  return context.peel(idOf(context, revision), type) ??
     refuse("invalid", `'${encodeText(revision)}' does not lead to a ${type}`);
 }
 
@@ -123,6 +123,17 @@ export function listTree(
     type: typeOf(mode),
     id,
   }));
+}
+
+/** Reads a file of a revision. A folder, a submodule and `HEAD` before the first commit have none. */
+export function findFile(context: Context, revision: string, path: string): Uint8Array | undefined {
+  const { repo } = context;
+  if (revision === "HEAD" && repo.head() === undefined) return undefined;
+
+  const name = relativeTo(encodeText(path), "");
+  const entry = findInTree(repo, peeledId(context, revision, "tree"), name);
+  if (entry === undefined || isTreeMode(entry.mode) || isGitlinkMode(entry.mode)) return undefined;
+  return new Uint8Array(readBlob(repo.objects, entry.id));
 }
 
 /** Lists the files that differ between two revisions, in Git's order. */

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
+import { mergeCommits } from "../diff/merge_trees.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { GitIndex, type IndexEntry, makeEntry, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -17,9 +18,17 @@ import {
   forgetOperations,
   readChange,
   removeSequence,
+  undoRecord,
   writeStateFiles,
 } from "../verbs/merging/merge_state.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import { resetTo } from "../verbs/reset.ts";
 import { switchTree } from "../worktree.ts";
+import { announceSavedWork, saveWork, stageAsOnDisk } from "./_saved_work.ts";
+import { isStagedAs, mayBeStaged } from "./_staged_change.ts";
+
+/** The record of a squash that must not be undone. It has no trees, and so reads as no change. */
+const GIVEN_UP = undoRecord("", "");
 
 /** The change that is still in progress. Git leaves our records behind, so they may be stale. */
 function lastChange(context: Context): Change | undefined {
@@ -34,19 +43,24 @@ function lastChange(context: Context): Change | undefined {
     .find((change) => change !== undefined && change.after === conflicted);
 }
 
-/** The paths that have had a conflict, or are still staged as the operation left them. */
-function pathsToUndo(
-  repo: Repository,
-  index: GitIndex,
-  { before, after }: Change,
-): Set<ByteString> {
-  const paths = new Set(unmergedPaths(index));
-  for (const { new: { path, mode, id } } of diffTrees(repo.objects, before, after)) {
-    const entry = index.get(path);
-    const isAsLeft = entry === undefined ? mode === 0 : entry.id === id && entry.mode === mode;
-    if (isAsLeft || index.resolveUndo.has(path)) paths.add(path);
+/** The paths that an operation has changed. */
+interface Affected {
+  /** The paths that have had a conflict, or are still staged as the operation left them. */
+  readonly own: ByteString[];
+  /** The paths at which the user has since staged something else. */
+  readonly edited: ByteString[];
+}
+
+function affectedPaths(repo: Repository, index: GitIndex, { before, after }: Change): Affected {
+  const pairs = diffTrees(repo.objects, before, after);
+  const own = new Set(unmergedPaths(index));
+  const edited: ByteString[] = [];
+  for (const { old, new: side } of pairs) {
+    const { path } = side;
+    if (isStagedAs(index, path, side) || index.resolveUndo.has(path)) own.add(path);
+    else if (!own.has(path) && !isStagedAs(index, path, old)) edited.push(path);
   }
-  return paths;
+  return { own: [...own], edited: mayBeStaged(index, pairs) ? edited : [] };
 }
 
 function treeOfEntries(repo: Repository, entries: IndexEntry[]): ObjectId {
@@ -91,13 +105,76 @@ export function keepResolvedSquash(context: Context): void {
   if (change === undefined || change.before === change.after) return;
 
   const { unmerged, resolveUndo } = context.repo.readIndex();
-  if (!unmerged && resolveUndo.size > 0) writeStateFiles(context, { AUTO_MERGE_SQUASH: undefined });
+  if (!unmerged && resolveUndo.size > 0) writeStateFiles(context, { AUTO_MERGE_SQUASH: GIVEN_UP });
 }
 
-function undo(context: Context, change: Change): void {
+/** The tree that the merge behind the present conflicts has staged, if it has left a record. */
+function conflictedTree(context: Context, index: GitIndex): ObjectId | undefined {
   const { repo } = context;
+  const tree = readTextIfAny(context.gitPath("AUTO_MERGE"))?.trim();
+  if (tree === undefined || !repo.objects.has(tree)) return undefined;
+
+  // `apply --3way` leaves an earlier record in place, whose files have no conflict markers.
+  const files = flattenTree(repo, tree);
+  const ours = index.entries.filter(({ path, stage }) =>
+    stage === 2 && index.stages(path).some((entry) => entry.stage === 3)
+  );
+  const isStale = ours.length > 0 && ours.every(({ path, id }) => files.get(path)?.id === id);
+  return isStale ? undefined : tree;
+}
+
+/** The change of a squash that has no record of ours, if some of it is still staged. */
+function repeatSquash(context: Context, index: GitIndex): Change | undefined {
+  const { repo } = context;
+  const head = repo.head();
+  const message = readTextIfAny(context.gitPath("SQUASH_MSG"));
+  const merged = message?.match(/^commit (?<id>[0-9a-f]{40,})$/m)?.groups?.id;
+  const isGivenUp = readTextIfAny(context.gitPath("AUTO_MERGE_SQUASH")) === GIVEN_UP;
+  if (head === undefined || merged === undefined || isGivenUp) return undefined;
+
+  const { tree } = mergeCommits(repo.objects, head, merged, mergeSettings(context));
+  const change = { before: context.treeOf(head), after: tree };
+  const { own, edited } = affectedPaths(repo, index, change);
+  return own.length + edited.length > 0 ? change : undefined;
+}
+
+/**
+ * Undoes what has left no record of ours: another program's squash, stash or `cherry-pick -n`, or
+ * the conflicts of `checkout -m` or `apply --3way`. Returns false if there is nothing of the kind.
+ */
+export function undoUnrecorded(context: Context): boolean {
+  const index = context.repo.readIndex();
+  if (!index.unmerged) {
+    const squash = repeatSquash(context, index);
+    if (squash === undefined) return false;
+    undo(context, squash);
+    finishAutostash(context, true);
+    return true;
+  }
+
+  // What was staged before the operation cannot be told from its changes, and goes with them.
+  const saved = saveWork(context);
+  const after = conflictedTree(context, index);
+  if (after === undefined) {
+    resetTo(context, "merge");
+    announceSavedWork(context, saved);
+  } else {
+    const isSquash = exists(context.gitPath("SQUASH_MSG"));
+    undo(context, { before: context.treeOf(context.repo.head()), after }, saved);
+    finishAutostash(context, isSquash);
+  }
+  return true;
+}
+
+/** Undoes a change. `saved` is the commit of the user's work, if that has been saved already. */
+function undo(context: Context, change: Change, saved?: ObjectId): void {
+  const { repo } = context;
+  const { own, edited } = affectedPaths(repo, repo.readIndex(), change);
+  if (edited.length > 0) saved ??= saveWork(context);
+
   repo.updateIndex((index) => {
-    const paths = pathsToUndo(repo, index, change);
+    stageAsOnDisk(context, index, edited);
+    const paths = new Set([...own, ...edited]);
     const wanted = [...flattenTree(repo, change.before)].filter(([path]) => paths.has(path))
       .map(([path, { mode, id }]) => makeEntry(path, mode, id));
 
@@ -111,4 +188,5 @@ function undo(context: Context, change: Change): void {
   });
 
   forgetOperations(context);
+  if (saved !== undefined) announceSavedWork(context, saved);
 }

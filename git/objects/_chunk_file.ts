@@ -8,6 +8,7 @@
 import { readU32 } from "../../_internal/bytes/big_endian.ts";
 import { ByteWriter, fromHex, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
+import { runSteps, type Steps } from "../history/steps.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import type { ByteSource } from "./pack_file.ts";
 import { seal } from "./pack_index.ts";
@@ -153,17 +154,23 @@ export function formatChunkFile(
   return seal(out, algorithm);
 }
 
-/** Throws unless the checksum at the end is that of the file. */
-export function verifyChecksum(source: ByteSource, algorithm: HashAlgorithm, what: string): void {
+/** Returns whether the checksum at the end is that of the file. */
+export function* hasRightChecksum(source: ByteSource, algorithm: HashAlgorithm): Steps<boolean> {
   const end = source.size - algorithm.rawSize;
-  if (end < 0) throw corrupt(`${what}: the file is cut short`);
   const hasher = algorithm.create(end);
   for (let at = 0; at < end;) {
     const part = source.read(at, Math.min(65_536, end - at));
     hasher.update(part);
     at += part.length;
+    yield;
   }
-  if (toHex(hasher.digest()) !== toHex(source.read(end, algorithm.rawSize))) {
+  return toHex(hasher.digest()) === toHex(source.read(end, algorithm.rawSize));
+}
+
+/** Throws unless the checksum at the end is that of the file. */
+export function verifyChecksum(source: ByteSource, algorithm: HashAlgorithm, what: string): void {
+  if (source.size < algorithm.rawSize) throw corrupt(`${what}: the file is cut short`);
+  if (!runSteps(hasRightChecksum(source, algorithm))) {
     throw corrupt(`${what}: the checksum is wrong`);
   }
 }

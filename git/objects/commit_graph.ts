@@ -4,7 +4,8 @@
  * of files in `objects/info/commit-graphs`.
  *
  * Chunks: `OIDF` fan-out, `OIDL` ids, `CDAT` tree, two parent positions, generation and time of each
- * commit, `EDGE` further parents, `GDA2`/`GDO2` corrected dates, `BASE` the files of a chain below.
+ * commit, `EDGE` further parents, `GDA2`/`GDO2` corrected dates, `BASE` the files of a chain below,
+ * `BIDX`/`BDAT` changed-path filters (see `changed_paths.ts`).
  *
  * @module
  */
@@ -15,11 +16,19 @@ import {
   type Chunk,
   formatChunkFile,
   formatFanout,
+  hasRightChecksum,
   IdTable,
   readChunkTable,
   verifyChecksum,
 } from "./_chunk_file.ts";
+import {
+  type FilterKey,
+  FilterTable,
+  type FilterVersion,
+  formatFilterChunks,
+} from "./changed_paths.ts";
 import { corrupt } from "../errors.ts";
+import type { Steps } from "../history/steps.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, MemorySource, WindowedFile } from "./pack_file.ts";
 
@@ -39,12 +48,25 @@ export interface GraphEntry {
   readonly generation: number;
 }
 
+/** The changed-path filters of a new graph. A commit may lack one. */
+export interface GraphFilters {
+  readonly version: FilterVersion;
+  readonly byCommit: ReadonlyMap<ObjectId, Uint8Array>;
+}
+
 const WHAT = "commit-graph";
 const NONE = 0x70000000;
 const MORE = 0x80000000;
 const MAX_GENERATION = 0x3fffffff;
 const MAX_PARENTS = 100_000;
 const MAX_CHAIN = 1_000;
+/** The most commits that are skipped at once, so that a walk can pause. */
+const MAX_SKIPPED = 1_024;
+
+/** Reads a commit's time: the low 34 bits of the 8 bytes that begin with its generation. */
+function timeAt(row: Uint8Array, at: number): number {
+  return (readU32(row, at) & 3) * 2 ** 32 + readU32(row, at + 4);
+}
 
 /** One file of the graph. */
 class Layer {
@@ -56,6 +78,9 @@ class Layer {
   readonly bases: number;
   /** Positions below belong to the layers under this one. */
   start = 0;
+  /** The filters, once they are loaded and found sound. */
+  filters: FilterTable | undefined;
+  readonly filterChunks: readonly [index: Chunk, data: Chunk] | undefined;
 
   constructor(source: ByteSource, algorithm: HashAlgorithm) {
     const head = source.read(0, 8);
@@ -81,6 +106,19 @@ class Layer {
     this.#data = data;
     this.#edges = chunks.get("EDGE");
     this.#algorithm = algorithm;
+
+    const filterIndex = chunks.get("BIDX");
+    const filterData = chunks.get("BDAT");
+    this.filterChunks = filterIndex && filterData && [filterIndex, filterData];
+  }
+
+  /** A lost bit in a filter would silently hide a commit, so the file's checksum must be right. */
+  *loadFilters(): Steps<void> {
+    if (this.filterChunks === undefined || this.filters !== undefined) return;
+    if (!(yield* hasRightChecksum(this.source, this.#algorithm))) return;
+
+    const [index, data] = this.filterChunks.map(({ at, size }) => this.source.read(at, size));
+    this.filters = FilterTable.parse(index!, data!, this.ids.count);
   }
 
   row(position: number): {
@@ -90,7 +128,7 @@ class Layer {
     generation: number;
   } {
     const raw = this.#algorithm.rawSize;
-    const row = this.source.read(this.#data.at + position * (raw + 16), raw + 16).slice();
+    const row = this.source.read(this.#data.at + position * (raw + 16), raw + 16);
     const parents: number[] = [];
     const first = readU32(row, raw), second = readU32(row, raw + 4);
     if (first !== NONE) {
@@ -98,13 +136,27 @@ class Layer {
       if (second >= MORE) this.#further(second - MORE, parents);
       else if (second !== NONE) parents.push(second);
     }
-    const high = readU32(row, raw + 8);
     return {
-      tree: toHex(row.subarray(0, raw)),
+      tree: toHex(row, 0, raw),
       parents,
-      time: (high & 3) * 2 ** 32 + readU32(row, raw + 12),
-      generation: high >>> 2,
+      time: timeAt(row, raw + 8),
+      generation: readU32(row, raw + 8) >>> 2,
     };
+  }
+
+  /** The position of a commit's parent, if it has exactly one and is not older than `since`; else -1. */
+  onlyParent(position: number, since: number): number {
+    const raw = this.#algorithm.rawSize;
+    const links = this.source.read(this.#data.at + position * (raw + 16) + raw, 16);
+    const parent = readU32(links, 0);
+    const hasOne = parent !== NONE && readU32(links, 4) === NONE;
+    return hasOne && timeAt(links, 8) >= since ? parent : -1;
+  }
+
+  /** Returns false only if a loaded filter shows that a commit leaves one of the paths alone. */
+  mayChange(position: number, keys: readonly FilterKey[]): boolean {
+    const { filters } = this;
+    return filters === undefined || keys.every((key) => filters.mayContain(position, key));
   }
 
   #further(at: number, into: number[]): void {
@@ -137,6 +189,8 @@ class Layer {
  */
 export class CommitGraph {
   readonly #layers: Layer[] = [];
+  /** The commit that was found last and its first parent, for which a walk asks next. */
+  readonly #recent = { id: "", position: -1, parentId: "", parentPosition: -1 };
 
   /** Opens the files of a graph, the lowest first. Throws `GitError` ("corrupt"). */
   constructor(sources: readonly ByteSource[], algorithm: HashAlgorithm) {
@@ -180,24 +234,103 @@ export class CommitGraph {
     return this.#layers.reduce((sum, layer) => sum + layer.ids.count, 0);
   }
 
-  #id(position: number): ObjectId {
+  #layerAt(position: number): Layer {
     for (let i = this.#layers.length - 1; i >= 0; i--) {
       const layer = this.#layers[i]!;
-      if (position >= layer.start) return layer.ids.id(position - layer.start);
+      if (position >= layer.start) return layer;
     }
     throw corrupt(`${WHAT}: position of a parent is out of range`);
   }
 
-  /** Returns the entry of a commit, or `undefined`. */
-  find(id: ObjectId): GraphEntry | undefined {
+  #id(position: number): ObjectId {
+    const layer = this.#layerAt(position);
+    return layer.ids.id(position - layer.start);
+  }
+
+  /** The position of a commit in the whole chain, or -1. */
+  #positionOf(id: ObjectId): number {
+    const recent = this.#recent;
+    if (id === recent.parentId) return recent.parentPosition;
+    if (id === recent.id) return recent.position;
+
     for (let i = this.#layers.length - 1; i >= 0; i--) {
       const layer = this.#layers[i]!;
       const position = layer.ids.find(id);
-      if (position < 0) continue;
-      const row = layer.row(position);
-      return { ...row, parents: row.parents.map((parent) => this.#id(parent)) };
+      if (position >= 0) return layer.start + position;
     }
-    return undefined;
+    return -1;
+  }
+
+  /** Returns the entry of a commit, or `undefined`. */
+  find(id: ObjectId): GraphEntry | undefined {
+    const position = this.#positionOf(id);
+    if (position < 0) return undefined;
+
+    const layer = this.#layerAt(position);
+    const row = layer.row(position - layer.start);
+    const parents = row.parents.map((parent) => this.#id(parent));
+
+    const recent = this.#recent;
+    recent.id = id;
+    recent.position = position;
+    recent.parentId = parents[0] ?? "";
+    recent.parentPosition = row.parents[0] ?? -1;
+    return { tree: row.tree, parents, time: row.time, generation: row.generation };
+  }
+
+  /** Whether any of its files has changed-path filters, sound or not. */
+  get hasFilters(): boolean {
+    return this.#layers.some((layer) => layer.filterChunks !== undefined);
+  }
+
+  /** Loads the changed-path filters, and returns whether there are any. Damaged ones are left out. */
+  *loadFilters(): Steps<boolean> {
+    for (const layer of this.#layers) yield* layer.loadFilters();
+    return this.filterVersion !== undefined;
+  }
+
+  /** The version of the newest filters that are loaded. */
+  get filterVersion(): FilterVersion | undefined {
+    return this.#layers.findLast((layer) => layer.filters !== undefined)?.filters?.version;
+  }
+
+  /** Returns false only if a loaded filter shows that a commit leaves one of the paths alone. */
+  mayChange(id: ObjectId, keys: readonly FilterKey[]): boolean {
+    const position = this.#positionOf(id);
+    if (position < 0) return true;
+
+    const layer = this.#layerAt(position);
+    return layer.mayChange(position - layer.start, keys);
+  }
+
+  /**
+   * Follows a line of history past the commits that change none of some paths, and returns the first
+   * other commit. It also stops at a merge, and before `since`. This takes no lookups of ids.
+   */
+  skipUnchanged(id: ObjectId, paths: readonly (readonly FilterKey[])[], since: number): ObjectId {
+    const start = this.#positionOf(id);
+    if (start < 0) return id;
+
+    let position = start;
+    for (let skipped = 0; skipped < MAX_SKIPPED; skipped++) {
+      const layer = this.#layerAt(position);
+      const row = position - layer.start;
+      if (row >= layer.ids.count || paths.some((keys) => layer.mayChange(row, keys))) break;
+
+      const parent = layer.onlyParent(row, since);
+      if (parent < 0) break;
+      position = parent;
+    }
+    return position === start ? id : this.#id(position);
+  }
+
+  /** Returns the loaded filter of a commit, if a new graph with filters of `version` can take it. */
+  reusableFilter(id: ObjectId, version: FilterVersion): Uint8Array | undefined {
+    const position = this.#positionOf(id);
+    if (position < 0) return undefined;
+
+    const { filters, start } = this.#layerAt(position);
+    return filters?.reusable(position - start, version);
   }
 
   /** Every commit. */
@@ -238,6 +371,7 @@ export class CommitGraph {
 export function formatCommitGraph(
   commits: ReadonlyMap<ObjectId, Omit<GraphEntry, "generation">>,
   algorithm: HashAlgorithm,
+  filters?: GraphFilters,
 ): Uint8Array {
   const ids = [...commits.keys()].sort();
   const position = new Map(ids.map((id, i) => [id, i]));
@@ -306,6 +440,10 @@ export function formatCommitGraph(
     ...(large.length > 0 ? [["GDO2", large.view()] as [string, Uint8Array]] : []),
     ...(edges.length > 0 ? [["EDGE", edges.view()] as [string, Uint8Array]] : []),
   ];
+  if (filters !== undefined) {
+    const inOrder = ids.map((id) => filters.byCommit.get(id) ?? new Uint8Array());
+    chunks.push(...formatFilterChunks(inOrder, filters.version));
+  }
   const header = new Uint8Array([
     0x43,
     0x47,

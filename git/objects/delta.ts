@@ -39,15 +39,37 @@ export function applyDelta(
   delta: Uint8Array,
   maxSize: number = 0x7fffffff,
 ): Uint8Array {
+  const { size, at } = checkDelta(base.length, delta, maxSize);
+  return new Spans(delta, at).join(base, size);
+}
+
+/** Calls `visit` with each range of the delta (an insert) or of its base. Throws as {@linkcode applyDelta} does. */
+export function forEachSpan(
+  baseSize: number,
+  delta: Uint8Array,
+  maxSize: number,
+  visit: SpanVisitor,
+): void {
+  new Spans(delta, checkDelta(baseSize, delta, maxSize).at).forEach(visit);
+}
+
+type SpanVisitor = (isInsert: boolean, start: number, length: number) => void;
+
+/** Returns the size of a delta's result, and where its spans start. */
+function checkDelta(
+  baseSize: number,
+  delta: Uint8Array,
+  maxSize: number,
+): { size: number; at: number } {
   const from = readDeltaSize(delta, 0);
   const to = readDeltaSize(delta, from.at);
   if (to.size > maxSize) throw corrupt(`delta result of ${to.size} bytes is over the limit`);
 
   // The delta is measured first, so one that lies about its size allocates nothing.
-  if (from.size !== base.length || new Spans(base, delta, to.at).measure() !== to.size) {
+  if (from.size !== baseSize || new Spans(delta, to.at).measure(baseSize) !== to.size) {
     throw corrupt("delta does not fit its base, or the size that it announces");
   }
-  return new Spans(base, delta, to.at).join(to.size);
+  return to;
 }
 
 /** Below this length, a loop is quicker than making a view to copy from. */
@@ -55,34 +77,40 @@ const SHORT_SPAN_BYTES = 32;
 
 /** Reads a delta as a sequence of spans, each a range of the base or of the delta itself. */
 class Spans {
-  readonly #base: Uint8Array;
   readonly #delta: Uint8Array;
   #at: number;
   #start = 0;
   #length = 0;
 
-  constructor(base: Uint8Array, delta: Uint8Array, at: number) {
-    this.#base = base;
+  constructor(delta: Uint8Array, at: number) {
     this.#delta = delta;
     this.#at = at;
   }
 
   /** The length of all spans together; -1 if one is empty, cut off or out of bounds. */
-  measure(): number {
+  measure(baseSize: number): number {
     let total = 0;
     while (this.#at < this.#delta.length) {
-      const source = this.#advance();
-      if (this.#length === 0 || this.#start + this.#length > source.length) return -1;
+      const sourceSize = this.#advance() ? this.#delta.length : baseSize;
+      if (this.#length === 0 || this.#start + this.#length > sourceSize) return -1;
       total += this.#length;
     }
     return this.#at === this.#delta.length ? total : -1;
   }
 
+  /** Visits spans that have been measured. */
+  forEach(visit: SpanVisitor): void {
+    while (this.#at < this.#delta.length) {
+      const isInsert = this.#advance();
+      visit(isInsert, this.#start, this.#length);
+    }
+  }
+
   /** Concatenates spans that have been measured. */
-  join(size: number): Uint8Array {
+  join(base: Uint8Array, size: number): Uint8Array {
     const out = new Uint8Array(size);
     for (let filled = 0; filled < size; filled += this.#length) {
-      const source = this.#advance();
+      const source = this.#advance() ? this.#delta : base;
       const start = this.#start;
       const length = this.#length;
       if (length >= SHORT_SPAN_BYTES) out.set(source.subarray(start, start + length), filled);
@@ -91,19 +119,19 @@ class Spans {
     return out;
   }
 
-  /** Moves to the next span, and returns the buffer that it lies in. */
-  #advance(): Uint8Array {
+  /** Moves to the next span, and returns whether it lies in the delta. */
+  #advance(): boolean {
     const head = this.#delta[this.#at++]!;
     if (head <= MAX_INSERT_BYTES) {
       this.#start = this.#at;
       this.#length = head;
       this.#at += head;
-      return this.#delta;
+      return true;
     }
 
     this.#start = this.#sparseNumber(head & 0b1111);
     this.#length = this.#sparseNumber((head >> 4) & 0b111) || 0x10000;
-    return this.#base;
+    return false;
   }
 
   /** Reads a little-endian number of which only the bytes in `mask` are stored. */

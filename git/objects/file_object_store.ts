@@ -9,6 +9,8 @@ import { systemClock } from "../../_internal/time.ts";
 import { zlib } from "../system/builtins.ts";
 import { type ByteString, fromByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
+  exists,
+  inFolder,
   isAbsolute,
   isDirectory,
   isMissing,
@@ -177,6 +179,8 @@ const MAX_HEADER = 64;
 const MAX_HEADER_SIZE = 32;
 /** A directory that was changed this long ago (ms) can be told by its time from a later state. */
 const SETTLED_MS = 2000;
+/** Each try that fails has lost a race to another repack. */
+const MAX_RACES = 100;
 /** How far headers of objects of unknown types may go. */
 const MAX_UNKNOWN_HEADER = 8192;
 
@@ -242,6 +246,12 @@ export class FileObjectStore implements ObjectStore {
   #packs: Pack[] | undefined;
   #lastPack: Pack | undefined;
   #stamps = "";
+  /** Whether a change of the packs since the last scan is sure to change the stamps. */
+  #isSettled = false;
+  /** Whether a pack of the last scan was gone when it was needed. */
+  #hasLostPack = false;
+  /** The damage of a pack that the last lookup had to pass over. */
+  #passedOver: GitError | undefined;
   #promisor: ((ids: readonly ObjectId[]) => boolean) | undefined;
 
   /** Opens an object directory; nothing is read until needed. */
@@ -272,7 +282,7 @@ export class FileObjectStore implements ObjectStore {
 
   #indexes: { file: MultiPackIndex; packs: (Pack | undefined)[] }[] | undefined;
 
-  /** The multi-pack-indexes of all directories; a damaged one is as good as none. */
+  /** The multi-pack-indexes of all directories; one that is damaged or just gone is as good as none. */
   #multiPackIndexes(): { file: MultiPackIndex; packs: (Pack | undefined)[] }[] {
     if (this.#indexes !== undefined) return this.#indexes;
     const packs = new Map(this.packs().map((pack) => [pack.path, pack]));
@@ -286,7 +296,7 @@ export class FileObjectStore implements ObjectStore {
         );
         out.push({ file, packs: named });
       } catch (error) {
-        if (!(error instanceof GitError)) throw error;
+        if (!(error instanceof GitError || isMissing(error))) throw error;
       }
     }
     return this.#indexes = out;
@@ -314,7 +324,7 @@ export class FileObjectStore implements ObjectStore {
       try {
         this.#graph = CommitGraph.open(directory, this.algorithm);
       } catch (error) {
-        if (!(error instanceof GitError)) throw error;
+        if (!(error instanceof GitError || isMissing(error))) throw error;
       }
       if (this.#graph !== undefined) break;
     }
@@ -332,29 +342,46 @@ export class FileObjectStore implements ObjectStore {
     this.#retained ??= [];
   }
 
+  /** The modification times of the folders of packs. */
+  #folderTimes(): number[] {
+    return this.directories().map((directory) => stat(`${directory}/pack`)?.mtime?.getTime() ?? 0);
+  }
+
+  /** The paths of the packs that have both their files, without the extension. */
+  #listPacks(): ByteString[] {
+    return this.directories().flatMap((directory) => {
+      const names = new Set(listDirectory(`${directory}/pack`).map((entry) => entry.name));
+      return [...names]
+        .filter((name) => name.endsWith(".idx") && names.has(`${name.slice(0, -4)}.pack`))
+        .map((name) => `${directory}/pack/${name.slice(0, -4)}`);
+    });
+  }
+
   #scan(): Pack[] {
     this.#closeIndexes();
+    const times = this.#folderTimes();
+    this.#stamps = times.join();
+    this.#isSettled = times.every(isSettled);
+    this.#hasLostPack = false;
+
     const known = new Map((this.#packs ?? []).map((pack) => [pack.path, pack]));
     const packs: Pack[] = [];
-    let stamps = "";
-    for (const directory of this.directories()) {
-      stamps += `${stat(`${directory}/pack`)?.mtime?.getTime() ?? 0};`;
-      const names = new Set(listDirectory(`${directory}/pack`).map((entry) => entry.name));
-      for (const name of names) {
-        if (!name.endsWith(".idx") || !names.has(`${name.slice(0, -4)}.pack`)) continue;
-        const path = `${directory}/pack/${name.slice(0, -4)}`;
-        const modified = stat(`${path}.pack`)?.mtime?.getTime();
-        if (modified === undefined) continue;
-        packs.push(known.get(path) ?? new Pack(path, modified, this.algorithm));
-        known.delete(path);
+    for (const path of this.#listPacks()) {
+      const modified = stat(`${path}.pack`)?.mtime?.getTime();
+      if (modified === undefined) {
+        // A dangling link is there, and stays.
+        this.#hasLostPack ||= !exists(`${path}.pack`);
+        continue;
       }
+      packs.push(known.get(path) ?? new Pack(path, modified, this.algorithm));
+      known.delete(path);
     }
+
     for (const gone of known.values()) {
       if (this.#retained === undefined) gone.close();
       else this.#retained.push(gone);
     }
     if (this.#lastPack !== undefined && !packs.includes(this.#lastPack)) this.#lastPack = undefined;
-    this.#stamps = stamps;
     packs.sort((a, b) => b.modified - a.modified);
     return this.#packs = packs;
   }
@@ -362,15 +389,70 @@ export class FileObjectStore implements ObjectStore {
   /** Looks for packs that came since. Returns whether anything changed. */
   refresh(): boolean {
     this.#directories = undefined;
-    if (this.#packs !== undefined) {
-      let stamps = "";
-      for (const directory of this.directories()) {
-        stamps += `${stat(`${directory}/pack`)?.mtime?.getTime() ?? 0};`;
-      }
-      if (stamps === this.#stamps) return false;
-    }
+    if (this.#isCurrent()) return false;
     this.#scan();
     return true;
+  }
+
+  #isCurrent(): boolean {
+    const times = this.#folderTimes();
+    if (this.#packs === undefined || times.join() !== this.#stamps) return false;
+    if (this.#isSettled) return true;
+
+    // Two changes in one tick of the file system's clock leave the same time.
+    const wasSettled = times.every(isSettled);
+    const known = new Set(this.#packs.map(({ path }) => path));
+    const listed = this.#listPacks();
+    const isSame = listed.length === known.size && listed.every((path) => known.has(path));
+    this.#isSettled = isSame && wasSettled && !this.#hasLostPack;
+    return isSame && !this.#hasLostPack;
+  }
+
+  /**
+   * Repeats a lookup until it succeeds, or has failed with the packs that are there afterwards. A
+   * repack publishes its pack before it deletes anything, so only then is the object absent.
+   */
+  #lookUp<Found>(look: () => Found | undefined): Found | undefined {
+    for (let races = 0; races < MAX_RACES; races++) {
+      const found = look();
+      if (found !== undefined || !this.refresh()) return found;
+    }
+    return undefined;
+  }
+
+  /** Like `#lookUp()`, but fails if the object may be in a damaged pack and is nowhere else. */
+  #lookUpOrFail<Found>(look: () => Found | undefined): Found | undefined {
+    const found = this.#lookUp(look);
+    if (found === undefined && this.#passedOver !== undefined) throw this.#passedOver;
+    return found;
+  }
+
+  /** Notes why a pack cannot be used: another process has deleted it, or it is damaged. */
+  #passOver(error: unknown): undefined {
+    if (isMissing(error)) this.#hasLostPack = true;
+    else if (error instanceof GitError && error.code === "corrupt") this.#passedOver = error;
+    else throw error;
+  }
+
+  /**
+   * The indexes of all packs, without those that are damaged.
+   *
+   * @internal
+   */
+  packIndexes(): PackIndex[] {
+    const open = () =>
+      this.packs().flatMap((pack) => {
+        try {
+          return pack.index;
+        } catch (error) {
+          return this.#passOver(error) ?? [];
+        }
+      });
+    const whole = this.#lookUp(() => {
+      const indexes = open();
+      return this.#hasLostPack ? undefined : indexes;
+    });
+    return whole ?? open();
   }
 
   /** A ring, which stays turned to the locator that answered last. */
@@ -378,6 +460,7 @@ export class FileObjectStore implements ObjectStore {
   #turn = 0;
 
   #findPacked(id: ObjectId): ReturnType<Locator> {
+    this.#passedOver = undefined;
     const ring = this.#locators ??= this.#makeLocators();
     for (let left = ring.length; left > 0; left--) {
       const found = ring[this.#turn]!(id);
@@ -396,22 +479,33 @@ export class FileObjectStore implements ObjectStore {
       ...single.map((pack): Locator => (id) => this.#findIn(pack, id)),
       ...indexes.map(({ file, packs }): Locator => (id) => {
         const found = file.find(id);
-        const pack = found && packs[found.pack];
-        return found && pack?.hold() ? { pack, offset: found.offset } : undefined;
+        if (found === undefined) return undefined;
+        const pack = packs[found.pack];
+        if (pack !== undefined && this.#opens(pack)) return { pack, offset: found.offset };
+
+        // The index names one pack for each object, but another may have a copy.
+        return packs.map((other) => other && this.#findIn(other, id)).find(Boolean);
       }),
     ];
+  }
+
+  /** Opens both files of a pack, so that they outlive a repack. */
+  #opens(pack: Pack): boolean {
+    try {
+      return pack.file !== undefined;
+    } catch (error) {
+      return this.#passOver(error) ?? false;
+    }
   }
 
   #findIn(pack: Pack, id: ObjectId): ReturnType<Locator> {
     try {
       const offset = pack.find(id);
-      if (offset < 0 || !pack.hold()) return undefined;
+      if (offset < 0 || !this.#opens(pack)) return undefined;
       this.#lastPack = pack;
       return { pack, offset };
     } catch (error) {
-      // Another process may have repacked.
-      if (isMissing(error)) return undefined;
-      throw error;
+      return this.#passOver(error);
     }
   }
 
@@ -507,17 +601,12 @@ export class FileObjectStore implements ObjectStore {
   }
 
   #readAny(id: ObjectId): GitObject | undefined {
-    const found = this.#readOnce(id);
-    if (found !== undefined) return found;
-    if (this.refresh()) {
-      const again = this.#readOnce(id);
-      if (again !== undefined) return again;
-    }
-    if (this.#askFor(id)) {
-      this.refresh();
-      return this.#readOnce(id);
-    }
-    return undefined;
+    const read = () => this.#readOnce(id);
+    const found = this.#lookUpOrFail(read);
+    if (found !== undefined || !this.#askFor(id)) return found;
+
+    this.refresh();
+    return this.#lookUpOrFail(read);
   }
 
   /** Says where objects that are nowhere can be had; `ask` returns whether it brought any. */
@@ -575,16 +664,29 @@ export class FileObjectStore implements ObjectStore {
     const head = this.#looseHead(id);
     if (head === undefined || head.size <= aboveBytes) return undefined;
     const { type, size } = head;
-    const pieces = function* (): Generator<Uint8Array> {
-      // Opened by whoever reads: a stream that nobody takes from holds nothing.
-      const file = new WindowedFile(head.path);
-      try {
-        yield* inflatePieces(file, 0, file.size, head.at, size);
-      } finally {
-        file.close();
-      }
-    };
-    return { type, size, pieces: verified(pieces(), type, size, id, algorithm) };
+    return { type, size, pieces: verified(this.#loosePieces(id, head), type, size, id, algorithm) };
+  }
+
+  *#loosePieces(
+    id: ObjectId,
+    { path, size, at }: { path: ByteString; size: number; at: number },
+  ): Generator<Uint8Array> {
+    // Opened by whoever reads: a stream that nobody takes from holds nothing.
+    let file: WindowedFile;
+    try {
+      file = new WindowedFile(path);
+    } catch (error) {
+      // It has been packed since.
+      const object = isMissing(error) ? this.#readAny(id) : undefined;
+      if (object === undefined) throw error;
+      return yield object.data;
+    }
+
+    try {
+      yield* inflatePieces(file, 0, file.size, at, size);
+    } finally {
+      file.close();
+    }
   }
 
   #looseHead(
@@ -657,10 +759,9 @@ export class FileObjectStore implements ObjectStore {
         return id;
       }
       const directory = `${this.directory}/${id.slice(0, 2)}`;
-      makeDirectories(directory);
-      publishFile(temp, `${directory}/${id.slice(2)}`);
+      inFolder(directory, () => publishFile(temp, `${directory}/${id.slice(2)}`));
       if (this.#options.fsync !== false) {
-        syncDirectory(directory);
+        syncIfAny(directory);
         syncDirectory(this.directory);
       }
       return id;
@@ -674,15 +775,16 @@ export class FileObjectStore implements ObjectStore {
   describe(id: ObjectId): { type: ObjectType; size: number } | undefined {
     if (id === this.algorithm.emptyTree) return { type: "tree", size: 0 };
     id = this.#replaced(id);
-    for (let attempt = 0; attempt < 2; attempt++) {
+    const found = this.#lookUpOrFail(() => {
       const packed = this.#findPacked(id);
       if (packed !== undefined) {
         return packed.pack.file.describe(packed.offset, this.#resolver(packed.pack));
       }
       const head = this.#looseHead(id);
-      if (head !== undefined) return { type: head.type, size: head.size };
-      if (!this.refresh()) break;
-    }
+      return head && { type: head.type, size: head.size };
+    });
+    if (found !== undefined) return found;
+
     if (this.#options.onMissing !== undefined || this.#promisor !== undefined) {
       const object = this.read(id);
       if (object !== undefined) return { type: object.type, size: object.data.length };
@@ -721,7 +823,7 @@ export class FileObjectStore implements ObjectStore {
 
   /** Whether it is there. */
   has(id: ObjectId): boolean {
-    return this.hasLocally(id) || (this.refresh() && this.hasLocally(id));
+    return this.#lookUp(() => this.hasLocally(id) || undefined) ?? false;
   }
 
   /** Whether it is in what was seen so far, without looking for new packs. */
@@ -771,8 +873,7 @@ export class FileObjectStore implements ObjectStore {
     } catch (error) {
       if (!isMissing(error)) throw permissionError(error, this.directory);
       try {
-        makeDirectories(directory);
-        file = open();
+        file = inFolder(directory, open);
       } catch (inner) {
         throw permissionError(inner, this.directory);
       }
@@ -791,7 +892,7 @@ export class FileObjectStore implements ObjectStore {
       throw error;
     }
     if (this.#options.fsync !== false) {
-      syncDirectory(directory);
+      syncIfAny(directory);
       if (made) syncDirectory(this.directory);
     }
   }
@@ -805,7 +906,7 @@ export class FileObjectStore implements ObjectStore {
     if (known !== undefined && known.modified === modified) return known.names;
     const names = listDirectory(path).map((entry) => entry.name);
     // A change right after a scan may leave the modification time unchanged.
-    if (systemClock.now() - modified > SETTLED_MS) this.#listings.set(path, { modified, names });
+    if (isSettled(modified)) this.#listings.set(path, { modified, names });
     return names;
   }
 
@@ -818,10 +919,17 @@ export class FileObjectStore implements ObjectStore {
 
   /** Ids that start with a prefix. */
   withPrefix(prefix: string, limit = 1000): ObjectId[] {
+    const found = this.#lookUp(() => {
+      const ids = this.#withPrefixOnce(prefix, limit);
+      return ids.length > 0 ? ids : undefined;
+    });
+    return found ?? [];
+  }
+
+  #withPrefixOnce(prefix: string, limit: number): ObjectId[] {
     const found = new Set<ObjectId>();
     const even = prefix.slice(0, prefix.length & ~1);
-    for (const pack of this.packs()) {
-      const index = pack.index;
+    for (const index of this.packIndexes()) {
       let at = index.lowerBound(fromHex(even.length >= 2 ? even : `${prefix}0`));
       for (; at < index.count && found.size < limit; at++) {
         const id = index.id(at);
@@ -857,6 +965,9 @@ export class FileObjectStore implements ObjectStore {
   /** Every id. */
   *ids(): Generator<ObjectId> {
     yield* this.looseIds();
+    // Loose objects that were packed meanwhile are in a pack that the last scan has not seen.
+    this.refresh();
+    this.packIndexes();
     for (const pack of this.packs()) {
       for (let at = 0; at < pack.index.count; at++) yield pack.index.id(at);
     }
@@ -876,6 +987,20 @@ export class FileObjectStore implements ObjectStore {
   /** Closes all packs. */
   [Symbol.dispose](): void {
     this.close();
+  }
+}
+
+/** Whether a folder with this modification time is sure to get another at its next change. */
+function isSettled(modifiedMs: number): boolean {
+  return systemClock.now() - modifiedMs > SETTLED_MS;
+}
+
+/** Flushes a folder of loose objects, unless a repack has taken its files and removed it. */
+function syncIfAny(directory: ByteString): void {
+  try {
+    syncDirectory(directory);
+  } catch (error) {
+    if (!isMissing(error)) throw error;
   }
 }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { GitError } from "../errors.ts";
+import { followingLinks, GitError, MissingObjectError } from "../errors.ts";
 import {
   type HashAlgorithm,
   hashObject,
@@ -107,12 +107,13 @@ export class MemoryObjectStore implements ObjectStore {
   }
 }
 
+/** The longest chain of tags that is followed. */
+const MAX_PEELS = 1000;
+
 /** Reads an object that must be there. Throws `GitError` ("not_found"). */
 export function mustRead(store: ObjectStore, id: ObjectId): GitObject {
   const object = store.read(id);
-  if (object === undefined) {
-    throw new GitError("not_found", `Cannot read ${id}: the object is missing or damaged`);
-  }
+  if (object === undefined) throw new MissingObjectError(id);
   return object;
 }
 
@@ -211,7 +212,7 @@ export function flattenTree(
   while (stack.length > 0) {
     const { id, base, depth } = stack.pop()!;
     checkTreeDepth(depth);
-    for (const entry of readTree(store, id)) {
+    for (const entry of followingLinks([tree], () => readTree(store, id))) {
       if (++read > MAX_TREE_FILES) {
         throw new GitError("limit", `tree has more than ${MAX_TREE_FILES} entries`);
       }
@@ -259,7 +260,7 @@ export function peelTo(
   id: ObjectId,
   type: ObjectType | "any",
 ): ObjectId | undefined {
-  for (let depth = 0; depth < 1000; depth++) {
+  for (let depth = 0; depth < MAX_PEELS; depth++) {
     const kind = store.describe(id)?.type;
     if (kind === undefined) return undefined;
     if (kind === type || (type === "any" && kind !== "tag")) return id;
@@ -268,4 +269,17 @@ export function peelTo(
     else return undefined;
   }
   return undefined;
+}
+
+/**
+ * Throws `GitError` ("not_found") if an object is missing, or one that it leads to as a tag, or with
+ * `needsTree` as a commit. {@linkcode peelTo} does not tell that from an object of another type.
+ */
+export function mustPeel(store: ObjectStore, start: ObjectId, needsTree = false): void {
+  for (let id: ObjectId | undefined = start, depth = 0; id && depth < MAX_PEELS; depth++) {
+    const type: ObjectType | undefined = store.describe(id)?.type;
+    if (type === undefined && id !== store.algorithm.emptyBlob) throw new MissingObjectError(id);
+    if (type === "tag") id = readTag(store, id).object;
+    else id = type === "commit" && needsTree ? readCommit(store, id).tree : undefined;
+  }
 }

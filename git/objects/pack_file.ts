@@ -14,9 +14,12 @@ import { applyDelta, deltaResultSize } from "./delta.ts";
 import { corrupt, GitError } from "../errors.ts";
 import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 import type { GitObject } from "./objects.ts";
+import { Patchwork } from "./_patchwork.ts";
 
 const WINDOW = 1 << 18;
 const MAX_WINDOWS = 128;
+/** The deltas of a tree from this size on are combined before any bytes are copied. */
+const LARGE_TREE_BYTES = 16_384;
 
 /** Type numbers in pack entries. */
 export const PACK_TYPES: readonly (ObjectType | undefined)[] = [
@@ -194,7 +197,7 @@ class BaseCache {
 
   #release(slot: number): void {
     this.#unlink(slot);
-    this.#size -= this.#objects[slot]!.data.length + SLOT_COST;
+    this.#size -= costOf(this.#objects[slot]!) + SLOT_COST;
     this.#objects[slot] = undefined;
     this.#owners[slot] = undefined;
     this.#free.push(slot);
@@ -211,14 +214,14 @@ class BaseCache {
   }
 
   set(owner: Map<number, number>, offset: number, object: GitObject): void {
-    if (object.data.length > this.#limit / 4 || owner.has(offset)) return;
+    if (costOf(object) > this.#limit / 4 || owner.has(offset)) return;
     const slot = this.#free.pop() ?? this.#objects.length;
     this.#objects[slot] = object;
     this.#offsets[slot] = offset;
     this.#owners[slot] = owner;
     this.#link(slot);
     owner.set(offset, slot);
-    this.#size += object.data.length + SLOT_COST;
+    this.#size += costOf(object) + SLOT_COST;
     while (this.#size > this.#limit) {
       const oldest = this.#previous[0]!;
       this.#owners[oldest]!.delete(this.#offsets[oldest]!);
@@ -231,6 +234,10 @@ class BaseCache {
     for (const slot of owner.values()) this.#release(slot);
     owner.clear();
   }
+}
+
+function costOf(object: GitObject): number {
+  return object instanceof Patchwork ? object.costBytes : object.data.length;
 }
 
 /** The overhead of a cache entry, in bytes. */
@@ -400,6 +407,13 @@ export class PackFile {
 
   /** Reads the object at an offset: deltas are applied one after another, however long the chain. */
   read(offset: number, resolve: BaseResolver): GitObject {
+    const object = this.#read(offset, resolve);
+    if (!(object instanceof Patchwork)) return object;
+
+    return { type: object.type, data: object.data };
+  }
+
+  #read(offset: number, resolve: BaseResolver): GitObject {
     const cached = baseCache.get(this.#cached, offset);
     if (cached !== undefined) return cached;
     // Deltas are inflated one at a time: together they may be far larger than the object.
@@ -430,11 +444,15 @@ export class PackFile {
       if (typeof base === "number") at = base;
       else object = base;
     }
-    let data = object.data;
     for (let i = chain.length - 1; i >= 0; i--) {
       const { at, header } = chain[i]!;
-      data = applyDelta(data, this.#inflate(header, undefined, true), MAX_OBJECT_SIZE);
-      object = { type: object.type, data };
+      const type: ObjectType = object.type;
+      if (type === "tree" && costOf(object) >= LARGE_TREE_BYTES && header.size < LARGE_TREE_BYTES) {
+        object = Patchwork.of(object, this.inflate(header), MAX_OBJECT_SIZE);
+      } else {
+        const delta = this.#inflate(header, undefined, true);
+        object = { type, data: applyDelta(object.data, delta, MAX_OBJECT_SIZE) };
+      }
       baseCache.set(this.#cached, at, object);
     }
     return object;

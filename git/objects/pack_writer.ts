@@ -24,7 +24,7 @@ import {
   writeAll,
   writeFileAtomically,
 } from "../_files.ts";
-import { corrupt, GitError } from "../errors.ts";
+import { corrupt, MissingObjectError } from "../errors.ts";
 import { deflatePieces } from "./_deflate.ts";
 import { DeltaIndex } from "./delta.ts";
 import { FileObjectStore, type Pack } from "./file_object_store.ts";
@@ -387,10 +387,7 @@ class PackPlan {
   #describe(store: ObjectStore, i: number): void {
     const info = store.describe(this.ids[i]!);
     if (info === undefined) {
-      throw new GitError(
-        "not_found",
-        `Cannot pack ${this.ids[i]}: the object is missing or damaged`,
-      );
+      throw new MissingObjectError(this.ids[i]!, "pack");
     }
     this.types[i] = packTypeNumber(info.type);
     this.sizes[i] = info.size;
@@ -469,7 +466,7 @@ class Version {
   get data(): Uint8Array {
     this.#data ??= this.#store.read(this.#id)?.data;
     if (this.#data !== undefined) return this.#data;
-    throw new GitError("not_found", `Cannot pack ${this.#id}: the object is missing or damaged`);
+    throw new MissingObjectError(this.#id, "pack");
   }
 
   get index(): DeltaIndex {
@@ -801,7 +798,7 @@ class EntryEncoder {
     const id = this.#plan.ids[i]!;
     const object = this.#store.read(id);
     if (object !== undefined) return object;
-    throw new GitError("not_found", `Cannot pack ${id}: the object is missing or damaged`);
+    throw new MissingObjectError(id, "pack");
   }
 }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, fromByteString } from "../_bytes.ts";
 import { directoryName, nativePath, publishFile, syncDirectory, writeAll } from "../_files.ts";
 import { GitError } from "../errors.ts";
@@ -79,6 +80,7 @@ export function writePackedRefs(path: ByteString, text: ByteString, fsync: boole
   try {
     file = Deno.openSync(nativePath(`${path}.new`), { write: true, createNew: true });
   } catch (error) {
+    throwIfDenial(error);
     throw new GitError("locked", `Cannot create ${path}.new: ${reason(error)}`);
   }
   try {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import {
   directoryName,
@@ -270,7 +271,8 @@ export class FileRefStore {
   exists(name: ByteString): boolean {
     try {
       return this.read(name) !== undefined;
-    } catch {
+    } catch (error) {
+      throwIfDenial(error);
       return true;
     }
   }
@@ -601,6 +603,7 @@ function appendToLogFile(path: ByteString, text: ByteString, retries = 2): void 
     }
     writeFile(path, text, { append: true });
   } catch (error) {
+    throwIfDenial(error);
     // A process that deletes a neighbouring ref may have tidied the new folder away.
     const lostFolder = error instanceof Deno.errors.NotFound;
     if (lostFolder && retries > 0) return appendToLogFile(path, text, retries - 1);

@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { ByteString } from "../_bytes.ts";
 import { exists, lstat, removeEmptyDirectories } from "../_files.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import { reason } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { cannotLock, planChanges, type RefChange } from "./ref_plan.ts";
@@ -30,7 +31,7 @@ function observe(store: FileRefStore, change: RefChange): Observed {
   // Overwriting or deleting a damaged ref without a comparison is the way to repair it.
   const isBlind = oldId === undefined && newId !== undefined;
   if (value instanceof GitError && links.length === 0 && !isBlind) {
-    throw cannotLock(name, `'${change.holder}' is damaged`);
+    throw cannotLock(name, `'${change.holder}' is damaged`, value);
   }
 
   if ((oldId ?? current) !== current) {
@@ -111,6 +112,7 @@ export class RefTransaction {
     try {
       this.#locks.set(name, this.#cleanup.use(store.lockRef(name)));
     } catch (error) {
+      throwIfDenial(error);
       throw cannotLock(name, reason(error), error);
     }
     this.#locks.get(name)!.prepare(id === undefined ? undefined : { kind: "id", id });
@@ -147,9 +149,14 @@ export class RefTransaction {
     const store = this.#store;
     const draft = `${store.commonDir}/packed-refs.new`;
     if (exists(draft)) throw new GitError("locked", `Cannot create ${draft}: it already exists`);
-    if (!names.some((name) => store.isPacked(name))) return [];
 
-    const lock = this.#cleanup.use(store.lockPacked());
+    // Without the lock, a concurrent `pack-refs` could pack a loose ref just before its file goes.
+    // A lock that does not come free is taken for a leftover, which matters only to packed refs.
+    const isPacked = () => names.some((name) => store.isPacked(name));
+    const lock = isPacked() ? store.lockPacked() : unlessFailing(() => store.lockPacked());
+    this.#cleanup.use(lock);
+    if (!isPacked()) return [];
+
     const dropNames = (packed: Map<ByteString, unknown>) => {
       for (const name of names) packed.delete(name);
       return true;

@@ -9,6 +9,7 @@ import {
   isAbsolute,
   isDirectory,
   joinPath,
+  listDirectory,
   normalisePath,
   readTextIfAny,
   realPath,
@@ -33,6 +34,14 @@ export function holdsRepository(
 ): boolean {
   const head = readRefText(`${path}/HEAD`, { followsLinks: false }) ?? "";
   return HEAD_TEXT.test(head) && requiredFolders(path, environment).every(isDirectory);
+}
+
+/** Whether a directory that is not taken for a repository has branches, and lacks only a sound `HEAD`. */
+export function hasLostHead(path: ByteString): boolean {
+  if (!requiredFolders(path, NO_ENVIRONMENT).every(isDirectory)) return false;
+  const shared = commonDirectory(path);
+  return stat(`${shared}/packed-refs`) !== undefined ||
+    listDirectory(`${shared}/refs/heads`).length > 0;
 }
 
 /** The common directory of a Git directory (`commondir` file). */

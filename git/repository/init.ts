@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isPermitted } from "../../_internal/permissions.ts";
 import type { ByteString } from "../_bytes.ts";
 import {
   absolutePath,
@@ -21,7 +22,6 @@ import {
   writeFile,
 } from "../_files.ts";
 import { commonDirectory, NO_ENVIRONMENT, readGitFile } from "./git_directory.ts";
-import { isPermitted } from "../_process.ts";
 import { isExecutable } from "../system/program.ts";
 import { Config, writeSettings } from "../config.ts";
 import { loadConfig, localValue } from "./config_files.ts";

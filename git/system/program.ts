@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { isPermitted } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, encodeText, shellQuote } from "../_bytes.ts";
 import { nativePath, stat, temporaryFile } from "../_files.ts";
-import { currentProcess, isPermitted } from "../_process.ts";
+import { currentProcess } from "../_process.ts";
 
 /** The POSIX shell: on Windows the one that comes with Git. */
 export function shellPath(): string {

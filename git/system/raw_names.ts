@@ -35,9 +35,7 @@ export function onRawName(
     const { code, stdout } = new Deno.Command("/bin/sh", { args }).outputSync();
     return code === 0 ? stdout : undefined;
   } catch (error) {
-    if (error instanceof Deno.errors.NotFound || (error as Error).name === "NotCapable") {
-      return undefined;
-    }
+    if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;
   } finally {
     if (file) Deno.removeSync(file);

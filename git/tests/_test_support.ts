@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { assertEquals, assertNotEquals } from "@std/assert";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { decodeText, encodeText } from "../_bytes.ts";
 import { runCommand } from "../commands/main.ts";
@@ -80,6 +81,21 @@ export async function ourGitHere(cwd: string, ...args: string[]): Promise<Ran> {
     input: new Uint8Array(),
   });
   return { code, out: decodeText(out), err: decodeText(err) };
+}
+
+/** Returns what a command has printed, and requires that it has succeeded. */
+export async function outputOf(running: Ran | Promise<Ran>): Promise<string> {
+  const { code, out, err } = await running;
+  assertEquals(code, 0, err);
+  return out;
+}
+
+/** Requires that Git succeeds and prints something, and that ours does the same. */
+export async function assertSameOutput(cwd: string, ...args: string[]): Promise<void> {
+  const ours = await outputOf(ourGitHere(cwd, ...args));
+  const theirs = await outputOf(realGit(cwd, ...args));
+  assertNotEquals(theirs, "", `\`git ${args.join(" ")}\` has printed nothing`);
+  assertEquals(ours, theirs, args.join(" "));
 }
 
 /**

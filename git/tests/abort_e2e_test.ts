@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { Git } from "../git.ts";
 import { env } from "../methods/_test_repositories.ts";
 import { testWithGit } from "./_test_workshop.ts";
@@ -36,13 +37,12 @@ testWithGit("`Git.abort()` keeps work that follows an abandoned squash", async (
   assertEquals(await sh(STATUS), "A  c\nA  k");
 });
 
-testWithGit("`Git.abort()` leaves the conflicts of `checkout -m`", async ({ root, sh }) => {
-  const before = await sh(`${BRANCHES}; echo edit > a; git checkout -qm rival; cat a`);
-  const git = await Git.open(`${root}/up`, { env });
+testWithGit("`Git.abort()` saves the edit that `checkout -m` has carried", async ({ root, sh }) => {
+  await sh(`${BRANCHES}; printf 'edit\\0' > a; git checkout -qm rival`);
 
-  await sh("! git -C up merge --abort");
-  await assertRejects(() => git.abort(), Error, "in progress");
-  assertEquals(await sh("cat up/a"), before);
+  await (await Git.open(`${root}/up`, { env })).abort();
+  assertEquals(await sh(`${STATUS}; cat up/a`), "rival");
+  assertEquals(await sh("git -C up show groundwork/aborted^2:a | tr -d '\\0'"), "edit");
 });
 
 testWithGit("`Git.abort()` keeps what was staged before a stash", async ({ root, sh }) => {
@@ -109,24 +109,99 @@ for (
   });
 }
 
-testWithGit("`Git.abort()` keeps a popped stash and a merged file's edit", async ({ root, sh }) => {
-  await sh(`${BUSY}; cd ..; ${WORK}; git stash -q; git merge busy || git add a
+testWithGit(
+  "`Git.abort()` keeps a popped stash, and saves a merged file's edit",
+  async ({ root, sh }) => {
+    await sh(`${BUSY}; cd ..; ${WORK}; git stash -q; git merge busy || git add a
     echo mine >> new; git add new; git stash pop`);
 
-  await (await Git.open(`${root}/up`, { env })).abort();
-  assertEquals(await sh(`${STATUS}; cat up/new`), "A  k\nA  new\nnew\nmine");
-});
+    await (await Git.open(`${root}/up`, { env })).abort();
+    assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:new`), "A  k\nnew\nmine");
+  },
+);
 
-testWithGit("`Git.abort()` changes nothing if later work is in its way", async ({ root, sh }) => {
-  await sh(`${BUSY}; ! git rebase busy`);
-  const git = await Git.open(`${root}/up`, { env });
+const OPERATIONS = [
+  "merge busy",
+  "merge --squash busy",
+  "cherry-pick busy",
+  "cherry-pick -n busy",
+  "rebase busy",
+  "am -3 ../patch",
+];
 
-  for (const work of ["echo mine >> new", "git add new"]) {
-    const before = await sh(`(cd up; ${work}); ${STATE}`);
-    await assertRejects(() => git.abort(), Error, "new");
+for (const line of OPERATIONS) {
+  testAfter(line, "saves and discards edits of its files", async ({ git, sh, begin }) => {
+    await sh(BUSY);
+    await begin();
+    await sh(`${WORK}; echo staged | tee new shared > gone; git add new shared gone
+      echo unstaged > shared`);
+
+    await git.abort();
+    assertEquals(await sh(STATUS), "A  k");
+    assertEquals(
+      await sh(
+        "cd up; git show groundwork/aborted:new groundwork/aborted:gone groundwork/aborted^2:shared groundwork/aborted:shared",
+      ),
+      "staged\nstaged\nstaged\nunstaged",
+    );
+    await sh("cd up; git fsck --strict; git stash show groundwork/aborted");
+  });
+
+  testAfter(line, "discards all staged work on request", async ({ git, sh, begin }) => {
+    await sh(BUSY);
+    await begin();
+    await sh(WORK);
+
+    await git.abort({ keepWork: false });
+    assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:k`), "work");
+  });
+}
+
+for (const line of ["merge --squash side", "merge --squash rival"]) {
+  testAfter(line, "undoes it after `add`", async ({ git, sh, begin }) => {
+    await sh(BRANCHES);
+    await begin();
+    await sh(`${WORK}; git add .`);
+
+    await git.abort();
+    assertEquals(await sh(`${STATUS}; git -C up for-each-ref refs/groundwork/aborted`), "A  k");
+  });
+}
+
+for (const line of ["stash pop", "apply --3way ../patch"]) {
+  testWithGit(`\`Git.abort()\` undoes the conflicts of Git's \`${line}\``, async ({ root, sh }) => {
+    await sh(`${BUSY}; git checkout -q busy~; git checkout busy -- .; git stash -q
+      git checkout -q main; echo earlier > edited; git stash -q; git stash pop; git checkout edited
+      ! git ${line}`);
+
+    await (await Git.open(`${root}/up`, { env })).abort();
+    assertEquals(await sh(STATUS), "");
+  });
+}
+
+testWithGit(
+  "`Git.abort()` changes nothing if an unstaged edit is in its way",
+  async ({ root, sh }) => {
+    const before = await sh(`(${BUSY}; ! git merge busy; echo mine | tee new > shared
+    git add new; echo more >> new) > /dev/null; ${STATE}`);
+    const git = await Git.open(`${root}/up`, { env });
+
+    await assertRejects(() => git.abort(), Error, "shared");
     assertEquals(await sh(STATE), before);
-  }
-});
+  },
+);
+
+for (const work of ["echo mine >> new", "echo mine >> new; git add new"]) {
+  testWithGit(`\`Git.abort()\` ends a rebase after \`${work}\``, async ({ root, sh }) => {
+    await sh(`${BUSY}; ! git rebase busy; ${work}; echo other > edited`);
+
+    await (await Git.open(`${root}/up`, { env })).abort();
+    assertEquals(
+      await sh(`${STATUS}; git -C up show groundwork/aborted:new`),
+      " M edited\nnew\nmine",
+    );
+  });
+}
 
 for (const line of ["side ahead", "-X theirs rival", "-s resolve side", "-s ours rival"]) {
   testWithGit(`\`Git.abort()\` undoes all of \`merge ${line}\``, async ({ root, sh }) => {
@@ -256,14 +331,17 @@ for (const patch of ["patch", "malformed"]) {
 }
 
 for (const resolution of [":", "echo resolved > both; git add both"]) {
-  const name = `keeps a merged file's edit and a popped stash after \`${resolution}\``;
+  const name = `saves a merged file's edit, and keeps a popped stash after \`${resolution}\``;
   testAfter("am -3 ../patch", name, async ({ git, sh, begin }) => {
     await sh(`${TOPIC}; echo stashed > a; git stash -q; git stash pop`);
     await begin();
     await sh(`cd up; echo mine > clean; git add a clean; ${resolution}`);
 
     await git.abort();
-    assertEquals(await sh(`${STATUS}; cat up/a up/clean`), "M  a\nM  clean\nstashed\nmine");
+    assertEquals(
+      await sh(`${STATUS}; cat up/a; git -C up show groundwork/aborted:clean`),
+      "M  a\nstashed\nmine",
+    );
   });
 }
 
@@ -275,12 +353,12 @@ testWithGit("`Git.abort()` undoes a patch that `am` could not commit", async ({ 
   await sh("cd up; echo mine > clean; git add clean");
 
   await git.abort();
-  assertEquals(await sh(`${STATUS}; cat up/clean`), "M  clean\nmine");
+  assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:clean`), "mine");
 });
 
-for (const option of ["-X theirs", "-X ours", "-s ours"]) {
+for (const option of ["-X ours", "-s ours"]) {
   const line = `merge --no-commit ${option} topic`;
-  testAfter(line, "keeps the edit of a settled file", async ({ git, sh, begin }) => {
+  testAfter(line, "keeps the edit of a file that it has left alone", async ({ git, sh, begin }) => {
     await sh(TOPIC);
     await begin();
     await sh("cd up; echo mine > both; git add both");
@@ -305,17 +383,17 @@ for (const command of ["merge", "cherry-pick"]) {
     await begin();
     await sh("cd up; echo mine > both; git add .");
     await git.abort();
-    assertEquals(await sh(`${STATUS}; cat up/both`), "M  both\nmine");
+    assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:both`), "mine");
   });
 }
 
-testAfter("rebase topic", "keeps work that follows a resolution", async ({ git, sh, begin }) => {
+testAfter("rebase topic", "saves work that follows a resolution", async ({ git, sh, begin }) => {
   await sh(TOPIC);
   await begin();
   await sh("cd up; save both resolved; echo mine > both; git add both");
 
-  await assertRejects(() => git.abort(), Error, "both");
-  assertEquals(await sh("cat up/both"), "mine");
+  await git.abort();
+  assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:both`), "mine");
 });
 
 testAfter("rebase -i --autosquash HEAD~3", "undoes a fixup", async ({ git, sh, begin }) => {
@@ -375,4 +453,26 @@ testWithGit("`Git.abort()` restores the autostash of a squash", async ({ root, s
 
   await git.abort();
   assertEquals(await sh(`${STATUS}; git -C up stash list; cat up/a`), " M a\nmine");
+});
+
+testWithGit("`Git.abort()` warns each time that it saves work", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+
+  using warnings = collectWarnings();
+  for (const count of [1, 2]) {
+    await sh("cd up; printf 'edit\\0' > a; git checkout -qm rival");
+    await git.abort();
+    assertEquals(warnings.messages.length, count);
+    await sh("git -C up checkout -q -");
+  }
+});
+
+testWithGit("`Git.abort()` refuses a misspelt or mistyped option", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  const git = await Git.open(`${root}/up`, { env });
+  await git.merge("rival");
+
+  await assertRejects(() => git.abort({ keepwork: false }), Error, "keepwork");
+  await assertRejects(() => git.abort({ keepWork: "false" }), Error, "keepWork");
 });

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { ourGitHere, realGit } from "./_test_support.ts";
+import { ourGitHere, outputOf, realGit } from "./_test_support.ts";
 import { testWithGit } from "./_test_workshop.ts";
 
 /** Returns a script that commits `ours`, and writes a mail with `theirs` and another new file. */
@@ -44,7 +44,7 @@ testWithGit("Git's `rebase --apply` counts as a rebase, not as `am`", async ({ r
   await sh(`${diverge("echo ours > a", "echo theirs > a")}; ! git rebase --apply side`);
   const [heading] = (await sh("git -C up status")).split("\n");
 
-  assertStringIncludes((await ourGitHere(`${root}/up`, "status")).out, heading);
+  assertStringIncludes(await outputOf(ourGitHere(`${root}/up`, "status")), heading);
   assertStringIncludes((await ourGitHere(`${root}/up`, "rebase", "--abort")).err, "apply backend");
 });
 

@@ -62,8 +62,12 @@ function historyTest(
       const made = await shell(path, `git init -qb c0 && git fast-import --quiet <stream`);
       assertEquals(made.code, 0, made.err);
 
-      const linesOf = (run: typeof realGit) => async (line: string) =>
-        (await run(path, ...line.split(" "))).out.split("\n").filter((text) => text !== "");
+      const codes = new Map<typeof realGit, number>();
+      const linesOf = (run: typeof realGit) => async (line: string) => {
+        const { code, out } = await run(path, ...line.split(" "));
+        codes.set(run, code);
+        return out.split("\n").filter((text) => text !== "");
+      };
       const [git, ours] = [linesOf(realGit), linesOf(ourGitHere)];
       await check({
         path,
@@ -75,6 +79,7 @@ function historyTest(
           const answers = [await ours(line), await git(line)];
           if (order !== undefined) answers.forEach((lines) => lines.sort());
           assertEquals(answers[0], answers[1], line);
+          assertEquals(codes.get(ourGitHere), codes.get(realGit), `the exit code of ${line}`);
           if (answers[0]!.length > 0) answered++;
         },
       }).catch((cause) => {

@@ -97,13 +97,18 @@ export class HostHooks {
     this.#variables = options.isEnabled ? environmentWith(OTHER_REPOSITORY) : {};
   }
 
+  /** The programs that a push to a repository runs. */
+  programsOf(repository: Repository): ByteString[] {
+    return SUPPORTED.flatMap((name) => findHook(repository, name) ?? []);
+  }
+
   /** The callbacks for one push. They refuse it if the hooks cannot be trusted. */
   forPush(repository: Repository, user: string | undefined): ReceiveHooks {
     const { root, isEnabled, timeoutMs } = this.#options;
     const find = (names: string[]) => names.flatMap((name) => findHook(repository, name) ?? []);
     if (isEnabled === false) return {};
 
-    const programs = find(SUPPORTED);
+    const programs = this.programsOf(repository);
     this.#warn(find(UNSUPPORTED), "it is not supported");
     if (!isEnabled) {
       this.#warn(programs, "createGitHost() needs `hooks: true` to run it");

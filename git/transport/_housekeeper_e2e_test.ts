@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
 import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
@@ -35,6 +35,9 @@ ifAllowed.test({
       "tmp_objdir-incoming-running",
     ]);
     assertEquals((await realGit(hosted, "log", "--format=%s")).out, "three\ntwo\none\n");
+    const graph = Deno.readFileSync(`${hosted}/objects/info/commit-graph`);
+    assertStringIncludes(new TextDecoder().decode(graph), "BDAT");
+    assertEquals((await realGit(hosted, "commit-graph", "verify")).code, 0);
     assertEquals([Deno.cwd(), Deno.env.get("GIT_DIR")], before);
     await Deno.remove(root, { recursive: true });
   },

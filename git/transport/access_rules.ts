@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { warnOfLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { fromHex } from "../_bytes.ts";
 import { splitWords, withoutComment } from "../system/program.ts";
 import { GitError } from "../errors.ts";
@@ -19,6 +21,10 @@ interface Rule {
 
 /** The user and the secret, in which `#` is an ordinary character. */
 const LOGIN_WORDS = 2;
+
+const DIGEST = /^sha256:(?<hex>[0-9a-f]{64})$/i;
+/** An exclusion, a parameter, a regular expression or a URL's path, none of which a glob has. */
+const FOREIGN_PATTERN = /^[!^~/]|(?:^|\/):|\$$|[{(|]/;
 
 const authenticated = new WeakMap<Request, string>();
 
@@ -43,9 +49,10 @@ function parseRule(line: string, at: number): Rule[] {
   const [name = "", secret = "", access, ...patterns] = splitWords(
     withoutComment(line, LOGIN_WORDS),
   );
+  const hex = DIGEST.exec(secret)?.groups?.["hex"]?.toLowerCase();
   if (
     (access !== "read" && access !== "write") || patterns.length === 0 || secret === "" ||
-    (name === "*") !== (secret === "-") || /^sha256:(?![0-9a-f]{64}$)/.test(secret)
+    (name === "*") !== (secret === "-") || (secret.startsWith("sha256:") && hex === undefined)
   ) {
     throw new GitError(
       "invalid",
@@ -54,9 +61,18 @@ function parseRule(line: string, at: number): Rule[] {
       } of the access rules is not "<user> <secret> read|write <repository>..." or "* - read|write <repository>..."`,
     );
   }
+
+  const place = `line ${at + 1} of the access rules`;
+  if (hex === undefined) warnOfLiteralSecret(`The secret in ${place}`, secret);
+  for (const pattern of patterns.filter((pattern) => FOREIGN_PATTERN.test(pattern))) {
+    warnOnce("GROUNDWORK_IDLE_GUARD")(
+      `"${pattern}" in ${place} is read as a glob of repository names. ` +
+        "It has only *, ? and [...], and cannot exclude a repository.",
+    );
+  }
   return [{
     name,
-    digest: name === "*" ? undefined : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret).toHex(),
+    digest: name === "*" ? undefined : hex ?? digestOf(secret).toHex(),
     write: access === "write",
     patterns,
   }];
@@ -68,7 +84,8 @@ function parseRule(line: string, at: number): Rule[] {
  * A secret is the user's password or a bearer token, as it is or as `sha256:<hex>`. `* -` stands for
  * everybody. Repositories are glob patterns in which `*` also matches slashes; `.git` may be left
  * out. A `#` begins a comment at the start of a line, or unquoted among the repositories.
- * Throws `GitError` ("invalid") for any other line.
+ * Throws `GitError` ("invalid") for any other line. A secret that looks like another kind of hash is
+ * taken literally, with a warning.
  *
  * @example
  * ```ts
@@ -78,7 +95,7 @@ function parseRule(line: string, at: number): Rule[] {
  * ```
  */
 export function accessRules(text: string): (access: HostAccess) => boolean | "challenge" {
-  const rules = text.split(/\r\n?|\n/).flatMap(parseRule);
+  const rules = text.replace(/^\ufeff/, "").split(/\r\n?|\n/).flatMap(parseRule);
   return ({ repository, write, request }) => {
     const credential = credentialOf(request);
     const digest = digestOf(credential?.secret ?? "");

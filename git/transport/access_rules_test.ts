@@ -1,5 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
+import { createHash } from "node:crypto";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { accessRules } from "./access_rules.ts";
 
 function readable(rules, secret = "tok") {
@@ -21,4 +23,38 @@ Deno.test("`accessRules()` grants nothing for a comment", () => {
 Deno.test("`accessRules()` keeps a # that is quoted or in a secret", () => {
   assertEquals(readable("ci #t#k read team/*", "#t#k"), ["team/a"]);
   assertEquals(readable('ci tok read "#" team/*'), ["team/a"]);
+});
+
+Deno.test("`accessRules()` reads a SHA-256 in any case", () => {
+  const hex = createHash("sha256").update("tok").digest("hex");
+  for (const hash of [`SHA256:${hex}`, `Sha256:${hex}`, `sha256:${hex.toUpperCase()}`]) {
+    assertEquals(readable(`ci ${hash} read team/*`), ["team/a"]);
+    assertEquals(readable(`ci ${hash} read team/*`, hash), []);
+  }
+});
+
+Deno.test("`accessRules()` warns of other hashes, and of patterns that are not globs", () => {
+  const secrets = [
+    `SHA256:${"A".repeat(43)}`,
+    `$2y$05$${"a".repeat(53)}`,
+    `sha1:${"a".repeat(40)}`,
+  ];
+  const patterns = ["!secret", "team/:name", "team/{a,b}", "^team/.*", "team/a$", "/team/*"];
+  const lines = [
+    ...secrets.map((secret) => `ci ${secret} read *`),
+    ...patterns.map((pattern) => `ci tok read * ${pattern}`),
+  ];
+  for (const line of lines) {
+    using warnings = collectWarnings();
+    accessRules(`ada tok write team/[ab]? "my project"\n${line}`);
+    assertEquals(warnings.messages.map((message) => /line \d/.exec(message)[0]), ["line 2"], line);
+  }
+});
+
+Deno.test("`accessRules()` skips a byte order mark", () => {
+  const request = new Request("http://localhost/", {
+    headers: { authorization: `Basic ${btoa("ci:tok")}` },
+  });
+  const access = { repository: "a", write: false, request };
+  assertEquals(accessRules("\ufeffci tok read *")(access), true);
 });

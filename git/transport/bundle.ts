@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { nativePath, readAt } from "../_files.ts";
 import { GitError } from "../errors.ts";
@@ -105,7 +106,8 @@ export function isBundle(path: ByteString): boolean {
     const head = new Uint8Array(16);
     const n = readAt(file, head, 0);
     return /^# v[23] git bun/.test(toByteString(head, 0, n));
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return false;
   }
 }

@@ -46,7 +46,8 @@ for (const by of ["callback", "setting"] as const) {
     for (const version of [0, 1, 2]) {
       const run = (cwd: string, ...args: string[]) =>
         ourGitHere(cwd, "-c", `protocol.version=${version}`, ...args);
-      const { out } = await run(root.path, "ls-remote", "--symref", url);
+      const { code, out, err } = await run(root.path, "ls-remote", "--symref", url);
+      assertEquals(code, 0, err);
       assertEquals(
         out.split("\n").filter((line) => line !== "ref: refs/heads/main\trefs/heads/open"),
         [`${shown}\trefs/heads/main`, `${shown}\trefs/heads/open`, ""],

@@ -16,9 +16,9 @@ import {
 import { immediate, systemClock } from "../../_internal/time.ts";
 import { toWebStream } from "../../_internal/web_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
-import { absolutePath, isDirectory, listDirectory } from "../_files.ts";
+import { absolutePath, isDirectory } from "../_files.ts";
 import { holdsRepository } from "../repository/git_directory.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unlessFailing } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { serveLfs } from "../lfs/server.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
@@ -35,6 +35,7 @@ import {
 import { pushOffers, receiveSettings, uploadSettings } from "./service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from "./upload_pack.ts";
 import { HostHooks } from "./_host_hooks.ts";
+import { hostedNames, NAME } from "./_hosted_names.ts";
 import { verifiedUserOf } from "./access_rules.ts";
 
 export { accessRules } from "./access_rules.ts";
@@ -133,9 +134,6 @@ export interface GitHostOptions {
   readonly signal?: AbortSignal;
 }
 
-const NAME = /^(?:\w[\w. -]{0,199}(?<! )\/)*\w[\w. -]{0,199}(?<! )$/;
-/** Most directories that are searched for the list of repositories. */
-const MAX_LISTED = 10_000;
 /** Longest path of a repository below the root. */
 const MAX_NAME = 1000;
 
@@ -585,16 +583,10 @@ async function listPage(
   root: string,
   request: Request,
 ): Promise<Response> {
-  const names: string[] = [], queue = [""];
+  const names: string[] = [];
   let challenge: Response | undefined;
-  for (let at = 0; at < Math.min(queue.length, MAX_LISTED); at++) {
-    for (const entry of listDirectory(encodeText(`${root}/${queue[at]}`))) {
-      const name = queue[at] + entry.name;
-      if (!entry.isDirectory || !NAME.test(name)) continue;
-      if (!["", "/.git"].some((end) => holdsRepository(encodeText(`${root}/${name}${end}`)))) {
-        queue.push(`${name}/`);
-        continue;
-      }
+  for (const found of hostedNames(root)) {
+    for (const name of found) {
       const refused = await refusal(options, { repository: name, write: false, request });
       if (refused === undefined) names.push(name);
       else if (refused.status === 401) challenge = refused;
@@ -637,7 +629,7 @@ function ownName(root: string, found: ByteString): string | undefined {
 
 /** Points a HEAD without a branch at the first that was pushed, so that a clone has files. */
 function adoptHead(repository: Repository, commands: readonly PushCommand[]): void {
-  if (repository.head() !== undefined) return;
+  if (unlessFailing(() => repository.head() === undefined) !== true) return;
   const branch = commands.find(({ name, newId }) =>
     name.startsWith("refs/heads/") && /[^0]/.test(newId)
   );

@@ -6,7 +6,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { createGitHost } from "./host.ts";
 import { Repository } from "../repository.ts";
 import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
-import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
+import { HAVE_GIT, outputOf, realGit } from "../tests/_test_support.ts";
 
 const SKIP = HAVE_GIT ? "" : " (ignored: git is not installed)";
 
@@ -83,7 +83,7 @@ Deno.test({
       const commits = makeRepository(`${root}/one.git`, { commits: 40, files: 4 });
       const url = `${server.url}/one.git`;
       const count = async (dir: string): Promise<string> =>
-        (await realGit(`${root}/${dir}`, "rev-list", "--count", "HEAD")).out.trim();
+        (await outputOf(realGit(`${root}/${dir}`, "rev-list", "--count", "HEAD"))).trim();
       const git = async (dir: string, ...args: string[]): Promise<string> => {
         const { code, out, err } = await realGit(`${root}/${dir}`, ...args);
         assertEquals(code, 0, err);
@@ -161,7 +161,7 @@ Deno.test({
       await set("receive.advertisePushOptions", "true");
       await set("uploadpack.allowFilter", "false");
 
-      const listed = (await realGit(copy, "ls-remote", "origin")).out;
+      const listed = await outputOf(realGit(copy, "ls-remote", "origin"));
       assertEquals(listed.includes("secret"), false);
       assertStringIncludes(listed, "refs/heads/old");
       const push = async (...args: string[]): Promise<string> => {
@@ -182,7 +182,7 @@ Deno.test({
         "HEAD:refs/heads/frozen",
       );
       assertStringIncludes(atomic, "atomic push failure");
-      assertEquals((await realGit(copy, "ls-remote", "origin", "refs/heads/a")).out, "");
+      assertEquals(await outputOf(realGit(copy, "ls-remote", "origin", "refs/heads/a")), "");
 
       // A hidden tip: version 0 refuses it, and says so.
       const tip = Repository.open(`${root}/one.git`);
@@ -251,7 +251,7 @@ Deno.test({
       assertEquals((await realGit(root, "clone", "-q", "--bare", url, "copy")).err, "");
       assertEquals((await realGit(`${root}/copy`, "fsck", "--strict")).code, 0);
       assertEquals(
-        (await realGit(`${root}/copy`, "rev-list", "--count", "master")).out.trim(),
+        (await outputOf(realGit(`${root}/copy`, "rev-list", "--count", "master"))).trim(),
         String(many),
       );
       // A repository is not made inside another.

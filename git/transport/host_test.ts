@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { createGitHost } from "./host.ts";
-import { HAVE_GIT, realGit } from "../tests/_test_support.ts";
+import { HAVE_GIT, outputOf, realGit } from "../tests/_test_support.ts";
 
 Deno.test({
   name: `\`createGitHost()\` serves clone, shallow and partial clone, and push to real git (e2e)${
@@ -44,19 +44,23 @@ Deno.test({
           "",
         );
         assertEquals(
-          (await realGit(`${work}/v${version}`, "rev-parse", "HEAD")).out,
-          (await realGit(a, "rev-parse", "HEAD")).out,
+          await outputOf(realGit(`${work}/v${version}`, "rev-parse", "HEAD")),
+          await outputOf(realGit(a, "rev-parse", "HEAD")),
         );
       }
       assertEquals((await realGit(work, "clone", "-q", "--depth=2", url, "shallow")).err, "");
-      assertEquals((await realGit(`${work}/shallow`, "rev-list", "--count", "HEAD")).out, "2\n");
+      assertEquals(
+        await outputOf(realGit(`${work}/shallow`, "rev-list", "--count", "HEAD")),
+        "2\n",
+      );
       assertEquals(
         (await realGit(work, "clone", "-q", "--bare", "--filter=blob:none", url, "partial")).err,
         "",
       );
       assertEquals(
-        (await realGit(`${work}/partial`, "rev-list", "--objects", "--all", "--missing=print")).out
-          .match(/^\?/gm)?.length,
+        (await outputOf(
+          realGit(`${work}/partial`, "rev-list", "--objects", "--all", "--missing=print"),
+        )).match(/^\?/gm)?.length,
         5,
       );
       await Deno.writeTextFile(`${a}/g`, "new\n");
@@ -108,7 +112,7 @@ Deno.test({
       await Deno.writeTextFile(`${root}/one/f`, "text\n");
       await realGit(`${root}/one`, "add", ".");
       await realGit(`${root}/one`, "commit", "-qm", "first");
-      const blob = (await realGit(`${root}/one`, "rev-parse", "HEAD:f")).out.trim();
+      const blob = (await outputOf(realGit(`${root}/one`, "rev-parse", "HEAD:f"))).trim();
       await realGit(root, "clone", "-q", "--bare", "one", "one.git");
       await Deno.remove(`${root}/one.git/objects/${blob.slice(0, 2)}/${blob.slice(2)}`);
       for (const version of ["0", "2"]) {

@@ -4,15 +4,17 @@
  * @module
  */
 import { importOutsideContext } from "../../_internal/async_context.ts";
+import { isDeno } from "../../_internal/runtime.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { isDirectory, listDirectory, nativePath } from "../_files.ts";
 import { Config, expandHome, parseBool } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
+import { sendStreamed, type StreamedBody } from "./http_upload.ts";
 
 /** Sends requests; redirects are left to the caller. */
 export interface HttpClient {
-  fetch(url: URL, init: RequestInit): Promise<Response>;
+  fetch(url: URL, init: RequestInit, streamed?: StreamedBody): Promise<Response>;
   close(): void;
 }
 
@@ -87,10 +89,16 @@ export function httpClient(
     })
     : undefined;
   return {
-    fetch: (to, init) =>
-      !verifies && to.protocol === "https:"
-        ? fetchUnverified(to, init, identity)
-        : fetch(to, { ...init, redirect: "manual", ...(client && { client }) }),
+    fetch(to, init, streamed) {
+      const isUnverified = !verifies && to.protocol === "https:";
+      const send = (more: RequestInit) =>
+        isUnverified
+          ? fetchUnverified(to, { ...init, ...more }, identity)
+          : fetch(to, { ...init, redirect: "manual", ...more, ...(client && { client }) });
+      // Outside Deno, a client is one of `node:https`.
+      const isNative = !isUnverified && (isDeno() || client === undefined);
+      return streamed ? sendStreamed(send, init.headers, streamed, isNative) : send({});
+    },
     close: () => client?.close(),
   };
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isDenial } from "../../_internal/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { zlib } from "../system/builtins.ts";
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
@@ -10,8 +11,18 @@ import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { type HttpClient, httpClient, httpSettings } from "./http_client.ts";
+import { explanationOf, mediaTypeOf } from "./http_explanation.ts";
+import { HTTP_LIMITS, LOGIN_RULES, type LoginRule, statusRule } from "./http_rules.ts";
+import type { StreamedBody } from "./http_upload.ts";
 import { PacketStream } from "./packet_stream.ts";
-import { bodyChunks, type GitService, type RequestBody, type Transport } from "./transport.ts";
+import { percentDecode } from "./remote.ts";
+import {
+  bodyChunks,
+  type GitService,
+  type RequestBody,
+  responsesToRepeats,
+  type Transport,
+} from "./transport.ts";
 
 /**
  * A user name and a password.
@@ -62,7 +73,38 @@ export interface HttpTransportOptions {
   signal?: AbortSignal;
 }
 
-const MAX_REDIRECTS = 20;
+/** A request, with a body that can be made again. */
+export interface HttpRequest extends RequestInit {
+  makeBody?: () => BodyInit;
+  /** In place of `makeBody`. */
+  streamed?: StreamedBody;
+  /** Leaves the user's login out, unless the server asks for it. */
+  isAuthenticated?: boolean;
+  /** Called before it is sent again after a lost connection. */
+  onRepeat?: () => void;
+}
+
+/** A login for Basic authentication. */
+interface Login {
+  /** `USER:PASSWORD`. A URL may have bytes that are not UTF-8. */
+  readonly pair: ByteString;
+  /** The form that helpers store and erase. Half a login has none, or it would replace a password. */
+  readonly credential: Credential | undefined;
+  readonly rule: LoginRule;
+}
+
+function loginOfUrl(url: URL): Login | undefined {
+  const username = percentDecode(url.username);
+  const password = percentDecode(url.password);
+  if (username === "" && password === "") return undefined;
+
+  const pair = `${username}:${password}`;
+  if (username === "" || password === "") {
+    return { pair, credential: undefined, rule: LOGIN_RULES.half };
+  }
+  const credential = { username: decodeText(username), password: decodeText(password) };
+  return { pair, credential, rule: LOGIN_RULES.whole };
+}
 
 interface Pace {
   readonly bytesPerSecond: number;
@@ -148,7 +190,9 @@ export class HttpTransport implements Transport {
   #base: URL;
   /** Where the address led before any redirect. */
   readonly #origin: string;
-  #credential: Credential | undefined;
+  #login: Login | undefined;
+  /** The URL's login, while it waits for the server to ask. */
+  #offer: Login | undefined;
   #username: string | undefined;
   #approved = false;
   #version = 0;
@@ -163,15 +207,10 @@ export class HttpTransport implements Transport {
     } catch {
       throw new GitError("invalid", `unable to access '${url}': the URL is malformed`);
     }
-    if (parsed.username !== "") {
-      this.#username = decodeURIComponent(parsed.username);
-      if (parsed.password !== "") {
-        this.#credential = {
-          username: this.#username,
-          password: decodeURIComponent(parsed.password),
-        };
-      }
-    }
+    if (parsed.username !== "") this.#username = decodeText(percentDecode(parsed.username));
+    const login = loginOfUrl(parsed);
+    if (login?.rule.isSentAtOnce) this.#login = login;
+    else this.#offer = login;
     parsed.username = "";
     parsed.password = "";
     parsed.pathname = parsed.pathname.replace(/\/+$/, "");
@@ -189,12 +228,17 @@ export class HttpTransport implements Transport {
     return this.#send(url, init);
   }
 
+  /** @internal Like `send()`, for the transfer of an LFS object. */
+  transfer(url: URL, request: unknown): Promise<Response> {
+    return this.#send(url, request as HttpRequest);
+  }
+
   /** The address as shown to the user. */
   get #shown(): ByteString {
     return encodeText(`${this.#base.href.replace(/\/+$/, "")}/`);
   }
 
-  #headers(): Headers {
+  #headers(login: Login | undefined): Headers {
     const headers = new Headers({
       "user-agent": decodeText(
         this.#options.config?.get("http.useragent") ?? "git/2.39.5 (groundwork)",
@@ -218,66 +262,116 @@ export class HttpTransport implements Transport {
       }
     }
     if (this.#version > 0) headers.set("git-protocol", `version=${this.#version}`);
-    if (this.#credential !== undefined) {
-      const { username, password } = this.#credential;
-      const bytes = new TextEncoder().encode(`${username}:${password}`);
-      let text = "";
-      for (const byte of bytes) text += String.fromCharCode(byte);
-      headers.set("authorization", `Basic ${btoa(text)}`);
-    }
+    if (login !== undefined) headers.set("authorization", `Basic ${btoa(login.pair)}`);
     return headers;
   }
 
-  async #send(url: URL, init: RequestInit & { makeBody?: () => BodyInit }): Promise<Response> {
-    for (let attempt = 0; attempt < 3; attempt++) {
-      const own = url.origin === this.#base.origin;
-      const headers = own ? this.#headers() : new Headers();
-      this.#client ??= httpClient(this.#base, this.#options.config, this.#options.environment);
-      for (const [name, value] of Object.entries(init.headers ?? {})) headers.set(name, value);
-      let response: Response;
-      const stop = new AbortController();
-      const signals = [stop.signal, ...(this.#options.signal ? [this.#options.signal] : [])];
-      try {
-        const answer = this.#client.fetch(url, {
-          ...(init.method === undefined ? {} : { method: init.method }),
-          headers,
+  async #sendOnce(url: URL, request: HttpRequest, login: Login | undefined): Promise<Response> {
+    const headers = url.origin === this.#base.origin ? this.#headers(login) : new Headers();
+    for (const [name, value] of Object.entries(request.headers ?? {})) headers.set(name, value);
+    this.#client ??= httpClient(this.#base, this.#options.config, this.#options.environment);
 
-          ...(init.makeBody === undefined ? {} : { body: init.makeBody() }),
-          signal: AbortSignal.any(signals),
-        });
-        response = this.#pace === undefined
-          ? await answer
-          : await inTime(answer, this.#pace, () => stop.abort());
-      } catch (error) {
-        if (this.#options.signal?.aborted || error instanceof GitError) throw error;
-        throw new GitError(
-          "io",
-          `unable to access '${this.#shown}': ${encodeText((error as Error).message)}`,
-          { cause: error },
-        );
+    const stop = new AbortController();
+    const signals = [stop.signal, ...(this.#options.signal ? [this.#options.signal] : [])];
+    try {
+      const answer = this.#client.fetch(url, {
+        ...(request.method === undefined ? {} : { method: request.method }),
+        headers,
+        ...(request.makeBody === undefined ? {} : { body: request.makeBody() }),
+        signal: AbortSignal.any(signals),
+      }, request.streamed);
+      return this.#pace === undefined
+        ? await answer
+        : await inTime(answer, this.#pace, () => stop.abort());
+    } catch (error) {
+      if (this.#options.signal?.aborted || error instanceof GitError) throw error;
+      throw new GitError(
+        "io",
+        `unable to access '${this.#shown}': ${encodeText((error as Error).message)}`,
+        { cause: error },
+      );
+    }
+  }
+
+  /**
+   * A server may close a connection that was kept alive just as the next request is on its way, so
+   * that request is sent once more. A push names each ref's old value, and so cannot be applied twice.
+   */
+  async #sendAgainIfLost(url: URL, request: HttpRequest, login: Login | undefined) {
+    try {
+      return await this.#sendOnce(url, request, login);
+    } catch (error) {
+      const cause = error instanceof GitError ? error.cause : undefined;
+      if (cause === undefined || isDenial(cause)) throw error;
+      request.onRepeat?.();
+      return await this.#sendOnce(url, request, login);
+    }
+  }
+
+  /** Returns the next login to try: the URL's, and then that of the credentials' source. */
+  async #nextLogin(): Promise<Login | undefined> {
+    const offer = this.#offer;
+    this.#offer = undefined;
+    if (offer !== undefined) return offer;
+
+    const credential = await this.#options.credentials?.fill(this.#base, this.#username);
+    if (credential === undefined) return undefined;
+    const pair = encodeText(`${credential.username}:${credential.password}`);
+    return { pair, credential, rule: LOGIN_RULES.whole };
+  }
+
+  /** Sends a request, and logs in if the server asks. Each round uses up a source of logins. */
+  async #send(url: URL, request: HttpRequest, mayRepeat = false): Promise<Response> {
+    const { credentials } = this.#options;
+    for (let login = request.isAuthenticated ? undefined : this.#login;; login = this.#login) {
+      const response = mayRepeat
+        ? await this.#sendAgainIfLost(url, request, login)
+        : await this.#sendOnce(url, request, login);
+      // A request's own token says nothing about the user's login.
+      const hasToken = new Headers(request.headers).has("authorization");
+      if (url.origin !== this.#base.origin || (hasToken && request.isAuthenticated)) {
+        return response;
       }
-      if (!own) return response;
-      if (response.status !== 401) {
-        if (this.#credential !== undefined && !this.#approved && response.ok) {
+
+      // Once a login has worked, a 403 is about the request.
+      const isAboutLogin = response.status === 401 || !this.#approved;
+      const givesWay = isAboutLogin && login?.rule.givesWayAfter.includes(response.status);
+      if (response.status !== 401 && !givesWay) {
+        if (login !== undefined && !this.#approved && response.ok) {
           this.#approved = true;
-          await this.#options.credentials?.approve(this.#base, this.#credential);
+          if (login.credential) await credentials?.approve(this.#base, login.credential);
         }
         return response;
       }
-      await response.body?.cancel();
-      if (this.#credential !== undefined) {
-        await this.#options.credentials?.reject(this.#base, this.#credential);
-        throw unauthenticated(`Authentication failed for '${this.#shown}'`);
+
+      const words = await explanationOf(response);
+      if (login === undefined && this.#login !== undefined) continue;
+      const next = login === undefined || givesWay ? await this.#nextLogin() : undefined;
+      if (next !== undefined) {
+        this.#login = next;
+        this.#approved = false;
+        continue;
       }
-      const found = await this.#options.credentials?.fill(this.#base, this.#username);
-      if (found === undefined) {
-        throw unauthenticated(
-          `The server '${this.#base.origin}' needs a login, and none was given or stored`,
-        );
-      }
-      this.#credential = found;
+
+      if (response.status !== 401) throw this.#refusal(response.status, words);
+      if (login?.credential) await credentials?.reject(this.#base, login.credential);
+      const hint = givesWay && login?.pair.endsWith(":")
+        ? ": the URL has a token that is refused, or a user name without a password"
+        : "";
+      throw unauthenticated(
+        login === undefined
+          ? `The server '${this.#base.origin}' needs a login, and none was given or stored${words}`
+          : `Authentication failed for '${this.#shown}'${hint}${words}`,
+      );
     }
-    throw unauthenticated(`Authentication failed for '${this.#shown}'`);
+  }
+
+  #refusal(status: number, words: ByteString): GitError {
+    const code = statusRule(status).refs;
+    const text = code === "not_found"
+      ? `repository '${this.#shown}' not found`
+      : `unable to access '${this.#shown}': The requested URL returned error: ${status}`;
+    return new GitError(code, text + words);
   }
 
   #stream(response: Response): PacketStream {
@@ -298,17 +392,17 @@ export class HttpTransport implements Transport {
     url.searchParams.set("service", service);
     let response: Response;
     for (let hops = 0;; hops++) {
-      response = await this.#send(url, {});
+      response = await this.#send(url, {}, true);
       const location = response.headers.get("location");
       if (response.status < 300 || response.status >= 400 || location === null) break;
       await response.body?.cancel();
-      if (follow === "false" || hops >= MAX_REDIRECTS) {
+      if (follow === "false" || hops >= HTTP_LIMITS.gitRedirects) {
         throw new GitError(
           "refused",
           `unable to access '${this.#shown}': it redirects` +
             (follow === "false"
               ? ", and http.followRedirects is false"
-              : ` more than ${MAX_REDIRECTS} times`),
+              : ` more than ${HTTP_LIMITS.gitRedirects} times`),
         );
       }
       const next = new URL(location, url);
@@ -338,7 +432,8 @@ export class HttpTransport implements Transport {
       base.pathname = base.pathname.slice(0, -suffix.length);
       if (base.origin !== this.#base.origin) {
         // Credentials were for the other host.
-        this.#credential = undefined;
+        this.#login = undefined;
+        this.#offer = undefined;
         this.#approved = false;
         this.#username = undefined;
       }
@@ -346,19 +441,8 @@ export class HttpTransport implements Transport {
       this.#options.warn?.(`The repository has moved to ${this.#shown}`);
       url = next;
     }
-    if (!response.ok) {
-      await response.body?.cancel();
-      if (response.status === 404 || response.status === 410) {
-        throw new GitError("not_found", `repository '${this.#shown}' not found`);
-      }
-      throw new GitError(
-        "refused",
-        `unable to access '${this.#shown}': The requested URL returned error: ` +
-          `${response.status}`,
-      );
-    }
-    const type = response.headers.get("content-type");
-    if (type !== `application/x-${service}-advertisement`) {
+    if (!response.ok) throw this.#refusal(response.status, await explanationOf(response));
+    if (mediaTypeOf(response) !== `application/x-${service}-advertisement`) {
       await response.body?.cancel();
       throw new GitError(
         "protocol",
@@ -385,12 +469,14 @@ export class HttpTransport implements Transport {
     const accept = `application/x-${service}-result`;
     const bufferBytes = this.#options.config?.int("http.postbuffer") ?? 1 << 20;
 
-    const post = ({ makeBody, headers }: Upload) =>
+    let wasRepeated = false;
+    const post = ({ makeBody, headers }: Upload, onRepeat = () => {}) =>
       this.#send(url, {
         method: "POST",
         headers: { ...headers, accept, "content-type": `application/x-${service}-request` },
         makeBody,
-      });
+        onRepeat,
+      }, true);
     const fits = (body instanceof Uint8Array ? body.length : body.size) <= bufferBytes;
 
     // A server that has not asked for a login yet may still do so, and cut a long upload short.
@@ -401,18 +487,29 @@ export class HttpTransport implements Transport {
       fits
         ? await buffered(body, service === "git-upload-pack")
         : { makeBody: () => ReadableStream.from(bodyChunks(body)) },
+      () => wasRepeated = true,
     );
 
-    const type = response.headers.get("content-type") ?? "";
-    if (response.ok && type === accept) return this.#stream(response);
+    if (!response.ok) {
+      const words = await explanationOf(response);
+      throw new GitError(
+        "refused",
+        `The server answered the request with status ${response.status}${words}`,
+      );
+    }
 
+    // Git takes any type here. A web page, such as a proxy's form for logins, gets a clearer error.
+    const type = mediaTypeOf(response);
+    if (type !== "text/html") {
+      const stream = this.#stream(response);
+      if (wasRepeated) responsesToRepeats.add(stream);
+      return stream;
+    }
     await response.body?.cancel();
-    throw response.ok
-      ? new GitError(
-        "protocol",
-        `The server answered with the content type '${encodeText(type)}', which is not Git's`,
-      )
-      : new GitError("refused", `The server answered the request with status ${response.status}`);
+    throw new GitError(
+      "protocol",
+      `The server answered with the content type '${type}', which is not Git's`,
+    );
   }
 
   close(): Promise<void> {

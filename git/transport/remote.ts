@@ -196,7 +196,8 @@ export type RemoteAddress =
     readonly path: ByteString;
   };
 
-function percentDecode(text: ByteString): ByteString {
+/** Replaces the escapes in a part of a URL. Any other percent sign stays. */
+export function percentDecode(text: ByteString): ByteString {
   return text.replace(
     /%([0-9a-fA-F]{2})/g,
     (_, hex: string) => String.fromCharCode(parseInt(hex, 16)),

@@ -8,6 +8,7 @@ import { writeAll } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { realHistory } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { mustPeel } from "../objects/object_store.ts";
 import { writePack } from "../objects/pack_writer.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
@@ -16,7 +17,7 @@ import { readAdvertisement, type RemoteRef } from "./fetch_pack.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
 import { thinBases } from "./thin_bases.ts";
-import type { Transport } from "./transport.ts";
+import { responsesToRepeats, type Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
 /**
@@ -69,6 +70,19 @@ export interface PushReport {
   readonly refs: ReadonlyMap<ByteString, ByteString | undefined>;
   /** Whether the other side reported at all. */
   readonly reported: boolean;
+}
+
+/** Throws `GitError` ("io") if a repeated push is refused, since the first may have moved the refs. */
+function checkRepeat({ refs }: PushReport): void {
+  const refused = [...refs].filter(([, reason]) => reason !== undefined);
+  if (refused.length === 0) return;
+
+  const list = refused.map(([name, reason]) => `${name} (${reason})`).join(", ");
+  throw new GitError(
+    "io",
+    "The connection was lost, and the push may have taken effect; fetch to find out. " +
+      `A second attempt was refused for ${list}`,
+  );
 }
 
 /** Packs up to this size are sent from memory, larger ones from a temporary file. */
@@ -173,7 +187,9 @@ export class PushSession {
 
     const stream = await this.transport.request("git-receive-pack", spool);
     try {
-      return await readAnswer(stream, agreed, options);
+      const report = await readAnswer(stream, agreed, options);
+      if (responsesToRepeats.has(stream)) checkRepeat(report);
+      return report;
     } finally {
       if (this.transport.stateless) await stream.close();
     }
@@ -213,6 +229,7 @@ export class PushSession {
     options: PushOptions,
   ): void {
     const store = repository.objects;
+    for (const id of wanted) mustPeel(store, id);
     const known = [
       ...new Set(
         [...this.refs.map((ref) => ref.id), ...options.common ?? []].filter((

@@ -6,6 +6,7 @@
  */
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { Connection } from "../../_internal/net/byte_stream.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
@@ -51,6 +52,9 @@ export interface Transport {
   close(): Promise<void>;
 }
 
+/** The responses to requests that were sent twice, of which the first may have taken effect. */
+export const responsesToRepeats: WeakSet<PacketStream> = new WeakSet();
+
 /** The chunks of a body. */
 export async function* bodyChunks(body: RequestBody): AsyncGenerator<Uint8Array> {
   if (body instanceof Uint8Array) yield body;
@@ -79,7 +83,8 @@ function asGitDirectory(path: ByteString): ByteString | undefined {
   if (isDirectory(path)) return holdsRepository(path) ? path : undefined;
   try {
     return stat(path)?.isFile ? readGitFile(path) : undefined;
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return undefined;
   }
 }

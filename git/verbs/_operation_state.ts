@@ -87,7 +87,7 @@ function* landmarks(context: Context): Generator<Landmark> {
   for (const { message, newId } of context.repo.refs.readLog("HEAD")?.toReversed() ?? []) {
     const typed = CHECKOUT.exec(message)?.groups?.typed;
     if (typed === undefined) continue;
-    const words = `HEAD detached ${context.repo.head() === newId ? "at" : "from"} `;
+    const words = `HEAD detached ${context.repo.refs.id("HEAD") === newId ? "at" : "from"} `;
     yield { words, name: lastingName(context, typed, newId) };
   }
 }

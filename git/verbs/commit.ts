@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
 import { isAbsolute, writeFile } from "../_files.ts";
 import { CommitIndex, refuseUnresolved, selectContent, type Selection } from "./commit_index.ts";
@@ -312,9 +313,9 @@ function propose(context: Context, candidate: Candidate, author: ByteString): Pr
   const { text, source } = composeMessage(context, request);
   const comment = commentCharacter(context, text);
   const details = { ...header, comment, index, settings, text };
-  const help = opensEditor && (options.status ?? context.config.bool("commit.status", true))
-    ? messageTemplate(context, request, { ...details, info: changesOf(context, candidate) })
-    : "";
+  const showsStatus = opensEditor && (options.status ?? context.config.bool("commit.status", true));
+  const info = showsStatus ? unlessDenied(() => changesOf(context, candidate)) : undefined;
+  const help = info === undefined ? "" : messageTemplate(context, request, { ...details, info });
   return { commit: { ...header, message: text + help }, source, comment };
 }
 

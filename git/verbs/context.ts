@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isDenial, throwIfDenial } from "../../_internal/permissions.ts";
 import {
   type ByteString,
   concatBytes,
@@ -44,8 +45,9 @@ import {
   abbreviate,
   AmbiguousIdError,
   defaultAbbreviation,
-  resolveRevision,
+  findRevision,
   type RevisionOptions,
+  throwIfDamaged,
 } from "../revision.ts";
 import type { HttpTransportOptions } from "../transport/http_transport.ts";
 import type { CommandRunner } from "./nested.ts";
@@ -151,6 +153,11 @@ export class Context {
   #abbrev: number | undefined;
   /** Whether the command works without a repository, even where `GIT_DIR` names none. */
   worksAnywhere = false;
+  /**
+   * Whether a revision must name an object that is there, and damage on the way to it is an error.
+   * The command line takes any whole id, and passes over a damaged ref.
+   */
+  checksRevisions = false;
   /** LFS pointers that were checked out as they are: a checkout cannot wait for the network. */
   missingLfsBlobs: ObjectId[] = [];
   /** Called before a partial clone blocks to fetch objects. It may throw to prevent that. */
@@ -449,11 +456,14 @@ export class Context {
   /** The object a name means, or `undefined`; ambiguity is reported on standard error. */
   tryRevision(name: ByteString, options: RevisionOptions = {}): ObjectId | undefined {
     try {
-      return resolveRevision(this.repo, name, {
+      const id = findRevision(this.repo, name, {
         prefix: this.prefix,
         warn: (text) => this.warn(text),
         ...options,
       });
+      if (!this.checksRevisions || (id !== undefined && this.#hasObject(id))) return id;
+      throwIfDamaged(this.repo, name, { prefix: this.prefix });
+      return undefined;
     } catch (error) {
       if (error instanceof AmbiguousIdError) {
         this.err(`error: ${error.message}\n${this.#candidates(error)}`);
@@ -461,6 +471,11 @@ export class Context {
       }
       throw error;
     }
+  }
+
+  #hasObject(id: ObjectId): boolean {
+    const { objects, algorithm } = this.repo;
+    return id === algorithm.emptyBlob || objects.has(id) || objects.describe(id) !== undefined;
   }
 
   #candidates(error: AmbiguousIdError): ByteString {
@@ -521,7 +536,7 @@ export class Context {
     const path = absolutePath(
       `${expandHome(directory, this.env.get("HOME"))}/${name}`,
     );
-    const info = stat(path);
+    const info = statHook(path);
     if (info === undefined || info.isDirectory) return undefined;
     if (isExecutable(path)) return path;
     if (this.config.bool("advice.ignoredhook", true)) {
@@ -588,7 +603,14 @@ export class Context {
   /** The commit that a name means, or `undefined`. */
   tryCommit(name: ByteString): ObjectId | undefined {
     const id = this.tryRevision(name, { prefer: "committish" });
-    return id === undefined ? undefined : peelTo(this.repo.objects, id, "commit");
+    return id === undefined ? undefined : this.peel(id, "commit");
+  }
+
+  /** The commit or the tree that an object leads to, or `undefined`. */
+  peel(id: ObjectId, type: "commit" | "tree"): ObjectId | undefined {
+    const peeled = peelTo(this.repo.objects, id, type);
+    if (peeled === undefined && this.checksRevisions) throwIfDamaged(this.repo, `${id}^{${type}}`);
+    return peeled;
   }
 
   /** The tree of a commit; the empty tree for none. */
@@ -646,11 +668,21 @@ export class Context {
   }
 }
 
+function statHook(path: ByteString): Deno.FileInfo | undefined {
+  try {
+    return stat(path);
+  } catch (error) {
+    if (isDenial(error)) error.message += ", or run no hooks with the option hooks: false";
+    throw error;
+  }
+}
+
 /** The current directory; `PWD` decides between several names for it. */
 export function currentDirectory(): ByteString {
   try {
     return encodeText(currentProcess().cwd());
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     die("The current folder no longer exists");
   }
 }

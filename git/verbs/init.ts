@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { ByteString } from "../_bytes.ts";
 import {
   absolutePath,
@@ -116,7 +117,10 @@ function enterFolder(context: Context, directory: ByteString): ByteString {
   const path = absolutePath(context.fileArgument(directory));
   try {
     makeDirectories(path);
-  } catch { /* The check below reports it. */ }
+  } catch (error) {
+    // The check below reports it.
+    throwIfDenial(error);
+  }
   return isDirectory(path) ? realPath(path) : die(`Cannot create the folder ${directory}`);
 }
 

@@ -30,7 +30,7 @@ export class MissingObjects extends Error {
 /** A text that changes when `HEAD` moves or the index is written. */
 function progressStamp({ repo }: Context): string {
   const index = stat(repo.indexPath);
-  return [repo.headBranch(), repo.head(), index?.ino, index?.mtime?.getTime()].join(" ");
+  return [repo.headBranch(), repo.refs.id("HEAD"), index?.ino, index?.mtime?.getTime()].join(" ");
 }
 
 /** Fetches what it takes to check out, merge or replay the commits between `HEAD` and `tips`, and `others`. */

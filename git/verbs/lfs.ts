@@ -49,7 +49,7 @@ function configuredEndpoint(
   operation: Operation,
 ): ByteString | undefined {
   const { repo } = context;
-  const committed = findInTree(repo, context.treeOf(repo.head()), ".lfsconfig");
+  const committed = findInTree(repo, context.treeOf(repo.refs.id("HEAD")), ".lfsconfig");
   const tokens = parseConfig(
     readTextIfAny(repo.worktreePath(".lfsconfig")) ??
       (committed ? toByteString(readBlob(repo.objects, committed.id)) : ""),
@@ -103,7 +103,8 @@ export function lfsRemote(
     const { code, stdout } = runProgram([...command, operation], { stdout: "capture" });
     if (code === 0) endpoint = { ...endpoint, ...JSON.parse(new TextDecoder().decode(stdout)) };
   }
-  return new LfsClient(connectHttp(context, encodeText(endpoint.href)), endpoint);
+  const http = connectHttp(context, encodeText(endpoint.href));
+  return new LfsClient(http, endpoint, context.config, context.http.signal);
 }
 
 /** Moves the objects of those blobs that are pointers, as far as the other side lacks them. */

@@ -205,7 +205,7 @@ function joinTagWords(
 }
 
 function localRefs(repository: Repository): LocalRef[] {
-  const head = repository.head();
+  const head = repository.refs.id("HEAD");
   const refs = repository.refs.list().filter((ref) => !ref.broken);
   return head === undefined ? refs : [...refs, { name: "HEAD", id: head }];
 }

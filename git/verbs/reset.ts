@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { type GitIndex, makeEntry } from "../index_file.ts";
@@ -21,6 +22,7 @@ import { setOrigHead } from "./record_commit.ts";
 import { moverIfAsked, type Recursion } from "./recurse.ts";
 import { idAndSubject } from "./switch_messages.ts";
 import { MODE_FILE } from "../objects/objects.ts";
+import { UNLISTED_CHANGES } from "./switching/report.ts";
 
 /** How much a reset changes; see git-reset. */
 export type ResetMode = "soft" | "mixed" | "hard" | "merge" | "keep";
@@ -80,8 +82,11 @@ export function resetPaths(
       index.resolveUndo.clear();
       writeIndexTree(context.repo, index, { dry: true });
     }
-    const pairs = options.refresh === false ? [] : diffIndexWorktree(context.repo, index);
-    if (options.quiet || pairs.length === 0) return;
+    if (options.refresh === false) return;
+
+    const pairs = unlessDenied(() => diffIndexWorktree(context.repo, index));
+    if (options.quiet || pairs?.length === 0) return;
+    if (pairs === undefined) return context.out(UNLISTED_CHANGES);
     context.out(
       "These changes remain in the working tree:\n" +
         `${joinLines(pairs.map((pair) => `${pair.status}\t${pair.new.path}`))}`,

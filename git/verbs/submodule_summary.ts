@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { ByteString } from "../_bytes.ts";
 import { formatPatch } from "../diff/diff_format.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
@@ -63,7 +64,8 @@ function listCommits(
 function openIfCheckedOut(context: Context, path: ByteString): Repository | undefined {
   try {
     return openSubmodule(context.repo, path);
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     // Nothing is known of its commits then.
     return undefined;
   }
@@ -84,7 +86,9 @@ function summarize(context: Context, pair: DiffPair, limit: number): ByteString 
 
   const from = isGitlinkMode(pair.old.mode) ? pair.old.id : undefined;
   let to: ObjectId | undefined;
-  if (isGitlinkMode(pair.new.mode)) to = pair.new.idKnown ? pair.new.id : submodule?.head();
+  if (isGitlinkMode(pair.new.mode)) {
+    to = pair.new.idKnown ? pair.new.id : submodule?.refs.id("HEAD");
+  }
   if (from !== undefined && from === to) return "";
 
   const { zero } = context.repo.algorithm;

@@ -172,7 +172,7 @@ function routeOf(context: Context, typed: ByteString | undefined, request: Switc
   }
 
   return {
-    from: { ref: repo.headBranch(), commit: repo.head() },
+    from: { ref: repo.headBranch(), commit: repo.refs.id("HEAD") },
     start,
     to,
     branch: name === undefined ? undefined : { name, ref, state },

@@ -1,6 +1,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { mergeSplitEntries, parseSplitLink } from "./split_index.ts";
-import { HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
+import {
+  assertSameOutput,
+  HAVE_GIT,
+  ourGitHere,
+  outputOf,
+  realGit,
+} from "../tests/_test_support.ts";
 import { GitError } from "../errors.ts";
 import type { IndexEntry } from "../index_file.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
@@ -13,9 +19,11 @@ Deno.test({
   async fn() {
     const cwd = await Deno.makeTempDir();
     const agree = async (): Promise<void> => {
-      for (const args of [["ls-files", "-s"], ["status", "--porcelain"]]) {
-        assertEquals((await ourGitHere(cwd, ...args)).out, (await realGit(cwd, ...args)).out);
-      }
+      await assertSameOutput(cwd, "ls-files", "-s");
+      assertEquals(
+        await outputOf(ourGitHere(cwd, "status", "--porcelain")),
+        await outputOf(realGit(cwd, "status", "--porcelain")),
+      );
     };
     try {
       await realGit(cwd, "init", "-q");

@@ -5,6 +5,7 @@
  * @module
  */
 import { partitionPoint } from "../../_internal/partition_point.ts";
+import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import {
   isAbsolute,
@@ -283,7 +284,7 @@ function submoduleChanges(
   try {
     using inner = repository.openAt(decodeText(directory));
     const index = inner.readIndex();
-    const head = inner.head();
+    const head = inner.refs.id("HEAD");
     const tree = head === undefined ? undefined : peelTo(inner.objects, head, "tree");
     const unstaged = diffIndexWorktree(inner, index, undefined, {
       submodules: () => untracked ? "none" : "untracked",
@@ -323,7 +324,8 @@ export function renewStatData(
   const out = new Map<ByteString, EntryState>();
   for (const entry of index.entries) {
     if (entry.stage !== 0 || (pathspec !== undefined && !pathspec.matches(entry.path))) continue;
-    const state = comparer.state(entry, true);
+    // A file that may not be read keeps its data, and is not known to be clean.
+    const state = unlessDenied(() => comparer.state(entry, true)) ?? "modified";
     if (state !== "clean") out.set(entry.path, state);
   }
   return out;
@@ -879,7 +881,9 @@ export function distrustRecentEntries(repository: Repository, index: GitIndex): 
   if (index.timestamp === 0 || repository.paths.workTree === undefined) return;
 
   const recent = index.entries.filter(({ stat }) => stat.mtime >= index.timestamp && stat.size > 0);
-  for (const { stat } of recent.filter((entry) => hidesChange(repository, entry))) stat.size = 0;
+  for (const entry of recent) {
+    if (unlessDenied(() => hidesChange(repository, entry)) ?? true) entry.stat.size = 0;
+  }
 }
 
 /** Whether a file differs from its entry in nothing but its content. */

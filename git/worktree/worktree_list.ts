@@ -3,14 +3,15 @@
  *
  * @module
  */
-import { type ByteString, encodeText } from "../_bytes.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
+import type { ByteString } from "../_bytes.ts";
 import {
   directoryName,
   isAbsolute,
   listDirectory,
-  nativePath,
   normalisePath,
   readTextIfAny,
+  realPath,
 } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { openRefStore } from "../refs/reftable_store.ts";
@@ -49,7 +50,10 @@ export function listWorktrees(repository: Repository): WorktreeInfo[] {
     try {
       const head = refs.read("HEAD");
       if (head?.kind === "symbolic") branch = head.target;
-    } catch { /* A broken HEAD names no branch. */ }
+    } catch (error) {
+      // A broken HEAD names no branch.
+      throwIfDenial(error);
+    }
     const locked = id === undefined ? undefined : readTextIfAny(`${gitDir}/locked`);
     out.push({
       id,
@@ -62,7 +66,7 @@ export function listWorktrees(repository: Repository): WorktreeInfo[] {
     });
   };
   const bare = repository.config.bool("core.bare", false) ?? false;
-  let top = real(commonDir);
+  let top = realPath(commonDir);
   if (top.endsWith("/.git")) top = top.slice(0, -5) || "/";
   else if (
     !bare && repository.paths.gitDir === commonDir && repository.paths.workTree !== undefined
@@ -82,14 +86,6 @@ export function listWorktrees(repository: Repository): WorktreeInfo[] {
     read(name, gitDir, dotGit.endsWith("/.git") ? directoryName(dotGit) : dotGit, false);
   }
   return out;
-}
-
-function real(path: ByteString): ByteString {
-  try {
-    return encodeText(Deno.realPathSync(nativePath(path)));
-  } catch {
-    return path;
-  }
 }
 
 /** The files that name the branch that an operation returns to, with the prefix that they omit. */

@@ -25,6 +25,8 @@ import { LevelCursor } from "../reads/level_cursor.ts";
 import { GroupCommit } from "../write_ahead_log/group_commit.ts";
 import { LookUp } from "../reads/look_up.ts";
 import { BATCH_HEADER, CHUNK_BYTES, LogWriter } from "../write_ahead_log/log.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
+import { UndoneRanges } from "../write_ahead_log/undone_ranges.ts";
 import { logName, manifestName } from "../recovery/losses.ts";
 import { Memtable } from "./memtable.ts";
 import { prepare, readableValue, sizeOfBatch } from "./operations.ts";
@@ -143,7 +145,7 @@ export class Engine {
   readonly replayedLogs: { readonly number: number; readonly file: StorageFile; end: number }[] =
     [];
   readonly rowCache: RowCache;
-  memtable = new Memtable();
+  memtable: Memtable = new Memtable();
   version: Version = new Version(Array.from({ length: LEVELS }, () => []));
   sequence = 0;
   log: LogWriter | undefined;
@@ -152,14 +154,15 @@ export class Engine {
   oldLogs: { number: number; sizeBytes: number }[] = [];
   manifest: LogWriter | undefined;
   manifestNumber = 0;
-  readonly snapshots = new Set<Snapshot>();
-  readonly scans = new Set<Scan>();
-  readonly listeners = new Set<(batch: CommittedBatch) => void>();
+  readonly snapshots: Set<Snapshot> = new Set();
+  readonly scans: Set<Scan> = new Set();
+  readonly listeners: Set<(batch: CommittedBatch) => void> = new Set();
   /** While transactions are open, what takes down the keys of commits. It must not keep the arrays. */
   recorder: CommitRecorder | undefined;
-  readonly closeListeners = new Set<() => void>();
+  readonly closeListeners: Set<() => void> = new Set();
   /** Called with the last sequence number that is left, when a failed write is undone. */
-  readonly undoListeners = new Set<(sequence: number) => void>();
+  readonly undoListeners: Set<(sequence: number) => void> = new Set();
+  readonly undone: UndoneRanges;
   readonly compactor: Compactor;
   /** The newest sequence number that is known to be durable, and whether the log says so. */
   durable = 0;
@@ -211,6 +214,7 @@ export class Engine {
       tableBytes: options.tableCacheBytes,
       openTables: options.maxOpenTables,
     });
+    this.undone = new UndoneRanges(this.files);
     this.#lookUp = new LookUp(this);
     this.#commits = new GroupCommit(this);
     this.compactor = new Compactor(this);
@@ -634,6 +638,7 @@ export class Engine {
   settle(): void {
     this.#settledBytes = this.log!.sizeBytes;
     this.#settledSequence = this.sequence;
+    this.undone.settle();
     this.#commits.settle();
   }
 
@@ -673,9 +678,22 @@ export class Engine {
       return;
     }
     this.memtable.undo(this.#settledSequence);
+    // Cutting back has synced the log. A lower mark would read as the start of an undone range.
+    this.durable = this.sequence;
     this.marked = -1;
     this.#commits.fail(new WriteError("a write", cause));
     for (const listener of [...this.undoListeners]) listener(this.#settledSequence);
+    this.undone.add(this.#settledSequence, this.sequence);
+  }
+
+  /** Lets the log record the numbers of undone writes, if the disk has room by now. */
+  #recordUndone(): void {
+    this.undone.writeTo(this.log!);
+    try {
+      this.drainLog();
+    } catch (error) {
+      throwIfDenial(error);
+    }
   }
 
   // Writes
@@ -715,6 +733,7 @@ export class Engine {
     const { memtable, rowCache } = this;
     if (memtable.count === 0 && this.options.adaptsToLoad) this.#startMeasuringLoad();
     const first = this.sequence + 1;
+    if (this.undone.isDue) this.undone.writeTo(log);
     if (this.durable > this.marked) {
       log.mark(this.durable);
       this.marked = this.durable;
@@ -835,6 +854,7 @@ export class Engine {
       await this.#frozen?.inWorker;
       this.checkFolder();
       if (this.closed || this.readOnly || this.poison !== undefined) return;
+      if (this.undone.isDue) this.#recordUndone();
       if (this.durable !== this.sequence || this.#commits.syncing) await this.#commits.syncSoon();
       if (this.closed) return;
       this.#paceFlush(Infinity);

@@ -35,7 +35,7 @@ export class DatabaseFiles {
   /** The number of the next file. */
   next = 2;
   /** The tables of a database that is only read, which may be gone from its folder. */
-  readonly held = new Map<number, StorageFile>();
+  readonly held: Map<number, StorageFile> = new Map();
   /** The open files of cached tables, oldest first. An index stays cached when its descriptor has to go. */
   readonly #descriptors = new Map<number, StorageFile>();
   readonly #maxDescriptors: number;

@@ -45,7 +45,7 @@ export class Memtable {
   nodesUsed: number = LINKS + MAX_HEIGHT;
   slots: Int32Array<ArrayBuffer>;
   count = 0;
-  path = new Int32Array(MAX_HEIGHT);
+  path: Int32Array<ArrayBuffer> = new Int32Array(MAX_HEIGHT);
   /** Nodes that are not in the list yet. */
   waiting: Int32Array<ArrayBuffer>;
   waitingCount = 0;

@@ -5,7 +5,7 @@
 import { visitBatch } from "../write_ahead_log/batch_format.ts";
 import type { Engine } from "../engine/engine.ts";
 import { Flush, type FlushHost } from "../compaction/flush.ts";
-import { isMark, LogWriter, readLog, refuseLoss } from "../write_ahead_log/log.ts";
+import { isMark, LogWriter, markedSequence, readLog, refuseLoss } from "../write_ahead_log/log.ts";
 import { logName, manifestName } from "./losses.ts";
 import { type ManifestState, writeManifest } from "./manifest.ts";
 import { Memtable } from "../engine/memtable.ts";
@@ -38,6 +38,7 @@ export type RecoveryTarget =
     | "sequence"
     | "settle"
     | "trimLogs"
+    | "undone"
     | "version"
   >;
 
@@ -65,6 +66,8 @@ export function recover(engine: RecoveryTarget, state: ManifestState | undefined
     .map((name) => parseInt(name, 10)).sort((a, b) => a - b);
   const replay = new Replay(engine);
   for (const number of logs) if (number >= engine.logNumber) replay.log(number);
+  engine.sequence = engine.undone.recover(names, engine.sequence);
+  if (engine.undone.isDue) engine.durable = engine.sequence;
   engine.oldLogs = logs.filter((number) => number < engine.logNumber).map((number) => {
     const file = fs.open(engine.files.nameOf(number, "log"));
     try {
@@ -163,7 +166,11 @@ class Replay {
     const file = engine.files.fs.open(name);
     try {
       const end = readLog(file, (data, start, length, offset) => {
-        if (isMark(data, start, length)) return;
+        if (isMark(data, start, length)) {
+          // The numbers of undone writes are in no batch.
+          if (!this.cut) engine.sequence = Math.max(engine.sequence, markedSequence(data, start));
+          return;
+        }
         // A power cut while logs are switched leaves a torn log and an empty newer one; batches
         // behind a torn log would leave a hole.
         if (this.cut) throw this.cut;

@@ -46,14 +46,14 @@ export class TableReader implements BlockOwner, CachedTable {
   used = true;
   references = 1;
   /** Of each block: where its index key starts in `keys` (with the end behind the last one). */
-  keyStarts = new Uint32Array(1);
+  keyStarts: Uint32Array<ArrayBuffer> = new Uint32Array(1);
   keys: Uint8Array = EMPTY;
-  sequences = new Float64Array(0);
-  offsets = new Float64Array(0);
-  sizes = new Float64Array(0);
+  sequences: Float64Array<ArrayBuffer> = new Float64Array(0);
+  offsets: Float64Array<ArrayBuffer> = new Float64Array(0);
+  sizes: Float64Array<ArrayBuffer> = new Float64Array(0);
   /** Bytes that all index keys have in common, and the four behind them of each. */
   shared = 0;
-  words = new Int32Array(0);
+  words: Int32Array<ArrayBuffer> = new Int32Array(0);
   count = 0;
   filter: FilterReader | undefined;
   sizeBytes = 0;

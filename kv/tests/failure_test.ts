@@ -1,5 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { Random } from "../../_internal/random.ts";
 import { runtimeHas } from "../../_internal/runtime_has.ts";
+import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import {
   ChangesGoneError,
   Database,
@@ -138,4 +140,51 @@ Deno.test("A runtime without zstd says so, and `Database.repair()` drops nothing
   }
   await using again = await Database.open("/db", { fileSystem });
   assertEquals(keys(again), ["a"]);
+});
+
+Deno.test("`Database.changes()` skips nothing over full disks, flushes and restarts (seeded)", async () => {
+  for (const seed of drawSeeds(10)) {
+    const random = new Random(seed);
+    let disk: MemoryFileSystem = new MemoryFileSystem();
+    let isFull = false;
+    const start = () => {
+      disk.fail = ({ name }) => isFull && name === "append" ? "short" : undefined;
+      return Database.open("/db", { fileSystem: disk, memtableBytes: 2_000, retainLogBytes: 1e8 });
+    };
+    let db = await start();
+    const written: { key: string; sequence: number }[] = [];
+    let seen = 0;
+
+    for (let step = 0; step < 150; step++) {
+      if (random.chance(0.2)) isFull = !isFull;
+      if (random.chance(0.1)) {
+        if (random.chance(0.5)) await db.close();
+        const left = disk.crash(() => 0);
+        await db.close();
+        [disk, isFull] = [left, false];
+        db = await start();
+      }
+      const key = `k${step}`;
+      const value = new Uint8Array(random.pick([1, 300, 300, 40_000]));
+      if (await db.put(bytes(key), value, { sync: true }).then(() => true, () => false)) {
+        assert(db.sequence > seen, `Seed ${seed}: ${db.sequence} was given out before`);
+        written.push({ key, sequence: db.sequence });
+      }
+      seen = db.sequence;
+    }
+
+    isFull = false;
+    for (const from of [0, random.below(written.length), written.length]) {
+      await using changes = db.changes({ since: written[from - 1]?.sequence ?? 0 });
+      for (const { key } of written.slice(from)) {
+        assertEquals(text((await changes.next()).value!.operations[0]!.key), key, `Seed ${seed}`);
+      }
+      // The feed reaches the end of the logs before the next write.
+      const next = changes.next();
+      await db.put(bytes(`last${from}`), bytes("1"));
+      written.push({ key: `last${from}`, sequence: db.sequence });
+      assertEquals(text((await next).value!.operations[0]!.key), `last${from}`, `Seed ${seed}`);
+    }
+    await db.close();
+  }
 });

@@ -34,7 +34,7 @@ const OVERHEAD = 64;
 const MAX_BYTES = 2 ** 30;
 /** The writes of one transaction. Ranges were deleted before all single keys that it holds. */
 export class WriteSet {
-  readonly writes = new Map<string, OwnWrite>();
+  readonly writes: Map<string, OwnWrite> = new Map();
   /** In order and apart. */
   #ranges: TextRange[] = [];
   /** Whether an iterator holds on to them as they are. */

@@ -11,7 +11,8 @@
  *     operation := 1 key(prefixed) value(prefixed) | 0 key(prefixed)
  *
  * A batch without operations is a mark of ours, which LevelDB passes over: every batch before its
- * sequence number is durable. Each log that we begin starts with one.
+ * sequence number is durable. Each log that we begin starts with one. Two marks in a row, of which
+ * the second is lower, enclose the numbers of undone writes; see `undone_ranges.ts`.
  */
 import {
   ByteWriter,
@@ -306,6 +307,11 @@ export function provesLoss(
     if (marks - 1 > sequence && Number.isSafeInteger(marks)) return true;
   }
   return false;
+}
+
+/** Returns the sequence number up to which a mark says that the batches are durable. */
+export function markedSequence(data: Uint8Array, start: number): number {
+  return readFixed64(data, start) - 1;
 }
 
 /** Throws where the log of `name` ended at damage that cannot be a cut tail. */

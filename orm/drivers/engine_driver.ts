@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { importOutsideContext } from "../../_internal/async_context.ts";
-import type { PoolOptions, ServerSocket } from "../postgres/mod.ts";
+import type { PoolOptions } from "../postgres/connection_pool.ts";
+import type { ServerSocket } from "../postgres/options.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
 import type { Engine, EngineIdentity } from "../postgres/engine_types.ts";

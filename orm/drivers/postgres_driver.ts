@@ -1,5 +1,6 @@
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type {
+  Actor,
   Driver,
   DriverConnection,
   DriverQueryOptions,
@@ -9,7 +10,7 @@ import type {
 import type { CompiledQuery } from "../sql.ts";
 import { type PoolOptions, PostgresPool } from "../postgres/pool.ts";
 import { TypeRegistry } from "../postgres/types.ts";
-import { ORM_SETTINGS, poolDriver } from "../postgres/pool_driver.ts";
+import { ORM_SETTINGS, type PoolDriver, poolDriver } from "../postgres/pool_driver.ts";
 import { copyInOf } from "../postgres/copy_in.ts";
 
 /**
@@ -34,7 +35,7 @@ export class PostgresDriver implements Driver {
   readonly dialect: Dialect;
   /** The pool. */
   readonly pool: PostgresPool;
-  readonly #driver: Driver;
+  readonly #driver: PoolDriver;
 
   /** Makes a driver; it connects when it is first used. */
   constructor(target: string | URL | PoolOptions, dialect: Dialect, options: PoolOptions = {}) {
@@ -53,7 +54,7 @@ export class PostgresDriver implements Driver {
 
   /** Waits for a session of its own. */
   async acquire(signal?: AbortSignal): Promise<DriverConnection> {
-    const session = await this.#driver.acquire(signal);
+    const session: DriverConnection = await this.#driver.acquire(signal);
     session.copyIn = copyInOf(session)!;
     return session;
   }
@@ -61,6 +62,11 @@ export class PostgresDriver implements Driver {
   /** Runs one statement on any free session. */
   execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
     return Promise.resolve(this.#driver.execute(query, options));
+  }
+
+  /** Returns a driver on the same pool whose statements run with a role and settings. */
+  actAs(actor: Actor): Driver {
+    return this.#driver.actAs(actor);
   }
 
   /** Warns or throws if a script relies on a session that outlasts it. */

@@ -101,6 +101,17 @@ export async function withDeadline<T>(
   }
 }
 
+/** Runs a transaction's wait for its session, which either of its signals ends. */
+export function acquireWithin<T>(
+  { signal, acquireSignal }: {
+    signal?: AbortSignal | undefined;
+    acquireSignal?: AbortSignal | undefined;
+  },
+  acquire: (signal: AbortSignal | undefined) => T | Promise<T>,
+): T | Promise<T> {
+  return acquireSignal ? withDeadline({ signal: acquireSignal }, acquire, signal) : acquire(signal);
+}
+
 /** Waits for a transaction's function, but no longer than until the signal aborts. */
 export function untilAborted<T>(work: T | Promise<T>, signal?: AbortSignal): T | Promise<T> {
   if (signal === undefined) return work;

@@ -5,26 +5,39 @@ import { DatabaseError } from "../errors.ts";
 /** How long a replica that failed is left out. */
 const RETRY_AFTER_MS = 5_000;
 
+/** Whose turn it is, and until when each replica is left out. The drivers of actors share it. */
+interface Rotation {
+  turn: number;
+  readonly downUntil: number[];
+}
+
 /** A driver that spreads reads over replicas in turn, and falls back to the primary. */
-export function withReplicas(primary: Driver, replicas: readonly Driver[]): Driver {
+export function withReplicas(
+  primary: Driver,
+  replicas: readonly Driver[],
+  rotation: Rotation = { turn: 0, downUntil: [] },
+): Driver {
   if (replicas.length === 0) return primary;
-  const downUntil = new Map<Driver, number>();
-  let turn = 0;
+  const { downUntil } = rotation;
   const choose = ({ replica }: DriverQueryOptions): Driver => {
     if (!replica) return primary;
-    const up = replicas.filter((one) => (downUntil.get(one) ?? 0) <= systemClock.monotonic());
-    return up[turn++ % up.length] ?? primary;
+    const up = replicas.filter((_, at) => (downUntil[at] ?? 0) <= systemClock.monotonic());
+    return up[rotation.turn++ % up.length] ?? primary;
   };
   /** Rethrows everything except the loss of a replica. */
   const markDown = (driver: Driver, error: unknown): void => {
     const isLost = error instanceof DatabaseError &&
       (error.code === "connection" || error.code === "unknown_outcome");
     if (driver === primary || !isLost) throw error;
-    downUntil.set(driver, systemClock.monotonic() + RETRY_AFTER_MS);
+    downUntil[replicas.indexOf(driver)] = systemClock.monotonic() + RETRY_AFTER_MS;
   };
   return {
     dialect: primary.dialect,
     acquire: (signal) => primary.acquire(signal),
+    actAs(actor) {
+      const acting = replicas.map((replica) => replica.actAs!(actor));
+      return withReplicas(primary.actAs!(actor), acting, rotation);
+    },
     checkScript: (text) => primary.checkScript?.(text),
     async execute(query, options) {
       const driver = choose(options);

@@ -4,9 +4,26 @@ import { refuseExtra } from "../statements/conditions.ts";
 import { markFraction, markSum, withAllDigits } from "../values/integer_sums.ts";
 import { BAD_QUERY } from "../_options.ts";
 import type { ValueKind } from "../dialect.ts";
-import { expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
+import { type Codec, expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";
 import { comparable, text } from "./operands.ts";
+import { writeDecimal } from "../values/decimal.ts";
+import {
+  decimalCodec,
+  type Mapping,
+  mappingOf,
+  scaledCodec,
+  tidy,
+  withMapping,
+} from "../values/mappings.ts";
+import {
+  additiveMapping,
+  markPlain,
+  ordered,
+  refuseMapped,
+  rescaled,
+  withValuesOf,
+} from "../values/units.ts";
 
 /**
  * The number of rows, or of rows where the expression is not NULL.
@@ -45,9 +62,8 @@ import { comparable, text } from "./operands.ts";
  * @category Expressions
  */
 export function count(expression?: Sql): Sql<number> {
-  return sql<number>`count(${
-    expression instanceof Sql ? typed(expression, true) : expression ?? raw("*")
-  })`.reads("integer");
+  const counted = expression instanceof Sql ? typed(expression, true) : expression ?? raw("*");
+  return markPlain(sql<number>`count(${counted})`.reads("integer"));
 }
 
 /**
@@ -58,9 +74,8 @@ export function count(expression?: Sql): Sql<number> {
  * @category Expressions
  */
 export function countDistinct(expression: Sql): Sql<number> {
-  return sql<number>`count(DISTINCT ${comparable(typed(expressionOf(expression)))})`.reads(
-    "integer",
-  );
+  const counted = comparable(typed(expressionOf(expression)));
+  return markPlain(sql<number>`count(DISTINCT ${counted})`.reads("integer"));
 }
 
 /** The kinds of which SQLite would add up the leading digits, and that PostgreSQL does not add. */
@@ -87,8 +102,9 @@ function aggregate<T>(
   const chunks = [head, ...typed(expressionOf(expression)).chunks, part(1)];
   if (name === "min" || name === "max") EXTREMES.add(head);
   else if (TIMES_AS_TEXT.includes(expression.kind)) chunks.push(...addsTexts(name, expression));
-  if (name === "avg") return new Sql<T>(chunks, kind);
-  return markFraction(new Sql<T>(chunks, kind, expression.codec), [expression], () => {
+  if (name === "avg") return markPlain(new Sql<T>(chunks, kind), [expression]);
+  const result = markPlain(new Sql<T>(chunks, kind, expression.codec), [expression]);
+  return markFraction(result, [expression], () => {
     const decimal = withAllDigits(expression);
     return aggregate(name, decimal, decimal.kind);
   });
@@ -102,6 +118,11 @@ function aggregate<T>(
  * @category Expressions
  */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
+  additiveMapping("add up", expressionOf(expression));
+  if (expression.kind === "time" && expression.codec !== undefined) {
+    refuseMapped("add up", expression, "the sum is an interval, which its mapping cannot read");
+  }
+
   // PostgreSQL adds times of day as intervals.
   const term = expression.kind === "time" ? typed(expression).reads("interval") : expression;
   return markSum(aggregate("sum", term, term.kind ?? "real"));
@@ -125,18 +146,38 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   // As the callback of `map()`, it gets an index in place of options.
   const isExact = typeof options !== "number" &&
     checkOptions("avg()", options ?? {}, { exact: "boolean" }, BAD_QUERY).exact;
-  if (!isExact) return aggregate("avg", expression, "real");
+  const mapping = mappingOf(expressionOf(expression));
+  const mean = isExact ? exactMean(expression) : aggregate("avg", expression, "real");
+  if (mapping === undefined) return mean;
+  if (mapping.line) return new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact)));
 
+  additiveMapping("average", expression);
+  if (!isExact) return new Sql(mean.chunks, "real", scaledCodec(mapping, "real"));
+
+  // FILTER and OVER must follow the aggregate, so it is the terms that are converted.
+  const { chunks } = exactMean(rescaled(expression, 1 / mapping.perUnit, true));
+  return new Sql(chunks, "numeric", decimalCodec(mapping));
+}
+
+/** The codec of an average under a linear mapping, whose own functions may not take a fraction. */
+function lineCodec(mapping: Mapping, isDecimal: boolean): Codec {
+  const { slope, intercept } = mapping.line!;
+  const inType = (number: number) => isDecimal ? writeDecimal(String(tidy(number))) : number;
+  return withMapping({
+    read: (stored) => inType(intercept + slope * Number(stored)),
+    write: (given) => inType(tidy((Number(given) - intercept) / slope)),
+  }, { ...mapping, isNumber: !isDecimal });
+}
+
+function exactMean(expression: Sql): Sql {
   const head = text(({ name }) => name === "sqlite" ? "decimal_mean(" : "avg(CAST(");
   const tail = text(({ name }) => name === "sqlite" ? ")" : " AS numeric))");
   const decimal = expressionOf(expression).kind === "real"
     ? inKind(withAllDigits(expression), "numeric")
     : expression;
   const isTime = decimal.kind === "interval" || TIMES_AS_TEXT.includes(decimal.kind);
-  return new Sql(
-    [head, ...decimal.chunks, tail, ...isTime ? addsTexts("avg", decimal) : []],
-    "numeric",
-  );
+  const chunks = [head, ...decimal.chunks, tail, ...isTime ? addsTexts("avg", decimal) : []];
+  return markPlain(new Sql(chunks, "numeric"), [expression]);
 }
 
 /**
@@ -147,7 +188,7 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
  * @category Expressions
  */
 export function min<T>(expression: Sql<T>): Sql<T | null> {
-  return aggregate("min", expression, expression.kind);
+  return aggregate("min", ordered(expression), expression.kind);
 }
 
 /**
@@ -158,7 +199,7 @@ export function min<T>(expression: Sql<T>): Sql<T | null> {
  * @category Expressions
  */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
-  return aggregate("max", expression, expression.kind);
+  return aggregate("max", ordered(expression), expression.kind);
 }
 
 /**
@@ -170,9 +211,10 @@ export function max<T>(expression: Sql<T>): Sql<T | null> {
  */
 export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   refuseExtra("filter", arguments, 2);
-  return new Sql<T>(
-    [...expression.chunks, " FILTER (WHERE ", ...condition.chunks, ")"],
-    expression.kind,
-    expression.codec,
-  );
+  return withValuesOf(expression, [
+    ...expression.chunks,
+    " FILTER (WHERE ",
+    ...condition.chunks,
+    ")",
+  ]);
 }

@@ -1,7 +1,8 @@
 /** Comparisons, tests and their combinations. */
+import type { AlsoTaken } from "../values/temporal.ts";
 import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../statements/conditions.ts";
 import { isFractionFor } from "../values/integer_sums.ts";
-import { converted, expressionOf, join, Sql, sql, type SqlSource, value } from "../sql.ts";
+import { converted, expressionOf, join, onlyFieldOf, Sql, sql, SqlSource, value } from "../sql.ts";
 import { EQUALITY_KEY, keyForEquality, SORT_KEY } from "../values/keys.ts";
 import { typed } from "../values/kinds.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
@@ -12,14 +13,19 @@ import {
   leftSide,
   type Operand,
   operand,
+  storedOperand,
 } from "./operands.ts";
 import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
+import { checkSameUnit, isKeyPair, leftInUnitOf, ordered } from "../values/units.ts";
 
-function compare(left: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
-  const key = sorts ? SORT_KEY : keyForEquality(expressionOf(left), [right]);
+function compare(given: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
+  const left = leftInUnitOf(expressionOf(given), right);
+  if (sorts) ordered(left);
+  const key = sorts ? SORT_KEY : keyForEquality(left, [right]);
   const binding = sorts ? BINDING.order : BINDING.equality;
   const first = asOperand(leftSide(left, key, right), binding);
-  const second = asOperand(operand(left, right, key), binding + 1, "right");
+  const convert = !sorts && isKeyPair(left, right) ? storedOperand : operand;
+  const second = asOperand(convert(left, right, key), binding + 1, "right");
   return new Sql([...first.chunks, operator, ...second.chunks], "boolean");
 }
 
@@ -68,7 +74,7 @@ function compare(left: Sql, operator: string, right: unknown, sorts = false): Sq
  */
 export function eq<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("eq", arguments, 2);
   return compare(left, " = ", right);
@@ -83,7 +89,7 @@ export function eq<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
  */
 export function ne<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("ne", arguments, 2);
   return compare(left, " <> ", right);
@@ -98,7 +104,7 @@ export function ne<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
  */
 export function lt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("lt", arguments, 2);
   return compare(left, " < ", right, true);
@@ -113,7 +119,7 @@ export function lt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
  */
 export function lte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("lte", arguments, 2);
   return compare(left, " <= ", right, true);
@@ -128,7 +134,7 @@ export function lte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
  */
 export function gt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("gt", arguments, 2);
   return compare(left, " > ", right, true);
@@ -143,7 +149,7 @@ export function gt<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
  */
 export function gte<T, L = unknown, R extends LiteralOperand<T> = Operand<T>>(
   left: Sql<T> & L,
-  right: NoInfer<Operand<T>> | R,
+  right: NoInfer<Operand<T> | AlsoTaken<L>> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("gte", arguments, 2);
   return compare(left, " >= ", right, true);
@@ -246,7 +252,7 @@ export function not<C extends Sql>(condition: C): NullableBy<boolean, C> {
  */
 export function inArray<T, L = unknown, R extends SqlSource = never>(
   left: Sql<T> & L,
-  right: readonly NoInfer<NonNullable<T>>[] | NoInfer<SqlSource> | R,
+  right: readonly NoInfer<NonNullable<T> | AlsoTaken<L>>[] | NoInfer<SqlSource> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("inArray", arguments, 2);
   return membership(left, "IN", "1 = 0", right);
@@ -261,14 +267,19 @@ export function inArray<T, L = unknown, R extends SqlSource = never>(
  */
 export function notInArray<T, L = unknown, R extends SqlSource = never>(
   left: Sql<T> & L,
-  right: readonly NoInfer<NonNullable<T>>[] | NoInfer<SqlSource> | R,
+  right: readonly NoInfer<NonNullable<T> | AlsoTaken<L>>[] | NoInfer<SqlSource> | R,
 ): NullableBy<boolean, Given<L | R>> {
   refuseExtra("notInArray", arguments, 2);
   return membership(left, "NOT IN", "1 = 1", right);
 }
 
 function membership(left: Sql, operator: string, empty: string, right: unknown): Sql<boolean> {
-  if (!Array.isArray(right)) return compare(left, ` ${operator} `, right);
+  if (!Array.isArray(right)) {
+    // Only a query of one row can be converted.
+    const field = right instanceof SqlSource ? onlyFieldOf(right) : undefined;
+    if (field && !isKeyPair(expressionOf(left), right)) checkSameUnit(left, field);
+    return compare(left, ` ${operator} `, right);
+  }
   if (right.length === 0) return new Sql([empty], "boolean");
   if (
     right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
@@ -305,14 +316,15 @@ export function between<
   High extends LiteralOperand<T> = Operand<T>,
 >(
   left: Sql<T> & L,
-  low: NoInfer<Operand<T>> | Low,
-  high: NoInfer<Operand<T>> | High,
+  low: NoInfer<Operand<T> | AlsoTaken<L>> | Low,
+  high: NoInfer<Operand<T> | AlsoTaken<L>> | High,
 ): NullableBy<boolean, Given<L | Low | High>> {
   refuseExtra("between", arguments, 3);
+  const tested = ordered(leftInUnitOf(leftInUnitOf(expressionOf(left), low), high));
   const [from, to] = [low, high].map((bound) =>
-    asOperand(operand(expressionOf(left), bound, SORT_KEY), BINDING.order, "right")
+    asOperand(operand(tested, bound, SORT_KEY), BINDING.order, "right")
   );
-  return sql<boolean>`${asTested(leftSide(left, SORT_KEY, low))} BETWEEN ${from} AND ${to}`.reads(
+  return sql<boolean>`${asTested(leftSide(tested, SORT_KEY, low))} BETWEEN ${from} AND ${to}`.reads(
     "boolean",
   );
 }

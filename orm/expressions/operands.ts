@@ -6,6 +6,7 @@ import { DatabaseError } from "../errors.ts";
 import {
   type DialectText,
   expressionOf,
+  onlyFieldOf,
   raw,
   Sql,
   sql,
@@ -15,8 +16,17 @@ import {
   valueFor,
 } from "../sql.ts";
 import { EQUALITY_KEY, isKeyed, type Key, keyed } from "../values/keys.ts";
-import { comparedWith, hasMilliseconds, typed, withNow } from "../values/kinds.ts";
+import {
+  comparedWith,
+  hasMilliseconds,
+  onSqlite,
+  typed,
+  withNow,
+  withoutSortKey,
+} from "../values/kinds.ts";
+import { isNumberKind } from "../values/mappings.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
+import { inUnitOf } from "../values/units.ts";
 
 /**
  * A value, an expression, or a query of one column.
@@ -43,10 +53,35 @@ export function comparable(
 }
 
 /** The right side of a comparison, in the form in which it compares with `left`. */
-export function operand(left: Sql, right: unknown, key: Key = EQUALITY_KEY): Sql {
-  if (right === null) {
+export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY): Sql {
+  if (given === null) {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
+  if (typeof given !== "object") return storedOperand(left, given, key);
+
+  const right = inUnitOf(left, given);
+  if (!meetsDecimal(left, right)) return storedOperand(left, right, key);
+  return right instanceof SqlSource
+    ? eachRow(
+      right,
+      ({ name }) => name === "sqlite" ? "CAST(without_key(v) AS NUMERIC)" : undefined,
+    )
+    : onSqlite("CAST(", withoutSortKey(right as Sql), " AS NUMERIC)");
+}
+
+/**
+ * Whether another number is compared with a decimal, as a mapping lets it be. SQLite keeps a decimal
+ * as text, which it takes for a number only beside a column, and only if it has no sort key.
+ */
+function meetsDecimal(left: Sql, right: unknown): boolean {
+  if (left.kind === "numeric" || !isNumberKind(left.kind)) return false;
+  const field = right instanceof SqlSource ? onlyFieldOf(right) : right;
+  return field instanceof Sql && field.kind === "numeric" && field.codec !== undefined &&
+    !("definition" in left && "definition" in field);
+}
+
+/** Like {@linkcode operand}, for a right side that is in the unit of `left` already. */
+export function storedOperand(left: Sql, right: unknown, key: Key): Sql {
   if (isFractionFor(left, right)) return value(right);
 
   const { kind } = left;

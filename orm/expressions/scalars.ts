@@ -1,11 +1,13 @@
 /** Choices among values, casts and the clock. */
-import { isFractionFor, showsDigits, withAllDigits } from "../values/integer_sums.ts";
+import { isFractionFor, isInteger, showsDigits, withAllDigits } from "../values/integer_sums.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
 import type { Coalesced, Given, LiteralOperand, NullableBy } from "./nulls.ts";
+import { codecAs, decimalCodec, mappingOf, scaledCodec, type Unit } from "../values/mappings.ts";
+import { CHOICES, constantIn, markPlain, rescaled, warnOfStoredValues } from "../values/units.ts";
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
@@ -65,11 +67,24 @@ export function caseWhen<T>(
   const given: unknown[] = branches.map(([, result]) => result);
   if (otherwise !== undefined) given.push(otherwise);
 
-  return oneOf(given.map((result) => value(result)), (results) => {
+  const write = (results: Sql[]) => {
     const whens = branches.map(([when], at) => sql`WHEN ${when} THEN ${results[at]}`);
     const rest = otherwise === undefined ? sql`` : sql` ELSE ${results.at(-1)}`;
     return sql`CASE ${join(whens, " ")}${rest} END`;
+  };
+  const results = given.map((result) => value(result));
+  const choice = oneOf<T>(results, write);
+
+  // Among plain values alone, the unit is that of the column that the choice meets.
+  CHOICES.set(choice, (target) => {
+    const converted = results.map((result) => isNull(result) ? result : constantIn(target, result));
+    return converted.includes(undefined) ? undefined : oneOf(converted as Sql[], write);
   });
+  return choice;
+}
+
+function isNull({ chunks: [only, more] }: Sql): boolean {
+  return typeof only === "object" && only.type === "parameter" && only.value === null && !more;
 }
 
 /**
@@ -86,9 +101,43 @@ export function cast<T = unknown>(
   kind: ValueKind,
 ): Sql<T> {
   const source = value<unknown>(expression);
+  const mapping = mappingOf(source);
+  if (mapping?.shape === "curved") return castCurved(source, kind) as Sql<T>;
+  const keepsUnit = mapping?.shape === "scaled" && (kind === "integer" || kind === "real");
+  if (mapping !== undefined && (keepsUnit || mapping.perUnit !== 1)) {
+    return castScaled(source, mapping, kind) as Sql<T>;
+  }
+
   const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
   const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
-  return new Sql<T>([part(0), ...given.chunks, part(1)], kind);
+  return markPlain(new Sql<T>([part(0), ...given.chunks, part(1)], kind), [source]);
+}
+
+/** A cast to a kind that cannot carry the mapping. */
+function castStored(source: Sql, kind: ValueKind): Sql {
+  warnOfStoredValues(`A cast to ${kind} gives`, source);
+  return cast(new Sql(source.chunks, source.kind), kind);
+}
+
+/** The database cannot compute such a mapping, so the stored values must survive the cast. */
+function castCurved(source: Sql, kind: ValueKind): Sql {
+  if (kind !== "real" && kind !== source.kind && !(kind === "integer" && isInteger(source))) {
+    return castStored(source, kind);
+  }
+  const { chunks } = cast(new Sql(source.chunks, source.kind), kind);
+  return new Sql(chunks, kind, codecAs(source, kind));
+}
+
+/** A cast to `integer` or `real` keeps the stored unit, so that a column can take the result. */
+function castScaled(source: Sql, unit: Unit, kind: ValueKind): Sql {
+  const stored = new Sql(source.chunks, source.kind);
+  if (kind === "integer" || kind === "real") {
+    return new Sql(cast(stored, kind).chunks, kind, scaledCodec(unit, kind));
+  }
+  if (kind !== "numeric") return castStored(source, kind);
+
+  const { chunks } = rescaled(cast(stored, kind), 1 / unit.perUnit, true);
+  return new Sql(chunks, kind, decimalCodec(unit));
 }
 
 function castSpelling(dialect: Dialect, given: Sql, to: ValueKind): readonly [string, string] {

@@ -7,6 +7,8 @@ import { oneOf, typed } from "../values/kinds.ts";
 import { comparable, type Operand, text } from "./operands.ts";
 import { Order, orderList } from "./order.ts";
 import type { NullableBy } from "./nulls.ts";
+import { mappingOf, tidy } from "../values/mappings.ts";
+import { additiveMapping, refuseMapped, withValuesOf } from "../values/units.ts";
 
 /**
  * Where a window's frame begins or ends.
@@ -100,6 +102,27 @@ function frameText({ unit, start, end = "current row", exclude }: WindowFrame): 
   return `${word(UNITS, unit)} BETWEEN ${bound(start)} AND ${bound(end)}${tail}`;
 }
 
+/** A frame whose distances between values are in the stored unit of what the window is sorted by. */
+function storedFrame(frame: WindowFrame, order: Sql | Order | undefined): WindowFrame {
+  const key = order instanceof Order ? order.expression : order;
+  if (frame.unit !== "range" || key === undefined || mappingOf(key)?.shift !== undefined) {
+    return frame;
+  }
+
+  const stored = (given: FrameBound): FrameBound => {
+    if (typeof given !== "object") return given;
+    const perUnit = Math.abs(additiveMapping("measure", key)?.perUnit ?? 1);
+    if (perUnit === 1) return given;
+
+    const distance = tidy(Object.values(given)[0]! * perUnit);
+    if (!Number.isInteger(distance)) {
+      refuseMapped("measure", key, "the frame's distance is not a whole number of stored units");
+    }
+    return "preceding" in given ? { preceding: distance } : { following: distance };
+  };
+  return { ...frame, start: stored(frame.start), end: stored(frame.end ?? "current row") };
+}
+
 /** SQLite would measure a distance between the keys of decimals, not between their values. */
 function rangeCheck({ frame, orderBy: [order] = [] }: WindowOptions): Sql[] {
   const { kind } = (order instanceof Order ? order.expression : order) ?? {};
@@ -185,12 +208,18 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
     parts.push(sql`PARTITION BY ${join(window.partitionBy.map((one) => comparable(one)))}`);
   }
   if (window.orderBy?.length) parts.push(sql`ORDER BY ${orderList(window.orderBy)}`);
-  if (window.frame) parts.push(raw(frameText(window.frame)), ...rangeCheck(window));
-  return new Sql(
-    [...expression.chunks, " OVER (", ...join(parts, " ").chunks, ")"],
-    expression.kind,
-    expression.codec,
-  );
+  if (window.frame) {
+    parts.push(
+      raw(frameText(storedFrame(window.frame, window.orderBy?.[0]))),
+      ...rangeCheck(window),
+    );
+  }
+  return withValuesOf(expression, [
+    ...expression.chunks,
+    " OVER (",
+    ...join(parts, " ").chunks,
+    ")",
+  ]);
 }
 
 /**
@@ -297,11 +326,7 @@ export function lead<T>(
  * @category Expressions
  */
 export function firstValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T, E> {
-  return new Sql<T>(
-    ["first_value(", ...typed(expression, true).chunks, ")"],
-    expression.kind,
-    expression.codec,
-  );
+  return withValuesOf(expression, ["first_value(", ...typed(expression, true).chunks, ")"]);
 }
 
 /**
@@ -312,11 +337,7 @@ export function firstValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T
  * @category Expressions
  */
 export function lastValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T, E> {
-  return new Sql<T>(
-    ["last_value(", ...typed(expression, true).chunks, ")"],
-    expression.kind,
-    expression.codec,
-  );
+  return withValuesOf(expression, ["last_value(", ...typed(expression, true).chunks, ")"]);
 }
 
 /**
@@ -328,11 +349,7 @@ export function lastValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T,
  */
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
-  return new Sql<T | null>(
-    ["nth_value(", ...typed(expression, true).chunks, tail],
-    expression.kind,
-    expression.codec,
-  );
+  return withValuesOf(expression, ["nth_value(", ...typed(expression, true).chunks, tail]);
 }
 
 function shifted<T>(

@@ -1,4 +1,5 @@
 /** Reads what a generated statement does. Statements in any other form are not interpreted. */
+import { withoutCasts } from "./_printed_text.ts";
 import { itemsOf, namesIn, normalize, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 
 const QUOTED = String.raw`"(?:[^"]|"")+"`;
@@ -24,9 +25,17 @@ const CREATE_INDEX = pattern(
   `CREATE (?:UNIQUE )?INDEX (?<name>${RELATION}) ON (?<table>${RELATION}) (?<value>.*?)`,
 );
 const CREATE_VIEW = pattern(`CREATE VIEW (?<name>${RELATION}) .*?`);
+const CREATE_POLICY = pattern(
+  `CREATE POLICY (?<name>${WORD}) ON (?<table>${RELATION}) AS (?<value>.*?)`,
+);
+const DROP_POLICY = pattern(`DROP POLICY (?<name>${WORD}) ON ${TABLE}`);
 const DROP_PART = alter(`DROP (?<type>COLUMN|CONSTRAINT) (?<name>${QUOTED})`);
 const DROP_RELATION = pattern(
   String.raw`DROP (?<type>TABLE|INDEX|VIEW) (?<name>(?:${QUOTED}\.)?${QUOTED})`,
+);
+const SWITCHES_GUARD = pattern(
+  String.raw`ALTER (?:TABLE|VIEW) (?:${QUOTED}\.)?${QUOTED} ` +
+    String.raw`(?:[A-Z ]+ ROW LEVEL SECURITY|(?:RE)?SET \([\w=]+\))`,
 );
 const RENAME = alter(`RENAME (?:COLUMN (?<column>${QUOTED}) )?TO (?<name>${QUOTED})`);
 /** The check of an enumeration as PostgreSQL prints it, with several labels or with one. */
@@ -39,7 +48,15 @@ export const AUTOMATIC_CHECK_NAME: RegExp = /_check\d*$/;
 
 /** A statement that gives something a definition. */
 export interface Definition {
-  readonly type: "type" | "default" | "nullability" | "column" | "constraint" | "index" | "view";
+  readonly type:
+    | "type"
+    | "default"
+    | "nullability"
+    | "column"
+    | "constraint"
+    | "index"
+    | "view"
+    | "policy";
   /** Names what is defined, for people too: `the default of users.name`. */
   readonly subject: string;
   /** The same for definitions that mean the same. */
@@ -55,9 +72,9 @@ export interface Definition {
 
 /** A statement that drops something. */
 export interface Drop {
-  readonly type: "table" | "index" | "view" | "column" | "constraint";
+  readonly type: "table" | "index" | "view" | "column" | "constraint" | "policy";
   readonly name: string;
-  /** The table of a column or a constraint. */
+  /** The table of a column, a constraint or a policy. */
   readonly table?: string;
 }
 
@@ -119,6 +136,20 @@ export function readDefinition(statement: string): Definition | undefined {
     };
   }
 
+  const policy = CREATE_POLICY.exec(statement)?.groups;
+  if (policy !== undefined) {
+    const table = keyIn(policy.table!);
+    return {
+      type: "policy",
+      subject: policySubject(table, unquote(policy.name!)),
+      // The catalog adds or drops casts when a column's type changes.
+      value: normalize(withoutCasts(policy.value!)),
+      statement,
+      table,
+      columns: columnsIn(policy.value!),
+    };
+  }
+
   // A person may have written several actions in one statement.
   if (!statement.startsWith("ALTER TABLE") || itemsOf(`(${statement})`).items.length > 1) {
     return undefined;
@@ -146,8 +177,18 @@ export function indexSubject(written: string): string {
   return `the index ${namesIn(written).at(-1)}`;
 }
 
+/** The subject of a policy's definition. */
+export function policySubject(table: string, name: string): string {
+  return `the policy ${name} of ${table}`;
+}
+
 /** Reads a statement that drops something. */
 export function readDrop(statement: string): Drop | undefined {
+  const policy = DROP_POLICY.exec(statement)?.groups;
+  if (policy !== undefined) {
+    return { type: "policy", name: unquote(policy.name!), table: keyIn(policy.table!) };
+  }
+
   const groups = (DROP_PART.exec(statement) ?? DROP_RELATION.exec(statement))?.groups;
   if (groups === undefined) return undefined;
   return {
@@ -168,7 +209,7 @@ export function readRename(statement: string): Rename | undefined {
 /** Whether a statement that none of these functions reads may replace a definition. */
 export function mayRedefine(statement: string): boolean {
   return /^(?:ALTER|DROP|DO|CREATE\s+OR)\b/i.test(statement) &&
-    !/^(?:ALTER (?:TYPE|SEQUENCE) |DO \$enum\$)/.test(statement);
+    !/^(?:ALTER (?:TYPE|SEQUENCE) |DO \$enum\$)/.test(statement) && !SWITCHES_GUARD.test(statement);
 }
 
 /** Returns the statement of an enumeration's check with other labels. */

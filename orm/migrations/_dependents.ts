@@ -7,10 +7,12 @@ import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
 
-/** The columns that a generated step drops, by the keys that their tables have before it. */
+/** The columns that a generated step drops for good, by the keys that their tables have before it. */
 function droppedColumns({ text, inverse }: Step): Map<string, string[]> {
   const computed = statementsOf(inverse, "postgres").flatMap((one) => readDefinition(one) ?? [])
     .filter(({ type, value }) => type === "column" && value.includes("generated always as"));
+  const added = statementsOf(text, "postgres").flatMap((one) => readDefinition(one) ?? [])
+    .filter(({ type }) => type === "column");
   const oldKeys = new Map<string, string>();
   const dropped = new Map<string, string[]>();
 
@@ -22,6 +24,11 @@ function droppedColumns({ text, inverse }: Step): Map<string, string[]> {
 
     const drop = readDrop(statement);
     if (drop?.type !== "column") continue;
+    // Whatever uses a column that is computed anew is restored with it.
+    if (added.some(({ table, columns }) => table === drop.table && columns[0] === drop.name)) {
+      continue;
+    }
+
     const key = oldKeys.get(drop.table!) ?? drop.table!;
     const isGenerated = lossesOf(text).includes(`column ${drop.table}.${drop.name}`) ||
       computed.some(({ table, columns }) => table === key && columns[0] === drop.name);
@@ -47,8 +54,6 @@ export async function unseenDependents(
   const { tables } = await schemaDialectOf(dialect).introspect(connection, schemas);
 
   const named = namesIn(step.text);
-  const added = statementsOf(step.text, "postgres").flatMap((one) => readDefinition(one) ?? [])
-    .filter(({ type }) => type === "column").map(({ columns }) => columns[0]);
   // A generated migration does not mention the exclusion constraints that it has seen.
   const knowsExclusions = history.some((text) => /\bEXCLUDE\b/i.test(text));
 
@@ -56,7 +61,7 @@ export async function unseenDependents(
     const table = tables.get(key);
     if (table === undefined) return [];
     const staying = table.columns.map(({ name }) => name)
-      .filter((name) => !gone.includes(name) || added.includes(name));
+      .filter((name) => !gone.includes(name));
     const isTakenAlong = (name: string, sql: string, used: readonly string[]) =>
       gone.some((column) => used.includes(column)) &&
       staying.some((column) => used.includes(column)) &&

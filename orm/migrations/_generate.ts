@@ -1,13 +1,17 @@
 /** Generates a migration and its way back. */
+import { diffManaged } from "./_diff_guards.ts";
+import { guardRecords, recordedGuards, renameGuards } from "./_guard_records.ts";
+import { guardsOf } from "./_guards.ts";
 import { nextNumber } from "./_order.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { inDatabaseSpelling } from "./_rename_spelling.ts";
 import { stepOf } from "./_step.ts";
-import { describeHistory, describeSteps, diffDescriptions } from "./_trial.ts";
+import { describeHistory, describeSteps } from "./_trial.ts";
 import { invert, migrationText } from "./schema_diff.ts";
 import { withKinds } from "./sqlite_kinds.ts";
-import { declaredIn, diffWithViews } from "./views.ts";
+import { declaredIn, viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
+import { partlyModelled } from "./_underscore_tables.ts";
 import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import { DatabaseError } from "../errors.ts";
@@ -24,18 +28,23 @@ export async function migrationTo(
 ): Promise<Migration | undefined> {
   const history = await describeHistory(migrations, db);
   const renames = inDatabaseSpelling(given, history, models);
-  const unmanaged = unmanagedTables(history, models, renames);
+  const partial = partlyModelled(history, models, migrations);
+  const unmanaged = [...unmanagedTables(history, models, renames), ...partial];
   const present = withoutTables(history, unmanaged);
   const outside = madeOutside(migrations, history, models, db?.dialect.name ?? "sqlite");
-  const target = withKeyCollations(present, withoutTables(models, outside), renames);
-
-  const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
-  const up = await diffWithViews(
+  const target = withKeyCollations(
     present,
-    target,
-    views,
-    (from) => diffDescriptions(from, target, renames, db),
+    withoutTables(models, [...outside, ...partial]),
+    renames,
   );
+
+  const texts = migrations.map(({ up }) => up);
+  const views = [...viewKeys(target), ...declaredIn(texts)];
+  const declared = target.guards ?? new Set<string>();
+  const recorded = renameGuards(recordedGuards(texts), renames.tables);
+  const guards = new Set([...declared, ...recorded]);
+  const wanted = { ...target, guards: declared };
+  const up = await diffManaged(history, wanted, { views, guards, ignored: unmanaged }, renames, db);
   if (up.statements.length === 0) return undefined;
   const back = {
     tables: invert(renames.tables ?? {}),
@@ -49,17 +58,24 @@ export async function migrationTo(
     ),
   };
   const name = `${nextNumber(migrations)}_${title}`;
-  const made = { name, up: migrationText(up), down: "" };
+  const oldGuards = guardsOf(present);
+  const records = guardRecords(recorded, renameGuards(oldGuards.keys(), renames.tables), target);
+  const made = { name, up: records + migrationText(up), down: "" };
   // The way back starts from what the step makes, which keeps what models cannot say.
-  const after = withoutTables(
-    await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db),
-    unmanaged,
-  );
+  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
   const before = (db?.dialect.name ?? "sqlite") === "sqlite"
     ? withKinds(present, renames)
     : present;
-  const diffBack = (to: SchemaDescription) =>
-    diffWithViews(after, present, views, (from) => diffDescriptions(from, to, back, db));
+  // A table that was dropped returns with all its guards.
+  const returning = [...oldGuards].filter(([, { relation }]) =>
+    !after.tables.has(renames.tables?.[relation] ?? relation) && present.tables.has(relation)
+  ).map(([key]) => key);
+  const managed = {
+    views,
+    guards: new Set([...renameGuards(guards, back.tables), ...returning]),
+    ignored: unmanaged,
+  };
+  const diffBack = (to: SchemaDescription) => diffManaged(after, to, managed, back, db);
   try {
     return { ...made, down: migrationText(await diffBack(before)) };
   } catch (error) {

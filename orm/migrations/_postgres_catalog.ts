@@ -250,3 +250,22 @@ export async function introspect(
   }
   return { tables, others, types: new Map(await select(TYPES) as [string, string][]) };
 }
+
+const VIEW_COLUMNS = `SELECT relname::text, attname::text, format_type(atttypid, atttypmod)
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
+  WHERE relkind = 'v' AND nspname = current_schema() AND attnum > 0 ORDER BY attnum`;
+
+/** Adds their columns to the views that models can declare. */
+export async function withViewColumns(
+  connection: DriverConnection,
+  schema: SchemaDescription,
+): Promise<SchemaDescription> {
+  const rows = await read(connection, VIEW_COLUMNS) as [string, string, string][];
+  const byView = Map.groupBy(rows, ([view]) => view);
+  const others = [...schema.others].map(([key, other]) => {
+    const isOwnView = other.type === "view" && other.schema === undefined;
+    const columns = byView.get(other.table)?.map(([, name, type]) => ({ name, type }));
+    return [key, isOwnView && columns ? { ...other, columns } : other] as const;
+  });
+  return { ...schema, others: new Map(others) };
+}

@@ -44,6 +44,12 @@ export function createdIn(text: string): ObjectName[] {
   return Array.from(text.matchAll(CREATED), ({ groups }) => objectNameOf(groups!.name!));
 }
 
+/** The roles that a text creates, also within blocks. */
+export function rolesCreatedIn(text: string): string[] {
+  const pattern = new RegExp(String.raw`\bCREATE\s+(?:ROLE|USER)\s+(${NAME})`, "giu");
+  return Array.from(text.matchAll(pattern), ([, name]) => nameOf(name!));
+}
+
 /** Hides a text's comments, its strings and the spaces in its names. All else keeps its position. */
 export function masked(text: string): string {
   const tokens = tokenPattern("postgres");

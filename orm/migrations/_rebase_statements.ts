@@ -11,6 +11,7 @@ import {
   type Drop,
   indexSubject,
   mayRedefine,
+  policySubject,
   readDefinition,
   readDrop,
   readRename,
@@ -130,6 +131,7 @@ class Definitions {
     const isDropped = (definition: Definition): boolean => {
       if (type === "table" || type === "view") return definition.table === name;
       if (type === "index") return definition.subject === indexSubject(name);
+      if (type === "policy") return definition.subject === policySubject(table!, name);
       if (definition.table !== table) return false;
       if (type === "column") return definition.columns.includes(name);
       // Most constraints were added without their names, so only the inverse tells which one goes.

@@ -63,6 +63,8 @@ export interface History {
   /** Such a table is never copied, since a trial must notice that it is missing. */
   readonly created: readonly ObjectName[];
   readonly outside: OutsideTables;
+  /** The roles that they create. A model's policy may name one before the server has it. */
+  readonly roles: readonly string[];
 }
 
 /** The facts that a replay takes from the live database. */
@@ -194,11 +196,19 @@ class Replay extends PostgresTrial {
   /** Copies the outside objects that a statement has missed. Returns whether there were any. */
   async #copyMissing(error: DatabaseError, depth: number): Promise<boolean> {
     if (!MISSING.has(error.sqlState ?? "")) return false;
-    const { live, path, created } = this.#surroundings;
+    const { live, path, created, roles } = this.#surroundings;
     const own = created.filter(({ name }) => !this.outside.altered.has(name));
 
     let hasCopied = false;
-    for (const { schema, name, key, sql } of await objectsNamedIn(live, error.message)) {
+    const pending = roles.filter((name) => error.message.includes(`"${name}"`))
+      .map((name) => ({
+        schema: null,
+        name,
+        key: `role ${name}`,
+        sql: `CREATE ROLE ${quote(name)}`,
+      }));
+    const objects = await objectsNamedIn(live, error.message);
+    for (const { schema, name, key, sql } of objects.length > 0 ? objects : pending) {
       const isOwn = sql.startsWith("CREATE TABLE") &&
         own.some((one) => one.name === name && (one.schema ?? path[0]) === schema);
       if (isOwn || this.copies.has(key)) continue;

@@ -112,7 +112,8 @@ export function schemaParts(schema: SchemaDescription, dialect: string): Map<str
   const objectPart = (type: string, name: string, table: string): SchemaPart => ({
     type: "object",
     table,
-    words: [type, name],
+    // A key also has the table if another table has an object of that name.
+    words: [type, name.endsWith(` on ${table}`) ? name.slice(0, -` on ${table}`.length) : name],
     description: `the ${type} ${name}`,
     name: type === "view" ? name.split(".").at(-1)! : name.split(" on ")[0]!,
   });

@@ -2,6 +2,7 @@
 import { compareNames } from "./_order.ts";
 import { NO_DOWN_FILE } from "./schema_diff.ts";
 import { statementsIn } from "../sql_text/statements.ts";
+import { DatabaseError } from "../errors.ts";
 
 /** Marks a migration that joins branches: the names of their migrations, separated by commas. */
 export const JOINS = "-- joins: ";
@@ -33,11 +34,18 @@ export interface RebasedStep extends Step {
   readonly conflicts: readonly StepConflict[];
 }
 
+/** Refuses a migration that has no statements to apply, as JavaScript may pass one. */
+export function checkUp({ name, up }: { readonly name: string; readonly up: string }): string {
+  if (typeof up === "string") return up;
+  throw new DatabaseError("bad_query", `Migration ${name} needs the field "up", with its SQL`);
+}
+
 /** Makes the step that applies a migration, or reverts it. */
 export function stepOf(
   { name, up, down }: { readonly name: string; readonly up: string; readonly down: string },
   isUp = true,
 ): Step {
+  checkUp({ name, up });
   // JavaScript may leave it out.
   down ??= NO_DOWN_FILE;
   return isUp ? { name, text: up, inverse: down, isUp } : { name, text: down, inverse: up, isUp };

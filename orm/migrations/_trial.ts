@@ -1,12 +1,14 @@
 /** Runs models and migrations in an empty schema. */
+import { guardKey } from "./_guards.ts";
 import { withoutOutsideTables } from "./_outside_tables.ts";
 import { rebase } from "./_rebase.ts";
 import { type Step, stepOf } from "./_step.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
-import { NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
+import { declaredGuards } from "./declared_guards.ts";
+import { keyOf, NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
 import { DatabaseError } from "../errors.ts";
-import type { TableBase } from "../table.ts";
+import { infoOf, type TableBase } from "../table.ts";
 import type { Migration } from "./migrate.ts";
 import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
@@ -80,7 +82,14 @@ export function describeTables(
     const schema = schemaDialectOf(dialect);
     return schema.scratch(connection, async (scratch) => {
       for (const text of schema.create(tables)) await scratch.script(text);
-      return await schema.introspect(scratch);
+      const description = await schema.introspect(scratch);
+      if (dialect.name === "sqlite") return description;
+
+      const guards = tables.map(infoOf).flatMap((info) => {
+        const relation = keyOf({ name: info.name, schema: info.options.schema });
+        return [...declaredGuards(info).keys()].map((name) => guardKey(relation, name));
+      });
+      return guards.length === 0 ? description : { ...description, guards: new Set(guards) };
     });
   });
 }

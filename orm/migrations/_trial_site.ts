@@ -6,7 +6,7 @@
  */
 import type { Rule } from "../../_internal/options.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
-import { createdIn } from "./_postgres_names.ts";
+import { createdIn, rolesCreatedIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
 import {
   EngineLimit,
@@ -15,6 +15,7 @@ import {
   replayInShadow,
   ShadowRefusal,
 } from "./_replay.ts";
+import { checkUp } from "./_step.ts";
 import { postgresSchema } from "./postgres_schema.ts";
 import { read } from "./schema_diff.ts";
 import type { Database } from "../database.ts";
@@ -33,14 +34,18 @@ function dialectWith(dialect: Dialect, scratch: SchemaDialect["scratch"]): Diale
   return { ...dialect, schema: postgresSchema(dialect, scratch) };
 }
 
-function historyOf(migrations: readonly Pick<Migration, "up">[]): History {
-  const texts = migrations.map(({ up }) => up);
-  return { created: texts.flatMap(createdIn), outside: findOutsideTables(texts, "postgres") };
+function historyOf(migrations: readonly Pick<Migration, "name" | "up">[]): History {
+  const texts = migrations.map(checkUp);
+  return {
+    created: texts.flatMap(createdIn),
+    outside: findOutsideTables(texts, "postgres"),
+    roles: texts.flatMap(rolesCreatedIn),
+  };
 }
 
 async function inShadow<T>(
   dialect: Dialect,
-  migrations: readonly Pick<Migration, "up">[],
+  migrations: readonly Pick<Migration, "name" | "up">[],
   shadow: Database,
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
@@ -62,7 +67,7 @@ async function inShadow<T>(
  */
 export async function withTrialDialect<T>(
   dialect: Dialect,
-  migrations: readonly Pick<Migration, "up">[],
+  migrations: readonly Pick<Migration, "name" | "up">[],
   { shadowDatabase: shadow }: TrialOptions,
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
@@ -92,7 +97,7 @@ const MAY_CREATE_SCHEMA = "SELECT 1 WHERE has_database_privilege(current_databas
  */
 export async function withServerTrials<T>(
   dialect: Dialect,
-  migrations: readonly Pick<Migration, "up">[],
+  migrations: readonly Pick<Migration, "name" | "up">[],
   { shadowDatabase: shadow }: TrialOptions,
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
@@ -120,7 +125,7 @@ export async function withServerTrials<T>(
 /** Like {@linkcode withTrialDialect}, for a function that takes its connections itself. */
 export function withTrialSite<T>(
   db: Database | undefined,
-  migrations: readonly Pick<Migration, "up">[],
+  migrations: readonly Pick<Migration, "name" | "up">[],
   options: TrialOptions,
   run: (site: TrialSite) => Promise<T>,
 ): Promise<T> {

@@ -205,6 +205,8 @@ export async function findVanished(
   const compareSteps = async (scratch: DriverConnection) => {
     let before: Parts = new Map();
     let authors = new Map<string, string>();
+    // A part that a reverted migration brings back is not that migration's.
+    const formerAuthors = new Map<string, string>();
     for (
       const [at, text] of trialTexts(steps.slice(0, last + 1).map((one) => one.text)).entries()
     ) {
@@ -214,9 +216,12 @@ export async function findVanished(
       const step = steps[at]!;
       const after = schemaParts(await schemaDialectOf(dialect).introspect(scratch), dialect.name);
       const change = new StepChange(step, after, dialect.name);
-      const authorsAfter = new Map([...after.keys()].map((key) => [key, step.name]));
+      const authorsAfter = new Map(
+        [...after.keys()].map((key) => [key, !step.isUp && formerAuthors.get(key) || step.name]),
+      );
       for (const [key, part] of before) {
         const [author, keyAfter] = [authors.get(key)!, change.keyAfter(part)];
+        formerAuthors.set(key, author);
         if (keyAfter !== undefined) authorsAfter.set(keyAfter, author);
         else if (hasRun && suspects[at]!.includes(author) && change.isAccident(part, author)) {
           vanished.push({ author, step, description: part.description });

@@ -237,7 +237,7 @@ function withStepsAdvice(error: unknown): unknown {
 export async function mergeMigrations(
   migrations: readonly Migration[],
   tables: Iterable<TableBase>,
-  title: string,
+  title = "merge",
   renames: Renames = {},
   db?: Database,
   options: TrialOptions & {

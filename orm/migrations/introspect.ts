@@ -1,15 +1,16 @@
 import { checkOptions, truthy } from "../../_internal/options.ts";
-import { withHeldKinds, withHeldSizes } from "../sqlite/held_kinds.ts";
+import { withHeldKinds } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
 
+import { compareWithModels } from "./check_database.ts";
+import { diffManaged } from "./_diff_guards.ts";
+import { withViewColumns } from "./_postgres_catalog.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import { TRIAL_RULES, withModelSite, withTrialSite } from "./_trial_site.ts";
-import { schemasOf } from "./schema_diff.ts";
 import { normalize, qualified } from "../sql_text/sql_tokens.ts";
-import { diffWithViews } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
-import { unmanagedTables, within, withoutTables } from "../adoption/unmanaged_tables.ts";
+import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
 import type { Database } from "../database.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
@@ -30,9 +31,16 @@ export interface IntrospectOptions {
   values?: boolean;
   /** Schemas of PostgreSQL to describe besides the connection's own. @default {none} */
   schemas?: readonly string[];
+  /**
+   * Also describes the columns of PostgreSQL's views, so that {@linkcode modelSource} writes their
+   * models.
+   *
+   * @default {false}
+   */
+  views?: boolean;
 }
 
-const INTROSPECT_RULES = { values: truthy, schemas: "strings" } as const;
+const INTROSPECT_RULES = { values: truthy, schemas: "strings", views: "boolean" } as const;
 
 /**
  * Describes a database. The tables in which tools keep their own state, such as `_migrations` and
@@ -66,7 +74,7 @@ export function introspect(
   db: Database,
   options: IntrospectOptions = {},
 ): Promise<SchemaDescription> {
-  const { values = false, schemas } = checkOptions(
+  const { values = false, schemas, views = false } = checkOptions(
     "introspect()",
     options,
     INTROSPECT_RULES,
@@ -74,6 +82,7 @@ export function introspect(
   );
   return db.exclusive(async (connection) => {
     const schema = await schemaDialectOf(db.dialect).introspect(connection, schemas);
+    if (views && db.dialect.name === "postgres") return await withViewColumns(connection, schema);
     return values && db.dialect.name === "sqlite"
       ? await withHeldKinds(connection, schema)
       : schema;
@@ -177,7 +186,15 @@ export async function diffSchemas(
   checkRenames(renames);
   const present = withoutTables(from, unmanagedTables(from, to, renames));
   const target = withKeyCollations(present, to, renames);
-  return await withModelSite(db, {}, (site) => diffDescriptions(present, target, renames, site));
+  const { guards } = target;
+  return await withModelSite(
+    db,
+    {},
+    (site) =>
+      guards === undefined
+        ? diffDescriptions(present, target, renames, site)
+        : diffManaged(present, target, { views: [], guards }, renames, site),
+  );
 }
 
 /**
@@ -193,16 +210,5 @@ export async function checkSchema(
   options: TrialOptions = {},
 ): Promise<SchemaDiff> {
   options = checkOptions("checkSchema()", options, TRIAL_RULES, BAD_QUERY);
-  const models = [...tables];
-  const target = await withModelSite(db, options, (site) => describeTables(models, site));
-  const found = within(target, await introspect(db, { schemas: schemasOf(target) }));
-  const present = db.dialect.name === "sqlite"
-    ? await db.exclusive((connection) => withHeldSizes(connection, found, target))
-    : found;
-  return await diffWithViews(
-    present,
-    target,
-    [...target.others.keys()],
-    (from) => diffDescriptions(from, withKeyCollations(from, target), {}, db),
-  );
+  return await compareWithModels(db, [...tables], options);
 }

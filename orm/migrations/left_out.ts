@@ -28,7 +28,7 @@ export async function hiddenTables(db: Database): Promise<string[]> {
 /** Names the views and tables for which `modelSource()` writes no model, such as `view adults`. */
 export async function leftOut(db: Database, { others }: SchemaDescription): Promise<string[]> {
   const relations = [...others.values()]
-    .filter(({ type }) => type === "view" || type === "virtual table")
+    .filter(({ type, columns }) => (type === "view" && !columns) || type === "virtual table")
     .map(({ type, table, schema }) => `${type} ${keyOf({ name: table, schema })}`);
   return [...relations, ...await hiddenTables(db)];
 }

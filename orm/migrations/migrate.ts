@@ -10,6 +10,7 @@ import {
   tryBranches,
 } from "./_conflicts.ts";
 import { unseenDependents } from "./_dependents.ts";
+import { overwrittenGuards } from "./_drift.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
@@ -37,6 +38,7 @@ import {
 } from "./schema_diff.ts";
 import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
 import { statementsIn } from "../sql_text/statements.ts";
+import { BEFORE_BASELINE, withoutPresentTables } from "./_underscore_tables.ts";
 import { within } from "../adoption/unmanaged_tables.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
@@ -119,7 +121,8 @@ export interface MigrateOptions extends TrialOptions {
    * migration's `-- loses:` lines (`column users.age`).
    *
    * On PostgreSQL, an index or constraint that was added outside the migrations and covers a
-   * dropped column and another one is a further loss.
+   * dropped column and another one is a further loss. So is a step that weakens a guard
+   * (`guard tickets: changed policy own`), or overwrites a view or a policy that was changed by hand.
    *
    * @default {false}
    */
@@ -386,7 +389,10 @@ function withLock(
         }
 
         const unseen = await unseenDependents(dialect, connection, step, history!);
-        refuseLosses([...lossesOf(text), ...unseen], options, name);
+        const overwritten = dialect.name === "postgres"
+          ? await overwrittenGuards(connection, step, history!)
+          : [];
+        refuseLosses([...lossesOf(text), ...unseen, ...overwritten], options, name);
 
         const progress = applied.get(name)?.progress ?? null;
         const commitsPartway = progress !== null || hasParts(text, dialect) ||
@@ -474,11 +480,13 @@ async function commitNewLabels(
 async function applyStep(
   { dialect }: Database,
   connection: DriverConnection,
-  { name, text }: Step,
+  step: Step,
   history: readonly string[],
 ): Promise<void> {
+  const { name, inverse } = step;
+  const text = await withoutPresentTables(dialect.name, connection, step);
   try {
-    await schemaDialectOf(dialect).apply(connection, text, history);
+    await schemaDialectOf(dialect).apply(connection, text, history, inverse);
   } catch (error) {
     const isSqlites = kindsVersion(text) !== KINDS_VERSIONS.none || /\bAUTOINCREMENT\b/.test(text);
     if (!(error instanceof DatabaseError) || dialect.name === "sqlite" || !isSqlites) throw error;
@@ -682,8 +690,8 @@ export function migrateDown(
  * Makes the next migration out of what the models have that the migrations so far do not make: for
  * SQLite, or for the database that is given, which stays as it is; see {@linkcode TrialOptions}.
  *
- * Migrations keep the objects that models cannot declare, such as triggers, functions, policies and
- * PostgreSQL's `UNIQUE … DEFERRABLE`. To remove one, write the migration by hand. In a rename, both
+ * Migrations keep triggers, functions, PostgreSQL's `UNIQUE … DEFERRABLE`, and the policies and view
+ * options that no model has declared. To remove one, write the migration by hand. In a rename, both
  * `hourlyRate` and `hourly_rate` name a column in snake case.
  *
  * SQLite stores many types as `INTEGER` or `TEXT`, so generated tables record the real types in
@@ -698,7 +706,7 @@ export function migrateDown(
 export async function generateMigration(
   migrations: readonly Migration[],
   tables: Iterable<TableBase>,
-  title: string,
+  title = "changes",
   renames: Renames = {},
   db?: Database,
   options: TrialOptions = {},
@@ -845,7 +853,7 @@ export async function adoptDatabase(
     adopted.push({
       name: `0001_${checkTitle(title)}`,
       up: migrationText({ statements, losses: [] }),
-      down: migrationText(noWayBack("The database existed before its baseline")),
+      down: migrationText(noWayBack(BEFORE_BASELINE)),
     });
   }
   try {

@@ -9,12 +9,15 @@ import {
 import { TIMESTAMP_FORMATS } from "../values/times.ts";
 import type { TimestampOptions } from "../column.ts";
 import { postgresType, sqliteType, type TypeSource } from "../columns/column_sources.ts";
+import { guardOptions, template } from "./_guard_source.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
+import { queryOf } from "./views.ts";
 import { allTokensOf, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import { type ParsedColumn, parseTable } from "../sqlite/sqlite_table.ts";
 import type {
   ColumnDescription,
+  OtherDescription,
   SchemaDescription,
   TableDescription,
 } from "./schema_description.ts";
@@ -34,9 +37,15 @@ export interface ModelSourceOptions {
   dates?: boolean;
   /** The format of SQLite's `DATETIME` and `TIMESTAMP` columns. By default their rows decide. */
   dateFormat?: TimestampOptions["format"] | undefined;
+  /**
+   * Also declares row-level security, policies and the options of views. SQLite refuses such models;
+   * see {@linkcode allowUnguarded}. Off by default.
+   */
+  guards?: boolean;
 }
 
 const SOURCE_RULES = {
+  guards: "boolean",
   relations: "boolean",
   dates: "boolean",
   dateFormat: oneOf(...TIMESTAMP_FORMATS),
@@ -56,6 +65,10 @@ const TAKEN = new Set(
     `void while with yield t table sql Column ${BUILDERS}`).split(" "),
 );
 
+function viewsWithColumns({ others }: SchemaDescription): OtherDescription[] {
+  return [...others.values()].filter(({ columns }) => columns !== undefined);
+}
+
 /** The names of the tables' variables, each once. */
 function variablesOf(
   schema: SchemaDescription,
@@ -63,7 +76,12 @@ function variablesOf(
 ): ReadonlyMap<string, string> {
   const result = new Map<string, string>();
   const used = new Set([...TAKEN, ...reserved]);
-  for (const name of schema.tables.keys()) {
+  for (
+    const name of [
+      ...schema.tables.keys(),
+      ...viewsWithColumns(schema).map(({ table }) => table),
+    ]
+  ) {
     const word = name.replaceAll(/[^\w$]+(\w?)/g, (_, next: string) => next.toUpperCase());
     let variable = /^[A-Za-z_$]/.test(word) ? word : `_${word}`;
     if (used.has(variable)) variable += "Table";
@@ -72,14 +90,6 @@ function variablesOf(
     result.set(name, variable);
   }
   return result;
-}
-
-/** SQL as a template of `sql`. */
-function template(expression: string): string {
-  // JavaScript reads a raw CR as a line feed, and Git or an editor may change the other line ends.
-  const escaped = expression.replaceAll(/[\\`$]/g, "\\$&").replaceAll("\r", "\\r")
-    .replaceAll("\n", "\\n");
-  return `sql\`${escaped}\``;
 }
 
 /** A foreign key with its actions. */
@@ -326,7 +336,7 @@ function ownKey(
  * indexes and foreign keys, as they are, so that {@linkcode checkSchema} then finds no difference. What
  * models cannot say (indexes on expressions, views, triggers) is left out, and migrations leave it as it
  * is. For SQLite describe the database with `introspect(db, { values: true })`: the types there bind
- * nobody.
+ * nobody. PostgreSQL's views get models if it was described with `{ views: true }`.
  *
  * The `introspect` command also names, on standard error, each guess and each table or view that
  * gets no model.
@@ -338,7 +348,13 @@ function ownKey(
 export function modelSource(schema: SchemaDescription, given: ModelSourceOptions = {}): string {
   const choices = checkOptions("modelSource()", given, SOURCE_RULES, BAD_QUERY);
   const used = new Set<string>(["table"]);
-  const variables = variablesOf(schema, choices.relations ? RELATION_NAMES : []);
+  const views = viewsWithColumns(schema);
+  const guards = choices.guards ? guardOptions(schema) : new Map<string, string[]>();
+  const variables = variablesOf(schema, [
+    ...choices.relations ? RELATION_NAMES : [],
+    ...choices.guards ? ["policy"] : [],
+    ...views.length > 0 ? ["view"] : [],
+  ]);
   const related = new Map<string, RelatedTable>();
   const tables: string[] = [];
   for (const [tableKey, table] of schema.tables) {
@@ -390,12 +406,28 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
       options.push(`foreignKeys: [${keys.join(", ")}]`);
       used.add("type Column");
     }
+    options.push(...guards.get(tableKey) ?? []);
+    if (options.some((option) => option.startsWith("policies:"))) used.add("policy");
     if (options.some((option) => option.includes("sql`"))) used.add("sql");
     const parameter = options.some((option) => option.includes("t[")) ? "t" : "";
     const tail = options.length === 0 ? "" : `, (${parameter}) => ({ ${options.join(", ")} })`;
     tables.push(
       `export const ${variables.get(tableKey)} = table(${JSON.stringify(table.name)}, {\n` +
         `${columns.join("")}}${tail});\n`,
+    );
+  }
+
+  for (const { table: name, columns, sql } of views) {
+    const lines = columns!.map((column) => {
+      const { builder } = postgresType(column.type, schema, choices);
+      used.add(builder.slice(0, builder.indexOf("(")));
+      return `  ${propertyKey(column.name)}: ${builder},\n`;
+    });
+    const options = guards.has(name) ? `, { ${guards.get(name)!.join(", ")} }` : "";
+    used.add("view").add("sql");
+    tables.push(
+      `export const ${variables.get(name)} = view(${JSON.stringify(name)}, {\n` +
+        `${lines.join("")}}, ${template(queryOf(sql))}${options});\n`,
     );
   }
 

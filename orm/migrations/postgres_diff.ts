@@ -1,4 +1,5 @@
 import { flattenCondition } from "./_flatten_condition.ts";
+import { withoutCasts } from "./_printed_text.ts";
 import { keyOf, refuseWithoutValue, renameStatements } from "./schema_diff.ts";
 import {
   namesIn,
@@ -15,6 +16,7 @@ import { DatabaseError } from "../errors.ts";
 import type {
   ColumnDescription,
   ConstraintDescription,
+  OtherDescription,
   Renames,
   SchemaDescription,
   SchemaDiff,
@@ -154,13 +156,16 @@ function changeOf(
   return { table, source, target, touched, anew };
 }
 
+const CONSTRAINT_OPTIONS =
+  /(?: DEFERRABLE| INITIALLY DEFERRED| NO INHERIT| NOT VALID| NOT ENFORCED)+$/;
+
 /** A constraint without what models cannot say: it stays as it is. */
 const constraintMeaning = ({ sql, type }: ConstraintDescription) =>
   (type === "check" ? flattenCondition(sql) : sql).replace(
     / MATCH FULL\b| NULLS NOT DISTINCT| INCLUDE \(.*?\)|(?<=SET NULL|SET DEFAULT) \(.*?\)/g,
     "",
   )
-    .replace(/(?: DEFERRABLE| INITIALLY DEFERRED| NO INHERIT| NOT VALID| NOT ENFORCED)+$/, "");
+    .replace(CONSTRAINT_OPTIONS, "");
 
 /** Whether models can declare a constraint; migrations leave the others alone. */
 export const isDeclarable = ({ type, sql }: ConstraintDescription): boolean =>
@@ -217,8 +222,10 @@ function indexMeaning(
   const columns = /^\( ([^()]*) \)$/.exec(rest)?.[1];
   const isPlain = /using btree$/.test(method) &&
     /^\( [^() ]+(?: , [^() ]+)* \)(?: where .*)?$/.test(rest);
+  // Storage parameters do not change what it finds.
+  const content = rest.replace(/ with \( [^()]* \)(?= where |$)/, "");
   return {
-    meaning: `${isUnique ? "unique " : ""}${method.replace(/^.* using/, "using")} ${rest}`,
+    meaning: `${isUnique ? "unique " : ""}${method.replace(/^.* using/, "using")} ${content}`,
     isPlain,
     unique: isUnique && isPlain ? columns : undefined,
   };
@@ -318,9 +325,11 @@ interface Drop {
 
 const isForeign = ({ type }: ConstraintDescription) => type === "foreign key";
 
-/** Whether a unique constraint has options that models cannot declare, and all its columns stay. */
-function isHandWrittenUnique(constraint: ConstraintDescription, target: TableDescription): boolean {
-  return constraint.type === "unique" && constraintMeaning(constraint) !== constraint.sql &&
+/** Whether models cannot declare a unique or exclusion constraint, and all its columns stay. */
+function isHandWritten(constraint: ConstraintDescription, target: TableDescription): boolean {
+  const hasOptions = constraint.type === "unique" &&
+    constraintMeaning(constraint) !== constraint.sql;
+  return (hasOptions || constraint.type === "exclusion") &&
     constraint.columns.every((column) => target.columns.some(({ name }) => name === column));
 }
 
@@ -333,14 +342,17 @@ function droppedConstraints(changes: Changes): Drop[] {
       constraint,
     }))
   )
-    .filter(({ constraint }) => isDeclarable(constraint));
+    .filter(({ change: { target }, constraint }) =>
+      isDeclarable(constraint) ||
+      (constraint.type === "exclusion" && target !== undefined && isHandWritten(constraint, target))
+    );
   const isWanted = ({ change, name, constraint }: Drop) => staysIn(change.target, name, constraint);
   const own = all.filter((one) => {
     const { change: { target, touched, anew }, constraint } = one;
     if (isForeign(constraint) || target === undefined) return false;
     // The server rebuilds keys for a new type by itself.
     const blocked = constraint.type === "check" ? touched : anew;
-    const stays = isWanted(one) || isHandWrittenUnique(constraint, target);
+    const stays = isWanted(one) || isHandWritten(constraint, target);
     return !stays || constraint.columns.some((column) => blocked.has(column));
   });
   const foreign = all.filter((one) => {
@@ -365,10 +377,16 @@ function addConstraints(change: TableChange, drops: readonly Drop[], foreign: bo
   const staying = [...source?.constraints ?? []].filter((entry) => staysIn(target, ...entry));
   // Several constraints may have the same meaning, and each returns only once.
   const lifted = new Set(drops.filter((drop) => drop.change === change));
-  return [...target?.constraints ?? []].flatMap(([name, constraint]) => {
+  if (target === undefined) return [];
+
+  const add = `ALTER TABLE ${qualified(target)} ADD`;
+  const handWritten = [...lifted].filter(({ name, constraint }) =>
+    !foreign && !staysIn(target, name, constraint) && isHandWritten(constraint, target)
+  ).map(({ name, constraint }) => `${add} CONSTRAINT ${quote(name)} ${constraint.sql}`);
+
+  const declared = [...target.constraints].flatMap(([name, constraint]) => {
     const { type, sql, columns } = constraint;
     if (isForeign(constraint) !== foreign) return [];
-    const add = `ALTER TABLE ${qualified(target!)} ADD`;
     const meaning = constraintMeaning(constraint);
     const same = staying.filter(([, one]) => constraintMeaning(one) === meaning).map(([key]) =>
       key
@@ -381,6 +399,19 @@ function addConstraints(change: TableChange, drops: readonly Drop[], foreign: bo
       );
     }
     if (type === "unique" && uniques.has(columnsKey(columns))) return [];
+    const recast = [...lifted].find((drop) =>
+      type === "check" && drop.constraint.columns.some((column) => change.touched.has(column)) &&
+      (drop.name === name || !isNamed(name)) && !staysIn(target, drop.name, drop.constraint) &&
+      withoutCasts(constraintMeaning(drop.constraint)) === withoutCasts(meaning)
+    );
+    if (recast !== undefined) {
+      lifted.delete(recast);
+      const options = CONSTRAINT_OPTIONS.exec(recast.constraint.sql)?.[0] ?? "";
+      return `${add} CONSTRAINT ${quote(recast.name)} ${
+        sql.replace(CONSTRAINT_OPTIONS, "")
+      }${options}`;
+    }
+
     const replaced = drops.find((drop) =>
       drop.change === change && type !== "check" &&
       drop.constraint.type === type && columnsKey(drop.constraint.columns) === columnsKey(columns)
@@ -388,30 +419,53 @@ function addConstraints(change: TableChange, drops: readonly Drop[], foreign: bo
     const kept = isNamed(name) ? name : replaced?.name;
     return kept === undefined ? `${add} ${sql}` : `${add} CONSTRAINT ${quote(kept)} ${sql}`;
   });
+  return [...declared, ...handWritten];
 }
 
-/** Drops the views, triggers and policies that would keep columns from changing, and creates them again. */
+const ATTACHED = /^CREATE (?:CONSTRAINT )?((?:TRIGGER|POLICY|RULE) (?:"(?:[^"]|"")*"|\S+))/;
+
+/** A table's key and those of its partitions. */
+function withPartitions({ others }: SchemaDescription, table: string): Set<string> {
+  const keys = new Set([table]);
+  for (const parent of keys) {
+    for (const [key, other] of others) {
+      if (other.type === "partition" && ownerOf(other) === parent) keys.add(key);
+    }
+  }
+  return keys;
+}
+
+/**
+ * Drops the views, triggers, rules and policies that would keep columns from changing, whichever
+ * table they belong to, and creates them again.
+ */
 function liftDependents(
   schema: SchemaDescription,
   changes: Changes,
 ): { drops: string[]; creates: string[] } {
-  const altered = [...changes.values()].filter(({ target, touched }) => target && touched.size > 0);
-  const uses = (sql: string, { touched }: TableChange) =>
-    namesIn(sql).some((name) => touched.has(name));
-  const views = withDependents(
-    schema,
-    (view) => altered.some((change) => reads(view, change.target!.name) && uses(view.sql, change)),
-  );
+  const altered = [...changes.values()].filter(({ target, touched }) => target && touched.size > 0)
+    .map(({ table, touched }) => ({ touched, keys: [...withPartitions(schema, table)] }));
+  const usesAltered = (other: OtherDescription) =>
+    altered.some(({ touched, keys }) =>
+      keys.some((key) =>
+        key === ownerOf(other) ||
+        reads(other, schema.tables.get(key)?.name ?? key.split(".").at(-1)!)
+      ) && namesIn(other.sql).some((name) => touched.has(name))
+    );
+  const views = withDependents(schema, usesAltered);
   const drops = views.toReversed().map((view) => RECREATES + dropView(view));
   const creates = views.map(({ sql }) => sql);
+
   for (const other of schema.others.values()) {
-    const what = /^CREATE (?:CONSTRAINT )?((?:TRIGGER|POLICY) (?:"(?:[^"]|"")*"|\S+))/.exec(
-      other.sql,
-    )?.[1];
-    const change = altered.find(({ table }) => table === ownerOf(other));
-    if (what === undefined || change === undefined || !uses(other.sql, change)) continue;
-    drops.unshift(`DROP ${what} ON ${qualified(change.target!)}`);
-    creates.push(other.sql);
+    const what = ATTACHED.exec(other.sql)?.[1];
+    const owner = ownerOf(other);
+    // What is attached to one of those views goes and returns with it.
+    if (what === undefined || views.some((view) => ownerOf(view) === owner)) continue;
+    if (!usesAltered(other) && !views.some(({ table }) => reads(other, table))) continue;
+
+    drops.unshift(`DROP ${what} ON ${qualified({ name: other.table, schema: other.schema })}`);
+    const isTableDropped = changes.has(owner) && changes.get(owner)!.target === undefined;
+    if (!isTableDropped) creates.push(other.sql);
   }
   return { drops, creates };
 }
@@ -422,8 +476,8 @@ function changeTable(
   losses: string[],
 ): string[] {
   if (target === undefined) return [];
-  const serials = target.columns.filter(({ name, sequence }) =>
-    sequence !== undefined &&
+  const serials = target.columns.filter(({ name, sequence, generated }) =>
+    sequence !== undefined && !generated &&
     !source?.columns.some((one) => one.name === name && numbersItself(one))
   );
   return [

@@ -3,10 +3,13 @@ import { diff, ownSequences } from "./postgres_diff.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
 import { LOCK_CLASS, PostgresLock } from "./_postgres_lock.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
-import { read, withLabelsFromStart } from "./schema_diff.ts";
+import { addsForeignKey } from "./_key_validation.ts";
+import { findRecreations } from "./_recreations.ts";
+import { runRestoring } from "./_restore.ts";
+import { withLabelsFromStart } from "./schema_diff.ts";
 import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 import { statementsIn } from "../sql_text/statements.ts";
-import { RECREATES, viewsOf } from "./views.ts";
+import { viewsOf } from "./views.ts";
 import type { Dialect, SchemaDialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import type { SchemaDescription } from "./schema_description.ts";
@@ -57,7 +60,7 @@ function statementsOf(schema: SchemaDescription): string[] {
 }
 
 /** Describes a schema after some statements, by running them on a copy without rows. */
-function describeAfter(
+export function describeAfter(
   scratch: SchemaDialect["scratch"],
   connection: DriverConnection,
   schema: SchemaDescription,
@@ -70,42 +73,21 @@ function describeAfter(
   });
 }
 
-/** The statements that make what is attached to each view, its owner first. */
-const ATTACHMENTS = `SELECT c.oid::regclass::text, sql FROM pg_class c, LATERAL (
-  SELECT 0, format('ALTER TABLE %s OWNER TO %s', c.oid::regclass, relowner::regrole)
-  UNION ALL SELECT 1, pg_get_triggerdef(oid, true) FROM pg_trigger WHERE tgrelid = c.oid
-  UNION ALL SELECT 1, pg_get_indexdef(indexrelid, 0, true) FROM pg_index WHERE indrelid = c.oid
-  UNION ALL SELECT 1, pg_get_ruledef(oid, true) FROM pg_rewrite WHERE ev_class = c.oid AND rulename <> '_RETURN'
-  UNION ALL SELECT 1, format('COMMENT ON %sVIEW %s IS %L', CASE relkind WHEN 'm' THEN 'MATERIALIZED ' END,
-    c.oid::regclass, obj_description(c.oid, 'pg_class'))
-  UNION ALL SELECT 1, format('GRANT %s%s ON %s TO %s%s', privilege_type, ' (' || quote_ident(name) || ')',
-    c.oid::regclass, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'),
-    CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
-  FROM (SELECT NULL, relacl UNION ALL SELECT attname, attacl FROM pg_attribute WHERE attrelid = c.oid)
-    granted (name, acl), aclexplode(acl) WHERE grantee <> relowner
-) attached (step, sql) WHERE relkind IN ('v', 'm') AND c.oid >= 16384 ORDER BY step`;
-
-async function apply(connection: DriverConnection, text: string): Promise<void> {
+async function apply(
+  connection: DriverConnection,
+  text: string,
+  history: readonly string[] = [],
+  inverse?: string,
+): Promise<void> {
   if (connection instanceof PostgresTrial) return await connection.script(text);
 
-  const attachments = async () => await read(connection, ATTACHMENTS) as [string, string][];
-  const before = text.includes(RECREATES.trim()) ? await attachments() : [];
-  if (copyInOf(connection) === undefined) await connection.script(text);
-  else {for (const statement of statementsIn(text, "postgres")) {
-      await runStatement(connection, statement);
-    }}
-  if (before.length === 0) return;
-  const after = await attachments();
-  const missing = (from: typeof after, among: typeof after) =>
-    from.filter(([view, sql]) =>
-      among.some((other) => other[0] === view) && !among.some((other) => other[1] === sql)
-    );
-  // Default privileges must not open a view that was closed.
-  for (const [, sql] of missing(after, before)) {
-    const grant = /^GRANT (.*) TO (.*?)(?: WITH GRANT OPTION)?$/s.exec(sql);
-    if (grant !== null) await connection.script(`REVOKE ${grant[1]} FROM ${grant[2]}`);
+  const recreations = findRecreations(text, inverse, history);
+  if (recreations.objects.length > 0 || recreations.retyped.size > 0 || addsForeignKey(text)) {
+    return await runRestoring(connection, text, recreations, history);
   }
-  for (const [, sql] of missing(before, after)) await connection.script(sql);
+
+  if (copyInOf(connection) === undefined) return await connection.script(text);
+  for (const statement of statementsIn(text, "postgres")) await runStatement(connection, statement);
 }
 
 /** `default(now())` as releases up to 0.3 wrote it, and as it is written now. */

@@ -112,6 +112,8 @@ export interface OtherDescription {
   readonly schema?: string;
   /** The statement that made it. */
   readonly sql: string;
+  /** A view's columns, where {@linkcode introspect} was asked for them. */
+  readonly columns?: readonly Pick<ColumnDescription, "name" | "type">[];
 }
 
 /**
@@ -126,6 +128,11 @@ export interface SchemaDescription {
   readonly others: ReadonlyMap<string, OtherDescription>;
   /** The statements that make the types and functions of PostgreSQL's, by their names. */
   readonly types?: ReadonlyMap<string, string>;
+  /**
+   * In a description of models for PostgreSQL, the guards that they turn on or off. Each is the JSON
+   * of a table or view and a name, such as `["tickets","policy own"]`. A diff leaves others alone.
+   */
+  readonly guards?: ReadonlySet<string>;
 }
 
 /**

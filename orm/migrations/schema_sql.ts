@@ -1,10 +1,25 @@
+import { activeGuards, FORCED, ROW_SECURITY } from "./declared_guards.ts";
 import { fit } from "../statements/assignments.ts";
 import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { Sql } from "../sql.ts";
-import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "../table.ts";
+import {
+  type IndexDefinition,
+  infoOf,
+  nameOf,
+  primaryKeyOf,
+  TABLE,
+  type TableBase,
+  type TableInfo,
+} from "../table.ts";
+
+/** PostgreSQL cuts a longer name off. */
+export const MAX_NAME_BYTES = 63;
+
+/** The length of a name in UTF-8. */
+export const nameBytes = (name: string): number => new TextEncoder().encode(name).length;
 
 const nameText = (dialect: Dialect, info: TableInfo) => nameOf(info).prepare(dialect).text;
 
@@ -180,12 +195,20 @@ export function referenceSql(dialect: Dialect, table: TableBase): string[] {
   return result;
 }
 
-/** The names and the statements of a table's indexes. */
-export function indexSql(dialect: Dialect, info: TableInfo): Map<string, string> {
+/** An index's own name, or else one made of the names of its table and its columns. */
+export function indexName(info: TableInfo, { name, columns }: IndexDefinition): string {
+  return name ?? [info.name, ...columns.map((column) => column.name), "index"].join("_");
+}
+
+/** The names and the statements of a table's indexes. `shorten` may change a default name. */
+export function indexSql(
+  dialect: Dialect,
+  info: TableInfo,
+  shorten = (name: string): string => name,
+): Map<string, string> {
   const result = new Map<string, string>();
   for (const index of info.options.indexes ?? []) {
-    const name = index.name ??
-      [info.name, ...index.columns.map((column) => column.name), "index"].join("_");
+    const name = index.name ?? shorten(indexName(info, index));
     const unique = index.unique ? "UNIQUE " : "";
     const where = index.where ? ` WHERE ${inline(dialect, index.where)}` : "";
     // SQLite names the schema with the index, PostgreSQL with the table.
@@ -195,6 +218,20 @@ export function indexSql(dialect: Dialect, info: TableInfo): Map<string, string>
     result.set(name, `CREATE ${unique}INDEX ${place} (${names(dialect, index.columns)})${where}`);
   }
   return result;
+}
+
+/** The statements that turn a table's row-level security on, and create its policies. */
+export function rowSecuritySql(dialect: Dialect, info: TableInfo): string[] {
+  const guards = activeGuards(info);
+  const table = nameText(dialect, info);
+  const policies = (info.options.policies ?? []).map(({ name, clauses }) =>
+    `CREATE POLICY ${dialect.identifier(name)} ON ${table} ${withLiterals(dialect, clauses())}`
+  );
+  return [
+    ...guards.has(ROW_SECURITY) ? [`ALTER TABLE ${table} ENABLE ROW LEVEL SECURITY`] : [],
+    ...guards.has(FORCED) ? [`ALTER TABLE ${table} FORCE ROW LEVEL SECURITY`] : [],
+    ...policies,
+  ];
 }
 
 /** The models that are tables. */
@@ -215,9 +252,12 @@ export function viewSql(dialect: Dialect, models: readonly TableBase[]): string[
     const columns = [...info.columns].map(([key, column]) =>
       dialect.identifier(column.name ?? key)
     );
+    const guards = dialect.name === "sqlite" ? [] : [...activeGuards(info)];
+    const options = guards.map((option) => option.join("=")).join(", ");
+    const head = `${nameText(dialect, info)} (${columns.join(", ")})`;
     return [
       ...namesIn(query).flatMap(create),
-      `CREATE VIEW ${nameText(dialect, info)} (${columns.join(", ")}) AS ${query}`,
+      `CREATE VIEW ${head}${options && ` WITH (${options})`} AS ${query}`,
     ];
   };
   return [...left.keys()].flatMap(create);

@@ -1,3 +1,4 @@
+import { FULL_NAME } from "./_postgres_names.ts";
 import { keyOf } from "./schema_diff.ts";
 import { namesIn, normalize, qualified } from "../sql_text/sql_tokens.ts";
 import type { OtherDescription, SchemaDescription, SchemaDiff } from "./schema_description.ts";
@@ -5,7 +6,34 @@ import type { OtherDescription, SchemaDescription, SchemaDiff } from "./schema_d
 /** Marks a migration that drops views and creates them again: what was attached to them is restored. */
 export const RECREATES = "-- recreated below, with its triggers, indexes and privileges\n";
 /** Marks a view that the models declare, so that it is dropped when they no longer do. */
-const DECLARES = "-- declares: ";
+export const DECLARES = "-- declares: ";
+
+const VIEW_HEAD = new RegExp(
+  String.raw`^(?<head>CREATE VIEW ${FULL_NAME})(?: WITH \((?<options>[^()]*)\))?(?= AS\s)`,
+  "u",
+);
+
+/** The options of a view that PostgreSQL has printed. */
+export function viewOptionsOf(sql: string): Map<string, string> {
+  const options = VIEW_HEAD.exec(sql)?.groups?.options?.split(", ") ?? [];
+  return new Map(options.map((option) => option.split("=") as [string, string]));
+}
+
+/** The query of such a view. */
+export function queryOf(sql: string): string {
+  return sql.replace(VIEW_HEAD, "").replace(/^ AS\s+/, "");
+}
+
+/** The statement of such a view with other options. */
+export function withViewOptions(sql: string, options: ReadonlyMap<string, string>): string {
+  const list = [...options].map((option) => option.join("=")).join(", ");
+  return sql.replace(VIEW_HEAD, (_, head: string) => list === "" ? head : `${head} WITH (${list})`);
+}
+
+/** The keys of a schema's views. */
+export function viewKeys({ others }: SchemaDescription): string[] {
+  return [...others].filter(([, { type }]) => type === "view").map(([key]) => key);
+}
 
 /** The key of a view, or of the table or view that something is attached to. */
 export const ownerOf = ({ table, schema }: OtherDescription): string =>
@@ -51,17 +79,41 @@ export function declaredIn(texts: readonly string[]): string[] {
     .map((line) => JSON.parse(line.slice(DECLARES.length)));
 }
 
-/** Adds to a diff of tables what brings the managed views to the target's; other views stay. */
+/** The managed views that come, go, or get another query. */
+function changedViews(
+  from: SchemaDescription,
+  to: SchemaDescription,
+  managed: readonly string[],
+): Set<string> {
+  const textOf = ({ others }: SchemaDescription, key: string) => {
+    const view = others.get(key);
+    return view?.type === "view" ? normalize(withViewOptions(view.sql, new Map())) : "";
+  };
+  return new Set(managed.filter((key) => textOf(from, key) !== textOf(to, key)));
+}
+
+/** The views that {@linkcode diffWithViews} drops, for good or to create them again. */
+export function replacedViews(
+  from: SchemaDescription,
+  to: SchemaDescription,
+  managed: readonly string[],
+): OtherDescription[] {
+  const changed = changedViews(from, to, managed);
+  return withDependents(from, (view) => changed.has(ownerOf(view)));
+}
+
+/**
+ * Adds to a diff of tables what brings the queries of the managed views to the target's. Other views
+ * stay, and so do the options of all.
+ */
 export async function diffWithViews(
   from: SchemaDescription,
   to: SchemaDescription,
   managed: readonly string[],
   diffTables: (from: SchemaDescription) => Promise<SchemaDiff>,
 ): Promise<SchemaDiff> {
-  const textOf = ({ others }: SchemaDescription, key: string) =>
-    normalize(others.get(key)?.sql ?? "");
-  const changed = new Set(managed.filter((key) => textOf(from, key) !== textOf(to, key)));
-  const dropped = withDependents(from, (view) => changed.has(ownerOf(view)));
+  const changed = changedViews(from, to, managed);
+  const dropped = replacedViews(from, to, managed);
   const created = new Map([
     ...viewsOf(to).filter((view) => changed.has(ownerOf(view))),
     ...dropped.filter((view) => !changed.has(ownerOf(view))),
@@ -72,10 +124,14 @@ export async function diffWithViews(
   const drops = dropped.toReversed().map((view) =>
     (created.has(ownerOf(view)) ? RECREATES : "") + dropView(view)
   );
-  const creates = viewsOf({ ...to, others: created }).map((view) =>
-    changed.has(ownerOf(view))
-      ? `${DECLARES}${JSON.stringify(ownerOf(view))}\n${view.sql}`
-      : view.sql
-  );
+  const creates = viewsOf({ ...to, others: created }).map((view) => {
+    const key = ownerOf(view);
+    if (!changed.has(key)) return view.sql;
+
+    const old = dropped.find((other) => ownerOf(other) === key) ?? view;
+    return `${DECLARES}${JSON.stringify(key)}\n${
+      withViewOptions(view.sql, viewOptionsOf(old.sql))
+    }`;
+  });
   return { statements: [...drops, ...statements, ...creates], losses };
 }

@@ -186,6 +186,7 @@ export {
   type InsertOf,
   type KeysOf,
   type NameOf,
+  type Policy,
   type RowOf,
   TABLE,
   type Table,
@@ -196,6 +197,7 @@ export {
   type TableOptions,
   tableWith,
   type UpdateOf,
+  type ViewOptions,
 } from "../table.ts";
 export {
   insertSchema,
@@ -206,6 +208,8 @@ export {
   updateSchema,
   type ValidRow,
 } from "../validators.ts";
+export { currentSetting, matchesSetting } from "../current_setting.ts";
+export { allowUnguarded, policy, type PolicyCondition, type PolicyOptions } from "../policy.ts";
 export { view, type ViewBuilder } from "../view.ts";
 
 // The types that the signatures above refer to.
@@ -232,6 +236,7 @@ export type {
   DriverResult,
   StreamQueryOptions,
 } from "../driver.ts";
+export type { ActAsOptions } from "../execution/actor.ts";
 export type { ConflictOptions, Insert } from "../insert.ts";
 export type {
   ColumnDescription,
@@ -258,7 +263,14 @@ export type {
   SubqueryRow,
   ValueOf,
 } from "../query.ts";
-export type { DatabaseOptions, LogEntry, Session, TransactionOptions } from "../session.ts";
+export type {
+  DatabaseOptions,
+  LogEntry,
+  Session,
+  SessionHookEvent,
+  TransactionOptions,
+} from "../session.ts";
 export type { Transaction } from "../transaction.ts";
 export type { Update } from "../update.ts";
 export type { DeadlineOptions } from "../execution/deadline.ts";
+export type { TemporalValue } from "../values/temporal.ts";

@@ -123,7 +123,7 @@ export class BatchOperation extends Operation {
     const textOnly = this.#settings.format === "text";
     writeBind(channel, statement.prefix, statement.parameters, values, formats, textOnly);
     writeExecute(channel.writer, "", 0);
-    if (statement.effects.leaves) channel.touch();
+    channel.noteEffects(statement.effects);
   }
 
   #resume(channel: Channel, item: BatchItem): void {

@@ -29,8 +29,14 @@ export interface Effects {
   readonly steps: Step[];
   /** Whether it is known to leave its session alone. */
   isShareable: boolean;
-  /** Whether it may leave something in the session without a command tag that says so. */
+  /** Whether it leaves its session alone if its `calls` do. */
+  isPlain: boolean;
+  /** Whether it may leave something in the session without a command tag, apart from its `calls`. */
   leaves: boolean;
+  /** The functions that only the catalog can judge, by their plain names in lower case. */
+  readonly calls: string[];
+  /** Whether it has a `COPY`. */
+  copies: boolean;
   /** Whether it takes an advisory lock for the session, and does not release it. */
   locks: boolean;
   /** Whether it ends with a plain `SELECT set_config(…)`. */
@@ -69,6 +75,8 @@ const BEFORE_NAME = ["into", "as", "with", "recursive", "copy", ")"];
 const BEFORE_TEMPORARY = ["create", "replace", "global", "local"];
 
 const NAME = /^["\p{L}_]/u;
+/** A name that the catalog spells the same way, and that is safe in a literal. */
+const PLAIN_CALL = /^(?:[^.]+\.)?(?<quote>"?)(?<name>[a-z_][a-z0-9_$]{0,62})\k<quote>$/;
 const SESSION_LOCK = /^"?pg_(?:try_)?advisory_lock(?:_shared)?"?$/;
 const CLOCK_LITERAL = /^'\s*(?:now|today|tomorrow|yesterday)\b/;
 /** PostgreSQL cuts names at 63 bytes, and only the start of a literal matters here. */
@@ -167,15 +175,23 @@ function addStatement(effects: Effects, words: readonly string[]): void {
   const ends = step === "commit" || step === "rollback";
   if (ends && words.at(-1) === "chain" && words.at(-2) === "and") effects.steps.push("begin");
 
-  const runsUnknownCode = first === "call" || first === "do" || first === "execute" ||
-    calls.some((name) => !READING_FUNCTIONS.has(name) && !WRITING_FUNCTIONS.has(name));
+  for (const call of calls) {
+    if (READING_FUNCTIONS.has(call) || WRITING_FUNCTIONS.has(call)) continue;
+    const name = PLAIN_CALL.exec(call)?.groups?.name;
+    if (name === undefined) effects.leaves = true;
+    else if (!effects.calls.includes(name)) effects.calls.push(name);
+  }
+
+  const runsUnknownCode = first === "call" || first === "do" || first === "execute";
   effects.leaves ||= runsUnknownCode || words.some(leavesState);
-  effects.isShareable &&= (isQuery || first === "show") && !effects.leaves;
+  effects.isPlain &&= (isQuery || first === "show") && !effects.leaves;
+  effects.isShareable = effects.isPlain && effects.calls.length === 0;
 
   for (const name of calls) {
     if (SESSION_LOCK.test(name)) effects.locks = true;
     else if (name.startsWith("pg_advisory_unlock")) effects.locks = false;
   }
+  effects.copies ||= first === "copy";
   effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
 
   effects.readsClock ||= words.some((word) => word[0] === "'" && CLOCK_LITERAL.test(word));
@@ -195,7 +211,10 @@ export function effectsOf(text: string): Readonly<Effects> {
   const effects: Effects = {
     steps: [],
     isShareable: true,
+    isPlain: true,
     leaves: false,
+    calls: [],
+    copies: false,
     locks: false,
     configures: false,
     readsClock: false,

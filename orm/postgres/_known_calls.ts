@@ -12,13 +12,13 @@ export const KEYWORDS: ReadonlySet<string> = new Set([
   "using", "values", "varchar", "varying", "when", "where", "zone",
 ]);
 
-/** Common built-in functions that change nothing. A missing name costs only speed. */
+/** Common built-in functions that change nothing. Other names are looked up in the catalog. */
 // deno-fmt-ignore
 export const READING_FUNCTIONS: ReadonlySet<string> = new Set([
   "abs", "age", "array_agg", "array_append", "array_cat", "array_length", "array_position",
   "array_remove", "array_to_json", "array_to_string", "avg", "bit_and", "bit_or", "bool_and",
   "bool_or", "btrim", "cardinality", "cast", "ceil", "ceiling", "char_length", "chr",
-  "clock_timestamp", "coalesce", "concat", "concat_ws", "convert_from", "convert_to", "count",
+  "clock_timestamp", "coalesce", "concat", "concat_ws", "convert_from", "convert_to", "cos", "count",
   "current_database", "current_schema", "current_schemas", "current_setting", "currval", "date",
   "date_bin", "date_part", "date_trunc", "daterange", "decode", "dense_rank", "div", "encode",
   "every", "exp", "extract", "first_value", "floor", "format", "format_type", "gen_random_uuid",
@@ -37,8 +37,8 @@ export const READING_FUNCTIONS: ReadonlySet<string> = new Set([
   "plainto_tsquery", "position", "power", "quote_ident", "quote_literal", "random", "rank",
   "regexp_match", "regexp_matches", "regexp_replace", "regexp_split_to_array", "repeat", "replace",
   "reverse", "right", "round", "row_number", "row_to_json", "rpad", "rtrim", "scale", "sha256",
-  "sign", "split_part", "sqrt", "starts_with", "statement_timestamp", "stddev", "string_agg",
-  "string_to_array", "strpos", "substr", "substring", "sum", "timezone", "to_char", "to_date",
+  "sign", "sin", "split_part", "sqrt", "starts_with", "statement_timestamp", "stddev", "string_agg",
+  "string_to_array", "strpos", "substr", "substring", "sum", "tan", "timezone", "to_char", "to_date",
   "to_json", "to_jsonb", "to_number", "to_regclass", "to_timestamp", "to_tsquery", "to_tsvector",
   "translate", "trim", "trim_scale", "trunc", "ts_headline", "ts_rank", "tstzrange", "unnest",
   "upper", "variance", "version", "websearch_to_tsquery",

@@ -15,6 +15,7 @@ import {
   type QueryResult,
   ScriptOperation,
   Settle,
+  UNNAMED_PREFIX,
   writeBind,
   writeExecute,
   writeParse,
@@ -33,12 +34,12 @@ import { ConnectError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
 import type { MessageWriter } from "./writer.ts";
 
-/** The names of the unnamed portal and statement. */
-const UNNAMED = Uint8Array.of(0, 0);
-
 /** Reads a setting and the schemas in effect, makes it for this statement, and reads both again. */
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
+
+const UNDEFINED_TABLE = "42P01";
+const PUBLIC = /\bpublic\b/;
 
 const NONE: SettingValues = new Map();
 
@@ -83,6 +84,7 @@ export class LocalSettings {
   readonly #warnOfProcedure = warnOnce("GROUNDWORK_POOL_SESSION");
   readonly #warnOfChange = warnOnce("GROUNDWORK_POOL_SESSION");
   readonly #warnOfReset = warnOnce("GROUNDWORK_POOL_SESSION");
+  readonly #warnOfPath = warnOnce("GROUNDWORK_POOL_SCHEMA");
   /** The commands in progress. One that has its own message adds no text. */
   #pieces: Piece[] = [];
   #nextPiece = Infinity;
@@ -166,7 +168,7 @@ export class LocalSettings {
   /** Without a Sync, what follows stays in the same session, and in its transaction. */
   #writeCommand(writer: MessageWriter, text: string): void {
     writeParse(writer, "", text);
-    writeBind({ writer, types: PLAIN_TYPES }, UNNAMED, undefined, [], undefined, true);
+    writeBind({ writer, types: PLAIN_TYPES }, UNNAMED_PREFIX, undefined, [], undefined, true);
     writeExecute(writer, "", 0);
     this.#pieces.push({ text: "", isAdded: true });
   }
@@ -206,6 +208,14 @@ export class LocalSettings {
   refused(fields: ServerFields): ServerFields {
     // The server now skips everything up to a Sync, which a script does not have.
     if (this.#isForSession && this.isPending) throw new PostgresError(fields);
+
+    const path = this.#initial.get("search_path");
+    if (path !== undefined && !PUBLIC.test(path) && fields.sqlState === UNDEFINED_TABLE) {
+      this.#warnOfPath(
+        `A table is missing from the schema ${path}. If groundwork 0.4 made it through this pooler, ` +
+          "it is in public: move it with ALTER TABLE … SET SCHEMA, or write schema=public",
+      );
+    }
 
     this.#nextPiece = Infinity;
     this.#hasFailed = true;

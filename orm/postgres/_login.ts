@@ -1,4 +1,5 @@
 import { messageOf } from "../../_internal/message_of.ts";
+import { isDenial } from "../../_internal/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError } from "../errors.ts";
 import { isProxied, refusedSetting, untrackedSettings } from "./_pooler.ts";
@@ -97,7 +98,11 @@ async function logInOnce(
     transport?.close();
     attempt.signal.throwIfAborted();
     if (error instanceof DatabaseError) throw error;
-    throw new ConnectError(`Cannot connect to ${place}: ${messageOf(error)}`, { cause: error });
+    // The program's socket may be that of an engine, whose folder Deno has refused.
+    const failure = isDenial(error) && options.socket
+      ? "Cannot connect"
+      : `Cannot connect to ${place}`;
+    throw new ConnectError(`${failure}: ${messageOf(error)}`, { cause: error });
   } finally {
     timer.cancel();
     signal?.removeEventListener("abort", abort);

@@ -51,8 +51,8 @@ export class LoneStatements {
    * @throws {DatabaseError} With code `bad_query` for a `ROLLBACK` that comes too late.
    */
   check(text: string): void {
-    const { steps, isShareable } = effectsOf(text);
-    if (isShareable && this.#begun === 0) return;
+    const { steps, isPlain } = effectsOf(text);
+    if (isPlain && this.#begun === 0) return;
 
     if (this.#begun > 0) {
       const control = steps.find((step) => ["begin", "commit", "rollback"].includes(step));

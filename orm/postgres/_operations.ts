@@ -4,6 +4,7 @@ import { type Effects, effectsOf } from "./_effects.ts";
 import { survivesRetyping } from "./_retyping.ts";
 import { compileRow, type Field, readFields, type RowReader } from "./_rows.ts";
 import { OID, type Reader } from "./_plain_readers.ts";
+import type { Preamble } from "./_preamble.ts";
 import type { MessageWriter } from "./writer.ts";
 import { ConnectionLostError, PostgresError, ProtocolError, type ServerFields } from "./errors.ts";
 import type { IntegerMode } from "./options.ts";
@@ -28,7 +29,7 @@ export interface QueryResult<Row = Record<string, unknown>> {
 }
 
 /** The names of an unnamed portal and an unnamed statement. */
-const UNNAMED_PREFIX = /* @__PURE__ */ new Uint8Array(2);
+export const UNNAMED_PREFIX: Uint8Array = /* @__PURE__ */ new Uint8Array(2);
 
 /** The settings and the version of the types for which a reader or a list of formats was made. */
 interface Purpose {
@@ -135,9 +136,9 @@ export interface ReadSettings {
   readonly parameterTypes?: readonly number[];
 }
 
-/** The cache key of a statement: its text, and the types that were given for its parameters. */
-export function statementKey(text: string, types: readonly number[] | undefined): string {
-  return types === undefined ? text : `${types.join(",")}\0${text}`;
+/** The cache key of a statement: its text, its parameters' given types, and its identity's scope. */
+function statementKey(text: string, types: readonly number[] | undefined, scope = ""): string {
+  return types === undefined && scope === "" ? text : `${scope}${types ?? ""}\0${text}`;
 }
 
 /** The part of a connection that an operation uses. */
@@ -178,8 +179,8 @@ export interface Channel {
   readonly underWay: number;
   /** How many wait to be sent. */
   readonly waiting: number;
-  /** Notes that a statement may have left something in the session. */
-  touch(): void;
+  /** Notes what a statement may leave in the session. */
+  noteEffects(effects: Readonly<Effects>): void;
   /** Stops reading from the server until the promise settles. */
   pauseUntil(promise: Promise<void>): void;
 }
@@ -194,8 +195,16 @@ export abstract class Operation {
   cancellable = false;
   /** The text to send, if it uses the simple protocol. Local settings are added to it. */
   script: string | undefined;
+  /** The role and settings to send ahead of it. */
+  preamble: Preamble | undefined;
   /** An operation to send in the same write, so that a pooler gives it the same session. */
   trailer: Operation | undefined;
+  /** Whether it is its caller's last, after which the functions that were called are looked up. */
+  isLast = false;
+  /** Whether a second attempt would find the same session, so that a kept statement may be tried. */
+  mayRepeat = true;
+  /** Whether it was sent behind another operation, and has no caller of its own. */
+  isTrailer = false;
   /** What the caller is told if the server gave up because of the signal. */
   aborted: DatabaseError | undefined;
 
@@ -470,8 +479,8 @@ export function unknownTypes(types: Types, statement: Statement): number[] {
 
 const MOMENTS: readonly number[] = [OID.date, OID.timestamp, OID.timestamptz];
 
-/** Types from this OID on were created in a schema, and another schema may have its own. */
-const FIRST_USER_OID = 16_384;
+/** Objects from this OID on were created in a schema, and another schema may have its own. */
+export const FIRST_USER_OID = 16_384;
 
 /**
  * Whether a described statement gives, for these values, what a new one would give. `mayRetry` says
@@ -522,7 +531,8 @@ function untyped(types: Types, type: number, value: unknown): unknown {
 
 /** Errors of a Bind that did not occur when its statement was parsed. */
 const OUTDATED = ["42804", "42846", "42883", "42725"];
-const MISSING_STATEMENT = "26000";
+/** The SQLSTATE of a Bind whose statement the session does not have. */
+export const MISSING_STATEMENT = "26000";
 
 /**
  * Forgets a kept statement whose Bind was refused. If keeping it caused the error, returns one that
@@ -618,8 +628,12 @@ export class QueryOperation extends Operation {
 
   start(channel: Channel): boolean {
     const { writer } = channel;
-    const keep = this.#keep && channel.keepsStatements;
-    const key = statementKey(this.text, this.#settings.parameterTypes);
+    const keep = this.#keep && this.mayRepeat && channel.keepsStatements;
+    const key = statementKey(
+      this.text,
+      this.#settings.parameterTypes,
+      this.preamble?.identity.scope,
+    );
     let statement = this.#statement ?? (keep ? channel.findStatement(key) : undefined);
     if (statement !== undefined && statement.fields !== undefined) {
       const mayRetry = channel.status === "I";
@@ -686,7 +700,7 @@ export class QueryOperation extends Operation {
   }
 
   #bind(channel: Channel, statement: Statement): void {
-    if (statement.effects.leaves) channel.touch();
+    channel.noteEffects(statement.effects);
     const settings = this.#blind ? TEXT_SETTINGS[this.#settings.integers] : this.#settings;
     const described = this.#blind ? undefined : statement;
     writeBind(
@@ -792,7 +806,8 @@ export class QueryOperation extends Operation {
     const statement = this.#statement!;
     const error = this.#error ?? this.#collector.failure;
     if (error !== undefined) {
-      const stale = !this.#parses && !this.#accepted && mayBeStale(error);
+      const wasKept = this.preamble?.isPending ? this.preamble.isStale : !this.#parses;
+      const stale = wasKept && !this.#accepted && mayBeStale(error);
       const failure = stale ? refuseKept(channel, statement, error) : error;
       if (this.#parses && !statement.parsed) channel.dropStatement(statement);
 
@@ -893,7 +908,7 @@ export class ScriptOperation extends Operation {
   }
 
   start(channel: Channel): boolean {
-    if (effectsOf(this.text).leaves) channel.touch();
+    channel.noteEffects(effectsOf(this.text));
     writeQuery(channel.writer, this.script!);
     return true;
   }

@@ -1,5 +1,6 @@
 import { readFile, stat } from "node:fs/promises";
 import process from "node:process";
+import { isPermitted, optionalVariable } from "../../_internal/permissions.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { ConnectError } from "./errors.ts";
 import { endpointOf } from "./_transport.ts";
@@ -40,23 +41,13 @@ export function findPassword(text: string, options: ConnectionOptions): string |
   return undefined;
 }
 
-/** Whether something is allowed without a prompt. Only Deno asks. */
-function isGranted(permission: Deno.PermissionDescriptor): boolean {
-  return (globalThis.Deno?.permissions.querySync(permission).state ?? "granted") === "granted";
-}
-
-/** Returns a variable of the environment, if the program may read it without asking. */
-export function variable(name: string): string | undefined {
-  return isGranted({ name: "env", variable: name }) ? process.env[name] : undefined;
-}
-
 /** The file that libpq would look at, as far as the program may know it without asking anybody. */
 function defaultFile(): string | undefined {
-  const named = variable("PGPASSFILE");
+  const named = optionalVariable("PGPASSFILE");
   if (named) return named;
-  const data = variable("APPDATA");
+  const data = optionalVariable("APPDATA");
   if (process.platform === "win32") return data && `${data}\\postgresql\\pgpass.conf`;
-  const home = variable("HOME");
+  const home = optionalVariable("HOME");
   return home && `${home}/.pgpass`;
 }
 
@@ -68,7 +59,7 @@ function defaultFile(): string | undefined {
 export async function readPassword(options: ConnectionOptions): Promise<string | undefined> {
   const path = options.passwordFile ?? defaultFile();
   if (path === undefined) return undefined;
-  if (options.passwordFile === undefined && !isGranted({ name: "read", path })) return undefined;
+  if (options.passwordFile === undefined && !isPermitted({ name: "read", path })) return undefined;
   let text: string;
   try {
     const { mode } = await stat(path);

@@ -1,5 +1,5 @@
 import { createHash, createHmac } from "node:crypto";
-import { isSameDigest } from "../../_internal/net/secret.ts";
+import { isSameDigest } from "../../_internal/bytes/same_digest.ts";
 import { preparePassword } from "./saslprep.ts";
 import { ConnectError } from "./errors.ts";
 

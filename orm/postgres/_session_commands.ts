@@ -13,8 +13,8 @@ const commandOf = (words: string[]) => words.join(" ").replaceAll(" . ", ".").re
 
 /** Whether a text is one statement that may commit by itself, or that no transaction accepts. */
 export function standsAlone(text: string): boolean {
-  const { steps, isShareable } = effectsOf(text);
-  if (isShareable || steps.length !== 1) return false;
+  const { steps, isPlain } = effectsOf(text);
+  if (isPlain || steps.length !== 1) return false;
   if (steps[0] !== "write") return steps[0] === "procedure";
 
   const [words] = tokenize(text);

@@ -1,3 +1,4 @@
+import { isPermitted } from "../../_internal/permissions.ts";
 import { callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
 import { readServerFields } from "./_fields.ts";
@@ -183,7 +184,9 @@ async function authenticate(
     const given = options.password;
     password ??= typeof given === "function" ? await given() : given ?? await readPassword(options);
     if (typeof password !== "string") {
-      throw new ConnectError("The server asks for a password: none given");
+      const mayRead = isPermitted({ name: "env", variable: "PGPASSWORD" });
+      const hint = mayRead ? "" : " (PGPASSWORD is read only with --allow-env=PGPASSWORD)";
+      throw new ConnectError(`The server asks for a password: none given${hint}`);
     }
     return password;
   };

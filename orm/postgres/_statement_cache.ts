@@ -13,6 +13,11 @@ export function noteSchemaChange(): void {
   schemaVersion++;
 }
 
+/** Returns a number that differs after each {@linkcode noteSchemaChange}. */
+export function currentSchemaVersion(): number {
+  return schemaVersion;
+}
+
 interface Entry {
   readonly statement: Statement;
   readonly schemaVersion: number;

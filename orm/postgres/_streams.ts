@@ -158,7 +158,7 @@ export class CursorOperation extends Operation {
     if (channel.underWay > 0) return false;
     const { statement, settings, values, batchRows } = this.#state;
     const { writer } = channel;
-    if (statement.effects.leaves) channel.touch();
+    channel.noteEffects(statement.effects);
     this.#state.shared = channel.status === "T";
     this.#state.portal = this.#state.shared ? this.#name : "";
     writeParse(writer, "", this.text, settings.parameterTypes);

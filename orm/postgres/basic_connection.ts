@@ -11,8 +11,9 @@ import { inStatementSpan, withStatementSpan } from "../execution/spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindListener, callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
-import { courseOf, effectsOf } from "./_effects.ts";
+import { courseOf, type Effects, effectsOf } from "./_effects.ts";
 import { readServerFields } from "./_fields.ts";
+import type { FunctionVerdicts } from "./_function_verdicts.ts";
 import {
   type Channel,
   type Operation,
@@ -23,9 +24,11 @@ import {
   Settle,
   type Statement,
   writeEmpty,
+  writeQuery,
 } from "./_operations.ts";
 import type { LocalSettings } from "./_local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
+import { preambleOf } from "./_preamble.ts";
 import { noteSchemaChange, StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
 import {
@@ -110,7 +113,7 @@ const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN
   "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
 
 /** Tags of commands after which a statement may mean something else. */
-const CHANGES_SCHEMA = /^(?:ALTER|DROP)\b/;
+const CHANGES_SCHEMA = /^(?:ALTER|DROP|CREATE (?:FUNCTION|EXTENSION))\b/;
 /** Tags of commands that may leave something in the session. */
 const TOUCHES = /^(?:SET|RESET|LISTEN|LOAD|PREPARE|DECLARE|CREATE TABLE|SELECT INTO|DISCARD)\b/;
 
@@ -180,7 +183,11 @@ export class BasicConnection implements AsyncDisposable {
   #end = 0;
   #status = "I";
   #blocker: Operation | undefined;
-  #lastTrailer: Operation | undefined;
+  /** How many trailers are under way. */
+  #trailers = 0;
+  #trailed: Promise<void> | undefined;
+  /** Whether a trailer has reset the session, and nothing has been queued since. */
+  #isReset = false;
   #scheduled = false;
   #writing = false;
   readonly #waitingToWrite: (() => void)[] = [];
@@ -194,6 +201,8 @@ export class BasicConnection implements AsyncDisposable {
   #cancelling: Promise<void> | undefined;
   #fatal: PostgresError | undefined;
   #touched = false;
+  /** The functions that were called since {@linkcode takeTouched}, apart from the common ones. */
+  readonly #called = new Set<string>();
   #onNotification: ((notification: Notification) => void) | undefined;
   #notify: ((notification: Notification) => void) | undefined;
   #ended: () => void = noop;
@@ -224,6 +233,18 @@ export class BasicConnection implements AsyncDisposable {
    * @internal
    */
   reset: "auto" | "always" | "never" = "never";
+  /**
+   * Its pool's knowledge of functions. Without it, any function may have changed the session.
+   *
+   * @internal
+   */
+  functions: FunctionVerdicts | undefined;
+  /**
+   * Whether the pool's `onConnect` has set the session up, which a reset undoes.
+   *
+   * @internal
+   */
+  isSetUp = false;
 
   /** @internal */
   constructor({ options, transport, session, doubtfulSettings }: Login, types: Types) {
@@ -255,7 +276,7 @@ export class BasicConnection implements AsyncDisposable {
     const underWay = () => this.#underWay.length;
     const waiting = () => this.#queue.length;
     // After a SET, names may lead to other tables, and a transaction cannot repeat what fails.
-    const keeps = () => this.#keepsStatements && !(this.#touched && this.#status !== "I");
+    const keeps = () => this.#keepsStatements && (this.#status === "I" || !this.touched);
     const { bytes, parameters } = this.#session;
     return {
       writer: new MessageWriter(),
@@ -274,7 +295,7 @@ export class BasicConnection implements AsyncDisposable {
       get waiting() {
         return waiting();
       },
-      touch: () => this.#touched = true,
+      noteEffects: (effects) => this.#noteEffects(effects),
       findStatement: (key) => keeps() ? this.#statements.find(key) : undefined,
       makeStatement: (key) => this.#statements.add(key, this.#channel.writer),
       dropStatement: (statement) => this.#statements.drop(statement),
@@ -381,6 +402,7 @@ export class BasicConnection implements AsyncDisposable {
         keep,
         new Settle(resolve, reject),
       );
+      operation.preamble = preambleOf(options, keep);
       this.enqueueWithDeadline(operation, options, reject);
     });
     return this.traced(text, result) as Promise<QueryResult<Row>>;
@@ -433,6 +455,7 @@ export class BasicConnection implements AsyncDisposable {
     return new Promise<Statement>((resolve, reject) => {
       const settle = new Settle(resolve, reject);
       const operation = new DescribeOperation(text, parameterTypes, settle);
+      operation.preamble = preambleOf(options, false);
       this.enqueue(operation, signal, reject);
     });
   }
@@ -481,6 +504,7 @@ export class BasicConnection implements AsyncDisposable {
     let opening!: CursorOperation;
     let batch = await new Promise<CursorBatch>((resolve, reject) => {
       opening = new CursorOperation(state, name, new Settle(resolve, reject));
+      opening.preamble = preambleOf(options, false);
       this.enqueue(opening, signal, reject);
     });
     const later = (close: boolean) =>
@@ -504,25 +528,81 @@ export class BasicConnection implements AsyncDisposable {
   }
 
   /**
-   * Marks the statement that was just queued as its caller's last, and returns its result. A pooler
-   * hands the session on at once, so a reset that is sent later would clean the wrong one.
+   * Marks the statement that was just queued as its caller's last, and returns its result. A reset
+   * then shares its round trip. A pooler hands the session on at once, so a reset that is sent later
+   * would also clean the wrong one.
    *
    * @internal
    */
   asLast<T>(result: T): T {
-    if (!this.#mayBePooled || this.reset === "never") return result;
+    if (this.reset === "never") return result;
     const operation = this.#queue.peekBack();
     if (operation === undefined) return result;
 
-    const { leaves, steps } = effectsOf(operation.text);
-    if (this.reset === "always" || this.#touched || leaves || steps.includes("setting")) {
-      operation.trailer = new ScriptOperation(
-        this.resetScript,
-        this.#settings,
-        new Settle(noop, noop),
-      );
+    const effects = effectsOf(operation.text);
+    const isTouched = this.reset === "always" || this.#touched;
+    if (effects.isShareable && !isTouched && this.#called.size === 0) return result;
+    // A server that waits for the data of a COPY takes no other message.
+    if (effects.copies && !this.#mayBePooled) return result;
+
+    this.#noteEffects(effects);
+    operation.isLast = true;
+    const areHarmless = this.functions?.areHarmless(this.#called);
+    const needsReset = isTouched || effects.leaves || effects.steps.includes("setting") ||
+      areHarmless === false;
+    // Behind a pooler, the lookup's verdict would come too late for a reset.
+    if (needsReset || (this.#mayBePooled && !areHarmless)) {
+      operation.trailer = this.#resetTrailer();
+      operation.mayRepeat = !this.isSetUp;
     }
     return result;
+  }
+
+  #resetTrailer(): Operation {
+    const done = () => {
+      // A rollback would undo it, and local settings follow only the resets that pass through them.
+      this.#isReset = this.#status === "I" && this.pending === this.#trailers &&
+        this.localSettings === undefined;
+    };
+    return new ScriptOperation(this.resetScript, this.#settings, new Settle(done, noop));
+  }
+
+  #noteEffects({ leaves, calls }: Readonly<Effects>): void {
+    if (leaves || (calls.length > 0 && this.functions === undefined)) this.#touched = true;
+    else for (let at = 0; at < calls.length; at++) this.#called.add(calls[at]!);
+  }
+
+  /**
+   * Settles when the trailers have ended; `undefined` if none is under way.
+   *
+   * @internal
+   */
+  get trailing(): Promise<void> | undefined {
+    return this.#trailers > 0 ? this.#trailed : undefined;
+  }
+
+  /**
+   * Whether a trailer has reset the session after its last statement.
+   *
+   * @internal
+   */
+  get isReset(): boolean {
+    return this.#isReset;
+  }
+
+  /**
+   * Looks up the called functions that no trailer has covered, unless a reset is due anyway.
+   *
+   * @internal
+   */
+  lookUpCalls(): Promise<void> | undefined {
+    if (this.#touched || this.functions?.areHarmless(this.#called) !== undefined) return undefined;
+
+    const lookup = this.functions?.lookUp(this.#called);
+    return lookup && new Promise((resolve) => {
+      lookup.whenSettled(resolve);
+      this.enqueue(lookup, undefined, (error) => lookup.fail(error));
+    });
   }
 
   /** Sends an operation's trailer, once the operation has written its Sync. */
@@ -530,6 +610,9 @@ export class BasicConnection implements AsyncDisposable {
     const forSettings = this.localSettings?.takeTrailer();
     // The operation's own trailer resets the whole session, and so covers the settings.
     this.#trail(operation.trailer ?? forSettings);
+
+    const lookup = operation.isLast ? this.functions?.lookUp(this.#called) : undefined;
+    if (lookup !== undefined) this.#sendBehind(lookup);
   }
 
   #trail(trailer: Operation | undefined): void {
@@ -537,9 +620,15 @@ export class BasicConnection implements AsyncDisposable {
 
     // The pool must set the session up again, even if the operation fails.
     this.#touched = true;
-    trailer.start(this.#channel);
+    this.#sendBehind(trailer);
+  }
+
+  #sendBehind(trailer: Operation): void {
+    writeQuery(this.#channel.writer, trailer.text);
     trailer.sent = true;
-    this.#lastTrailer = trailer;
+    trailer.isTrailer = true;
+    this.#trailers++;
+    this.#trailed = new Promise((resolve) => trailer.whenSettled(resolve));
     this.#underWay.pushBack(trailer);
   }
 
@@ -576,8 +665,7 @@ export class BasicConnection implements AsyncDisposable {
    * @internal
    */
   get isBusy(): boolean {
-    const trailers = this.#lastTrailer?.sent ? 1 : 0;
-    return this.pending > trailers || this.#cancelling !== undefined;
+    return this.pending > this.#trailers || this.#cancelling !== undefined;
   }
 
   get #patienceMs(): number {
@@ -638,6 +726,7 @@ export class BasicConnection implements AsyncDisposable {
       );
     }
     if (signal !== undefined && !this.#watch(operation, signal, reject)) return;
+    this.#isReset = false;
     this.#queue.pushBack(operation);
     if (this.#blocker instanceof CursorOperation) this.#blocker.readAhead();
     this.#schedule();
@@ -713,13 +802,13 @@ export class BasicConnection implements AsyncDisposable {
       const mark = writer.length;
       try {
         this.localSettings?.write(writer, operation, this.#status);
+        operation.preamble?.write(this.#channel, operation.mayRepeat);
         if (!operation.start(this.#channel)) {
-          writer.length = mark;
+          this.#unwrite(operation, mark);
           break;
         }
       } catch (error) {
-        writer.length = mark;
-        this.#statements.confirm(false);
+        this.#unwrite(operation, mark);
         queue.popFront();
         operation.fail(error);
         continue;
@@ -734,6 +823,13 @@ export class BasicConnection implements AsyncDisposable {
     }
     this.#flush();
   };
+
+  /** Takes back the messages of an operation that cannot be sent now. */
+  #unwrite(operation: Operation, mark: number): void {
+    this.#channel.writer.length = mark;
+    this.#statements.confirm(false);
+    operation.preamble?.withdraw(this.#channel);
+  }
 
   #flush(): void {
     const { writer } = this.#channel;
@@ -819,7 +915,8 @@ export class BasicConnection implements AsyncDisposable {
       this.#start = next;
       const type = bytes[at]!;
       const operation = this.#underWay.peekFront();
-      if (type === ANSWER.dataRow && operation !== undefined && !this.localSettings?.isPending) {
+      const isAdded = this.localSettings?.isPending || operation?.preamble?.isPending;
+      if (type === ANSWER.dataRow && operation !== undefined && !isAdded) {
         operation.handle(this.#channel, type, at + 5, next);
       } else this.#handle(operation, type, at + 5, next);
     }
@@ -874,12 +971,14 @@ export class BasicConnection implements AsyncDisposable {
           const { cause, query } = operation.aborted;
           operation.aborted = new DatabaseError("unknown_outcome", message, { cause, query });
         }
+        if (operation.preamble?.isPending) operation.preamble.refused(this.#channel, fields);
         operation.refused(this.#channel, this.localSettings?.refused(fields) ?? fields);
         return;
       }
     }
     if (operation === undefined) malformed("a message has no question");
     if (this.localSettings?.consumes(type)) return;
+    if (operation.preamble?.isPending) return operation.preamble.handle(type);
     operation.handle(this.#channel, type, start, end);
     if (type === ANSWER.commandComplete) this.#watchCommand(start, end);
   }
@@ -887,6 +986,7 @@ export class BasicConnection implements AsyncDisposable {
   /** Ends an operation that the server is ready after. */
   #finish(operation: Operation): void {
     if (operation.cancellable && this.#blocker === operation) this.#blocker = undefined;
+    if (operation.isTrailer) this.#trailers--;
     operation.sent = false;
     this.#hasCompleted = false;
     operation.ready(this.#channel);
@@ -913,7 +1013,7 @@ export class BasicConnection implements AsyncDisposable {
 
   /** Whether a command may have left something in the session; see {@linkcode takeTouched}. */
   get touched(): boolean {
-    return this.#touched;
+    return this.#touched || (this.#called.size > 0 && !this.functions!.areHarmless(this.#called));
   }
 
   /**
@@ -921,8 +1021,9 @@ export class BasicConnection implements AsyncDisposable {
    * settings, a temporary table, a LISTEN. What triggers and views leave is not seen.
    */
   takeTouched(): boolean {
-    const touched = this.#touched;
+    const { touched } = this;
     this.#touched = false;
+    if (this.#called.size > 0) this.#called.clear();
     return touched;
   }
 
@@ -932,6 +1033,7 @@ export class BasicConnection implements AsyncDisposable {
     this.#lost = this.#fatal ?? reason ?? new ConnectError("The connection is closed");
     this.#transport.close();
     this.#blocker = undefined;
+    this.#trailers = 0;
     this.#failUnderWay();
     for (const queue of [this.#priority, this.#queue]) {
       for (let operation; (operation = queue.popFront()) !== undefined;) {

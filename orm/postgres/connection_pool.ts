@@ -1,12 +1,14 @@
+import { housekeeping } from "../../_internal/housekeeping.ts";
 import { Deque } from "@std/data-structures/deque";
 import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
-import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import { deadline, immediate, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError } from "../execution/deadline.ts";
 import { AMOUNT } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
-import { effectsOf } from "./_effects.ts";
+import { type Effects, effectsOf } from "./_effects.ts";
+import { FunctionVerdicts } from "./_function_verdicts.ts";
 import { hasChangedRole } from "./_hosts.ts";
 import { LoneStatements } from "./_lone_statements.ts";
 import type { PostgresConnection } from "./connection.ts";
@@ -51,7 +53,7 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
   pipelining?: number;
   /**
    * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
-   * command or an unknown function that may have left any (`auto`, the default), after each caller
+   * command or a volatile function that may have left any (`auto`, the default), after each caller
    * (`always`, which turns pipelining off), or `never`. An open transaction is always rolled back.
    *
    * @default {"auto"}
@@ -118,6 +120,8 @@ export interface PoolStatistics {
   readonly waiting: number;
 }
 
+const DUPLICATE_STATEMENT = "42P05";
+
 const noop = (): void => {};
 
 /** One connection of a pool. */
@@ -137,8 +141,8 @@ class Slot<Connection> {
 
 /** Somebody who waits for a connection. */
 interface Waiter<Connection> {
-  /** Whether others may use it at the same time. */
-  readonly shares: boolean;
+  /** The effects of its statement, unless it needs the connection to itself whatever they are. */
+  readonly effects: Readonly<Effects> | undefined;
   readonly deadline: number;
   /** Gets the connection. */
   readonly take: (slot: Slot<Connection>) => void;
@@ -158,6 +162,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   /** Those that nobody uses; the one used last is used next. */
   readonly #idle: Slot<Connection>[] = [];
   readonly #waiting = new Deque<Waiter<Connection>>();
+  readonly #functions = new FunctionVerdicts();
   #opening = 0;
   /** Ends the waiting of the first. */
   #timer: Timer | undefined;
@@ -191,7 +196,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   /** Waits for a connection of one's own. */
   async acquire(signal?: AbortSignal): Promise<Lease<Connection>> {
-    const slot = await this.#wait(false, signal);
+    const slot = await this.#wait(undefined, signal);
     return { connection: slot.connection, release: () => outsideTrace(() => this.#clean(slot)) };
   }
 
@@ -241,9 +246,17 @@ export class ConnectionPool<Connection extends BasicConnection> {
     if (slot !== undefined) return this.#runOn(slot, run);
 
     // Cancelling a statement may cost its connection.
-    const shares = signal === undefined && !this.#options.queryTimeoutMs &&
-      this.#options.reset !== "always" && effectsOf(text).isShareable;
-    return this.#wait(shares, signal).then((other) => this.#runOn(other, run));
+    const mayShare = signal === undefined && !this.#options.queryTimeoutMs &&
+      this.#options.reset !== "always";
+    return this.#wait(mayShare ? effectsOf(text) : undefined, signal)
+      .then((other) => this.#runOn(other, run));
+  }
+
+  /** Decided when its turn comes, since a caller ahead of it may have had its functions looked up. */
+  #shares({ effects }: Waiter<Connection>): boolean {
+    if (!effects?.isPlain) return false;
+    return effects.isShareable || this.#options.reset === "never" ||
+      this.#functions.areHarmless(effects.calls) === true;
   }
 
   #runOn<T>(slot: Slot<Connection>, run: (connection: Connection) => Promise<T>): Promise<T> {
@@ -270,7 +283,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
     return slot;
   }
 
-  #wait(shares: boolean, signal: AbortSignal | undefined): Promise<Slot<Connection>> {
+  #wait(
+    effects: Waiter<Connection>["effects"],
+    signal: AbortSignal | undefined,
+  ): Promise<Slot<Connection>> {
     return new Promise((resolve, reject) => {
       if (this.#closing !== undefined) return reject(closedError());
       const aborted = () => abortedError("The wait for a connection", signal?.reason);
@@ -287,7 +303,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
         this.#onChange();
       };
       const waiter: Waiter<Connection> = {
-        shares,
+        effects,
         deadline: acquireTimeoutMs === 0 ? Infinity : systemClock.now() + acquireTimeoutMs,
         take: (slot) => {
           signal?.removeEventListener("abort", abort);
@@ -352,12 +368,13 @@ export class ConnectionPool<Connection extends BasicConnection> {
     const connections = Math.max(1, this.#slots.size);
     let share = Math.min(pipelining, Math.ceil(this.#waiting.length / connections));
     for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
-      if (slot.users > 0 && (!waiter.shares || share <= 0)) break;
+      const shares = this.#shares(waiter);
+      if (slot.users > 0 && (!shares || share <= 0)) break;
       this.#waiting.popFront();
       slot.users++;
       share--;
       waiter.take(slot);
-      if (!waiter.shares) break;
+      if (!shares) break;
     }
     this.#disarm();
   }
@@ -397,8 +414,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.#slots.add(slot);
     connection.ended.then(() => this.#forget(slot));
     if (idleTimeoutMs > 0 && this.#sweeper === undefined && this.#closing === undefined) {
-      this.#sweeper = systemClock.every(Math.min(idleTimeoutMs, 1_000), () => this.#sweep())
-        .unref();
+      this.#sweeper = housekeeping(Math.min(idleTimeoutMs, 1_000), () => this.#sweep());
     }
     slot.users = 1;
     this.#leave(slot);
@@ -406,8 +422,21 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   async #setUp(connection: Connection): Promise<void> {
     connection.reset = this.#options.reset ?? "auto";
+    if (connection.reset === "auto") connection.functions = this.#functions;
+    connection.isSetUp = this.#options.onConnect !== undefined;
     await this.#options.onConnect?.(connection);
     connection.takeTouched();
+  }
+
+  /** Sets up a session that was reset. Its prepared statements stay, unless they are in the way. */
+  async #setUpAgain(connection: Connection): Promise<void> {
+    try {
+      await this.#setUp(connection);
+    } catch (error) {
+      if ((error as DatabaseError)?.sqlState !== DUPLICATE_STATEMENT) throw error;
+      await connection.script(`${connection.resetScript}; DEALLOCATE ALL`);
+      await this.#setUp(connection);
+    }
   }
 
   /** A connection has ended. */
@@ -453,6 +482,8 @@ export class ConnectionPool<Connection extends BasicConnection> {
       outsideTrace(() => this.#clean(slot));
       return;
     }
+    // The harmless functions of this caller do not concern the next one.
+    if (reset === "auto") connection.takeTouched();
     slot.usedAt = systemClock.now();
     if (
       slot.usedAt >= slot.expiresAt ||
@@ -483,16 +514,28 @@ export class ConnectionPool<Connection extends BasicConnection> {
         await connection.script("SELECT 1", { timeoutMs: 0 }).catch(noop);
       }
 
+      if (connection.trailing) {
+        timer ??= limitWait();
+        await connection.trailing;
+      }
       if (!connection.closed && connection.transactionStatus !== "idle") {
         timer ??= limitWait();
         await connection.script("ROLLBACK");
       }
+      const lookup = connection.lookUpCalls();
+      if (lookup !== undefined) {
+        timer ??= limitWait();
+        await lookup;
+      }
+
       const touched = connection.takeTouched();
       if (!connection.closed && (reset === "always" || (reset === "auto" && touched))) {
         timer ??= limitWait();
-        await connection.script(connection.resetScript);
+        if (!connection.isReset) await connection.script(connection.resetScript);
+        // The reset came with the caller's result, which it gets before `onConnect` runs.
+        else if (connection.isSetUp) await new Promise<void>((resolve) => immediate(resolve));
         timer.cancel();
-        await this.#setUp(connection);
+        await this.#setUpAgain(connection);
       }
     } catch {
       connection.destroy();

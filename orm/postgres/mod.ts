@@ -23,6 +23,7 @@
  */
 
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
+export { PostgresChannelBackend, type PostgresChannelBackendOptions } from "./channel_backend.ts";
 export * from "./connection.ts";
 export * from "./errors.ts";
 export * from "./insert_query.ts";
@@ -64,3 +65,10 @@ export * from "./values.ts";
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { BasicConnection } from "./basic_connection.ts";
 export type { DeadlineOptions } from "../execution/deadline.ts";
+export type { LogChannelBackend } from "../../_internal/channels/log_backend.ts";
+export type {
+  ChannelBackend,
+  ChannelBackendOptions,
+  ChannelEntry,
+  ChannelSubscriber,
+} from "../../_internal/channels/types.ts";

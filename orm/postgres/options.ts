@@ -10,8 +10,8 @@ import {
   type Rule,
   truthy,
 } from "../../_internal/options.ts";
+import { optionalVariable } from "../../_internal/permissions.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
-import { variable as readVariable } from "./_password_file.ts";
 import {
   CHANNEL_BINDINGS,
   choice,
@@ -364,9 +364,6 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGREQUIREAUTH: "require_auth",
   PGSSLMINPROTOCOLVERSION: "ssl_min_protocol_version",
   PGSSLMAXPROTOCOLVERSION: "ssl_max_protocol_version",
-  PGSSLNEGOTIATION: "sslnegotiation",
-  PGLOADBALANCEHOSTS: "load_balance_hosts",
-  PGSSLCERTMODE: "sslcertmode",
   PGCLIENTENCODING: "client_encoding",
   // Protections that are not implemented are refused, not passed over.
   PGGSSENCMODE: "gssencmode",
@@ -376,9 +373,17 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGREQUIRESSL: "requiressl",
 };
 
+/** Read only if they are granted. A new variable goes here, so that no `--allow-env` list breaks. */
+const OPTIONAL_VARIABLES: Readonly<Record<string, string>> = {
+  PGSSLNEGOTIATION: "sslnegotiation",
+  PGLOADBALANCEHOSTS: "load_balance_hosts",
+  PGSSLCERTMODE: "sslcertmode",
+};
+
 /**
  * Reads libpq's environment variables (`PGHOST`, `PGUSER`, …). Nothing else here does: pass the result
- * on, with what should override it. Needs `--allow-env`.
+ * on, with what should override it. Needs `--allow-env`, in whose list `PGSSLNEGOTIATION`,
+ * `PGLOADBALANCEHOSTS` and `PGSSLCERTMODE` are optional: they are skipped unless they are granted.
  *
  * @throws {DatabaseError} With code `bad_query` if one has a value that cannot be.
  */
@@ -392,12 +397,16 @@ export function environmentOptions(): ConnectionOptions {
     const value = process.env[variable];
     if (value) setParameter(options, name, value);
   }
+  for (const [variable, name] of Object.entries(OPTIONAL_VARIABLES)) {
+    const value = optionalVariable(variable);
+    if (value) setParameter(options, name, value);
+  }
   return finishDraft(options).connection;
 }
 
 /** Returns `PGPASSWORD`, if the program may read it. */
 export function environmentPassword(): string | undefined {
-  return readVariable("PGPASSWORD");
+  return optionalVariable("PGPASSWORD");
 }
 
 /** The rule of an {@linkcode IntegerMode}. */

@@ -1,5 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
 import {
+  acquireWithin,
   checkDeadline,
   type DeadlineOptions,
   startDeadline,
@@ -271,8 +272,9 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   ): Promise<T> {
     options = checkTransactionOptions(options);
     return await withDeadline(options, async (signal) => {
-      await using lease = await this.acquire(signal);
-      return await runTransaction(lease.connection, run, { ...options, signal });
+      const timed = { ...options, signal };
+      await using lease = await acquireWithin(timed, (either) => this.acquire(either));
+      return await runTransaction(lease.connection, run, timed);
     });
   }
 

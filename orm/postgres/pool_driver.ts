@@ -1,5 +1,6 @@
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type {
+  Actor,
   Driver,
   DriverConnection,
   DriverQueryOptions,
@@ -8,8 +9,10 @@ import type {
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
+import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "./_effects.ts";
 import type { QueryResult } from "./_operations.ts";
+import { IDENTITY, type WithIdentity } from "./_preamble.ts";
 import type { BasicConnection, CursorOptions, QueryOptions } from "./basic_connection.ts";
 import type { Lease, PoolOptions } from "./connection_pool.ts";
 
@@ -52,8 +55,10 @@ interface Pool extends Pick<BasicConnection, "query" | "close"> {
 const WIDE: QueryOptions = { asArray: true, integers: "bigint" };
 const NARROW: QueryOptions = { asArray: true, integers: "number" };
 
-function queryOptions({ wide, signal }: DriverQueryOptions): QueryOptions {
+function queryOptions(given: DriverQueryOptions & WithIdentity): QueryOptions & WithIdentity {
+  const { wide, signal, [IDENTITY]: identity } = given;
   const options = wide ? WIDE : NARROW;
+  if (identity !== undefined) return { ...options, signal, [IDENTITY]: identity };
   return signal === undefined ? options : { ...options, signal };
 }
 
@@ -65,13 +70,20 @@ function resultOf(result: QueryResult<DriverValue[]>): DriverResult {
   };
 }
 
+/** The ORM's driver on a pool. */
+export interface PoolDriver extends Driver {
+  acquire(signal?: AbortSignal): Promise<LeasedConnection>;
+  actAs(actor: Actor): Driver;
+}
+
 /** Makes the ORM's driver on a pool whose values are plain. */
-export function poolDriver(pool: Pool, dialect: Dialect): Driver {
+export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
   const acquire = async (signal?: AbortSignal) =>
     new LeasedConnection(await pool.acquire(signal), pool);
-  return {
+  const driver: PoolDriver = {
     dialect,
     acquire,
+    actAs: (actor) => actingDriver(driver, actor),
     checkScript: (text) => pool.check(text),
     async execute({ text, parameters }, options) {
       return resultOf(await pool.query<DriverValue[]>(text, parameters, queryOptions(options)));
@@ -87,16 +99,12 @@ export function poolDriver(pool: Pool, dialect: Dialect): Driver {
     },
     close: () => pool.close(),
   };
+  return driver;
 }
 
 function cursorOptions(options: StreamQueryOptions): CursorOptions {
-  const { wide, batchRows, signal, onColumns } = options;
-  return {
-    ...(wide ? WIDE : NARROW),
-    batchRows,
-    ...signal && { signal },
-    ...onColumns && { onColumns },
-  };
+  const { batchRows, onColumns } = options;
+  return { ...queryOptions(options), batchRows, ...onColumns && { onColumns } };
 }
 
 /** A pool's connection as a session of the ORM. */
@@ -115,7 +123,7 @@ export class LeasedConnection implements DriverConnection {
     this.processId = lease.connection.processId;
   }
 
-  async openAnother(): Promise<DriverConnection> {
+  async openAnother(): Promise<LeasedConnection> {
     const other = new LeasedConnection(await this.#pool.openExtra(), this.#pool);
     other.useForMaintenance();
     return other;

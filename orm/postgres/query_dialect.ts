@@ -123,7 +123,15 @@ export const queryDialect: Dialect = {
     const sequence = `pg_get_serial_sequence(${queryDialect.literal(from)}, ${
       queryDialect.literal(column)
     })`;
-    return `SELECT setval(${sequence}, coalesce(max(${key}), 0) + 1, false) FROM ${from}`;
+    const state = `SELECT *, (SELECT max(${key}) FROM ${from}) AS largest, ` +
+      "CASE WHEN has_sequence_privilege(seqrelid, 'SELECT, USAGE') " +
+      "THEN pg_sequence_last_value(seqrelid) END AS used " +
+      `FROM pg_catalog.pg_sequence WHERE seqrelid = ${sequence}::regclass AND seqincrement > 0`;
+    // Only nextval() tells where a sequence stands that is unused since its start or its restart.
+    const next = "coalesce(used + seqincrement, nextval(seqrelid))";
+    // One that is ahead is left to those who draw from it, unless this session may have cached keys.
+    return `SELECT setval(seqrelid, greatest(largest + 1, ${next}), false) FROM (${state}) AS state ` +
+      "WHERE largest IS NOT NULL AND (used IS NULL OR used < largest OR seqcache > 1)";
   },
 
   placeholder(number, loose, content) {

@@ -41,6 +41,12 @@ export interface TransactionOptions {
    */
   signal?: AbortSignal | undefined;
   /**
+   * Ends only the wait for a pool's connection. A transaction that has begun goes on, and can commit.
+   *
+   * @default {none}
+   */
+  acquireSignal?: AbortSignal | undefined;
+  /**
    * Aborts the transaction after this many milliseconds, including the wait for a connection.
    *
    * @default {no limit}
@@ -52,6 +58,7 @@ const RULES = {
   isolation: oneOf("read uncommitted", "read committed", "repeatable read", "serializable"),
   readOnly: truthy,
   deferrable: truthy,
+  acquireSignal: "signal",
   ...DEADLINE_RULES,
 } as const;
 

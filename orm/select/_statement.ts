@@ -1,4 +1,5 @@
 /** Writes the SQL of a select, with its subqueries and set operations. */
+import { temporalKindOf } from "../values/temporal.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { DETACHED } from "../execution/executor.ts";
 import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../values/integer_sums.ts";
@@ -8,7 +9,7 @@ import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, comparable, Order, orderList, over, rowNumber } from "../expressions.ts";
 import { toOrder } from "../expressions/order.ts";
-import { dialectText, identifier, join, Sql, sql, type SqlChunk, value } from "../sql.ts";
+import { dialectText, identifier, join, Sql, sql, type SqlChunk, value, valueFor } from "../sql.ts";
 import {
   computedColumn,
   makeTable,
@@ -28,8 +29,9 @@ import {
   leadingField,
 } from "../values/equal_rows.ts";
 import { isKeyed } from "../values/keys.ts";
-import { difference, inFormatOf, inTypeOf, withPlainList } from "../values/kinds.ts";
+import { difference, inFormatOf, inTypeOf, typed, withPlainList } from "../values/kinds.ts";
 import { EMPTY, type SelectState, type SetOperand } from "./_state.ts";
+import { checkSameUnit, constantFor, type FieldChange, INSERTED_QUERIES } from "../values/units.ts";
 
 const LATERAL = dialectText(({ name }) => {
   if (name !== "sqlite") return "LATERAL ";
@@ -83,10 +85,18 @@ export function subqueryOf(state: SelectState, name: string): TableBase {
   noteSubquery(info, state);
   const subquery = makeTable(info);
 
+  INSERTED_QUERIES.set(subquery, (change) => {
+    const changed = withFields(state, change);
+    return changed === state ? subquery : subqueryOf(changed, name);
+  });
+
   const { distinct, compounds } = state;
   const comparesRows = distinct || compounds.length > 0;
   if (!comparesRows && expressions.some((one) => DECIMAL_FRACTIONS.has(one))) {
-    FRACTION_QUERIES.set(subquery, (keys) => subqueryOf(withAllDigitsIn(state, keys), name));
+    FRACTION_QUERIES.set(subquery, (keys) => {
+      const change: FieldChange = (key, field) => keys.includes(key) ? withAllDigits(field) : field;
+      return subqueryOf(withFields(state, change), name);
+    });
   }
   if (compounds.length > 0) {
     FRACTION_QUERIES.set(subquery, () => {
@@ -99,13 +109,12 @@ export function subqueryOf(state: SelectState, name: string): TableBase {
   return subquery;
 }
 
-function withAllDigitsIn(state: SelectState, keys: readonly string[]): SelectState {
+/** A select in which `change` has been applied to each field; the same if it changes none. */
+function withFields(state: SelectState, change: FieldChange): SelectState {
   const { names, expressions } = selectionOf(state);
-  const fields = names.map((key, at) => {
-    const field = expressions[at]!;
-    return [key, keys.includes(key) ? withAllDigits(field) : field];
-  });
-  return { ...state, fields: Object.fromEntries(fields) };
+  const fields = names.map((key, at) => [key, change(key, expressions[at]!)] as const);
+  const isSame = fields.every(([, field], at) => field === expressions[at]);
+  return isSame ? state : { ...state, fields: Object.fromEntries(fields) };
 }
 
 /** For each field, the fields that all selects of the compound have there. */
@@ -116,6 +125,9 @@ function fieldsOfAll(state: SelectState, selection: Selection): Fields[] {
 
 /** Brings a field into the form of the first select's. A view keeps the SQL of earlier releases. */
 function inFormOf(state: SelectState, first: Sql, field: Sql): Sql {
+  const constant = constantFor(first, field);
+  if (constant !== undefined) return typed(valueFor(first, constant));
+  checkSameUnit(first, field);
   return state.executor === DETACHED ? inFormatOf(first, field) : inTypeOf(first, field);
 }
 
@@ -385,8 +397,9 @@ function sharing(): (piece: Sql) => Sql {
     const chunks = piece.chunks.map((chunk) => {
       if (typeof chunk !== "object" || chunk.type !== "parameter") return chunk;
       const { kind, value: content } = chunk;
-      if (typeof content === "object" && !(content instanceof Date)) return chunk;
-      const key = `${kind} ${typeof content} ${Number(content)} ${content}`;
+      const isTemporal = temporalKindOf(content) !== undefined;
+      if (typeof content === "object" && !(content instanceof Date) && !isTemporal) return chunk;
+      const key = `${kind} ${typeof content} ${isTemporal || Number(content)} ${content}`;
       return getOrInsert(known, key, () => ({ ...chunk, shared: true }));
     });
     return new Sql(chunks, piece.kind);

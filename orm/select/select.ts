@@ -13,7 +13,7 @@ import { hasSelectHooks, runBeforeSelect } from "../statements/select_hooks.ts";
 import { DatabaseError } from "../errors.ts";
 import { and, count, type Order } from "../expressions.ts";
 import { type Page, type PageOptions, Paging } from "../paging/page.ts";
-import { type CompiledQuery, identifier, join, Sql, sql, SqlSource } from "../sql.ts";
+import { type CompiledQuery, identifier, join, ONLY_FIELD, Sql, sql, SqlSource } from "../sql.ts";
 import { infoOf, type NameOf, TABLE, type TableBase } from "../table.ts";
 import { EMPTY, type Joined, type SelectState, type SetOperand } from "./_state.ts";
 import { selectionOf, statementOf, subqueryOf } from "./_statement.ts";
@@ -70,6 +70,12 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   static {
     operandOf = (query) => ({ query, state: #state in query ? query.#state : undefined });
+    Object.defineProperty(this.prototype, ONLY_FIELD, {
+      value(this: Select<unknown, Scope, boolean>): Sql | undefined {
+        const { expressions } = selectionOf(this.#state);
+        return expressions.length === 1 ? expressions[0] : undefined;
+      },
+    });
   }
 
   /** Programs call `db.select()`. */

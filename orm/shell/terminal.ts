@@ -4,7 +4,6 @@ import { createInterface } from "node:readline";
 import { join } from "@std/path";
 import { homeFolder, isWindows } from "../../_internal/platform.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
-import type { Shell } from "../shell.ts";
 import { inputLines } from "./input_lines.ts";
 import { TypeAhead } from "./type_ahead.ts";
 
@@ -26,9 +25,22 @@ function readHistory(file: string | undefined): string[] {
   }
 }
 
-interface Conversation extends Pick<Shell, "finish" | "forget" | "pending"> {
+interface Reply {
+  output: string;
+  failed: number;
+  left: boolean;
+}
+
+/** The ORM's `Shell`, or the shell of the PostgreSQL server. */
+interface Conversation {
+  /** Whether a statement is incomplete. */
+  readonly pending: boolean;
+  /** Runs what is left at the end of the input. */
+  finish(): Promise<Reply>;
+  /** Discards an incomplete statement. */
+  forget(): void;
   /** `ahead` is the input that has arrived after `text`. */
-  feed(text: string, ahead?: string): ReturnType<Shell["feed"]>;
+  feed(text: string, ahead?: string): Promise<Reply>;
   /** Cancels the statement that is running. */
   cancel?(): void;
   /** Decodes input if the session has chosen an encoding other than UTF-8. */

@@ -4,6 +4,7 @@ import { apply, nameViewColumns } from "./_sqlite_apply.ts";
 import { defaultInFormat } from "../adoption/time_defaults.ts";
 import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import { conversionSql, fittingSql, isWiderKind } from "../migrations/convert_kind.ts";
+import { refuseGuards } from "../migrations/declared_guards.ts";
 import { createTableSql, indexSql, tablesAmong, viewSql } from "../migrations/schema_sql.ts";
 import { withoutQualifiers, withSingleQuotes } from "../migrations/quoted_strings.ts";
 import { sqliteTrialScript } from "../migrations/sqlite_trial_script.ts";
@@ -468,7 +469,7 @@ export const sqliteSchema = (dialect: Dialect, onDifference: OnDifference): Sche
   introspect,
   statements: statementsOf,
   create: (models) => [
-    ...tablesAmong(models).flatMap((model) => {
+    ...tablesAmong(refuseGuards(models)).flatMap((model) => {
       if (onDifference === refuseDifference) refuseAmbiguousKeys(model[TABLE]);
       const table = withExactDefinitions(dialect, model, onDifference);
       return [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()];

@@ -1,18 +1,24 @@
 /** Guards against SQL of which SQLite would skip a part without an error. */
-import { allTokensOf } from "../sql_text/sql_tokens.ts";
+import { allTokensOf, tokensOf } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 
 /** A line that follows a bare CR, and is neither empty nor a comment. */
 const HIDDEN_LINE = /\r[^\S\r\n]*(?!--)\S/;
 
+/** Returns the tokens that mean something, with a NUL counted as a space. */
+function meaningOf(text: string): string {
+  return tokensOf(text.replaceAll("\0", " ")).filter((token) => token !== ";").join(" ");
+}
+
 /**
- * Returns the text if SQLite reads all of it. SQLite stops at a NUL, and unlike PostgreSQL it does
- * not end a line comment at a carriage return.
+ * Returns the text if SQLite reads all of its SQL. SQLite stops at a NUL, and unlike PostgreSQL it
+ * does not end a line comment at a carriage return.
  *
  * @throws {DatabaseError} With code `bad_query` otherwise.
  */
 export function wholeText(text: string): string {
-  if (text.includes("\0")) {
+  const end = text.indexOf("\0");
+  if (end >= 0 && meaningOf(text.slice(0, end)) !== meaningOf(text)) {
     throw new DatabaseError(
       "bad_query",
       "Cannot run SQL with a NUL character: SQLite would skip the rest",

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { temporalKindOf } from "../values/temporal.ts";
 import { refuseMembers } from "../../_internal/refuse_members.ts";
 import { MISSING_IN_TAG } from "../statements/missing_members.ts";
 import { tokensOf } from "../sql_text/sql_tokens.ts";
@@ -177,7 +178,7 @@ class Template<T = unknown> extends Sql<T> {
         ? content.kind === undefined
           ? #needsCheck in content && content.#needsCheck
           : !PLAIN_KIND.test(content.kind)
-        : content instanceof Date;
+        : content instanceof Date || temporalKindOf(content) !== undefined;
     const hasCheckedValue = values.some(needsCheck);
     // The check of this template covers those within it.
     const asWritten = (content: unknown) =>

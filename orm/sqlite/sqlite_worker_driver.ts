@@ -235,6 +235,7 @@ export class SqliteWorkerDriver implements Driver {
       throw new DatabaseError("closed", "The database is closed");
     }
     const writer = this.#clients[0]!;
+    let released = false;
     return {
       execute: (query, options) => execute(writer, query, options),
       script: async (text) => {
@@ -242,6 +243,8 @@ export class SqliteWorkerDriver implements Driver {
       },
       stream: (query, options) => writer.stream(query, options),
       release: () => {
+        if (released) return;
+        released = true;
         // It comes before whatever the next session sends. A worker that is gone has let go.
         writer.call({ op: "release" }).catch(() => {});
         this.#lane.release();

@@ -140,3 +140,16 @@ Deno.test("A program's functions run in SQL, except in workers", async () => {
     "workers",
   );
 });
+
+ifAllowed.test("a second release of a session leaves the next session alone", async () => {
+  await using db = memory({ workers: 1 });
+  await db.createTable(items);
+  const session = await db.reserve();
+  session.release();
+
+  await db.transaction(async (tx) => {
+    await tx.insert(items).values({ name: "kept" }).run();
+    session[Symbol.dispose]();
+  });
+  assertEquals(await db.select().from(items).count(), 1);
+});

@@ -1,5 +1,5 @@
 import { fitDecimal } from "../values/encode.ts";
-import { showsDigits, withAllDigits } from "../values/integer_sums.ts";
+import { isInteger, markFraction, showsDigits, withAllDigits } from "../values/integer_sums.ts";
 import {
   hasMilliseconds,
   inFormOf,
@@ -10,8 +10,22 @@ import {
 } from "../values/kinds.ts";
 import type { Column, ColumnDefinition } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
-import { dialectText, forTarget, identifier, join, Sql, sql, SqlSource, valueFor } from "../sql.ts";
+import {
+  dialectText,
+  FIELDS_OF_VALUES,
+  forTarget,
+  identifier,
+  join,
+  onlyFieldOf,
+  Sql,
+  sql,
+  SqlSource,
+  value,
+  valueFor,
+} from "../sql.ts";
 import type { TableInfo } from "../table.ts";
+import { roundedFor } from "../values/stored_rounding.ts";
+import { constantFor, inUnitOf } from "../values/units.ts";
 
 /** The column behind a property. */
 export function columnOf(info: TableInfo, key: string): Column {
@@ -26,12 +40,13 @@ export function columnOf(info: TableInfo, key: string): Column {
 }
 
 /** A value for a column. What the column's declaration forbids is refused before it is sent. */
-export function cell(column: Column, content: unknown): Sql {
+export function cell(column: Column, operand: unknown): Sql {
   const { definition } = column;
   if (definition.generated !== undefined) {
     throw new DatabaseError("bad_query", `Cannot set ${column.key}: the database computes it`);
   }
   const { kind, precision, scale = 0 } = definition;
+  const content = typeof operand === "object" ? storedIn(column, operand) : operand;
   const stored = content instanceof Sql ? forTarget(content, column, true) : content;
   const given = stored === content
     ? valueFor(column, content, (one) => fit(one, definition))
@@ -39,10 +54,23 @@ export function cell(column: Column, content: unknown): Sql {
   if (!(content instanceof Sql || content instanceof SqlSource)) return given;
 
   const result = assigned(column, hasMilliseconds(kind) ? withNow(given, "stored") : given);
-  if (precision === undefined || kind !== "numeric") return result;
+  if (precision === undefined || kind !== "numeric") return roundedFor(kind, result);
   const part = (index: 0 | 1) =>
     dialectText((dialect) => dialect.fitting?.(precision, scale)[index] ?? "").chunks;
   return new Sql([...part(0), ...result.chunks, ...part(1)], kind);
+}
+
+/** An operand in the unit of a column. */
+function storedIn(column: Column, operand: unknown): unknown {
+  const content = constantFor(column, operand) ?? inUnitOf(column, operand);
+  if (!isInteger(column)) return content;
+
+  // A query would take the kind of the column, and SQLite would then keep its fraction.
+  const field = content instanceof SqlSource
+    ? onlyFieldOf(content)
+    : FIELDS_OF_VALUES.get(content as Sql);
+  if (field?.kind !== "real" && field?.kind !== "numeric") return content;
+  return markFraction(new Sql(value(content).chunks, field.kind), [field]);
 }
 
 /** PostgreSQL converts what is assigned to a column of another type, and SQLite would keep it. */

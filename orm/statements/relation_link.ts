@@ -1,9 +1,9 @@
 import type { Executor } from "../execution/executor.ts";
+import { withValuesOf } from "../values/units.ts";
 import type { Column } from "../column.ts";
-import { DatabaseError } from "../errors.ts";
+import type { Dialect } from "../dialect.ts";
 import {
   and,
-  comparable,
   count,
   eq,
   exists,
@@ -15,17 +15,36 @@ import {
   rowNumber,
 } from "../expressions.ts";
 import { type Scope, Select } from "../query.ts";
-import { join, Sql, sql, valueFor } from "../sql.ts";
+import { join, type Sql, sql, valueFor } from "../sql.ts";
 import { TABLE, type TableBase } from "../table.ts";
+import {
+  identityOf,
+  identityOfPart,
+  type Key,
+  type ParentKeys,
+  type Row,
+  unmapped,
+} from "./relation_keys.ts";
+import {
+  isOutOfRange,
+  isPadded,
+  isPlainPair,
+  joinedTypes,
+  keyList,
+  mayCollide,
+  type Side,
+  typesOf,
+} from "./relation_pairing.ts";
 
 /** The most parents' keys in one statement; composite ones take a parameter for each part. */
 const MAX_KEYS = 5_000;
 const MAX_COMPOSITE_KEYS = 500;
 /** Names of helper columns: no property of a table is called so. */
 const PARENT_KEY = "\u0001parent";
+const PARENT_INDEX = "\u0001index";
 const ROW_NUMBER = "\u0001row";
+const NO_FIELDS: Fields = {};
 
-type Row = Record<string, unknown>;
 type Fields = Record<string, Sql>;
 type Query = Select<Fields, Scope, boolean>;
 
@@ -38,41 +57,56 @@ export interface RelatedRows {
   withDeleted?: boolean | undefined;
 }
 
-/** A value that is equal for equal keys. */
-function identity(key: unknown): unknown {
-  if (key instanceof Uint8Array) return key.toHex();
-  if (typeof key === "object") return JSON.stringify(key);
-  // A key may be an integer here and a bigint there.
-  return typeof key === "bigint" && Number.isSafeInteger(Number(key)) ? Number(key) : key;
+/** How one statement finds the rows of some parents, and tells whose they are. */
+interface Batch {
+  /** The helper fields that say whose a row is. */
+  readonly fields: Fields;
+  /** The expressions in which the rows of one parent agree. */
+  readonly owner: readonly Sql[];
+  /** Limits a query to the parents' rows. */
+  restrict(query: Query): Query;
 }
 
-function identityOf(row: Row, names: readonly string[]): unknown {
-  if (names.length === 1) return identity(row[names[0]!]);
-  return names.map((name) => row[name] === null ? "" : JSON.stringify(String(identity(row[name]))))
-    .join();
+/** Reads related rows. */
+interface Reader {
+  /** Whether its own fields include the related keys, under their own names. */
+  readonly hasKeys: boolean;
+  query(batch: Batch): { find(): Promise<unknown[]> };
 }
+
+/** The rows of each key, by its identity. */
+type Groups = Map<unknown, Row[]>;
 
 /** A relation with its names resolved: the queries that follow it. */
 export class RelationLink {
-  /** The parent's columns. */
-  readonly from: readonly Column[];
+  /** The parent's side. */
+  readonly from: ParentKeys;
   readonly #table: TableBase;
   /** The columns that equal the parent's, of the related table or of the one between. */
-  readonly #keys: readonly Column[];
+  readonly #related: Side;
+  /** The same without their mappings. */
+  readonly #keys: readonly Sql[];
+  /** Those of them that have a mapping. */
+  readonly #mapped: readonly Column[];
   readonly #through: { table: TableBase; on: Sql } | undefined;
   readonly #keyFields: Fields;
+  /** Whether the models give no reason why equal keys should be spelt differently. */
+  readonly #isPlain: boolean;
 
   constructor(
-    from: readonly Column[],
+    from: ParentKeys,
     table: TableBase,
     keys: readonly Column[],
     through?: { table: TableBase; on: Sql },
   ) {
     this.from = from;
     this.#table = table;
-    this.#keys = keys;
+    this.#related = { table: through?.table ?? table, columns: keys };
+    this.#keys = keys.map(unmapped);
+    this.#mapped = [...new Set(keys)].filter(({ codec }) => codec !== undefined);
     this.#through = through;
-    this.#keyFields = Object.fromEntries(keys.map((key, at) => [PARENT_KEY + at, key]));
+    this.#keyFields = Object.fromEntries(this.#keys.map((key, at) => [PARENT_KEY + at, key]));
+    this.#isPlain = keys.every((key, at) => isPlainPair(key, from.columns[at]!));
   }
 
   #select(session: Executor, fields: Fields, where: Sql | undefined, deleted = false): Query {
@@ -87,14 +121,18 @@ export class RelationLink {
   exists(session: Executor, where: Sql | undefined): Sql<boolean> {
     // Within a query of its own, a table that is related to itself needs no alias.
     const related = this.#select(session, this.#keyFields, where).as("\u0001related");
-    const matches = this.from.map((column, at) => eq(related[PARENT_KEY + at]!, column));
+    const matches = this.from.columns.map((column, at) =>
+      eq(related[PARENT_KEY + at]!, unmapped(column))
+    );
     return exists(new Select(session).from(related).where(and(...matches)));
   }
 
   /** An expression over the rows that are related to a parent. */
   field<T>(session: Executor, expression: Sql<T>): Sql<T | null> {
     // The parent's keys get another name first, which a table that is related to itself cannot hide.
-    const keys = Object.fromEntries(this.from.map((column, at) => [PARENT_KEY + at, column]));
+    const keys = Object.fromEntries(
+      this.from.columns.map((column, at) => [PARENT_KEY + at, unmapped(column)]),
+    );
     const parent = new Select(session, { fields: keys }).as("\u0001parent");
     const on = and(
       ...this.#keys.map((key, at) => eq(key, parent[TABLE].columns.get(PARENT_KEY + at)!)),
@@ -102,49 +140,78 @@ export class RelationLink {
     const rows = new Select(session, { fields: { expression } }).from(this.#table);
     const linked = this.#through ? rows.innerJoin(this.#through.table, this.#through.on) : rows;
     const { chunks } = sql`${linked.innerJoin(parent, on)}`;
-    return new Sql(chunks, expression.kind, expression.codec);
+    return withValuesOf(expression, chunks);
   }
 
   /** How many related rows each parent has. */
   async count(
     session: Executor,
-    parents: readonly Row[],
+    parents: readonly (Key | undefined)[],
     { where, withDeleted }: RelatedRows,
   ): Promise<number[]> {
-    const fields = { rows: count(), ...this.#keyFields };
-    const counting = this.#select(session, fields, where, withDeleted).groupBy(
-      ...this.#keys,
-    );
-    const groups = await this.#group(parents, true, (ofParents) => counting.where(ofParents));
-    return groups.map(([row]) => (row?.rows ?? 0) as number);
+    const query = ({ fields, owner, restrict }: Batch) =>
+      restrict(this.#select(session, { rows: count(), ...fields }, where, withDeleted))
+        .groupBy(...new Set([...owner, ...Object.values(fields)]));
+    const groups = await this.#group(session, parents, { hasKeys: false, query });
+    return groups.map((rows) => rows.reduce((sum, row) => sum + (row.rows as number), 0));
   }
 
-  /** The related rows of each parent; parents with equal keys share one list. */
+  /** The related rows of each parent; parents whose keys are spelt alike share one list. */
   read(
     session: Executor,
-    parents: readonly Row[],
-    fields: Fields,
+    parents: readonly (Key | undefined)[],
+    chosen: Fields,
     wanted: RelatedRows,
   ): Promise<Row[][]> {
-    const { where, orderBy = [], limit, offset = 0, withDeleted } = wanted;
-    const hasHelpers = !this.#readsKeys(session, fields);
-    if (hasHelpers) fields = { ...fields, ...this.#keyFields };
+    const hasKeys = this.#readsKeys(session, chosen);
+    return hasKeys && this.#mapped.length > 0
+      ? this.#readMapped(session, parents, chosen, wanted)
+      : this.#read(session, parents, chosen, wanted, hasKeys);
+  }
 
-    return this.#group(parents, hasHelpers, (ofParents) => {
-      const condition = and(ofParents, where);
-      if (limit === undefined && offset === 0) {
-        return this.#select(session, fields, condition, withDeleted).orderBy(...orderBy);
+  /** Reads mapped keys as they are stored, and maps them once the rows are paired. */
+  async #readMapped(
+    session: Executor,
+    parents: readonly (Key | undefined)[],
+    chosen: Fields,
+    wanted: RelatedRows,
+  ): Promise<Row[][]> {
+    const fields = { ...chosen };
+    for (const column of this.#mapped) fields[column.key] = unmapped(column);
+
+    const groups = await this.#read(session, parents, fields, wanted, true);
+    for (const rows of new Set(groups)) {
+      for (const { key, codec } of this.#mapped) {
+        for (const row of rows) row[key] = codec!.read(row[key]);
       }
-      const position = over(rowNumber(), { partitionBy: this.#keys, orderBy });
-      const numbered = { ...fields, [ROW_NUMBER]: position };
-      const ranked = this.#select(session, numbered, condition, withDeleted).as("ranked");
+    }
+    return groups;
+  }
+
+  #read(
+    session: Executor,
+    parents: readonly (Key | undefined)[],
+    chosen: Fields,
+    wanted: RelatedRows,
+    hasKeys: boolean,
+  ): Promise<Row[][]> {
+    const { where, orderBy = [], limit, offset = 0, withDeleted } = wanted;
+    const query = ({ fields: helpers, owner, restrict }: Batch) => {
+      const select = (fields: Fields) =>
+        restrict(this.#select(session, fields, undefined, withDeleted)).where(where);
+      const fields = helpers === NO_FIELDS ? chosen : { ...chosen, ...helpers };
+      if (limit === undefined && offset === 0) return select(fields).orderBy(...orderBy);
+
+      const position = over(rowNumber(), { partitionBy: owner, orderBy });
+      const ranked = select({ ...fields, [ROW_NUMBER]: position }).as("ranked");
       const { [ROW_NUMBER]: place, ...outer } = Object.fromEntries(ranked[TABLE].columns);
       return new Select(session, { fields: outer }).from(ranked)
         .where(
           and(gt(place!, offset), limit === undefined ? undefined : lte(place!, offset + limit)),
         )
         .orderBy(place!);
-    });
+    };
+    return this.#group(session, parents, { hasKeys, query });
   }
 
   /**
@@ -152,51 +219,134 @@ export class RelationLink {
    * row, after which V8 keeps that row as a slow dictionary.
    */
   #readsKeys(session: Executor, fields: Fields): boolean {
-    return this.#through === undefined && this.#keys.every((key) => fields[key.key] === key) &&
+    return this.#through === undefined &&
+      this.#related.columns.every((key) => fields[key.key] === key) &&
       session.hooks("after", "select", this.#table[TABLE]) === undefined;
   }
 
   async #group(
-    parents: readonly Row[],
-    hasHelpers: boolean,
-    query: (ofParents: Sql) => { find(): Promise<unknown[]> },
+    session: Executor,
+    parents: readonly (Key | undefined)[],
+    reader: Reader,
   ): Promise<Row[][]> {
-    const here = this.from.map(({ key }) => key);
-    const there = hasHelpers ? Object.keys(this.#keyFields) : this.#keys.map(({ key }) => key);
-    // Last first: in older versions of V8, that keeps the fast layout.
-    const helpers = hasHelpers ? there.toReversed() : [];
-    const distinct = new Map<unknown, Row>();
-    for (const parent of parents) {
-      const missing = here.find((key) => parent[key] === undefined);
-      if (missing !== undefined) {
-        throw new DatabaseError("bad_query", `A row lacks ${missing}, which a relation needs`);
-      }
-      if (here.every((key) => parent[key] !== null)) distinct.set(identityOf(parent, here), parent);
+    const distinct = new Map<unknown, Key>();
+    const identities = parents.map((key) => {
+      if (key === undefined) return undefined;
+      const identity = identityOf(key);
+      distinct.set(identity, key);
+      return identity;
+    });
+
+    const keys = [...distinct.values()];
+    const groups: Groups = new Map();
+    const step = this.#keys.length === 1 ? MAX_KEYS : MAX_COMPOSITE_KEYS;
+    for (let at = 0; at < keys.length; at += step) {
+      const found = await this.#pair(session, keys.slice(at, at + step), reader);
+      if (keys.length <= step) return identities.map((identity) => found.get(identity) ?? []);
+      for (const [identity, rows] of found) groups.set(identity, rows);
     }
-    const groups = new Map<unknown, Row[]>();
-    const list = [...distinct.values()];
-    const step = here.length === 1 ? MAX_KEYS : MAX_COMPOSITE_KEYS;
-    for (let at = 0; at < list.length; at += step) {
-      for (const row of await query(this.#belongsTo(list.slice(at, at + step))).find() as Row[]) {
-        const key = identityOf(row, there);
-        for (const name of helpers) delete row[name];
-        const group = groups.get(key);
-        if (group) group.push(row);
-        else groups.set(key, [row]);
-      }
-    }
-    return parents.map((parent) => groups.get(identityOf(parent, here)) ?? []);
+    return identities.map((identity) => groups.get(identity) ?? []);
   }
 
-  #belongsTo(parents: readonly Row[]): Sql {
-    const keys = this.#keys;
-    const first = inArray(keys[0]!, parents.map((parent) => parent[this.from[0]!.key]!));
-    if (keys.length === 1) return first;
-    const tuple = (parts: readonly Sql[]) => sql`(${join(parts.map((part) => comparable(part)))})`;
-    const tuples = parents.map((parent) =>
-      tuple(this.from.map(({ key }, at) => valueFor(keys[at]!, parent[key])))
+  /** Takes the cheapest way that gives the pairs of a join. Ordinary keys need one statement. */
+  async #pair(session: Executor, keys: readonly Key[], reader: Reader): Promise<Groups> {
+    const { dialect } = session;
+    const isSqlite = dialect.name === "sqlite";
+    const mayBeCollated = this.#keys.some(({ kind }) =>
+      kind === "text" || (kind === "uuid" && isSqlite)
+    );
+    const isPlain = this.#isPlain &&
+      (isSqlite || !(keys.some((key) => key.some(isPadded)) || isOutOfRange(keys, this.#related)));
+
+    if (isPlain && !(mayBeCollated && mayCollide(keys, dialect))) {
+      const groups = await this.#bySpelling(keys, reader, dialect);
+      if (groups !== undefined) return groups;
+    } else if (isPlain && !isSqlite) {
+      // The parent's type matters only if the related one turns out to ignore a difference.
+      const { groups, isExact } = await this.#byJoin(keys, reader, typesOf(this.#related), dialect);
+      if (isExact) return groups;
+    }
+
+    const types = await joinedTypes(session, this.from, this.#related);
+    return (await this.#byJoin(keys, reader, types, dialect)).groups;
+  }
+
+  /** Pairs in JavaScript. Gives up if the database finds a spelling that no parent has. */
+  async #bySpelling(
+    keys: readonly Key[],
+    { hasKeys, query }: Reader,
+    dialect: Dialect,
+  ): Promise<Groups | undefined> {
+    const rows = await query({
+      fields: hasKeys ? NO_FIELDS : this.#keyFields,
+      owner: this.#keys,
+      restrict: (query) => query.where(this.#isAmong(keys, dialect)),
+    }).find() as Row[];
+
+    const names = hasKeys
+      ? this.#related.columns.map(({ key }) => key)
+      : Object.keys(this.#keyFields);
+    // Last first: in older versions of V8, that keeps the fast layout.
+    const helpers = hasKeys ? [] : names.toReversed();
+    const groups: Groups = new Map();
+    for (const key of keys) groups.set(identityOf(key), []);
+    for (const row of rows) {
+      const group = groups.get(identityIn(row, names));
+      if (group === undefined) return undefined;
+      for (const name of helpers) delete row[name];
+      group.push(row);
+    }
+    return groups;
+  }
+
+  /** Lets the database pair. `isExact` says that each row has its parent's spelling. */
+  async #byJoin(
+    keys: readonly Key[],
+    { query }: Reader,
+    types: readonly Sql[],
+    dialect: Dialect,
+  ): Promise<{ groups: Groups; isExact: boolean }> {
+    const { table, on, index } = keyList(keys, this.from, this.#related, types, dialect);
+    const spellings = this.#isPlain ? this.#keyFields : {};
+    const fields = { ...spellings, [PARENT_INDEX]: index };
+    const rows = await query({
+      fields,
+      owner: [index],
+      restrict: (query) => query.innerJoin(table, on) as Query,
+    }).find() as Row[];
+
+    const names = Object.keys(spellings);
+    const helpers = Object.keys(fields).toReversed();
+    const identities = keys.map(identityOf);
+    const groups: Groups = new Map(identities.map((identity) => [identity, []]));
+    let isExact = this.#isPlain;
+    for (const row of rows) {
+      const identity = identities[row[PARENT_INDEX] as number];
+      isExact &&= identity === identityIn(row, names);
+      for (const name of helpers) delete row[name];
+      groups.get(identity)!.push(row);
+    }
+    return { groups, isExact };
+  }
+
+  #isAmong(keys: readonly Key[], { name }: Dialect): Sql {
+    // Another program may have given SQLite its UUIDs in capitals.
+    const columns = this.#keys.map((key) =>
+      key.kind === "uuid" && name === "sqlite" ? key.reads("text") : key
+    );
+    const first = inArray(columns[0]!, keys.map((key) => key[0]!));
+    if (columns.length === 1) return first;
+
+    const tuples = keys.map((key) =>
+      sql`(${join(key.map((part, at) => valueFor(columns[at]!, part)))})`
     );
     // SQLite uses an index for the first condition only.
-    return and(first, sql`${tuple(keys)} IN (${join(tuples)})`);
+    return and(first, sql`(${join(columns)}) IN (${join(tuples)})`);
   }
+}
+
+function identityIn(row: Row, names: readonly string[]): unknown {
+  return names.length === 1
+    ? identityOfPart(row[names[0]!])
+    : identityOf(names.map((name) => row[name]));
 }

@@ -133,6 +133,29 @@ serverTest("an aborted transaction or savepoint rolls back", async () => {
   await abortStalledFunctions(await cluster.createDatabase());
 });
 
+async function retryAfterLeaving(url) {
+  await using db = open(url, { maxConnections: 1 });
+  const client = new AbortController();
+  const options = { acquireSignal: client.signal, retries: 2 };
+  let attempts = 0;
+  const run = () => {
+    client.abort();
+    if (++attempts < 3) throw new DatabaseError("serialization", "Try again");
+    return attempts;
+  };
+
+  assertEquals(await db.transaction(run, options), 3);
+  assertEquals([await outcomeOf(db.transaction(run, options)), attempts], ["aborted", 3]);
+}
+
+Deno.test("`acquireSignal` leaves a transaction's retries alone on SQLite", () =>
+  retryAfterLeaving("sqlite::memory:"));
+
+serverTest(
+  "`acquireSignal` leaves a transaction's retries alone",
+  () => retryAfterLeaving(cluster.url),
+);
+
 serverTest("an aborted stream frees its connection while its reader stalls", async () => {
   await using db = open(cluster.url, { maxConnections: 1, postgres: PATIENT });
   const controller = new AbortController();

@@ -21,11 +21,15 @@ const BAD_DEFINITIONS = ["42P17", "42P22"];
 
 const DRAWN = [SCALARS, AGGREGATES, WINDOW_FUNCTIONS].flatMap(Object.keys)
   .concat("filter", "over", "asc", "desc");
-/** The exports that the positions use, or that compute no value. `dynamic()` is SQLite's alone. */
+/**
+ * The exports that the positions use, or that compute no value. `dynamic()` is SQLite's alone, and
+ * settings are PostgreSQL's.
+ */
 const NOT_DRAWN = [
   ...["alias", "excluded", "identifier", "raw", "sql", "table", "view"],
   ...["comparable", "join", "orderList", "orderOf", "placeholder", "recursive", "dynamic"],
   ...["insertSchema", "many", "manyThrough", "model", "one", "tableWith", "updateSchema"],
+  ...["policy", "allowUnguarded", "currentSetting", "matchesSetting"],
 ];
 
 Deno.test("The generator of expressions knows every exported function and column type", () => {

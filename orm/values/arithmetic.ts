@@ -14,7 +14,22 @@ import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { cast, type Operand } from "../expressions.ts";
-import { type Derived, dialectText, expressionOf, raw, Sql, sql, value, valueFor } from "../sql.ts";
+import {
+  type Derived,
+  dialectText,
+  expressionOf,
+  onlyFieldOf,
+  raw,
+  Sql,
+  sql,
+  SqlSource,
+  value,
+  valueFor,
+} from "../sql.ts";
+import { calculateMapped, hasMapping, readLike } from "./mapped_arithmetic.ts";
+import { isProgramValue, mappingOf, programUnit, tidy } from "./mappings.ts";
+import { noteRounding } from "./stored_rounding.ts";
+import { additiveMapping, markPlain, rescaled } from "./units.ts";
 
 /**
  * Signs and the names of what SQLite has for decimals in their place.
@@ -105,7 +120,9 @@ function checkKind(kind: ValueKind | undefined, operator: ArithmeticOperator): v
 }
 
 function rightSide(left: Sql, right: unknown): Sql {
-  if (left.kind === "interval") return adapted(left, value(right, "interval"));
+  const isMapped = left.codec !== undefined && !(right instanceof Sql) &&
+    isProgramValue(left.codec, right);
+  if (left.kind === "interval" && !isMapped) return adapted(left, value(right, "interval"));
   if (left.kind === "numeric" && right instanceof Sql) return adapted(left, right);
   if (right instanceof Sql) return asNumber(valueFor(left, right));
   const isDecimal = typeof right === "string" && isInteger(left) && left.codec === undefined;
@@ -141,10 +158,23 @@ function withDecimals(
   );
 }
 
-function calculate<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
-  if (right === null || right === undefined) {
-    throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
+function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql {
+  if (given === null || given === undefined) {
+    throw new DatabaseError("bad_query", `Cannot calculate with ${given}`);
   }
+
+  const field = given instanceof SqlSource ? onlyFieldOf(given) : undefined;
+  const isMappedQuery = field !== undefined && hasMapping(expressionOf(left), field);
+  const right = isMappedQuery ? value(given, field.kind) : given;
+  return hasMapping(expressionOf(left), right)
+    ? calculateMapped(left, operator, right, calculateStored)
+    : markPlain(
+      calculateStored(left, operator, right),
+      right instanceof Sql ? [left, right] : [left],
+    );
+}
+
+function calculateStored<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
   const left = asNumber(expressionOf(given));
   checkKind(left.kind, operator);
   if (isFractionFor(left, right)) {
@@ -363,6 +393,28 @@ export function round<T, E extends Sql<T> = Sql<T>>(
     throw new DatabaseError("bad_query", `Cannot round values of kind ${kind}`);
   }
 
+  // Adding a multiple of the last digit changes nothing about the rounding.
+  const shift = mappingOf(given)?.shift ?? NaN;
+  const isInStep = Number.isInteger(tidy(shift * 10 ** digits));
+  const mapping = isInStep ? undefined : additiveMapping("round", given);
+  if (mapping === undefined || mapping.perUnit === 1) {
+    return markPlain(roundStored<T>(given, kind, digits), [given]);
+  }
+
+  const inUnits = rescaled(given, 1 / mapping.perUnit, kind !== "real");
+  const rounded = roundStored(inUnits, inUnits.kind!, digits);
+  // A product of another type than `number` has the kind of its column, whatever its factor.
+  const mayBeFraction = !(given instanceof Column) && !(isInteger(given) && mapping.isNumber);
+  if (digits !== 0 || !mayBeFraction) {
+    return readLike(given, rounded, programUnit(mapping)) as Sql<T>;
+  }
+
+  const result = rescaled(rounded, mapping.perUnit, kind !== "real");
+  noteRounding(result, roundStored(given, kind, 0));
+  return readLike(given, result, mapping) as Sql<T>;
+}
+
+function roundStored<T>(given: Sql, kind: ValueKind, digits: number): Sql<T> {
   const spellings = {
     sqlite: ["json_extract(decimal_round(", `, ${digits}), '$')`],
     postgres: ["round(", `, ${digits})`],

@@ -1,5 +1,6 @@
 import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { roundDecimal, writeDecimal } from "./decimal.ts";
+import { temporalKindOf, temporalText } from "./temporal.ts";
 import { isFar, writeDay, writeInstant, writeInterval, writeTime } from "./times.ts";
 import type { ScalarKind, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
@@ -52,6 +53,9 @@ export function check(kind: ValueKind, content: unknown, dimension = 1): unknown
       if (typeof content !== "boolean") refuse(kind, content);
       return content;
     case "timestamp":
+      if (temporalKindOf(content) === "instant") {
+        return check(kind, new Date((content as { epochMilliseconds: number }).epochMilliseconds));
+      }
       if (!(content instanceof Date)) refuse(kind, content);
       if (Number.isNaN(content.valueOf())) refuse(kind, content, "it is an invalid date");
       if (content.valueOf() < FIRST_MS || content.valueOf() > LAST_MS) {
@@ -134,7 +138,7 @@ function written(
   if (typeof content !== "string" && !isTemporal && !(content instanceof Interval)) {
     refuse(kind, content);
   }
-  const text = String(content);
+  const text = isTemporal ? temporalText(content) : String(content);
   const result = write(text);
   if (result !== undefined) return result;
   return (kind === "date" || kind === "instant") && isFar(text) ? text : refuse(kind, content, why);

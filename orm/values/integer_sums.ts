@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { INTEGER_IN_UNITS } from "./mappings.ts";
 import type { ValueKind } from "../dialect.ts";
 import type { Sql, SqlChunk } from "../sql.ts";
 
@@ -28,7 +29,8 @@ export function containsSum({ chunks }: Sql): boolean {
 
 /** Whether a number has a fraction, and so cannot take the kind of the integers that it meets. */
 export function isFractionFor(left: Sql, right: unknown): right is number {
-  return isInteger(left) && left.codec === undefined && Number.isFinite(right) &&
+  const isPlain = left.codec === undefined || left.codec.write === INTEGER_IN_UNITS.write;
+  return isInteger(left) && isPlain && Number.isFinite(right) &&
     !Number.isInteger(right);
 }
 

@@ -17,6 +17,8 @@ import {
   valueFor,
 } from "../sql.ts";
 import { asOperand, BINDING } from "./precedence.ts";
+import { codecAs, mappingOf, scaledCodec } from "./mappings.ts";
+import { inUnitOf, isPlainNumber, markPlain } from "./units.ts";
 
 /** The texts before, between and after the operands of an expression. */
 interface Spellings {
@@ -238,17 +240,34 @@ function commonForm(alternatives: readonly Sql[]): Sql | undefined {
   let kind = kinds.reduce(widerKind);
   if (isInteger(kind) && plain.includes("real")) kind = "real";
   // SQL of an unknown kind may give any number or text, which is then read as it comes.
-  const isOpen = alternatives[0]!.kind === undefined &&
+  const isOpen = alternatives[0]!.kind === undefined && !alternatives.some(({ codec }) => codec) &&
     alternatives.some((each) => each.kind === undefined && !isParameter(each));
   if (isOpen && (isInteger(kind) || kind === "real" || kind === "text")) return undefined;
   if (declared.length === 0 && kind === "text") return undefined;
-  return new Sql([], kind, declared[0]?.codec);
+
+  const model = modelOf(alternatives);
+  const mapping = model && mappingOf(model);
+  if (mapping === undefined || kind === model!.kind || !isNumber(kind)) {
+    return new Sql([], kind, model?.codec);
+  }
+  const isScaled = mapping.shape === "scaled" && mapping.isNumber;
+  return new Sql([], kind, isScaled ? scaledCodec(mapping, kind) : codecAs(model!, kind));
+}
+
+/** The alternative whose type and unit the result has: the first that is known to have any. */
+function modelOf(alternatives: readonly Sql[]): Sql | undefined {
+  const declared = alternatives.filter((each) => each.kind !== undefined && !isParameter(each));
+  const scaled = declared.find((each) => (mappingOf(each)?.perUnit ?? 1) !== 1);
+  const [first] = declared;
+  return first?.codec !== undefined || (first && isPlainNumber(first)) ? first : scaled ?? first;
 }
 
 /**
  * Brings the alternatives of `CASE`, `coalesce()` or `lag()` into one kind, and joins them by `write`.
  */
-export function oneOf<T>(alternatives: readonly Sql[], write: (results: Sql[]) => Sql): Sql<T> {
+export function oneOf<T>(given: readonly Sql[], write: (results: Sql[]) => Sql): Sql<T> {
+  const model = given.some(({ codec }) => codec) ? modelOf(given) : undefined;
+  const alternatives = model ? given.map((each) => inUnitOf(model, each) as Sql) : given;
   const form = commonForm(alternatives);
   if (form === undefined) return new Sql(write([...alternatives]).chunks);
 
@@ -263,7 +282,7 @@ export function oneOf<T>(alternatives: readonly Sql[], write: (results: Sql[]) =
     }
     return inFormOf(form, typed(result));
   });
-  const chosen = new Sql<T>(write(results).chunks, form.kind, form.codec);
+  const chosen = markPlain(new Sql<T>(write(results).chunks, form.kind, form.codec), given);
   return markFraction(chosen, computed, () => {
     const decimals = alternatives.map((alternative, at) =>
       inKind(isParameter(alternative) ? results[at]! : withAllDigits(alternative), "numeric")

@@ -13,7 +13,8 @@ const MAX_FRACTION_DIGITS = 16_383;
 /** SQLite's limit. */
 const MAX_JSON_DEPTH = 1_000;
 
-const INTEGER_BITS: ReadonlyMap<string, number> = new Map([
+/** The sizes of PostgreSQL's integers that have fewer than 64 bits. */
+export const INTEGER_BITS: ReadonlyMap<string, number> = new Map([
   ["smallint", 16],
   ["int2", 16],
   ["smallserial", 16],

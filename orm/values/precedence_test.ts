@@ -134,7 +134,8 @@ const WITHOUT_OPERAND =
   `alias bigint blob boolean cumeDist date denseRank dynamic enumeration escapeLike
   excluded exists identifier insertSchema instant integer interval join json many manyThrough model
   notExists now ntile numeric one orderList orderOf percentRank placeholder rank raw real recursive
-  rowNumber sql table tableWith text time timestamp updateSchema uuid varchar view`.split(/\s+/);
+  rowNumber sql table tableWith text time timestamp updateSchema uuid varchar view allowUnguarded
+  currentSetting matchesSetting policy`.split(/\s+/);
 
 Deno.test("The test of operands knows every exported function", () => {
   const names = Object.keys(models).filter((name) => /^[a-z]/.test(name));

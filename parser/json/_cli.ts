@@ -50,6 +50,7 @@ const OPTIONS = {
   "--indent <number>": "Spaces a level. [default: 2]",
   "--compact": "Print one line.",
   "--sort": "Sort members by key.",
+  "--keep-trailing-commas": "Keep the trailing commas of JSONC and JSON5, which otherwise go.",
   "--raw": "Print strings as they are, without quotes.",
   "--string": "VALUE is a text. Otherwise it is JSON, or a text that can't be JSON.",
   "--insert": "Put VALUE before the item at PATH.",
@@ -148,7 +149,7 @@ export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
       words: [1, 2],
       examples: ["'$.items[*].id' data.json", "/items/0 data.json"],
     }),
-    format: define(["indent", "compact", "sort"], printFormatted, {
+    format: define(["indent", "compact", "sort", "keep-trailing-commas"], printFormatted, {
       summary: "Print the value again, with every number, repeated key and comment kept.",
       usage: "[FILE]",
       words: [0, 1],
@@ -211,7 +212,11 @@ async function printFormatted({ words, text, flags, writing, input, io }: Call):
   const indent = readNumber("indent", text.indent, 0, 100) ?? 2;
   const source = decodeText(await input.bytes(words[0])).text;
   const { dialect } = input;
-  io.write(format(source, { ...writing, dialect, indent: flags.compact ? 0 : indent }));
+  const layout = {
+    indent: flags.compact ? 0 : indent,
+    keepTrailingCommas: flags["keep-trailing-commas"],
+  };
+  io.write(format(source, { ...writing, dialect, ...layout }));
 }
 
 /** A value of the command line: JSON, or a text that doesn't look like it. */

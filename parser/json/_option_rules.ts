@@ -25,5 +25,5 @@ export const STRINGIFY = {
   keyOrder,
   nonFinite: oneOf("null", "error", "literal"),
 } as const;
-export const FORMAT = { dialect, bom, indent, keyOrder } as const;
+export const FORMAT = { dialect, bom, indent, keyOrder, keepTrailingCommas: "boolean" } as const;
 export const EDIT = { dialect, indent, insert: "boolean" } as const;

@@ -54,6 +54,12 @@ export class Assertions {
   /** Lists the keywords that a value breaks. */
   check(schema: Keywords, value: unknown): Finding[] {
     const findings: Finding[] = [];
+    if (this.#strictness.isStrict && schema.format === "binary") {
+      if (value instanceof File) return findings;
+      if (typeof value === "string") {
+        return [{ keyword: "format", describe: () => `must be a file, not ${show(value)}` }];
+      }
+    }
     this.#checkType(schema, value, findings);
     this.#checkLiterals(schema, value, findings);
 

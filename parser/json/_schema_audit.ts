@@ -97,6 +97,13 @@ export function findUnsupported(
   switch (keyword) {
     case "format":
       if (formatNames().includes(value)) return undefined;
+      if (value === "binary") {
+        const ignored = KEYWORDS_BY_TYPE.string!.find((name) =>
+          name in schema && name !== "format"
+        );
+        return ignored &&
+          `is "binary", so the value is a file, for which "${ignored}" is not checked`;
+      }
       return `is "${value}", which cannot be checked (use ${formatNames().join(", ")})`;
     case "pattern":
       return isRegex(value) ? undefined : "is not a regular expression";

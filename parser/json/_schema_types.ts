@@ -54,7 +54,8 @@ type AllOf<List, Around extends Scope> = List extends readonly [infer First, ...
   ? Combined<First, Around> & AllOf<Rest, Around>
   : unknown;
 
-type OfType<Source, Around extends Scope, Name> = Name extends "string" ? string
+type OfType<Source, Around extends Scope, Name> = Name extends "string"
+  ? Source extends { format: "binary" } ? File : string
   : Name extends "number" | "integer" ? number
   : Name extends "boolean" ? boolean
   : Name extends "null" ? null

@@ -2,6 +2,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { POLICY } from "../internal.ts";
 import { EDIT } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
+import { Replacements } from "./_replacements.ts";
 import type { JsonDialect } from "./parse.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
 import { stringify } from "./stringify.ts";
@@ -121,6 +122,7 @@ export function edit(
 
 /**
  * Makes several changes, one after the other: a later path counts in the text that the earlier ones have made.
+ * A series of changes that replace values takes one pass over the text; any other change takes one of its own.
  *
  * @throws The errors of `edit()`; no change is made in that case.
  *
@@ -136,11 +138,27 @@ export function edit(
  * @category JSON
  */
 export function editAll(text: string, edits: Iterable<Edit>, options: EditOptions = {}): string {
-  let changed = text;
+  const mark = text.startsWith("\ufeff") ? "\ufeff" : "";
+  let changed = text.slice(mark.length);
+  let series: Series | undefined;
+  // The first change checks the text and the options. Each series that gains nothing doubles the wait.
+  let wait = 1;
+  let singles = 0;
   for (const { path, value, insert = options.insert ?? false } of edits) {
+    if (value !== undefined && insert === false && singles >= wait) {
+      series ??= new Series(changed, options);
+      if (series.replace(path, value)) continue;
+    }
+    if (series !== undefined) {
+      changed = series.apply();
+      wait = series.count > 1 ? 1 : 2 * wait;
+      singles = 0;
+      series = undefined;
+    }
     changed = edit(changed, path, value, { ...options, insert });
+    singles++;
   }
-  return changed;
+  return mark + (series?.apply() ?? changed);
 }
 
 /**
@@ -182,6 +200,31 @@ function pointerOf(path: Path): JsonPointer {
   return path instanceof JsonPointer ? path : JsonPointer.from(path);
 }
 
+/** Replacements of values that are made together. */
+class Series {
+  count = 0;
+  readonly #replacements: Replacements;
+  readonly #editor: Editor;
+
+  constructor(text: string, options: EditOptions) {
+    const checked = checkOptions("edit()", options, EDIT, POLICY);
+    this.#replacements = new Replacements(text, checked.dialect ?? "jsonc");
+    this.#editor = new Editor(text, [], checked);
+  }
+
+  /** Returns false if the change needs the text that the series has made. */
+  replace(path: Path, value: unknown): boolean {
+    const write = (start: number) => this.#editor.writeAt(start, value);
+    const isAdded = this.#replacements.add(pointerOf(path).tokens, write);
+    if (isAdded) this.count++;
+    return isAdded;
+  }
+
+  apply(): string {
+    return this.#replacements.apply();
+  }
+}
+
 class Editor {
   readonly #text: string;
   readonly #pointer: JsonPointer;
@@ -191,6 +234,7 @@ class Editor {
   readonly #dialect: JsonDialect;
   readonly #unit: string;
   readonly #newLine: string;
+  readonly #hasLines: boolean;
 
   constructor(text: string, path: Path, options: EditOptions) {
     this.#text = text;
@@ -205,6 +249,7 @@ class Editor {
       ? " ".repeat(indent)
       : indent;
     this.#newLine = text.includes("\r\n") ? "\r\n" : "\n";
+    this.#hasLines = text.includes("\n");
   }
 
   span(): { start: number; end: number } | undefined {
@@ -249,8 +294,13 @@ class Editor {
     }
     const start = found?.valueStart ?? root.start;
     const end = found?.valueEnd ?? root.end;
-    return this.#text.slice(0, start) + this.#write(value, lineIndent(this.#text, start)) +
-      this.#text.slice(end);
+    return this.#text.slice(0, start) + this.writeAt(start, value) + this.#text.slice(end);
+  }
+
+  /** The text of a value that replaces the one at an offset. */
+  writeAt(start: number, value: unknown): string {
+    const mayHaveLines = this.#hasLines && typeof value === "object";
+    return this.#write(value, mayHaveLines ? lineIndent(this.#text, start) : "");
   }
 
   /** Goes over the text once and keeps what lies on the way. */
@@ -320,7 +370,7 @@ class Editor {
   /** The value's text, its later lines indented like the line that it starts on. */
   #write(value: unknown, base: string): string {
     const nonFinite = this.#dialect === "json5" ? "literal" : "error";
-    if (this.#unit === "" || !this.#text.includes("\n")) return stringify(value, { nonFinite });
+    if (this.#unit === "" || !this.#hasLines) return stringify(value, { nonFinite });
     return stringify(value, { nonFinite, indent: this.#unit }).replaceAll(
       "\n",
       this.#newLine + base,

@@ -1,4 +1,5 @@
 import { assertEquals, assertGreater, assertThrows } from "@std/assert";
+import { Random } from "../../_internal/random.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { JsonDocument } from "./document.ts";
@@ -230,4 +231,39 @@ Deno.test("`edit()` makes an array for a first or an appended item", () => {
   assertEquals(edit("{}", "/hosts/0", "a"), '{"hosts": {"0":"a"}}');
   assertEquals(edit("{}", ["ports", 80], "a"), '{"ports": {"80":"a"}}');
   assertEquals(edit('{"-1": 1}', [-1], 2), '{"-1": 2}');
+});
+
+Deno.test("`editAll()` gives the text that `edit()` gives for each change in turn (seeded)", () => {
+  const texts = [
+    CONFIG,
+    CONFIG.replaceAll("\n", "\r\n"),
+    `\ufeff${CONFIG}`,
+    '{"port":1,"hosts":[1,[2]],"list":[{"a":1},2],"port":3}',
+    '{"port": [\n\t1\n], "hosts": [\n    1, 2\n  ], "list": [1,\r\n 2],\n "empty": {"a": 1}}',
+  ];
+  const paths = ["", "/port", "/port/a", "/hosts", "/hosts/0", "/hosts/1", "/list/0", "/list/1"]
+    .concat("/list/0/a", "/list/-", "/empty", "/empty/a", "/hosts/01");
+  const values = [1, 2, "a\nb", null, {}, { a: [1] }, [1, { a: 2 }], undefined, NaN];
+  const outcomeOf = (run: () => string) => {
+    try {
+      return run();
+    } catch (error) {
+      return String(error);
+    }
+  };
+
+  for (const seed of drawSeeds(3)) {
+    const random = new Random(seed);
+    for (let round = 0; round < 1_000; round++) {
+      const text = random.pick(texts);
+      const edits = Array.from({ length: 2 + random.below(6) }, () => ({
+        path: random.pick(paths.slice(random.chance(0.9) ? 1 : 0)),
+        value: random.pick(values.slice(0, random.chance(0.9) ? -2 : undefined)),
+        insert: random.chance(0.05),
+      }));
+      const inTurn = () =>
+        edits.reduce((now, { path, value, insert }) => edit(now, path, value, { insert }), text);
+      assertEquals(outcomeOf(() => editAll(text, edits)), outcomeOf(inTurn), `Seed ${seed}`);
+    }
+  }
 });

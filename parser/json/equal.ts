@@ -1,4 +1,5 @@
 import { isNumeric } from "./_decimal.ts";
+import { withoutRaw } from "./_raw_json.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
 /**
@@ -19,8 +20,8 @@ import { JsonNumber, RepeatedMembers } from "./value.ts";
 export function equal(left: unknown, right: unknown): boolean {
   const pending: unknown[] = [left, right];
   while (pending.length > 0) {
-    const b = pending.pop();
-    const a = pending.pop();
+    const b = withoutRaw(pending.pop());
+    const a = withoutRaw(pending.pop());
     if (a === b) continue;
     if (isNumeric(a) && isNumeric(b)) {
       if (!sameNumber(a, b)) return false;
@@ -41,12 +42,21 @@ export function equal(left: unknown, right: unknown): boolean {
     if (Array.isArray(b)) return false;
     const keys = Object.keys(a);
     if (keys.length !== Object.keys(b).length) return false;
+    // A `Date` or a value of Temporal's has its content in no member.
+    if (keys.length === 0 && (hasJson(a) || hasJson(b))) {
+      if (JSON.stringify(a) !== JSON.stringify(b)) return false;
+      continue;
+    }
     for (const key of keys) {
       if (!Object.hasOwn(b, key)) return false;
       pending.push((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]);
     }
   }
   return true;
+}
+
+function hasJson(value: object): value is { toJSON(): unknown } {
+  return typeof (value as { toJSON?: unknown }).toJSON === "function";
 }
 
 type AnyNumber = number | bigint | JsonNumber;

@@ -20,6 +20,8 @@ export interface FormatOptions extends Pick<ParseOptions, "dialect" | "bom"> {
   indent?: number | string;
   /** Order of members, as for `stringify()`. @default {"insertion"} */
   keyOrder?: StringifyOptions["keyOrder"];
+  /** Keep a comma that follows the last member or item, as JSONC and JSON5 allow. @default {false} */
+  keepTrailingCommas?: boolean;
 }
 
 interface Key {
@@ -39,12 +41,14 @@ interface Item {
   readonly last: string[];
   /** Comments on the line on which it ends. */
   readonly behind: string[];
+  /** Whether a comma follows the last item inside. */
+  endsWithComma: boolean;
 }
 
 /**
  * Reformats a JSON text: every number, string and member as written, and every comment of JSONC and JSON5 kept. One that ends a line
  * stays after its member, others come before what follows them; on one line `// …` becomes a block comment. Apart from comments the
- * result is plain JSON.
+ * result is plain JSON, without trailing commas unless `keepTrailingCommas` is set.
  *
  * @throws {JsonSyntaxError} If the text is malformed.
  *
@@ -68,11 +72,14 @@ export function format(text: string, options: FormatOptions = {}): string {
   };
 
   // Untyped callers may pass bytes, which only `tokenize()` can cut into lexemes.
-  const plain = typeof text === "string" ? formatPlain(text, { dialect, bom }, layout) : undefined;
+  const { keepTrailingCommas = false } = options;
+  const plain = typeof text === "string" && !keepTrailingCommas
+    ? formatPlain(text, { dialect, bom }, layout)
+    : undefined;
   if (plain !== undefined) return plain;
 
   const tokens = tokenize(text, { dialect, comments: true, bom });
-  return print(readItems(text, tokens, dialect === "json5"), layout);
+  return print(readItems(text, tokens, dialect === "json5"), layout, keepTrailingCommas);
 }
 
 function byName(a: string, b: string): number {
@@ -83,7 +90,7 @@ function byName(a: string, b: string): number {
 const ENDS_LINE = /^(?:[^\S\r\n]|\/\*(?:[^*\r\n]|\*(?!\/))*\*\/)*(?:[\r\n\]}]|\/\/|$)/;
 
 function newItem(key: Key | null, before: string[]): Item {
-  return { before, key, text: "", items: [], last: [], behind: [] };
+  return { before, key, text: "", items: [], last: [], behind: [], endsWithComma: false };
 }
 
 /** Reads the tokens into a tree whose one item is the text's value. */
@@ -115,7 +122,9 @@ function readItems(text: string, tokens: Iterable<JsonToken>, isJson5: boolean):
       container.last.push(...before);
       before = [];
       finish(open.pop(), end);
-    } else if (kind !== "COMMA" && kind !== "COLON") {
+    } else if (kind === "COMMA") container.endsWithComma = true;
+    else if (kind !== "COLON") {
+      container.endsWithComma = false;
       const item = newItem(key, before);
       before = [];
       key = null;
@@ -133,7 +142,7 @@ function readItems(text: string, tokens: Iterable<JsonToken>, isJson5: boolean):
   return file;
 }
 
-function print(file: Item, { unit, compare }: Layout): string {
+function print(file: Item, { unit, compare }: Layout, keepsTrailingCommas: boolean): string {
   const onLines = unit !== "";
   const order = (items: Item[]): Item[] => {
     if (compare === undefined || items[0]?.key === null) return items;
@@ -180,7 +189,8 @@ function print(file: Item, { unit, compare }: Layout): string {
     // An item is complete, here or at the end of a container.
     const around = open.at(-1)!;
     const item = around.items[around.next++]!;
-    const comma = around.next < around.items.length ? "," : "";
+    const isTrailing = keepsTrailingCommas && around.item.endsWithComma;
+    const comma = around.next < around.items.length || isTrailing ? "," : "";
     if (onLines) out += comma + item.behind.map((comment) => ` ${comment}`).join("");
     else out += item.behind.map(inline).join("") + comma;
   }

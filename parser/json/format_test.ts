@@ -116,3 +116,11 @@ ifAllowed.test("`format()` takes 3 MB of records within a heap of 96 MiB (e2e)",
     }`;
   assertEquals(await runWithHeap(96, program), "true\ntrue");
 });
+
+Deno.test("`format()` keeps the trailing commas that are there, if asked to", () => {
+  const options = { dialect: "jsonc", keepTrailingCommas: true } as const;
+  const text = '{\n  "a": [\n    1,\n  ], // one\n  "b": [\n    2\n  ],\n}\n';
+  assertEquals(format(text, options), text);
+  assertEquals(format("[[1,],[],2]", { ...options, indent: 0 }), "[[1,],[],2]\n");
+  assertEquals(format("[1,]", { dialect: "jsonc", indent: 0 }), "[1]\n");
+});

@@ -1,6 +1,7 @@
 /** JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7396). */
 import { checkOptions } from "../../_internal/options.ts";
-import { isPlainObject, setMember } from "../../_internal/records.ts";
+import { setMember } from "../../_internal/records.ts";
+import { isJsonObject } from "./_raw_json.ts";
 import { POLICY } from "../internal.ts";
 import { equal } from "./equal.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
@@ -71,7 +72,7 @@ function clone(value: unknown, count?: () => void): unknown {
   for (let parent; (parent = pending.pop()) !== undefined;) {
     for (const [key, child] of Object.entries(parent)) {
       count?.();
-      if (!Array.isArray(child) && !isPlainObject(child)) continue;
+      if (!Array.isArray(child) && !isJsonObject(child)) continue;
       const copy = Array.isArray(child) ? [...child] : { ...child };
       setMember(parent as Members, key, copy);
       pending.push(copy);
@@ -156,7 +157,7 @@ class Patcher {
 
   #parent(path: JsonPointer): unknown[] | Members {
     const parent = JsonPointer.from(path.tokens.slice(0, -1)).get(this.root);
-    if (Array.isArray(parent) || isPlainObject(parent)) return parent;
+    if (Array.isArray(parent) || isJsonObject(parent)) return parent;
     this.#fail("not_found", `no object or array holds "${path}"`);
   }
 
@@ -237,7 +238,7 @@ function member(object: Members, key: string): unknown {
 
 /** The children of two containers of one kind, side by side; a missing one is undefined. */
 function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown][] | undefined {
-  if (isPlainObject(a) && isPlainObject(b)) {
+  if (isJsonObject(a) && isJsonObject(b)) {
     return Object.keys({ ...a, ...b }).map((key) => [key, member(a, key), member(b, key)]);
   }
   if (!Array.isArray(a) || !Array.isArray(b)) return undefined;
@@ -269,14 +270,14 @@ function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown]
  * @category JSON queries and patches
  */
 export function mergePatch(value: unknown, patch: unknown): unknown {
-  if (!isPlainObject(patch)) return clone(patch);
-  const root = isPlainObject(value) ? clone(value) as Members : {};
+  if (!isJsonObject(patch)) return clone(patch);
+  const root = isJsonObject(value) ? clone(value) as Members : {};
   const pending: [Members, Members][] = [[root, patch]];
   for (const [target, changes] of pending) {
     for (const [key, change] of Object.entries(changes)) {
       if (change === null) delete target[key];
-      else if (isPlainObject(change)) {
-        if (!isPlainObject(member(target, key))) setMember(target, key, {});
+      else if (isJsonObject(change)) {
+        if (!isJsonObject(member(target, key))) setMember(target, key, {});
         pending.push([target[key] as Members, change]);
       } else if (change !== undefined) setMember(target, key, clone(change));
     }

@@ -223,7 +223,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * Reads a schema that is written out in the program, and infers the type of its values. It checks
    * `format`, and reports a missing property at the property's own path. In `parse()` and as a Standard
    * Schema, it returns a copy of a valid value with the `default` of each absent property, and without
-   * the properties that the schema does not declare. It refuses the value if that copy is not valid.
+   * the properties that the schema does not declare. It refuses the value if that copy is not valid. As in
+   * OpenAPI, a string with the format `binary` stands for an upload: its value is a `File`.
    *
    * @example
    * ```ts

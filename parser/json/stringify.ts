@@ -3,6 +3,7 @@ import { POLICY } from "../internal.ts";
 import { keysOf } from "./_member_order.ts";
 import { STRINGIFY } from "./_option_rules.ts";
 import { quote } from "./_quote.ts";
+import { withoutRaw } from "./_raw_json.ts";
 import { JSON_NUMBER, JsonNumber, RepeatedMembers } from "./value.ts";
 
 /**
@@ -85,7 +86,7 @@ interface Frame {
 /**
  * Writes a value as JSON.
  *
- * `toJSON()`, `undefined`, functions, symbols and boxed values are treated as by `JSON.stringify`; a `Map`, a `Set`,
+ * `toJSON()`, `undefined`, functions, symbols, boxed values and numbers of `JSON.rawJSON()` are treated as by `JSON.stringify`; a `Map`, a `Set`,
  * bytes and the like, which it would empty, are refused. Bigints are
  * written as integers, a `JsonNumber` as it was read (in JSON's notation, if that was JSON5) and a `RepeatedMembers` under its key once for
  * each value. Half a surrogate pair is written as an escape. Levels are limited by memory only.
@@ -208,7 +209,7 @@ export function stringify(value: unknown, options: StringifyOptions = {}): strin
       if (result instanceof Number || result instanceof String || result instanceof Boolean) {
         return result.valueOf();
       }
-      return result;
+      return withoutRaw(result);
     }
     const type = typeof result;
     if (type !== "undefined" && type !== "function" && type !== "symbol") return result;

@@ -79,6 +79,8 @@ export { MONKEY_BUILTINS, type MonkeyFiles } from "./_builtins.ts";
 export {
   type Diagnostic,
   type DiagnosticLabel,
+  type EditorPosition,
+  type EditorRange,
   Lexer,
   type LexerOptions,
   type Severity,

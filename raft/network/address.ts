@@ -1,3 +1,4 @@
+import { isAnyAddress } from "../../_internal/net/address.ts";
 import { RaftError } from "../errors.ts";
 
 /** Splits `host:port`; hosts of IPv6 stand in brackets. */
@@ -11,4 +12,10 @@ export function parseAddress(address: string): { hostname: string; port: number 
     );
   }
   return { hostname: match[1] ?? (match[2] || "0.0.0.0"), port };
+}
+
+/** Whether an address is one to listen on everywhere, which to another machine means its own. */
+export function isWildcard(address: string): boolean {
+  const host = /^\[?(?<host>.*?)\]?:\d+$/.exec(address)?.groups?.host;
+  return host !== undefined && (host === "" || isAnyAddress(host));
 }

@@ -5,17 +5,22 @@
  * The sender's roster is in a place that the first release ignores: in field 15 of a message, before the others, or
  * alone in a greeting, which looks like a response to a request that was never made. A greeting that asks for a
  * reply has the detail 1. A reply has 2 if its sender has a quorum, and otherwise 0.
+ *
+ * A probe asks a member for the last entry that it has applied. The answer has that index in the
+ * place of the number. Releases up to 0.5.0 drop both.
  */
 import { RaftError, type RaftErrorCode } from "../errors.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { ProtoReader } from "../storage/protobuf.ts";
 import { readMessage, writeMessage } from "../storage/raftpb.ts";
-import type { Message } from "../types.ts";
+import { type Message, NO_BYTES } from "../types.ts";
 
 const MESSAGE = 1;
 const REQUEST = 2;
 const RESPONSE = 3;
 const ERROR = 4;
+const PROBE = 5;
+const PROGRESS = 6;
 const ROSTER_FIELD = 15;
 const GREETING_ID = -1;
 const GREETING_PURPOSES = ["reply", "question", "reply with quorum"] as const;
@@ -28,6 +33,8 @@ export type Purpose = "propose" | "ask";
 export type Frame =
   | { kind: "message"; message: Message; roster: Uint8Array | undefined }
   | { kind: "greeting"; roster: Uint8Array; purpose: GreetingPurpose }
+  | { kind: "probe" }
+  | { kind: "progress"; applied: number }
   | { kind: "request"; id: number; purpose: Purpose; data: Uint8Array }
   | { kind: "response"; id: number; data: Uint8Array }
   | { kind: "error"; id: number; error: RaftError };
@@ -78,6 +85,14 @@ export function encodeGreeting(roster: Uint8Array, purpose: GreetingPurpose): Ui
   return encode(RESPONSE, GREETING_ID, GREETING_PURPOSES.indexOf(purpose), roster);
 }
 
+export function encodeProbe(): Uint8Array {
+  return encode(PROBE, 0, 0, NO_BYTES);
+}
+
+export function encodeProgress(applied: number): Uint8Array {
+  return encode(PROGRESS, applied, 0, NO_BYTES);
+}
+
 export function encodeError(id: number, error: RaftError): Uint8Array {
   return encode(ERROR, id, 0, new TextEncoder().encode(`${error.code} ${error.message}`));
 }
@@ -92,11 +107,13 @@ export function decodeFrame(frame: Uint8Array): Frame {
     const message = readMessage(frame.subarray(roster === undefined ? 1 : reader.pos));
     return { kind: "message", message, roster };
   }
-  if (frame.length < 10 || kind === undefined || kind > ERROR) {
+  if (frame.length < 10 || kind === undefined || kind > PROGRESS) {
     throw new RaftError("protocol", `A frame of an unknown kind ${kind}`);
   }
   const id = new DataView(frame.buffer, frame.byteOffset).getFloat64(1);
   const data = frame.subarray(10);
+  if (kind === PROBE) return { kind: "probe" };
+  if (kind === PROGRESS) return { kind: "progress", applied: id };
   if (kind === REQUEST) {
     return { kind: "request", id, purpose: frame[9] === 0 ? "propose" : "ask", data };
   }

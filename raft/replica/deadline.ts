@@ -1,5 +1,7 @@
 import { RaftError } from "../errors.ts";
-import type { Settled } from "./replica.ts";
+
+/** Takes a result or an error. It runs in the middle of the replica's work, and may call `await()` alone. */
+export type Settled<T> = (error: RaftError | undefined, value?: T) => void;
 
 /**
  * Bounds the time of an operation.
@@ -20,6 +22,10 @@ const DEFAULT_TIMEOUT_MS = 5000;
 
 /** Bounds everything that one operation waits for. A timer each would cost more than the operation: the owner polls. */
 export class Deadline implements Disposable {
+  /** The operation, for the message of a timeout. */
+  subject = "It";
+  /** Says how far the operation has come, for that message. */
+  progress: (() => string) | undefined;
   readonly #signal: AbortSignal | undefined;
   readonly #end: number;
   readonly #timeoutMs: number;
@@ -56,7 +62,9 @@ export class Deadline implements Disposable {
   /** Rejects the current wait if the time is over. */
   poll(now: number): void {
     if (now < this.#end) return;
-    this.#expire?.(new RaftError(this.#code, `It took more than ${this.#timeoutMs} ms`));
+    const detail = this.progress === undefined ? "" : `: ${this.progress()}`;
+    const message = `${this.subject} took more than ${this.#timeoutMs} ms${detail}`;
+    this.#expire?.(new RaftError(this.#code, message));
   }
 
   [Symbol.dispose](): void {

@@ -12,7 +12,7 @@ import { differ, Roster, UNKNOWN } from "./roster.ts";
 import { decodeConfChange } from "../conf_change.ts";
 import { RaftError } from "../errors.ts";
 import type { Storage } from "../storage.ts";
-import type { ConfState, Entry, MemberId } from "../types.ts";
+import type { ConfState, Entry, MemberId, StateType } from "../types.ts";
 
 export interface IdentityHost {
   id: MemberId;
@@ -34,11 +34,17 @@ export interface IdentityHost {
   changed(): void;
   /** Takes each new reason for ignoring a member, and failures to save the roster. */
   logError(message: string): void;
+  /** Takes, in place of `logError`, the reasons that mean that a restore has left two clusters. */
+  alert(message: string): void;
   /** This member has the wrong data, and must stop. */
   stop(error: RaftError): void;
 }
 
 const hex = (id: MemberId): string => id.toString(16);
+
+/** It names a condition, since a cluster that was restored long ago would lose its writes since. */
+const RESTORE_ADVICE = "If the cluster is being restored now, stop all its members, and restore " +
+  "the same backup with the same list of members into an empty data directory for each";
 
 /** The voters, old and new, and the learners. */
 export function membersOf({ voters, votersOutgoing, learners }: ConfState): MemberId[] {
@@ -124,6 +130,16 @@ export class Identity {
     return this.roster.seats.get(this.#host.id)?.isRemoved ?? false;
   }
 
+  /**
+   * Whether this member's id was removed and added again, and its log has yet to reach that removal.
+   * The voter that it finds there is its predecessor, in whose name it must not campaign.
+   */
+  replaysPredecessor(core: { committed: number; state: StateType }): boolean {
+    const seat = this.roster.seats.get(this.#host.id);
+    return seat !== undefined && core.committed < seat.generation && !seat.isRemoved &&
+      core.state === "StateFollower";
+  }
+
   /** Whether any member is ignored. */
   get hasDispute(): boolean {
     return !this.#disputes.isEmpty;
@@ -154,6 +170,13 @@ export class Identity {
 
   #objectionTo(theirs: Roster): string | undefined {
     if (differ(this.roster.origin, theirs.origin)) {
+      if (this.roster.isRestored && theirs.isRestored) {
+        return "the two were restored from different backups, or with different lists of members";
+      }
+      if (this.roster.isRestored) {
+        return `only member ${hex(this.#host.id)} was restored from a backup`;
+      }
+      if (theirs.isRestored) return "only the other side was restored from a backup";
       return "the two were founded by different members, or restored from different backups";
     }
     const disputed = this.#isTaken(theirs) ? [this.#host.id] : this.roster.disputed(theirs);
@@ -181,8 +204,20 @@ export class Identity {
         "from the cluster and add a new member";
       return host.stop(new RaftError("wrong_member", message));
     }
+
+    const isOfRestore = differ(this.roster.origin, theirs.origin) &&
+      (this.roster.isRestored || theirs.isRestored);
+    if (isOfRestore && this.#wouldFoundWith(from)) {
+      const message = `Member ${hex(host.id)} cannot found an empty cluster with member ` +
+        `${hex(from)}, whose cluster was restored from a backup. ${RESTORE_ADVICE}. To join a ` +
+        "cluster that runs, add this member to it, and start it on an empty data directory as a " +
+        "member that joins";
+      return host.stop(new RaftError("wrong_cluster", message));
+    }
     if (this.#disputes.record(from, theirs, reason, host.ticks())) {
-      host.logError(`ignoring member ${hex(from)}, whose history is not this member's: ${reason}`);
+      const message = `ignoring member ${hex(from)}, whose history is not this member's: ${reason}`;
+      if (isOfRestore) host.alert(`${message}. ${RESTORE_ADVICE}`);
+      else host.logError(message);
     }
     if (host.hasQuorum()) return;
 
@@ -191,10 +226,18 @@ export class Identity {
 
     const remedy = this.#wasMissing
       ? "Its file member/identity was missing; remove it from the cluster and add it again"
+      : isOfRestore && this.roster.isRestored
+      ? RESTORE_ADVICE
       : "Check its data directory and its list of members";
     const message = `Member ${hex(host.id)} belongs to another cluster than members ` +
       `${opponents.map(hex).join(", ")}: ${reason}. ${remedy}`;
     host.stop(new RaftError("wrong_cluster", message));
+  }
+
+  /** Whether this member has not begun, and counts the other among the founders. */
+  #wouldFoundWith(other: MemberId): boolean {
+    const host = this.#host;
+    return host.isFresh() && membersOf(host.confState()).includes(other);
   }
 
   /**

@@ -3,10 +3,14 @@
  * has no clock and no network, and what takes time calls back, so that the simulator runs this code.
  */
 import { captureContext } from "../../_internal/async_context.ts";
+import { backoffMs } from "../../_internal/backoff.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "../conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "../core.ts";
-import { checkSnapshot } from "./snapshot_stream.ts";
+import { checkResults, checkSnapshot, isDurable, refusePromise } from "./machine_checks.ts";
+import type { Settled } from "./deadline.ts";
+import type { SnapshotPacer } from "./snapshot_pacer.ts";
+import { Membership } from "../protocol/membership.ts";
 import { inDoubt, RaftError } from "../errors.ts";
 import {
   DurableLogStore,
@@ -49,9 +53,6 @@ export interface Outcome<Result> extends Position {
   result: Result;
 }
 
-/** Takes a result or an error. It runs in the middle of the replica's work, and may call `await()` alone. */
-export type Settled<T> = (error: RaftError | undefined, value?: T) => void;
-
 export interface ReplicaOptions<Result> {
   core: Omit<CoreOptions, "storage" | "applied" | "asyncStorageWrites">;
   /** The members of a new group; none for a member that joins one. */
@@ -67,8 +68,16 @@ export interface ReplicaOptions<Result> {
   catchUpEntries: number;
   /** The most bytes that those may have. Default: no limit. */
   catchUpBytes?: number;
+  /** Chooses the moment for a snapshot that is due. Default: at once. */
+  pacer?: SnapshotPacer | undefined;
   /** A `MsgSnap` lacks its data: that is the state of the machine during this call. */
   send: (message: Message) => void;
+  /** Takes each `MsgSnap` in place of `send`. Its data are those of the saved snapshot that it names. */
+  sendSavedSnapshot?: ((message: Message) => void) | undefined;
+  /** Called when `snapshot()` has failed, and will be tried again. */
+  snapshotFailed?: (error: Error) => void;
+  /** Takes a mistake of the state machine with which the member can go on. */
+  warn?: (message: string) => void;
   /** Called when the member had to stop: nothing more comes from it. */
   failed: (error: Error) => void;
   /** Called when the role, the term or the leader changed. */
@@ -87,6 +96,14 @@ const ENTRY_OVERHEAD_BYTES = 128;
 const MAX_RECENT_RESULTS = 4096;
 /** Heartbeats for which the log is kept for a member that has taken a snapshot, and is catching up. */
 const CATCH_UP_HEARTBEATS = 300;
+/** The wait before a `snapshot()` that failed is called again. A replica has no clock, so it counts heartbeats. */
+const SNAPSHOT_BACKOFF = { baseMs: 20, maxMs: 1200, jitter: 0 };
+
+interface SnapshotRequest {
+  /** The entry that the snapshot must cover. */
+  index: number;
+  done: (error: Error | undefined, position?: SnapshotPosition) => void;
+}
 
 type Job =
   | { kind: "append"; message: Message }
@@ -103,6 +120,9 @@ export class Replica<Result> {
   readonly #context = captureContext();
   /** Why the member had to stop. */
   #failure: unknown;
+  /** The entries on which `apply()` failed, as words to follow the reason. Otherwise empty. */
+  failedAt = "";
+  #hasWarnedOfResults = false;
   /** The term that was told to `changed`. */
   #term = 0;
 
@@ -126,6 +146,11 @@ export class Replica<Result> {
   #snapshotBytes = 0;
   #appliedBytes = 0;
   #snapshotting = false;
+  /** Whether a snapshot waits for its moment, which no further entry may bring. */
+  #isSnapshotPending = false;
+  #snapshotFailures = 0;
+  #snapshotRetryTick = 0;
+  #snapshotRequests: SnapshotRequest[] = [];
   #ticks = 0;
   /** Members that were sent a snapshot. If the log behind it went meanwhile, they would need another, and so on. */
   readonly #catchingUp = new Map<MemberId, { index: number; lastTick: number }>();
@@ -201,9 +226,9 @@ export class Replica<Result> {
         done(error as Error);
       };
       try {
-        if (!("open" in machine)) return begin(store);
-        machine.open({ snapshot: store.restored, isNew: store.isNew }).then(() => begin(store))
-          .catch(fail);
+        if (!isDurable(machine)) return begin(store);
+        Promise.resolve(machine.open({ snapshot: store.restored, isNew: store.isNew }))
+          .then(() => begin(store)).catch(fail);
       } catch (error) {
         fail(error);
       }
@@ -219,6 +244,11 @@ export class Replica<Result> {
     return this.#applied.index;
   }
 
+  /** The last entry that is applied, with the members at that point. */
+  get position(): SnapshotPosition {
+    return this.#position;
+  }
+
   get storage(): Storage {
     return this.#store.storage;
   }
@@ -227,13 +257,14 @@ export class Replica<Result> {
     return this.core.status();
   }
 
-  /** Lets a tick of time pass. */
-  tick(): void {
+  /** Lets a tick of time pass. With `holdsElectionTimer`, it passes for all but the protocol. */
+  tick(holdsElectionTimer = false): void {
     this.#guard(() => {
       this.#checkFiles();
       this.#ticks++;
       if (this.#wantedBytes > 0 && this.#ticks % WRITE_RETRY_TICKS === 0) this.#retryReserve();
-      this.core.tick();
+      if (!holdsElectionTimer) this.core.tick();
+      if (this.#isSnapshotPending) this.#maybeSnapshot();
       if (this.#writeRetryTicks > 0 && --this.#writeRetryTicks === 0) this.#write();
       const retryTicks = READ_RETRY_HEARTBEATS * (this.#options.core.heartbeatTicks ?? 1);
       if (this.#askedReads.length > 0 && ++this.#readTicks >= retryTicks) this.#askReads();
@@ -415,19 +446,17 @@ export class Replica<Result> {
 
   #fail(thrown: unknown): void {
     if (this.#stopped) return;
-    const error = thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
-    this.stop(
-      new RaftError("outcome_unknown", `The member has stopped: ${error.message}`, {
-        cause: error,
-      }),
-    );
+    const error = toError(thrown);
+    const reason = `The member has stopped: ${error.message}${this.failedAt}`;
+    this.stop(new RaftError("outcome_unknown", reason, { cause: error }));
     this.#options.failed(error);
   }
 
   #stoppedError(): RaftError {
     const cause = this.#failure;
     if (!(cause instanceof Error)) return new RaftError("closed", "The member has stopped");
-    return new RaftError("closed", `The member has stopped: ${cause.message}`, { cause });
+    const reason = `The member has stopped: ${cause.message}${this.failedAt}`;
+    return new RaftError("closed", reason, { cause });
   }
 
   /** Ends the member at once. What was acknowledged is on disk. */
@@ -437,6 +466,7 @@ export class Replica<Result> {
     this.#failure = reason.cause;
     this.#store.close();
     for (const { placed } of this.#proposals) placed(reason);
+    for (const { done } of this.#snapshotRequests.splice(0)) done(this.#stoppedError());
     const unknown = inDoubt(reason);
     for (const waiting of this.#waiting.values()) {
       for (const { settled } of waiting) settled(unknown);
@@ -473,11 +503,27 @@ export class Replica<Result> {
     return { index, term, confState: this.#confState };
   }
 
-  /** The core names the last snapshot on disk. The current state serves as well, and knows members added since. */
+  /** The core names the last snapshot that is saved. The current state serves as well, and knows members added since. */
   #sendSnapshot(message: Message): void {
     const snapshot = message.snapshot!;
     this.#catchingUp.set(message.to, { index: snapshot.index, lastTick: Infinity });
-    this.#options.send({ ...message, snapshot: { ...snapshot, ...this.#position } });
+    const { sendSavedSnapshot } = this.#options;
+    if (sendSavedSnapshot === undefined) {
+      return this.#options.send({ ...message, snapshot: { ...snapshot, ...this.#position } });
+    }
+
+    // A member ignores a snapshot that does not list it. As a learner it counts in no majority, and
+    // the entry that added it follows in the log.
+    const { confState } = snapshot;
+    const isListed = Membership.from(confState).has(message.to);
+    const learners = isListed ? confState.learners : [...confState.learners, message.to];
+    const listing = { ...confState, learners };
+    sendSavedSnapshot({ ...message, snapshot: { ...snapshot, confState: listing } });
+  }
+
+  /** Reads the data of a saved snapshot. Rejects if it is damaged, or has been replaced. */
+  readSnapshot(position: Position): Promise<Uint8Array> {
+    return this.#store.readSnapshot(position);
   }
 
   /** Tells whether a `MsgSnap` has arrived. Until then nothing more is replicated to the member. */
@@ -511,6 +557,11 @@ export class Replica<Result> {
       else last = Math.min(last, Math.max(index, match));
     }
     this.#store.compact(last);
+  }
+
+  /** Keeps no entries up to a saved snapshot for late followers, which therefore get the snapshot. */
+  dropEntries(snapshotIndex: number): void {
+    this.#guard(() => this.#store.storage.compact(snapshotIndex));
   }
 
   #confirmReads(index: number, context: Uint8Array): void {
@@ -635,8 +686,10 @@ export class Replica<Result> {
 
   /** A durable machine has the state already, from `open()` or `importState()`. */
   #restoreMachine({ data, ...position }: Snapshot): void {
-    if ("open" in this.#machine) return;
+    if (isDurable(this.#machine)) return;
+    this.#options.pacer?.begin();
     refusePromise("restore", this.#machine.restore(data, position));
+    this.#options.pacer?.end();
     this.#snapshotBytes = data.length;
   }
 
@@ -679,13 +732,28 @@ export class Replica<Result> {
   #applyProposals(entries: readonly Entry[]): void {
     if (entries.length === 0) return;
     this.#appliedBytes += entriesBytes(entries);
-    const results = this.#machine.apply(entries);
-    refusePromise("apply", results);
-    if (results === undefined) {
-      const reason = "StateMachine.apply() must return an array with a result for each entry";
-      throw new RaftError("invalid_argument", reason);
+    let results: readonly Result[];
+    try {
+      results = this.#machine.apply(entries);
+      checkResults(results, entries);
+    } catch (error) {
+      const [first, last] = [entries[0]!.index, entries.at(-1)!.index];
+      this.failedAt = first === last ? ` (at entry ${first})` : ` (in entries ${first} to ${last})`;
+      this.#applied = { index: first - 1, term: this.#applied.term };
+      throw error;
     }
+    if (results.length > entries.length) this.#warnOfResults(results.length, entries.length);
     for (let i = 0; i < entries.length; i++) this.#finish(entries[i]!, results[i]!);
+  }
+
+  /** An array that is used again is harmless, but two results for one entry are not. */
+  #warnOfResults(resultCount: number, entryCount: number): void {
+    if (this.#hasWarnedOfResults) return;
+    this.#hasWarnedOfResults = true;
+    this.#options.warn?.(
+      `apply() returned ${resultCount} results for a batch of ${entryCount}. Each entry gets the ` +
+        "result at its own position, and the rest are ignored",
+    );
   }
 
   #applyConfChange(entry: Entry): void {
@@ -739,45 +807,100 @@ export class Replica<Result> {
    */
   #maybeSnapshot(): void {
     if (this.#snapshotting) return;
+    if (this.#snapshotRequests.length > 0) this.#answerSnapshotRequests();
+
     const entries = this.#applied.index - this.#snapshotIndex;
-    const { snapshotEntries, snapshotBytes = Infinity } = this.#options;
+    const { snapshotEntries, snapshotBytes = Infinity, pacer } = this.#options;
+    const isRequested = this.#snapshotRequests.length > 0;
     const isDue = (entries >= snapshotEntries || this.#appliedBytes >= snapshotBytes) &&
       this.#appliedBytes >= this.#snapshotBytes;
-    if (isDue) this.#snapshot();
+    this.#isSnapshotPending = isDue || isRequested;
+    if (!isRequested && (!isDue || this.#ticks < this.#snapshotRetryTick)) return;
+    if (pacer?.mayBegin(isRequested) ?? true) this.#snapshot();
+  }
+
+  /** Calls back once a snapshot with all that is applied now is saved, or with the reason why it is not. */
+  snapshot(done: SnapshotRequest["done"]): void {
+    if (this.#stopped) return done(this.#stoppedError());
+    this.#snapshotRequests.push({ index: this.#applied.index, done });
+    this.#guard(() => this.#maybeSnapshot());
+  }
+
+  #answerSnapshotRequests(): void {
+    const { index, term, confState } = this.storage.snapshot()!;
+    const requests = this.#snapshotRequests;
+    this.#snapshotRequests = requests.filter((request) => request.index > index);
+    for (const request of requests) {
+      if (request.index <= index) request.done(undefined, { index, term, confState });
+    }
   }
 
   #snapshot(): void {
-    this.#snapshotting = true;
-    this.#appliedBytes = 0;
+    const { pacer } = this.#options;
     const position = this.#position;
-    const save = (data: Uint8Array) => {
-      if (this.#stopped) return;
-      const snapshot = { ...position, data };
-      this.#snapshotBytes = data.length;
-      this.#store.saveSnapshot(snapshot, (error) => {
-        if (this.#stopped) return;
-        if (error !== undefined) {
-          // The log goes on without it, and the next entries bring another attempt.
-          this.#snapshotting = false;
-          this.#options.core.log?.("error", `cannot save a snapshot: ${error.message}`);
-          return;
-        }
-        this.#jobs.push({ kind: "mark", snapshot });
-        this.#guard(() => this.#write());
-      });
+    const coveredBytes = this.#appliedBytes;
+    this.#snapshotting = true;
+    this.#isSnapshotPending = false;
+    this.#appliedBytes = 0;
+
+    const taken = (data: Uint8Array) => {
+      pacer?.end();
+      if (!this.#stopped) this.#saveSnapshot({ ...position, data: checkSnapshot(data) });
     };
-    const data = this.#machine.snapshot();
-    if (data instanceof Uint8Array) save(data);
-    else Promise.resolve(data).then(checkSnapshot).then(save, (error) => this.#fail(error));
+    const failed = (thrown: unknown) => {
+      pacer?.end();
+      this.#appliedBytes += coveredBytes;
+      this.#retrySnapshot(toError(thrown));
+    };
+
+    let data: Uint8Array | Promise<Uint8Array>;
+    pacer?.begin();
+    try {
+      data = this.#machine.snapshot();
+    } catch (error) {
+      return failed(error);
+    }
+    if (data instanceof Uint8Array) taken(data);
+    else Promise.resolve(data).then(taken, failed).catch((error) => this.#fail(error));
+  }
+
+  /** Nothing has diverged, and the log is whole, so the member goes on. */
+  #retrySnapshot(error: Error): void {
+    // This was a sync, after whose failure nobody knows what is on disk.
+    if (isDurable(this.#machine)) throw error;
+    if (this.#stopped) return;
+
+    const heartbeats = backoffMs(this.#snapshotFailures++, SNAPSHOT_BACKOFF);
+    this.#snapshotRetryTick = this.#ticks + heartbeats * (this.#options.core.heartbeatTicks ?? 1);
+    this.#isSnapshotPending = true;
+    this.#options.snapshotFailed?.(error);
+    this.#abandonSnapshot(error);
+  }
+
+  #abandonSnapshot(error: Error): void {
+    this.#snapshotting = false;
+    for (const { done } of this.#snapshotRequests.splice(0)) done(error);
+  }
+
+  #saveSnapshot(snapshot: Snapshot): void {
+    this.#snapshotFailures = this.#snapshotRetryTick = 0;
+    this.#snapshotBytes = snapshot.data.length;
+    this.#store.saveSnapshot(snapshot, (error) => {
+      if (this.#stopped) return;
+      if (error !== undefined) {
+        // The log goes on without it, and the next entries bring another attempt.
+        const reason = `cannot save a snapshot: ${error.message}`;
+        this.#options.core.log?.("error", reason);
+        return this.#abandonSnapshot(new RaftError("disk", reason, { cause: error }));
+      }
+      this.#jobs.push({ kind: "mark", snapshot });
+      this.#guard(() => this.#write());
+    });
   }
 }
 
-/** Calls of an `async` method would overlap, and take effect in another order on each member. */
-function refusePromise(method: string, returned: unknown): void {
-  if (!(returned instanceof Promise)) return;
-  returned.catch(() => {});
-  const reason = `StateMachine.${method}() returned a promise; it must be synchronous`;
-  throw new RaftError("invalid_argument", reason);
+function toError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown), { cause: thrown });
 }
 
 function hardStateOf({ term, vote, commit }: Message): HardState | undefined {

@@ -5,7 +5,7 @@
  *
  * The encoding is protobuf:
  *
- *     Roster { origin = 1, repeated Seat seats = 2 }
+ *     Roster { origin = 1, repeated Seat seats = 2, is_restored = 3 }
  *     Seat   { id = 1, directory = 2, generation = 3, is_removed = 4, address = 5, address_index = 6 }
  */
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
@@ -58,6 +58,8 @@ export function differ(a: bigint, b: bigint): boolean {
 export class Roster {
   /** A digest of the founding members, or of the backup that the cluster was restored from. */
   origin = UNKNOWN;
+  /** Whether `restoreBackup()` began the cluster. */
+  isRestored = false;
   readonly seats: Map<MemberId, Seat> = new Map();
 
   /** Throws a `RaftError` (`corrupted`) for bytes that are not a roster. */
@@ -67,6 +69,7 @@ export class Roster {
     for (let field = reader.next(); field !== 0; field = reader.next()) {
       if (field === 1) roster.origin = reader.uint64();
       else if (field === 2) roster.seats.set(...readSeat(reader.bytes()));
+      else if (field === 3) roster.isRestored = reader.uint() !== 0;
       else reader.skip();
     }
     return roster;
@@ -90,7 +93,18 @@ export class Roster {
         out.uintField(6, seat.addressIndex);
       });
     }
+    if (this.isRestored) out.uintField(3, 1);
     return out.copy();
+  }
+
+  /**
+   * The directory of the lowest member whose directory is known. Two histories never share one,
+   * whereas two restores of one backup share their origin.
+   */
+  get epoch(): bigint {
+    const known = [...this.seats].filter(([, { directory }]) => directory !== UNKNOWN);
+    const [lowest] = known.sort(([a], [b]) => a < b ? -1 : 1);
+    return lowest?.[1].directory ?? UNKNOWN;
   }
 
   /** The seat of a member, which is added if it is missing. */
@@ -110,6 +124,7 @@ export class Roster {
   /** Takes over what another roster of the same cluster adds. */
   merge(other: Roster): void {
     this.origin ||= other.origin;
+    this.isRestored ||= other.isRestored;
     for (const [id, { directory, generation, isRemoved, address, addressIndex }] of other.seats) {
       const seat = this.seat(id);
       if (generation > seat.generation) Object.assign(seat, { directory, generation, isRemoved });

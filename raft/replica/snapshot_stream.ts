@@ -1,6 +1,7 @@
 /** The state of either kind of machine as a stream of chunks, for a member that the log no longer reaches. */
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { RaftError } from "../errors.ts";
+import { checkSnapshot, isDurable } from "./machine_checks.ts";
 import type { DurableStateMachine, StateExport, StateMachine } from "../state_machine.ts";
 
 const CHUNK_BYTES = 2 ** 20;
@@ -9,19 +10,14 @@ const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1;
 
 type Machine = StateMachine | DurableStateMachine;
 
-/** Checks the result of `snapshot()`. Anything but bytes would take the log's place and lose the state. */
-export function checkSnapshot(data: Uint8Array): Uint8Array {
-  if (data instanceof Uint8Array) return data;
-  throw new RaftError(
-    "invalid_argument",
-    `snapshot() must return a Uint8Array, not a value of type ${typeof data}`,
-  );
-}
-
 /** Freezes the state as of the call. */
 export async function exportState(machine: Machine): Promise<StateExport> {
-  if ("open" in machine) return machine.exportState();
-  const data = checkSnapshot(await machine.snapshot());
+  if (isDurable(machine)) return machine.exportState();
+  return chunksOf(checkSnapshot(await machine.snapshot()));
+}
+
+/** Cuts the data of a snapshot into chunks. */
+export function chunksOf(data: Uint8Array): StateExport {
   return {
     *[Symbol.iterator]() {
       for (let at = 0; at < data.length; at += CHUNK_BYTES) {
@@ -49,7 +45,12 @@ export async function importState(
   machine: Machine,
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<Uint8Array> {
-  if ("open" in machine) return await machine.importState(chunks);
+  if (!isDurable(machine)) return await joinChunks(chunks);
+  return checkSnapshot(await machine.importState(chunks), "importState");
+}
+
+/** Puts the data of a snapshot together again. */
+export async function joinChunks(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let sizeBytes = 0;
   for await (const chunk of chunks) {

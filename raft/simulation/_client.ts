@@ -1,13 +1,16 @@
 /** A client of a simulated group. It tries again only what certainly had no effect. */
 import type { SimulatedCluster } from "./_cluster.ts";
 import type { SimulatedMember } from "./_member.ts";
-import { type Command, encodeCommand } from "./register_machine.ts";
+import type { Request } from "./_workload.ts";
 import type { Operation } from "./linearizability.ts";
 
 const TIMEOUT_MS = 1000;
 
-/** The keys that clients share. */
-export const KEYS: readonly string[] = ["a", "b", "c"];
+/** An operation on its way. */
+interface Pending {
+  request: Request;
+  operation: Operation<unknown, unknown>;
+}
 
 export class SimulatedClient {
   readonly #cluster: SimulatedCluster;
@@ -16,7 +19,7 @@ export class SimulatedClient {
   #target: SimulatedMember | undefined;
   #left: number;
   /** The operation that is waited for; answers to earlier ones come too late. */
-  #current: Operation<Command, string> | undefined;
+  #current: Pending | undefined;
 
   constructor(cluster: SimulatedCluster, operations: number, pauseMs: number) {
     this.#cluster = cluster;
@@ -31,46 +34,35 @@ export class SimulatedClient {
   next(): void {
     if (this.#left === 0) return;
     this.#left--;
-    this.#start(this.#chooseCommand());
+    this.#start(this.#cluster.workload.nextRequest());
   }
 
   /** Asks a certain member, beside the usual operations. */
-  ask(target: SimulatedMember, input: Command): void {
+  ask(target: SimulatedMember, request: Request): void {
     this.#target = target;
-    this.#start(input);
+    this.#start(request);
   }
 
-  #start(input: Command): void {
+  #start(request: Request): void {
     const { clock, history } = this.#cluster;
-    const operation: Operation<Command, string> = {
+    const operation: Operation<unknown, unknown> = {
       client: this.#cluster.nextClientNumber(this),
-      input,
+      input: request.input,
       call: clock.now,
       output: undefined,
       return: Infinity,
     };
-    this.#current = operation;
+    const pending = this.#current = { request, operation };
     history.push(operation);
-    this.#try(operation);
+    this.#try(pending);
     clock.after(TIMEOUT_MS, () => {
-      if (this.#current !== operation) return;
+      if (this.#current !== pending) return;
       // A read without an answer says nothing; a write may still take effect.
-      if (operation.input.kind === "get") history.splice(history.lastIndexOf(operation), 1);
+      if ("read" in request) history.splice(history.lastIndexOf(operation), 1);
       this.#cluster.forgetClientNumber(this);
       this.#target = undefined;
       this.#finish();
     });
-  }
-
-  #chooseCommand(): Command {
-    const { random, history } = this.#cluster;
-    const key = random.pick(KEYS);
-    const kind = random.pick(["get", "get", "put", "cas"] as const);
-    const value = String(history.length);
-    if (kind === "get") return { kind, key };
-    if (kind === "put") return { kind, key, value };
-    const last = history.findLast(({ input }) => input.kind === "put" && input.key === key)?.input;
-    return { kind, key, expected: last?.kind === "put" ? last.value : "", value };
   }
 
   #finish(): void {
@@ -79,43 +71,43 @@ export class SimulatedClient {
     clock.after(random.between(0, 2 * this.#pauseMs), () => this.next());
   }
 
-  #answer(operation: Operation<Command, string>, from: SimulatedMember, output: string): void {
+  #answer(pending: Pending, from: SimulatedMember, output: unknown): void {
     const { clock, random } = this.#cluster;
     clock.after(random.between(0.2, 2), () => {
-      if (this.#current !== operation) return;
-      operation.output = output;
-      operation.return = clock.now;
+      if (this.#current !== pending) return;
+      pending.operation.output = output;
+      pending.operation.return = clock.now;
       this.#target = from;
       this.#finish();
     });
   }
 
-  #tryElsewhere(operation: Operation<Command, string>): void {
+  #tryElsewhere(pending: Pending): void {
     this.#target = undefined;
     this.#cluster.clock.after(this.#cluster.random.between(5, 30), () => {
-      if (this.#current === operation) this.#try(operation);
+      if (this.#current === pending) this.#try(pending);
     });
   }
 
-  #try(operation: Operation<Command, string>): void {
+  #try(pending: Pending): void {
     const { random, members } = this.#cluster;
     const target = this.#target ?? random.pick(members);
-    if (target.replica === undefined) return this.#tryElsewhere(operation);
+    if (target.replica === undefined) return this.#tryElsewhere(pending);
     target.later(random.between(0.2, 2), () => {
       const { replica } = target;
-      if (replica === undefined || this.#current !== operation) return;
-      const { input } = operation;
-      if (input.kind === "get") {
+      if (replica === undefined || this.#current !== pending) return;
+      const { request } = pending;
+      if ("read" in request) {
         replica.read((error) => {
-          if (error !== undefined) this.#tryElsewhere(operation);
-          else this.#answer(operation, target, target.machine.values[input.key] ?? "");
+          if (error !== undefined) this.#tryElsewhere(pending);
+          else this.#answer(pending, target, request.read(target.machine));
         });
       } else {
-        replica.propose({ type: "EntryNormal", data: encodeCommand(input) }, (error, position) => {
-          if (error !== undefined) return this.#tryElsewhere(operation);
+        replica.propose({ type: "EntryNormal", data: request.command }, (error, position) => {
+          if (error !== undefined) return this.#tryElsewhere(pending);
           replica.await(position!, (error, outcome) => {
-            if (error === undefined) this.#answer(operation, target, outcome!.result);
-            else if (error.code === "proposal_dropped") this.#tryElsewhere(operation);
+            if (error === undefined) this.#answer(pending, target, outcome!.result);
+            else if (error.code === "proposal_dropped") this.#tryElsewhere(pending);
           });
         });
       }

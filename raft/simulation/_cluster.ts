@@ -1,42 +1,36 @@
 /** A group of simulated members with its clients, and the rules that must hold whatever happens. */
 import { encodeConfChange } from "../conf_change.ts";
 import type { ConfChangeSingle, Entry, MemberId } from "../types.ts";
-import { KEYS, SimulatedClient } from "./_client.ts";
+import { SimulatedClient } from "./_client.ts";
 import { Clock } from "./_clock.ts";
 import { SECTOR_BYTES, type SimulatedDisk } from "./disk.ts";
 import { FAULTS } from "./_faults.ts";
 import { SimulatedMember, type Surroundings } from "./_member.ts";
 import { type Envelope, SimulatedNetwork } from "./_network.ts";
 import { Random } from "../../_internal/random.ts";
-import { type Command, registerModel } from "./register_machine.ts";
-import {
-  checkLinearizability,
-  type LinearizabilityReport,
-  type Operation,
-} from "./linearizability.ts";
-
-/** Something that must never happen. */
-export class Violation extends Error {}
+import { Violation, type Workload } from "./_workload.ts";
+import type { Operation } from "./linearizability.ts";
 
 const FAULTY_MS = 8000;
 const RECOVERY_MS = 20_000;
 const CLIENTS = 5;
 
-interface ClusterOptions {
+interface ClusterOptions<Load extends Workload> {
+  createWorkload: (cluster: SimulatedCluster) => Load;
   seed: number;
   operations: number;
   members: number | undefined;
   log: ((text: string) => void) | undefined;
 }
 
-export class SimulatedCluster {
+export class SimulatedCluster<Load extends Workload = Workload> {
   readonly clock = new Clock();
   readonly random: Random;
   readonly network: SimulatedNetwork;
-  readonly history: Operation<Command, string>[] = [];
+  readonly workload: Load;
+  readonly history: Operation<unknown, unknown>[] = [];
   readonly founders: readonly MemberId[];
   members: SimulatedMember[] = [];
-  report: LinearizabilityReport<Command, string> | undefined;
   /** Whether some file was damaged; another could be one too many. */
   hasRotted = false;
   /** Told of each new leader. */
@@ -46,6 +40,7 @@ export class SimulatedCluster {
   /** A number that two runs share if the same happened in them. */
   hash = 0x811c9dc5;
 
+  readonly #createWorkload: (cluster: SimulatedCluster) => Workload;
   readonly #around: Surroundings;
   readonly #clients: SimulatedClient[];
   readonly #clientNumbers = new Map<SimulatedClient, number>();
@@ -55,9 +50,11 @@ export class SimulatedCluster {
   readonly #leaders = new Map<number, MemberId>();
   #nextId: bigint;
 
-  constructor(options: ClusterOptions) {
-    const { seed, operations, members, log } = options;
+  constructor(options: ClusterOptions<Load>) {
+    const { seed, operations, members, log, createWorkload } = options;
     this.random = new Random(seed);
+    this.#createWorkload = createWorkload;
+    this.workload = createWorkload(this);
     const { clock, random } = this;
     this.network = new SimulatedNetwork(
       clock,
@@ -77,7 +74,8 @@ export class SimulatedCluster {
       random,
       maxMessageBytes: random.pick([1, 300, 5000]),
       send: (envelope) => this.#send(envelope),
-      applied: (member, entry) => this.#checkApplied(member, entry),
+      createMachine: (member) =>
+        this.workload.createMachine(member, (entry) => this.#checkApplied(member, entry)),
       acted: (member) => this.#checkLeader(member),
       lost: (member) => this.#checkLost(member),
       log: log && ((text) => log(`${clock.now.toFixed(1).padStart(8)} ${text}`)),
@@ -95,21 +93,26 @@ export class SimulatedCluster {
 
   /** Who holds an operation is a new client each time that one went without an answer. */
   nextClientNumber(client: SimulatedClient): number {
-    const number = this.#clientNumbers.get(client) ?? this.#nextClientNumber++;
+    const number = this.#clientNumbers.get(client) ?? this.newClientNumber();
     this.#clientNumbers.set(client, number);
     return number;
+  }
+
+  newClientNumber(): number {
+    return this.#nextClientNumber++;
   }
 
   forgetClientNumber(client: SimulatedClient): void {
     this.#clientNumbers.delete(client);
   }
 
-  /** Reads each key from a member, which may not know that others lead by now. */
+  /** Reads from a member, which may not know that others lead by now. */
   readonly probe = (member: SimulatedMember): void => {
-    for (const key of KEYS) new SimulatedClient(this, 0, 0).ask(member, { kind: "get", key });
+    for (const read of this.workload.probes) new SimulatedClient(this, 0, 0).ask(member, read);
   };
 
-  #mix(value: number): void {
+  /** Makes the hash depend on a value. */
+  mix(value: number): void {
     this.hash = Math.imul(this.hash ^ value, 0x01000193);
   }
 
@@ -128,8 +131,8 @@ export class SimulatedCluster {
     const { message } = envelope;
     const receiver = this.members.find(({ id }) => id === message.to);
     receiver?.later(0, () => {
-      this.#mix(Number(message.from) << 8 | message.type.length);
-      this.#mix(message.term << 16 ^ message.index);
+      this.mix(Number(message.from) << 8 | message.type.length);
+      this.mix(message.term << 16 ^ message.index);
       receiver.receive(envelope);
     });
   }
@@ -193,7 +196,14 @@ export class SimulatedCluster {
   /** Runs another cluster with the same founders for a while, and returns the disk of one of them. */
   foreignDisk(id: MemberId): SimulatedDisk | undefined {
     const [seed, members] = [this.random.below(2 ** 31), this.founders.length];
-    const other = new SimulatedCluster({ seed, operations: 400, members, log: undefined });
+    const createWorkload = this.#createWorkload;
+    const other = new SimulatedCluster({
+      seed,
+      operations: 400,
+      members,
+      log: undefined,
+      createWorkload,
+    });
     other.#start();
     for (const end = this.random.between(400, 1200); other.clock.step(end););
     return other.members.find((member) => member.id === id)?.disk;
@@ -304,11 +314,10 @@ export class SimulatedCluster {
     if (this.members.some(({ isMisplaced }) => isMisplaced)) return false;
     const { confState, lastIndex } = leader.replica!.core.status();
     const ids = [...confState.voters, ...confState.learners];
-    const state = JSON.stringify(leader.machine.values);
     return confState.votersOutgoing.length === 0 &&
       this.members.every((member) =>
         !ids.includes(member.id) || member.lost !== undefined ||
-        member.replica?.applied === lastIndex && JSON.stringify(member.machine.values) === state
+        member.replica?.applied === lastIndex && this.workload.agree(member.machine, leader.machine)
       );
   }
 
@@ -319,41 +328,29 @@ export class SimulatedCluster {
     }
   }
 
-  /** Runs to the end, and throws a {@linkcode Violation} where a rule is broken. */
-  run(faults: number, kinds: readonly string[]): void {
+  *#runUntil(endMs: number): Generator<void, void> {
+    do {
+      if (this.workload.isWaiting) yield;
+    } while (this.clock.step(endMs));
+  }
+
+  /**
+   * Runs to the end, and throws a {@linkcode Violation} where a rule is broken. It yields whenever
+   * the workload has something to await.
+   */
+  *run(faults: number, kinds: readonly string[]): Generator<void, void> {
     this.#start();
     this.#planFaults(faults, kinds);
-    while (this.clock.step(FAULTY_MS));
+    yield* this.#runUntil(FAULTY_MS);
     this.#heal();
     const end = FAULTY_MS + RECOVERY_MS;
     for (let next = FAULTY_MS; !this.#isSettled(); next += 100) {
       if (next >= end) {
         throw new Violation("Twenty seconds after the last fault the group still waits");
       }
-      while (this.clock.step(next));
+      yield* this.#runUntil(next);
     }
     this.#checkLogsMatch(this.leader()!);
-    this.#readFinalValues();
-    for (const { output } of this.history) this.#mix(output?.length ?? -1);
-    const report = checkLinearizability(registerModel, this.history);
-    if (report.result === "linearizable") return;
-    this.report = report;
-    throw new Violation("The clients' history is not linearizable");
-  }
-
-  /** No acknowledged write is lost: the final values are part of the history. */
-  #readFinalValues(): void {
-    const { values } = this.leader()!.machine;
-    const time = { call: this.clock.now + 1, return: this.clock.now + 1 };
-    for (const key of KEYS) {
-      const client = this.#nextClientNumber++;
-      this.history.push({
-        client,
-        input: { kind: "get", key },
-        output: values[key] ?? "",
-        ...time,
-      });
-    }
   }
 
   /** Log matching: logs that have the same term at an index have the same terms before it. */

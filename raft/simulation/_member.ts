@@ -1,6 +1,8 @@
 /** A simulated process: a replica with its disk and its own clock, which can be killed and held up. */
 import { Identity, type IdentityHost } from "../replica/identity.ts";
 import { IdentityFile } from "../storage/identity_file.ts";
+import { unlessDamaged } from "../storage/damage.ts";
+import { SnapshotFiles } from "../storage/snapshot_files.ts";
 import { Roster } from "../replica/roster.ts";
 import { WriteAheadLog } from "../storage/wal.ts";
 import { RaftError } from "../errors.ts";
@@ -9,8 +11,8 @@ import type { Clock } from "./_clock.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { Envelope } from "./_network.ts";
 import type { Random } from "../../_internal/random.ts";
-import { RegisterMachine } from "./register_machine.ts";
-import { type Entry, type MemberId, NO_MEMBER } from "../types.ts";
+import type { StateMachine } from "../state_machine.ts";
+import { type MemberId, type Message, NO_MEMBER } from "../types.ts";
 
 /** Ticks of 10 ms, as in a node: heartbeats each 50 ms, elections after 150 to 300 ms. */
 const TICK_MS = 10;
@@ -23,7 +25,7 @@ export interface Surroundings {
   /** With little room, old entries arrive before the one that begins a leader's term. */
   maxMessageBytes: number;
   send: (envelope: Envelope) => void;
-  applied: (member: SimulatedMember, entry: Entry) => void;
+  createMachine: (member: SimulatedMember) => StateMachine;
   /** Called when a member finds its files damaged, or finds that they are not its own. */
   lost: (member: SimulatedMember) => void;
   /** Called after everything that a member does. */
@@ -36,8 +38,8 @@ export class SimulatedMember {
   disk: SimulatedDisk;
   /** The roster that its own disk has for certain. */
   savedRoster = new Roster();
-  replica: Replica<string> | undefined;
-  machine: RegisterMachine;
+  replica: Replica<unknown> | undefined;
+  machine: StateMachine;
   /** How fast its clock runs. */
   clockRate = 1;
   /** Why it does not start any more: its files are damaged, or not its own. */
@@ -57,7 +59,7 @@ export class SimulatedMember {
     this.id = id;
     this.#members = members;
     this.#around = around;
-    this.machine = this.#newMachine();
+    this.machine = around.createMachine(this);
     this.disk = this.#newDisk();
     this.disk.onRemoved = (path) => path.endsWith(".wal") && this.#checkLogReach();
   }
@@ -100,10 +102,6 @@ export class SimulatedMember {
     }
   }
 
-  #newMachine(): RegisterMachine {
-    return new RegisterMachine((entry) => this.#around.applied(this, entry));
-  }
-
   get isRunning(): boolean {
     return this.replica !== undefined && this.#suspended === undefined;
   }
@@ -126,10 +124,27 @@ export class SimulatedMember {
     if (this.replica !== undefined || this.lost !== undefined || this.retired) return;
     const life = ++this.#life;
     const { random, send, log } = this.#around;
-    const machine = this.machine = this.#newMachine();
+    const machine = this.machine = this.#around.createMachine(this);
     const isLogNew = !WriteAheadLog.exists(this.disk, "data/member/wal");
     let identity: Identity;
-    const options: ReplicaOptions<string> = {
+
+    const sendWith = (message: Message, data?: Uint8Array) => {
+      message.snapshot &&= { ...message.snapshot, data: data! };
+      if (life === this.#life && this.replica) send({ message, stamp: identity.stamp });
+    };
+    const sendCurrent = (message: Message) => {
+      const data = message.snapshot && machine.snapshot();
+      if (data instanceof Promise) void data.then((data) => sendWith(message, data));
+      else sendWith(message, data);
+    };
+    const sendSaved = (message: Message) => {
+      const files = new SnapshotFiles(this.disk, "data/member/snap");
+      const saved = unlessDamaged(() => files.load(message.snapshot!));
+      if (saved !== undefined) return sendWith(message, saved.data);
+      sendCurrent({ ...message, snapshot: { ...message.snapshot!, ...this.replica?.position } });
+    };
+
+    const options: ReplicaOptions<unknown> = {
       core: {
         id: this.id,
         random: (limit) => random.below(limit),
@@ -149,10 +164,9 @@ export class SimulatedMember {
       stateMachine: machine,
       snapshotEntries: 30,
       catchUpEntries: 10,
-      send: (message) => {
-        message.snapshot &&= { ...message.snapshot, data: machine.snapshot() };
-        if (life === this.#life && this.replica) send({ message, stamp: identity.stamp });
-      },
+      send: sendCurrent,
+      // The others send their current state, as members with a durable machine do.
+      sendSavedSnapshot: this.id % 2n === 1n ? sendSaved : undefined,
       membersChanged: (entry, before, after) => identity.applyChange(entry, before, after),
       failed: (error) => {
         if (life !== this.#life) return;
@@ -183,7 +197,7 @@ export class SimulatedMember {
     });
   }
 
-  #hostOf(replica: Replica<string>): IdentityHost {
+  #hostOf(replica: Replica<unknown>): IdentityHost {
     const file = new IdentityFile(this.disk, "data");
     return {
       id: this.id,
@@ -205,6 +219,7 @@ export class SimulatedMember {
       recentTicks: 2 * ELECTION_TICKS,
       changed: () => {},
       logError: (message) => this.#log(message),
+      alert: (message) => this.#log(message),
       stop: (error) => {
         this.#log(`stopped: ${error.message}`);
         this.kill(false);
@@ -225,7 +240,7 @@ export class SimulatedMember {
 
   #tick(): void {
     this.later(TICK_MS / this.clockRate, () => {
-      this.replica?.tick();
+      this.replica?.tick(this.#identity!.replaysPredecessor(this.replica.core));
       this.#tick();
     });
   }

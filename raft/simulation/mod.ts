@@ -3,7 +3,7 @@
  *
  * {@linkcode simulate} runs the members' real code through a seeded storm of faults.
  * {@linkcode checkLinearizability} judges any history of concurrent operations.
- * Not simulated: sockets, and the store of `servers/etcd`; the state machine is a set of registers.
+ * The state machine is your own, or else a set of registers. Sockets and a `DurableStateMachine` are not simulated.
  *
  * @example
  * ```ts
@@ -19,4 +19,26 @@
  */
 export * from "./draw_history.ts";
 export * from "./linearizability.ts";
+export type {
+  AppliedCommand,
+  MachineSimulationOptions,
+  MachineSimulationResult,
+  ResultOf,
+  SimulationRandom,
+} from "./machine_options.ts";
 export * from "./simulate.ts";
+export { SimulationError } from "./simulation_error.ts";
+
+// Types that the signatures above name.
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+export type { SnapshotPosition, StateMachine } from "../state_machine.ts";
+export type {
+  ConfChange,
+  ConfChangeSingle,
+  ConfChangeTransition,
+  ConfChangeType,
+  ConfState,
+  Entry,
+  EntryType,
+  MemberId,
+} from "../types.ts";

@@ -1,8 +1,21 @@
+import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import { requiring } from "../_options.ts";
-import { SimulatedCluster, Violation } from "./_cluster.ts";
+import type { StateMachine } from "../state_machine.ts";
+import { SimulatedCluster } from "./_cluster.ts";
 import { FAULTS } from "./_faults.ts";
+import { RegisterWorkload } from "./_register_workload.ts";
+import { Violation } from "./_workload.ts";
 import type { LinearizabilityReport, Operation } from "./linearizability.ts";
+import { MachineWorkload } from "./machine/machine_workload.ts";
+import type {
+  MachineSimulationOptions,
+  MachineSimulationResult,
+  SimulationOptions,
+} from "./machine_options.ts";
+import { SimulationError } from "./simulation_error.ts";
+
+export type { SimulationOptions };
 
 /** A command of a simulated client. */
 export interface SimulatedCommand {
@@ -14,22 +27,6 @@ export interface SimulatedCommand {
   value?: string;
   /** The value that must be there. */
   expected?: string;
-}
-
-/** Options of {@linkcode simulate}. */
-export interface SimulationOptions {
-  /** Decides everything: the same seed gives the same run. */
-  seed: number;
-  /** Operations of all clients together. Default: 200. */
-  operations?: number;
-  /** The number of members, from 1 to 9. Default: three or five, as the seed decides. */
-  members?: number;
-  /** The number of faults. Default: 10. */
-  faults?: number;
-  /** Their kinds, out of {@linkcode FAULT_KINDS}. Default: all. */
-  kinds?: readonly string[];
-  /** Takes a line for each event. */
-  log?: (text: string) => void;
 }
 
 /** The result of a simulation. */
@@ -57,9 +54,57 @@ const RULES: OptionRules<SimulationOptions> = {
   log: "log",
 };
 
+const MACHINE_RULES: OptionRules<MachineSimulationOptions<StateMachine>> = {
+  ...RULES,
+  stateMachine: "function",
+  command: "function",
+  invariant: "function",
+  state: "function",
+};
+
 /** The kinds of faults that a simulation can inject. */
 export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
 
+/**
+ * Runs a state machine of your own in a simulated cluster, through partitions, delays, crashes and
+ * snapshots. Every result and every state of every member is compared with those of a machine that
+ * applied the same commands without a fault, and your invariant is checked.
+ *
+ * While your code runs, `Math.random()`, `Date` and `performance.now()` are seeded and differ between
+ * members. The work grows with the number of operations times the size of the state.
+ *
+ * @throws {SimulationError} If a rule is broken. The same seed repeats the failure.
+ *
+ * @example
+ * ```ts
+ * import { simulate } from "@groundwork/std/raft/simulation";
+ * import { assertEquals } from "@std/assert";
+ *
+ * class Highest {
+ *   value = 0;
+ *   apply(entries: readonly { data: Uint8Array }[]) {
+ *     return entries.map(({ data }) => this.value = Math.max(this.value, data[0]!));
+ *   }
+ *   snapshot() {
+ *     return Uint8Array.of(this.value);
+ *   }
+ *   restore(data: Uint8Array) {
+ *     this.value = data[0]!;
+ *   }
+ * }
+ *
+ * const { machine, history } = await simulate({
+ *   seed: 1,
+ *   stateMachine: () => new Highest(),
+ *   command: (random) => Uint8Array.of(random.below(100)),
+ *   invariant: (machine) => machine.value < 100,
+ * });
+ * assertEquals(machine.value, history.at(-1)!.result);
+ * ```
+ */
+export function simulate<Machine extends StateMachine>(
+  options: MachineSimulationOptions<Machine>,
+): Promise<MachineSimulationResult<Machine>>;
 /**
  * Runs a group of three or five members for some seconds of virtual time, on simulated disks and a
  * simulated network, with the code that runs in a node. Clients read and write while processes die,
@@ -67,32 +112,77 @@ export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
  * folder or on that of another cluster. Afterwards all
  * members must have the same state, and the clients' history must be linearizable.
  */
-export function simulate(options: SimulationOptions): SimulationResult {
-  const { seed, operations = 200, members, faults = 10, kinds = FAULT_KINDS, log } = checkOptions(
-    "simulate()",
-    options,
-    RULES,
-    requiring("seed"),
-  );
+export function simulate(options: SimulationOptions): SimulationResult;
+export function simulate(
+  options: SimulationOptions & Partial<MachineSimulationOptions<StateMachine>>,
+): SimulationResult | Promise<MachineSimulationResult<StateMachine>> {
+  const { stateMachine, command, invariant, state } = options ?? {};
+  const isOwn = [stateMachine, command, invariant, state].some((part) => part !== undefined);
+  return isOwn
+    ? simulateMachine(options as MachineSimulationOptions<StateMachine>)
+    : simulateRegisters(options);
+}
+
+function withDefaults(options: SimulationOptions) {
+  const { seed, operations = 200, members, faults = 10, kinds = FAULT_KINDS, log } = options;
   const unknown = kinds.find((kind) => !(kind in FAULTS));
   if (unknown !== undefined) {
     throw new RangeError(`There is no fault "${unknown}"; there are ${FAULT_KINDS.join(", ")}`);
   }
-  const cluster = new SimulatedCluster({ seed, operations, members, log });
+  return { seed, operations, members, faults, kinds, log };
+}
+
+function hashOf(cluster: SimulatedCluster): string {
+  return (cluster.hash >>> 0).toString(16).padStart(8, "0");
+}
+
+function simulateRegisters(given: SimulationOptions): SimulationResult {
+  const options = checkOptions("simulate()", given, RULES, requiring("seed"));
+  const { faults, kinds, ...settings } = withDefaults(options);
+  const createWorkload = (cluster: SimulatedCluster) => new RegisterWorkload(cluster);
+  const cluster = new SimulatedCluster({ ...settings, createWorkload });
+  const { workload } = cluster;
+
   let violation: string | undefined;
   try {
-    cluster.run(faults, kinds);
+    // Registers have nothing to await, so the first step runs to the end.
+    cluster.run(faults, kinds).next();
+    workload.checkHistory();
   } catch (error) {
     violation = error instanceof Violation
       ? error.message
       : (error as Error).stack ?? String(error);
   }
   return {
-    seed,
+    seed: settings.seed,
     violation,
-    hash: (cluster.hash >>> 0).toString(16).padStart(8, "0"),
+    hash: hashOf(cluster),
     timeMs: cluster.clock.now,
-    history: cluster.history,
-    report: cluster.report,
+    history: workload.history,
+    report: workload.report,
   };
+}
+
+async function simulateMachine(
+  given: MachineSimulationOptions<StateMachine>,
+): Promise<MachineSimulationResult<StateMachine>> {
+  const policy = requiring("seed", "stateMachine", "command");
+  const options = checkOptions("simulate()", given, MACHINE_RULES, policy);
+  const { faults, kinds, ...settings } = withDefaults(options);
+  const { seed } = settings;
+  const createWorkload = (cluster: SimulatedCluster) => new MachineWorkload(cluster, options);
+
+  try {
+    const cluster = new SimulatedCluster({ ...settings, createWorkload });
+    const { workload } = cluster;
+    for (const _wait of cluster.run(faults, kinds)) await workload.settle();
+    await workload.checkSnapshots();
+    await workload.checkClocks();
+
+    const { restores, reference: { history, subject: { machine } } } = workload;
+    return { seed, hash: hashOf(cluster), timeMs: cluster.clock.now, history, machine, restores };
+  } catch (error) {
+    const cause = error instanceof Violation ? error.cause : error;
+    throw new SimulationError(seed, messageOf(error), cause === undefined ? {} : { cause });
+  }
 }

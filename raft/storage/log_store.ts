@@ -13,7 +13,7 @@ import { MemoryStorage } from "../storage.ts";
 import { type Entry, type HardState, NO_BYTES, type Snapshot } from "../types.ts";
 import { type SnapshotMark, type WalContents, type WalMetadata, WriteAheadLog } from "./wal.ts";
 
-/** Keeps only the position of snapshots: a follower that needs one is sent the current state. */
+/** Keeps only the position of snapshots. Their data are read when a follower needs them. */
 class PositionStorage extends MemoryStorage {
   override applySnapshot(snapshot: Snapshot): void {
     super.applySnapshot({ ...snapshot, data: NO_BYTES });
@@ -55,6 +55,8 @@ export interface LogStore {
   sync(done: Synced): void;
   /** Writes a snapshot beside the log, which does not refer to it yet. */
   saveSnapshot(snapshot: Snapshot, done: Synced): void;
+  /** Reads the data of the newest snapshot. Rejects if it is damaged, or has been replaced. */
+  readSnapshot(mark: SnapshotMark): Promise<Uint8Array>;
   /** Adds the reference to a saved snapshot of this log. */
   markSnapshot(snapshot: Snapshot): void;
   /** Adds the reference to a saved snapshot that takes the place of all entries. */
@@ -70,6 +72,8 @@ export class VolatileLogStore implements LogStore {
   restored = undefined;
   readonly isNew = true;
   readonly needsSync = false;
+  /** The snapshots that are saved, by index, from the one that the log refers to. */
+  readonly #saved = new Map<number, Uint8Array>();
 
   append(state: HardState | undefined, entries: readonly Entry[]): void {
     if (state !== undefined) this.storage.setHardState(state);
@@ -79,15 +83,27 @@ export class VolatileLogStore implements LogStore {
   sync(done: Synced): void {
     done();
   }
-  saveSnapshot(_snapshot: Snapshot, done: Synced): void {
+  saveSnapshot({ index, data }: Snapshot, done: Synced): void {
+    // A copy, since the state machine may keep the array and change it.
+    this.#saved.set(index, new Uint8Array(data));
     done();
+  }
+  readSnapshot({ index }: SnapshotMark): Promise<Uint8Array> {
+    const data = this.#saved.get(index);
+    if (data !== undefined) return Promise.resolve(data);
+    return Promise.reject(new RaftError("compacted", `The snapshot of entry ${index} is gone`));
   }
   markSnapshot(snapshot: Snapshot): void {
     this.storage.setSnapshot(snapshot);
+    this.#dropSnapshotsBefore(snapshot.index);
   }
   replaceLog(snapshot: Snapshot, state: HardState): void {
     this.storage.setHardState(state);
     this.storage.applySnapshot(snapshot);
+    this.#dropSnapshotsBefore(snapshot.index);
+  }
+  #dropSnapshotsBefore(index: number): void {
+    for (const saved of this.#saved.keys()) if (saved < index) this.#saved.delete(saved);
   }
   compact(index: number): void {
     this.storage.compact(index);
@@ -255,6 +271,10 @@ export class DurableLogStore implements LogStore {
     const reason = this.vanished(true);
     if (reason === undefined) this.#files.save(snapshot, done);
     else done(new RaftError("disk", reason));
+  }
+
+  async readSnapshot(mark: SnapshotMark): Promise<Uint8Array> {
+    return (await this.#files.loadAsync(mark)).data;
   }
 
   markSnapshot(snapshot: Snapshot): void {

@@ -26,6 +26,8 @@ export interface LogRemains {
   readonly metadata: WalContents["metadata"];
   /** The highest term that is known. */
   readonly term: number;
+  /** The highest entry that is known to be committed. */
+  readonly commit: number;
   /** The last entry that can be read, or else the last snapshot. */
   readonly last: SnapshotMark;
   /** Whether the log has all that the member has acknowledged. */
@@ -50,6 +52,7 @@ export function readRemains(disk: Disk, dataDir: string): LogRemains {
     metadata: runs.find(({ metadata }) => metadata.memberId !== 0n)?.metadata ??
       { memberId: 0n, clusterId: 0n },
     term: Math.max(0, ...runs.map(({ hardState }) => hardState?.term ?? 0)),
+    commit: Math.max(0, ...runs.map(({ hardState }) => hardState?.commit ?? 0)),
     last: runs.at(-1)?.entries.at(-1) ?? runs.at(-1)?.snapshots.at(-1) ?? { index: 0, term: 0 },
     isWhole,
     after(index) {
@@ -65,11 +68,11 @@ export function readRemains(disk: Disk, dataDir: string): LogRemains {
 }
 
 /** Takes the lock of a directory that a member has run in. */
-export function lockForRepair(disk: Disk, dataDir: string): Disposable {
+export function lockForRepair(disk: Disk, dataDir: string, verb = "repair"): Disposable {
   if (disk.list(dataDir).includes("member")) {
     return { [Symbol.dispose]: disk.lock(`${dataDir}/LOCK`) };
   }
-  throw new RaftError("invalid_argument", `Cannot repair ${dataDir}: it is not a data directory`);
+  throw new RaftError("invalid_argument", `Cannot ${verb} ${dataDir}: it is not a data directory`);
 }
 
 /** The error for one member of several, which alone would forget votes and entries that the others count on. */

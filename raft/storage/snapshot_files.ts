@@ -4,6 +4,7 @@
  */
 import { concat } from "@std/bytes";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
+import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { Disk, DiskFile, Synced } from "../disk.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { unlessDamaged } from "./damage.ts";
@@ -60,6 +61,34 @@ function writeInSteps(
   );
 }
 
+function corrupted(path: string, reason: string): RaftError {
+  return new RaftError("corrupted", `Corrupted snapshot ${path}: ${reason}`);
+}
+
+/** Finds the checksum and the data in a file's bytes. */
+function unwrap(path: string, bytes: Uint8Array): { crc: number; data: Uint8Array } {
+  const reader = new ProtoReader(bytes);
+  let crc = 0;
+  let data: Uint8Array | undefined;
+  try {
+    for (let field = reader.next(); field !== 0; field = reader.next()) {
+      if (field === 1) crc = reader.uint();
+      else if (field === 2) data = reader.bytes();
+      else reader.skip();
+    }
+  } catch (error) {
+    throw corrupted(path, (error as Error).message);
+  }
+  if (data === undefined) throw corrupted(path, "wrong checksum");
+  return { crc, data };
+}
+
+function decode(path: string, data: Uint8Array, mark: SnapshotMark): Snapshot {
+  const snapshot = readSnapshot(data);
+  if (snapshot.index === mark.index && snapshot.term === mark.term) return snapshot;
+  throw corrupted(path, `it is of entry ${snapshot.index} of term ${snapshot.term}`);
+}
+
 export class SnapshotFiles {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -101,30 +130,27 @@ export class SnapshotFiles {
   /** Reads a snapshot. Throws a `RaftError` (`corrupted`) where the file is damaged or missing. */
   load(mark: SnapshotMark): Snapshot {
     const path = this.#path(mark);
-    const fail = (reason: string): never => {
-      throw new RaftError("corrupted", `Corrupted snapshot ${path}: ${reason}`);
-    };
     if (!this.#disk.list(this.#directory).includes(path.slice(this.#directory.length + 1))) {
-      fail("the file is missing");
+      throw corrupted(path, "the file is missing");
     }
-    const reader = new ProtoReader(this.#disk.read(path));
-    let crc = 0;
-    let data: Uint8Array | undefined;
-    try {
-      for (let field = reader.next(); field !== 0; field = reader.next()) {
-        if (field === 1) crc = reader.uint();
-        else if (field === 2) data = reader.bytes();
-        else reader.skip();
-      }
-    } catch (error) {
-      fail((error as Error).message);
+    const { crc, data } = unwrap(path, this.#disk.read(path));
+    if (crc32c(data) !== crc) throw corrupted(path, "wrong checksum");
+    return decode(path, data, mark);
+  }
+
+  /** Like {@linkcode load}, for a running member: timers and sockets have their turns meanwhile. */
+  async loadAsync(mark: SnapshotMark): Promise<Snapshot> {
+    const path = this.#path(mark);
+    const { crc, data } = unwrap(path, await this.#disk.readAsync?.(path) ?? this.#disk.read(path));
+
+    let found = 0;
+    for (let at = 0; at < data.length; at += STEP_BYTES) {
+      const piece = data.subarray(at, at + STEP_BYTES);
+      found = crc32c(piece, 0, piece.length, found);
+      await turnIfDue(piece.length);
     }
-    if (data === undefined || crc32c(data) !== crc) return fail("wrong checksum");
-    const snapshot = readSnapshot(data);
-    if (snapshot.index !== mark.index || snapshot.term !== mark.term) {
-      fail(`it is of entry ${snapshot.index} of term ${snapshot.term}`);
-    }
-    return snapshot;
+    if (found !== crc) throw corrupted(path, "wrong checksum");
+    return decode(path, data, mark);
   }
 
   /** Reads the newest snapshot that is sound, whether or not the log refers to it. */

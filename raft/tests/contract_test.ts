@@ -40,6 +40,7 @@ storeContract({
         node.readIndex().then(() =>
           stateMachine.lines.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1)
         ),
+      position: () => node.status().commit,
       isHealthy: () => node.readIndex().then(() => true, () => false),
       [Symbol.asyncDispose]: () => node.close(),
     };
@@ -47,7 +48,10 @@ storeContract({
   advice: /raft repair/,
   repair: (folder) => repairLog(folder),
   tear: tearLog,
-  notApplicable: { "bounded reads": "the state machine serves the reads" },
+  notApplicable: {
+    "bounded reads": "the state machine serves the reads",
+    "many small values": "the state machine holds the data, as etcd's does, which has this case",
+  },
 });
 
 ifAllowed.test("a member that is alone does not start afresh when its whole log is gone", async () => {

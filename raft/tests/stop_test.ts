@@ -18,6 +18,8 @@ const HEALTHY = {
   restore() {},
 };
 
+const DURABLE = { async open() {}, exportState() {}, importState() {}, close() {} };
+
 const throwing = (thrown) => () => {
   throw thrown;
 };
@@ -53,6 +55,8 @@ Deno.test("Every operation of a member that has stopped tells the cause (seeded)
     let callsLeft = random.below(3);
     const stateMachine = {
       ...HEALTHY,
+      // Only a durable machine stops for a failed snapshot.
+      ...method === "snapshot" && DURABLE,
       [method]: (...args) => callsLeft-- > 0 ? HEALTHY[method](...args) : FAILURES[failure](),
     };
 
@@ -62,6 +66,7 @@ Deno.test("Every operation of a member that has stopped tells the cause (seeded)
       transport: new MemoryNetwork().transport(1n),
       stateMachine,
       snapshotEntries: 1 + random.below(3),
+      log() {},
     })]);
     if (node === undefined) {
       assert(/broken|synchronous/.test(reason.message), `${story} start() says "${reason}"`);

@@ -20,6 +20,7 @@ import { callAttributes } from "./trace.ts";
 import type { CodecMessage, RpcCodec } from "../codec.ts";
 import { inCall, type RpcContext } from "../context.ts";
 import type { RpcServerLimits } from "../limits.ts";
+import { NotHereError } from "../not_here_error.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
 
@@ -42,6 +43,7 @@ export interface ServerHost {
   readonly intercept: ((context: RpcContext, run: () => unknown) => unknown) | undefined;
   readonly mapError: ((error: unknown, context: RpcContext) => unknown) | undefined;
   readonly errorFields: readonly string[] | true;
+  readonly endStreamsOnClose: boolean;
   logError(message: string, details: object): void;
   find(service: string, method: string): BoundMethod | undefined;
   /** The figures of a method of an object. */
@@ -84,6 +86,8 @@ export class ServerCall implements RpcContext, Deadline {
   hiddenError: unknown;
   /** The async context that the interceptors gave the method, for the code of its result. */
   asyncContext: AsyncContext | undefined;
+  /** The controller of `shutdownSignal()`, once the method has asked for that. */
+  shutdown: AbortController | undefined;
   readonly #request: Request | undefined;
   #controller: AbortController | undefined;
   #endings: StreamEnd[] | undefined;
@@ -183,6 +187,8 @@ export class ServerCall implements RpcContext, Deadline {
 export abstract class CallRunner {
   readonly clock: Clock;
   readonly remoteAddr: Deno.Addr | undefined;
+  /** Set when the server begins a graceful shutdown. */
+  shutdownReason: RpcError | undefined;
   protected readonly host: ServerHost;
   /** Calls that wait for their method or stream. */
   protected readonly calls: Map<number, ServerCall> = new Map();
@@ -213,6 +219,12 @@ export abstract class CallRunner {
   /** Calls that run. */
   get active(): number {
     return this.calls.size;
+  }
+
+  /** Tells the running calls that the server has begun to shut down. */
+  announceShutdown(): void {
+    this.shutdownReason = new RpcError("unavailable", "The server is closing");
+    for (const call of this.calls.values()) call.shutdown?.abort(this.shutdownReason);
   }
 
   /** Gives a call the time that its client allows, within the server's limit. */
@@ -347,7 +359,7 @@ export abstract class CallRunner {
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
       if (error === call.hiddenError) return UNDESCRIBED;
       const data = describeError(error);
-      if (call.started && error instanceof RpcError) data.fromMethod = true;
+      if (call.started && error instanceof RpcError && !error.notStarted) data.fromMethod = true;
       if (errorFields === true || errorFields.length > 0) {
         data.fields = fieldsOf(error, errorFields);
       }
@@ -375,9 +387,13 @@ export abstract class CallRunner {
   }
 }
 
-/** `notStarted` was true of a call that the method made; this call must not be repeated. */
+/**
+ * Clears `notStarted`, which was true of a call that the method made: this call must not be
+ * repeated. Only a `NotHereError` speaks of this call, and only until its stream has begun.
+ */
 function startedError(call: ServerCall, error: unknown): unknown {
   if (!(call.started && error instanceof RpcError && error.notStarted)) return error;
+  if (error instanceof NotHereError && call.sender === undefined) return error;
   return new RpcError(error.code, error.message, { cause: error.cause });
 }
 

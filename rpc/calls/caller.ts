@@ -9,6 +9,7 @@ import type { CodecMessage, RpcCodec } from "../codec.ts";
 import type { RpcClientInterceptor, RpcClientRequest } from "../interceptors.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
+import { RpcError } from "../rpc_error.ts";
 
 /**
  * Options of a single call.
@@ -60,6 +61,10 @@ interface CallerOptions extends Omit<CallOptions, "signal"> {
 
 /** Sends a call that has passed the interceptors. */
 type Send = (name: MethodName, args: unknown[], options: CallOptions) => RpcCall<unknown>;
+
+function isNotStarted(error: unknown): error is RpcError {
+  return error instanceof RpcError && error.notStarted;
+}
 
 /** Turns the use of stubs and names into calls. */
 export class Caller {
@@ -123,15 +128,25 @@ export class Caller {
       metadata: { ...options.metadata },
       timeoutMs: options.timeoutMs,
     };
-    return outerCall(options.signal, (signal) => {
+    return outerCall(options.signal, async (signal) => {
+      let mayHaveRun = 0;
       const last = (): Promise<unknown> => {
         const { metadata, timeoutMs = Infinity } = request;
-        return this.#send(name, seen ?? copied, { signal, metadata, timeoutMs });
+        const call = this.#send(name, seen ?? copied, { signal, metadata, timeoutMs });
+        mayHaveRun++;
+        call.catch((error) => isNotStarted(error) && mayHaveRun--);
+        return call;
       };
-      return interceptors.reduceRight<() => Promise<unknown>>(
-        (next, interceptor) => async () => await interceptor(request, next),
-        last,
-      )();
+      try {
+        return await interceptors.reduceRight<() => Promise<unknown>>(
+          (next, interceptor) => async () => await interceptor(request, next),
+          last,
+        )();
+      } catch (error) {
+        if (mayHaveRun === 0 || !isNotStarted(error)) throw error;
+        // That was true of another call that an interceptor made; this call must not be repeated.
+        throw new RpcError(error.code, error.message, { cause: error.cause });
+      }
     }, this.#options.codecs);
   }
 }

@@ -1,5 +1,5 @@
 import { escape } from "@std/html";
-import type { RpcServerStats } from "../server.ts";
+import type { RpcServerStats } from "./latencies.ts";
 
 /** The page that lists services, methods, calls and latencies. */
 export function debugPage(services: Record<string, string[]>, stats: RpcServerStats): string {

@@ -62,3 +62,19 @@ export class Latencies {
     };
   }
 }
+
+/**
+ * Counts of a running server.
+ *
+ * @category Server
+ */
+export interface RpcServerStats {
+  /** Open connections. */
+  connections: number;
+  /** Calls that run. */
+  active: number;
+  /** Calls that have ended. */
+  calls: number;
+  /** Each method by its name, `Service.method`. */
+  methods: Record<string, MethodStats>;
+}

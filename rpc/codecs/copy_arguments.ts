@@ -2,7 +2,8 @@
  * Copies the arguments of a call that is encoded later: after an interceptor, a promise, a new connection or a retry. The caller
  * may change its values as soon as the call has returned.
  */
-import { defineMember, isPlainObject, setMember } from "../../_internal/records.ts";
+import { defineMember, isPlainObject, isRawJson, setMember } from "../../_internal/records.ts";
+import { DIRECT } from "./direct.ts";
 import { MAX_DEPTH } from "./byte_reader.ts";
 import { isStream } from "../connection/call_frame.ts";
 import { isOpaque } from "./instances.ts";
@@ -53,7 +54,7 @@ class Copier {
 
     // The `slice()` of a `Buffer` shares its memory.
     if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
-    if (HANDLE in value || isStream(value)) return value;
+    if (HANDLE in value || isStream(value) || isRawJson(value)) return value;
     if (isPlainObject(value)) return this.#copyRecord(value, depth);
     return this.#copiesInstances ? this.#standIn(value, depth) : originals.get(value) ?? value;
   }
@@ -110,7 +111,7 @@ function copyEach(args: unknown[], copiesInstances: boolean): unknown[] {
  * not copied. Nor are instances for any other codec, which may need their private fields.
  */
 export function copyArguments(args: unknown[], codecs: readonly RpcCodec[] = []): unknown[] {
-  return copyEach(args, codecs.every((codec) => "write" in codec));
+  return copyEach(args, codecs.every((codec) => DIRECT in codec));
 }
 
 /** Puts the caller's own instances back into copied arguments, for an interceptor that looks at them. */

@@ -37,6 +37,35 @@ export function checkInstance(value: object, format: string): void {
   );
 }
 
+/** The name of a built-in class, such as `URL` or `Temporal.Instant`. */
+export function builtInNameOf(value: object): string | undefined {
+  return (value as { [Symbol.toStringTag]?: string })[Symbol.toStringTag];
+}
+
+/** The last built-in class, apart from `Date`, that a codec has replaced by its `toJSON()`. */
+export const replaced: { className: string | undefined } = { className: undefined };
+
+/** Calls an instance's `toJSON()`. */
+export function jsonOf(value: object): unknown {
+  replaced.className = builtInNameOf(value) ?? replaced.className;
+  return (value as { toJSON(): unknown }).toJSON();
+}
+
+/**
+ * Returns the scalar that a result of `JSON.rawJSON()` holds. An unsafe integer is a `bigint`.
+ *
+ * @throws {CodecError} If a double would not have the same digits.
+ */
+export function fromRawJson(text: string): unknown {
+  const value = JSON.parse(text);
+  if (typeof value !== "number") return value;
+  if (/^-?\d+$/.test(text)) return Number.isSafeInteger(value) ? value : BigInt(text);
+
+  const digitsOf = (number: string) => number.replace(/e.*|\D/gi, "").replace(/^0+|(?<!0)0+$/g, "");
+  if (digitsOf(String(value)) === digitsOf(text)) return value;
+  throw new CodecError("unsupported", `Cannot write ${text} without losing digits`);
+}
+
 /** The deepest value that a codec writes. */
 const MAX_DEPTH = 512;
 const EXACT_CLASSES = new Set<unknown>([Date.prototype, Map.prototype, Set.prototype]);
@@ -76,7 +105,7 @@ export function checkJsonInstances(value: object): void {
     if (value instanceof Date) return checkJsonNumber(value.getTime());
     // A `Buffer` has a `toJSON()`, but is bytes like any `Uint8Array`.
     if (value instanceof Uint8Array) return checkInstance(value, "JSON");
-    value = (value as { toJSON(): object }).toJSON();
+    value = jsonOf(value) as object;
     if (typeof value !== "object" || value === null) return;
   }
   if (Array.isArray(value)) {

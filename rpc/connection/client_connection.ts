@@ -19,11 +19,12 @@ import { type CallOptions, type MethodName, methodName } from "../calls/caller.t
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./channel.ts";
 import { copyArguments } from "../codecs/copy_arguments.ts";
 import type { Deadline, Deadlines } from "../calls/deadlines.ts";
+import { markUnsent } from "../calls/mark_unsent.ts";
 import { callOnResult } from "../balancing/outer_call.ts";
 import { readError, type StreamHost, StreamReceiver, StreamSender } from "./streams.ts";
 import { createStub, HANDLE } from "./stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
-import { readValue, type RpcCodec, writeValue } from "../codec.ts";
+import { readValue, type RpcCodec, writeInput } from "../codec.ts";
 import { writeMessagePack } from "../message_pack.ts";
 import { type CallOwner, RpcCall } from "../rpc_call.ts";
 import { RpcError } from "../rpc_error.ts";
@@ -362,7 +363,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
         }
       }
       writer.bytes[pending.flagsAt] = flags;
-      writeValue(this.codec, writer, args, name.request);
+      writeInput(this.codec, writer, args, name.request);
       const size = writer.length - start;
       if (size > this.maxMessageBytes) {
         throw new RpcError(
@@ -375,7 +376,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       channel.abort(start);
       // The server never learns a name that was in the frame.
       if (this.#numbers.size > methods) this.#numbers.delete(name);
-      this.#settle(pending, error);
+      this.#settle(pending, markUnsent(error));
       return;
     }
     channel.end(start);

@@ -67,7 +67,6 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
   #lastObject = 0;
   /** Calls that came, until none are taken any more. */
   #taken = 0;
-  #draining = false;
 
   constructor(
     host: ServerHost,
@@ -119,11 +118,18 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
 
   /** Takes no more calls; resolves when those that run have ended. */
   async drain(): Promise<void> {
-    this.#draining = true;
     // The client learns which of its calls were never seen, and may send those elsewhere.
     if (this.greeted) this.channel.send(Frame.GOAWAY, this.#taken);
+    this.announceShutdown();
+    for (const call of this.calls.values()) this.#endStreamIfClosing(call);
     if (this.calls.size > 0) await (this.idle = Promise.withResolvers()).promise;
     await this.channel.finish();
+  }
+
+  #endStreamIfClosing(call: ServerCall): void {
+    const reason = this.shutdownReason;
+    if (reason === undefined || call.sender === undefined) return;
+    if (this.host.endStreamsOnClose) this.interrupt(call, reason);
   }
 
   handshake(bytes: Uint8Array): number {
@@ -240,7 +246,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
   }
 
   #call(id: number, reader: ByteReader): void {
-    if (this.#draining) {
+    if (this.shutdownReason !== undefined) {
       const error = new RpcError("unavailable", "The server is closing", { notStarted: true });
       sendError(this.channel, Frame.ERROR, id, error);
       return;
@@ -456,6 +462,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
       this.forget(call, failure !== undefined);
       call.tellEnd(failure !== undefined, failure?.error);
     });
+    this.#endStreamIfClosing(call);
   }
 }
 

@@ -4,7 +4,7 @@ import { type AsyncContext, bindContext, captureContext } from "../../_internal/
 import type { ByteReader } from "../codecs/byte_reader.ts";
 import { Frame, type FrameChannel } from "./channel.ts";
 import { describeError, type ErrorData, restoreError } from "../calls/errors.ts";
-import { type CodecMessage, readValue, type RpcCodec, writeValue } from "../codec.ts";
+import { type CodecMessage, readValue, type RpcCodec, writeInput } from "../codec.ts";
 import { inCall, type RpcContext } from "../context.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
@@ -138,7 +138,7 @@ export class StreamSender {
     try {
       channel.writer.varint(this.#stream);
       contentAt = channel.writer.length;
-      writeValue(codec, channel.writer, value, this.#message);
+      writeInput(codec, channel.writer, value, this.#message);
       const size = channel.writer.length - start;
       if (size > this.#host.maxMessageBytes) {
         throw new RpcError(

@@ -2,7 +2,6 @@
 import type { LogEntry } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
-import type { MethodStats } from "../calls/latencies.ts";
 import { CODECS, FUNCTIONS, NON_NEGATIVE, TRACER } from "../_options.ts";
 import type { RpcCodec } from "../codec.ts";
 import type { RpcContext } from "../context.ts";
@@ -73,22 +72,22 @@ export interface RpcServerOptions {
    * @default {none}
    */
   tracer?: Tracer;
-}
-
-/**
- * Counts of a running server.
- *
- * @category Server
- */
-export interface RpcServerStats {
-  /** Open connections. */
-  connections: number;
-  /** Calls that run. */
-  active: number;
-  /** Calls that have ended. */
-  calls: number;
-  /** Each method by its name, `Service.method`. */
-  methods: Record<string, MethodStats>;
+  /**
+   * Whether the calls of a connection start with the `AsyncLocalStorage` stores of the code that
+   * passed it to `serve()`, or opened it with `RpcClient.connect(server)`. Set it only if each such
+   * connection has one user. By default, they start with the stores that the server was created with.
+   *
+   * @default {false}
+   */
+  inheritContext?: boolean;
+  /**
+   * Whether `close()` at once ends the streams that methods have returned: their `signal` aborts,
+   * and their clients get `unavailable`. By default they run on like other calls, until the limit
+   * `shutdownTimeoutMs`. To end only some streams, use `shutdownSignal()`.
+   *
+   * @default {false}
+   */
+  endStreamsOnClose?: boolean;
 }
 
 export const SERVER_RULES = {
@@ -106,6 +105,8 @@ export const SERVER_RULES = {
   log: "log",
   clock: "clock",
   tracer: TRACER,
+  inheritContext: "boolean",
+  endStreamsOnClose: "boolean",
 } as const;
 /** A password from an unset variable must not open the server. */
 export const POLICY = { guards: ["password"] };

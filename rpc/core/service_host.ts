@@ -5,7 +5,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { BoundMethod, ServerHost } from "../calls/call_runner.ts";
 import type { DeadlineKeeper } from "../calls/deadlines.ts";
-import { Latencies, type MethodStats } from "../calls/latencies.ts";
+import { Latencies, type MethodStats, type RpcServerStats } from "../calls/latencies.ts";
 import {
   checkRegisterOptions,
   type Offer,
@@ -18,12 +18,7 @@ import { DEFAULT_CODECS } from "../codec.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";
 import { DEFAULT_RPC_SERVER_LIMITS } from "../limits.ts";
 import { RpcError } from "../rpc_error.ts";
-import {
-  POLICY,
-  type RpcServerOptions,
-  type RpcServerStats,
-  SERVER_RULES,
-} from "./server_options.ts";
+import { POLICY, type RpcServerOptions, SERVER_RULES } from "./server_options.ts";
 
 function requirePassword(secrets: Secrets): RpcServerInterceptor {
   return ({ metadata }, next) => {
@@ -55,6 +50,7 @@ export class ServiceHost implements ServerHost {
   readonly intercept: ServerHost["intercept"];
   readonly mapError: ServerHost["mapError"];
   readonly errorFields: ServerHost["errorFields"];
+  readonly endStreamsOnClose: boolean;
   readonly secrets: Secrets;
   readonly #services = new Map<string, Service>();
   readonly #latencies = new Map<string, Latencies>();
@@ -74,6 +70,7 @@ export class ServiceHost implements ServerHost {
     this.deadlines = new Keeper(this.clock);
     this.mapError = options.mapError;
     this.errorFields = options.errorFields ?? [];
+    this.endStreamsOnClose = options.endStreamsOnClose ?? false;
     this.#log = options.log;
 
     this.secrets = new Secrets(options.password);

@@ -97,6 +97,7 @@ export type {
   ClientCertificate,
   ClientCertificateOptions,
   ERROR_CODES,
+  ForwardedHeader,
   Handler,
   HeaderField,
   Http1Limits,

@@ -10,7 +10,7 @@ import { CHANNEL_RULES } from "./_options.ts";
 import { GrpcChannel } from "./channel.ts";
 import { grpcClient, type GrpcClientOptions } from "./client.ts";
 import type { ClientDuplexStream } from "./client_call.ts";
-import { reflectionService, type ReflectionVersion } from "./reflection.ts";
+import { reflectionService, type ReflectionVersion } from "./_reflection_schema.ts";
 import { GrpcError, status } from "./status.ts";
 
 /** The services and types that a server reports by reflection. */

@@ -1,4 +1,5 @@
 import { captureContext, importOutsideContext } from "../../_internal/async_context.ts";
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -332,6 +333,7 @@ export class GrpcServer implements AsyncDisposable {
     others.clock = this.#host.clock = own.clock ?? this.#host.clock;
     if (own.tracer !== undefined) others.tracer = this.#host.tracer = own.tracer;
     this.#host.log = others.log ?? undefined;
+    warnOfLiteralSecrets("the gRPC server", { password: own.password });
     const secrets = new Secrets(own.password);
     const guards = secrets.isRequired ? [requirePassword(secrets)] : [];
     this.#host.interceptors = [...guards, ...this.#interceptors];

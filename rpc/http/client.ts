@@ -8,11 +8,18 @@ import { FIELD, isStream } from "../connection/call_frame.ts";
 import { Caller, type CallOptions, type MethodName } from "../calls/caller.ts";
 import { copyArguments } from "../codecs/copy_arguments.ts";
 import { restoreError } from "../calls/errors.ts";
+import { markUnsent } from "../calls/mark_unsent.ts";
 import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
 import { outerCall } from "../balancing/outer_call.ts";
 import { HANDLE } from "../connection/stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
-import { DEFAULT_CODECS, messagePackCodec, type RpcCodec, withVersions } from "../codec.ts";
+import {
+  DEFAULT_CODECS,
+  messagePackCodec,
+  type RpcCodec,
+  withVersions,
+  writeInput,
+} from "../codec.ts";
 import type { RpcClientInterceptor } from "../interceptors.ts";
 import { encodeMessagePack } from "../message_pack.ts";
 import type { Remote } from "../remote.ts";
@@ -66,12 +73,12 @@ export interface HttpRpcClientOptions {
 }
 
 const RULES = {
-  headers: either("object", "array", "function"),
-  credentials: oneOf("omit", "same-origin", "include"),
+  headers: /* @__PURE__ */ either("object", "array", "function"),
+  credentials: /* @__PURE__ */ oneOf("omit", "same-origin", "include"),
   timeoutMs: "number",
   metadata: "object",
   interceptors: FUNCTIONS,
-  retries: integer(0),
+  retries: /* @__PURE__ */ integer(0),
   codecs: CODECS,
   maxMessageBytes: POSITIVE,
   fetch: "function",
@@ -271,7 +278,8 @@ export class HttpRpcClient implements AsyncDisposable {
 
     for (let attempt = 0;;) {
       const codec = this.#codecs[0]!;
-      const { kind, status, body } = await this.#post(call, await bodyOf(call, codec));
+      const written = await bodyOf(call, codec).catch((error) => Promise.reject(markUnsent(error)));
+      const { kind, status, body } = await this.#post(call, written);
       if (kind === Reply.VALUE) return decode(codec, body, call.name.response);
       if (kind === Reply.UNDEFINED) return undefined;
 
@@ -370,7 +378,7 @@ function refuseConnected({ name, args }: Outgoing): void {
 /** Writes the body of a request. */
 async function bodyOf(call: Outgoing, codec: RpcCodec): Promise<BodyInit> {
   const { args, entries, blobs } = takeFiles(call.args);
-  const encoded = encode(codec, args.map((arg) => arg ?? null), call.name.request);
+  const encoded = encode(codec, args.map((arg) => arg ?? null), call.name.request, writeInput);
   const remainingMs = Math.max(0, Math.ceil(call.deadlineMs - systemClock.monotonic()));
   const head = encodeMessagePack(
     {

@@ -63,8 +63,9 @@ export function encode(
   codec: RpcCodec,
   value: unknown,
   message: CodecMessage,
+  write: typeof writeValue = writeValue,
 ): Uint8Array<ArrayBuffer> {
-  return encodeWith((writer) => writeValue(codec, writer, value, message), value);
+  return encodeWith((writer) => write(codec, writer, value, message), value);
 }
 
 /** Decodes a value with any codec, as a connection does. */

@@ -13,10 +13,12 @@
  */
 export { CallVariable } from "../call_variable.ts";
 export { cborCodec, jsonCodec, messagePackCodec, strictCodec } from "../codec.ts";
+export { classCodec } from "../class_codec.ts";
 export { CodecError } from "../codec_error.ts";
 export { callContext, type RpcContext } from "../context.ts";
-export type { RpcServerOptions } from "../core/server_options.ts";
+export type { RpcLogEntry, RpcServerOptions } from "../core/server_options.ts";
 export { logCalls, type RpcClientInterceptor, type RpcServerInterceptor } from "../interceptors.ts";
+export { NotHereError } from "../not_here_error.ts";
 export type { Remote } from "../remote.ts";
 export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "../rpc_error.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./client.ts";
@@ -31,10 +33,9 @@ export type { Attributes, Span, SpanKind } from "../../_internal/trace/span.ts";
 export type { SpanIds, TraceContext } from "../../_internal/trace/trace_context.ts";
 export type { SpanOptions, Tracer } from "../../_internal/trace/tracer.ts";
 export type { CallOptions } from "../calls/caller.ts";
-export type { MethodStats } from "../calls/latencies.ts";
+export type { MethodStats, RpcServerStats } from "../calls/latencies.ts";
 export type { ArgumentsSchema, RegisterOptions } from "../calls/methods.ts";
 export type { CodecMessage, RpcCodec, StandaloneCodec } from "../codec.ts";
-export type { RpcLogEntry, RpcServerStats } from "../core/server_options.ts";
 export type { RpcCallEntry, RpcClientRequest } from "../interceptors.ts";
 export type { RpcServerLimits } from "../limits.ts";
 export type { RemoteArgument, RemoteObject, RemoteResult } from "../remote.ts";

@@ -165,7 +165,7 @@ class ServedRequest extends CallRunner {
   }
 
   protected sendFailure(call: ServerCall, error: ErrorData): void {
-    this.#respond(failure(error, call.started));
+    this.#respond(failure(error, call.started && error.notStarted !== true));
   }
 
   #respond(response: Response): void {
@@ -222,6 +222,7 @@ export class ServedRequests {
   /** Takes no more calls; resolves when those that run have ended. */
   async drain(): Promise<void> {
     this.#isDraining = true;
+    for (const request of this.#open) request.announceShutdown();
     await Promise.all([...this.#open].map((request) => request.response));
   }
 

@@ -1,4 +1,5 @@
 /** Turns the values that people write for a message into its fields: a `Date`, JSON for a `Struct`, other spellings of names. */
+import { isRawJson } from "../../_internal/records.ts";
 import { isOpaque } from "../internal.ts";
 import { jsonNameOf } from "./_names.ts";
 import { ProtobufError } from "./error.ts";
@@ -46,6 +47,7 @@ function valueOf(json: unknown, depth: number): object {
   if (typeof json === "number") return { numberValue: json };
   if (typeof json === "string") return { stringValue: json };
   if (typeof json === "boolean") return { boolValue: json };
+  if (isRawJson(json)) return valueOf(JSON.parse(json.rawJSON), depth);
   if (Array.isArray(json)) return { listValue: listOf(json, depth + 1) };
   if (isRecord(json)) return { structValue: structOf(json, depth + 1) };
   throw new ProtobufError("invalid_value", `${what}: JSON has no ${json.constructor?.name}`);

@@ -1,3 +1,4 @@
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { type Diagnostic, SourceText, type Span, TokenStream } from "../../parser/mod.ts";
 import { formatDouble, formatFloat } from "./_numbers.ts";
 import { escapeBytes } from "./_escape.ts";
@@ -57,12 +58,20 @@ const MAP_KEYS = new Set([
   "bool",
   "string",
 ]);
+/** A line with `//` that ends in CR alone. The look-behind runs only at such a CR. */
+const SWALLOWING_COMMENT = /\r(?![\r\n]|$)(?<=\/\/[^\r\n]*\r+)/;
 const GROUP = 10;
 const MESSAGE = 11;
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /** Parses the text of a `.proto` file. Mistakes are in `diagnostics`; nothing is thrown. */
 export function parseProtoSource(text: string, name: string): ParsedFile {
+  if (SWALLOWING_COMMENT.test(text)) {
+    warnOnce("GROUNDWORK_PROTO_LINE_ENDS")(
+      `${name} has lines that end in CR alone. As in protoc, a // comment goes on to the next LF, ` +
+        "so the lines after it are ignored.",
+    );
+  }
   return new ProtoParser(text, name).parse();
 }
 

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import {
   customOptions,
@@ -283,4 +284,13 @@ Deno.test("an `optional` extension of proto3 is marked as `protoc` marks it, wit
   const [marked, bare] = Holder.proto.extension;
   assertEquals([marked.proto3Optional, bare.proto3Optional], [true, undefined]);
   assertEquals([marked.oneofIndex, Holder.proto.oneofDecl], [undefined, []]);
+});
+
+Deno.test("`parseProto()` warns if a comment takes in the lines after a lone CR", async () => {
+  const lines = ['syntax = "proto3";', "message A {}", "// next", "message B {}", ""];
+  for (const [end, count] of [["\r", 1], ["\r\n", 0], ["\r\r\n", 0], ["\n", 0]] as const) {
+    using warnings = collectWarnings();
+    const types = await parseProto(lines.join(end));
+    assertEquals([warnings.messages.length, "B" in types], [count, count === 0]);
+  }
 });

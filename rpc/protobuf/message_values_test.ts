@@ -18,6 +18,15 @@ for (const [encoder, more] of [["generated", ""], ["general", "extensions 100;"]
       { keepCase },
     )).Event;
 
+  Deno.test(`The ${encoder} encoder writes raw JSON in a Struct as its value (Deno)`, async () => {
+    const Event = await load();
+    const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
+    assertEquals(
+      Event.encode({ extra: { a: rawJSON("1.5") } }),
+      Event.encode({ extra: { a: 1.5 } }),
+    );
+  });
+
   Deno.test(`The ${encoder} encoder takes a Date, JSON and both spellings of a field`, async () => {
     const at = "1969-12-31T23:59:59.250Z";
     const extra = { a: 1, fields: { list: [null, "x", { yes: true }] } };

@@ -2,10 +2,11 @@
 /**
  * Sends several users' requests over shared connections, and then each user's to a server of their
  * own. The results must be equal, and every callback must see its own user in an
- * `AsyncLocalStorage`. The library is passed in, so that this also runs on a build or a release.
+ * `AsyncLocalStorage`. Then the server is shut down at a drawn moment: it must answer what it has
+ * begun, and wait for every callback. The library is passed in, so that this also runs on a build or a release.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout } from "node:timers/promises";
 import { Random } from "../../_internal/random.ts";
 import { grpcFamily, rpcFamily } from "./_test_users_calls.ts";
 import { httpFamily } from "./_test_users_http.ts";
@@ -28,8 +29,15 @@ class Visit {
   #departure = gate();
   #controller = new AbortController();
   #report;
+  #shutdown;
+  /** The callbacks of this visit that have begun and not ended. */
+  unfinished = 0;
+  hasBegun = false;
+  /** Whether its client waits for the result. */
+  isPending = false;
 
-  constructor(step, report) {
+  constructor(step, report, shutdown) {
+    this.#shutdown = shutdown;
     Object.assign(this, step);
     this.isGuest = step.user === GUEST;
     this.signal = this.#controller.signal;
@@ -38,6 +46,7 @@ class Visit {
 
   /** Checks that the running code has this visit's user, or one of the others allowed. */
   see(place, allowed = [this.user]) {
+    this.#shutdown?.tick();
     const seen = storage.getStore() ?? GUEST;
     this.#report(place, allowed.includes(seen) ? undefined : `${this.user} ran as ${seen}`);
     return seen;
@@ -46,6 +55,13 @@ class Visit {
   /** For code that may also run outside of the login. */
   seeNoOther(place) {
     this.see(place, [this.user, GUEST]);
+  }
+
+  /** Counts a callback as running, until the result is disposed of. */
+  running() {
+    this.hasBegun = true;
+    this.unfinished++;
+    return { [Symbol.dispose]: () => void this.unfinished-- };
   }
 
   logIn(next) {
@@ -62,12 +78,16 @@ class Visit {
     for (let turn = 0; turn < this.turns; turn++) await setImmediate();
     this.#arrival.open();
     if (this.fate === "aborted") await this.#departure.opened;
+    // Long enough for a shutdown that does not wait to be over first.
+    if (this.#shutdown?.finished) await setTimeout(this.turns * 3);
     if (this.fate === "fails") throw new Error(`No luck for ${this.user}`);
   }
 
   async send(rig) {
     const result = rig.send(this).catch((error) => {
-      if (this.fate === "ok") this.#report("the client", String(error));
+      if (this.fate === "ok" && !this.#shutdown?.finished) {
+        this.#report("the client", String(error));
+      }
       return rig.hidesErrors ? "failed" : error.message;
     });
     if (this.fate !== "aborted") return await result;
@@ -78,6 +98,26 @@ class Visit {
     this.#departure.open();
     await result;
     return "aborted";
+  }
+}
+
+/** A shutdown that begins when the callbacks have taken a number of steps. */
+class Shutdown {
+  #stepsLeft;
+  /** Starts it, and returns its promise. */
+  start;
+  /** Set once it has begun. */
+  finished;
+
+  constructor(steps) {
+    this.#stepsLeft = steps;
+  }
+
+  tick() {
+    // As a signal does, it comes from outside of any user's request.
+    if (this.#stepsLeft-- === 0) {
+      this.finished = storage.exit(() => setImmediate().then(this.start));
+    }
   }
 }
 
@@ -99,22 +139,46 @@ function drawCase(seed, protocols) {
     lane: random.below(3),
   }));
   const layers = random.shuffled(family.layers).slice(0, random.below(14));
-  return { family, protocol, steps, layers, loginAt: random.below(layers.length + 1) };
+  const loginAt = random.below(layers.length + 1);
+  return { family, protocol, steps, layers, loginAt, shutdownAt: random.below(2 * steps.length) };
 }
 
-/** Runs the lanes at once, and the steps of each in turn. Returns the results by step. */
-async function play(drawn, steps, report) {
-  const visits = new Map(steps.map((step) => [step.id, new Visit(step, report)]));
+/**
+ * Runs the lanes at once, and the steps of each in turn. Returns the results by step. With a shutdown,
+ * those are the results that it must not change.
+ */
+async function play(drawn, steps, report, shutdown) {
+  const visits = new Map(steps.map((step) => [step.id, new Visit(step, report, shutdown)]));
   const asUser = (user, work) => storage.run(user, work);
   const rig = await drawn.family.start(drawn, (id) => visits.get(Number(id)), asUser);
   const results = new Map();
+  if (shutdown !== undefined) {
+    shutdown.start = async () => {
+      const isOnItsWay = (visit) => visit.isPending && !visit.hasBegun;
+      while (rig.mustNotDialLate && [...visits.values()].some(isOnItsWay)) await setTimeout(1);
+      await rig.shutDown();
+      const ways = [...visits.values()].filter(({ unfinished }) => unfinished > 0).map(({ way }) =>
+        way
+      );
+      report("a shutdown", ways.length > 0 && `it did not wait for ${ways}`);
+    };
+  }
 
   try {
     await Promise.all([...new Set(steps.map(({ lane }) => lane))].map(async (lane) => {
       for (const visit of visits.values()) {
-        if (visit.lane === lane) results.set(visit.id, JSON.stringify(await visit.send(rig)));
+        // The port is free by now, so it may be another program's.
+        if (visit.lane !== lane || shutdown?.finished) continue;
+
+        visit.isPending = true;
+        const result = JSON.stringify(await visit.send(rig));
+        visit.isPending = false;
+
+        const isExcused = shutdown?.finished && (!visit.hasBegun || rig.mayBeCut(visit));
+        if (!isExcused) results.set(visit.id, result);
       }
     }));
+    await shutdown?.finished;
   } finally {
     await rig.close();
   }
@@ -146,6 +210,14 @@ export async function checkUsers(library, firstSeed, count) {
     for (const name of [drawn.protocol, ...drawn.layers]) report(name);
 
     const together = await play(drawn, drawn.steps, report);
+    const interrupted = drawn.family.canShutDown?.(drawn.protocol)
+      ? await play(drawn, drawn.steps, report, new Shutdown(drawn.shutdownAt))
+      : [];
+    for (const [id, result] of interrupted) {
+      if (result === together.get(id)) continue;
+      report("a shutdown", `${drawn.steps[id].way} gave ${result}, not ${together.get(id)}`);
+    }
+
     for (const user of USERS) {
       const steps = drawn.steps.filter((step) => step.user === user && step.fate !== "aborted");
       const alone = await play(drawn, steps.map((step) => ({ ...step, lane: 0 })), report);

@@ -45,6 +45,8 @@ export const MIDDLEWARE = {
 };
 
 async function* names(visit, wrap = (name) => name) {
+  // Nobody can wait for the `pull()` of a stream that was cancelled.
+  using _running = visit.way.endsWith("(stream)") ? undefined : visit.running();
   try {
     yield wrap(visit.see("a generator"));
     await visit.work();
@@ -101,7 +103,9 @@ export const RESPONSES = {
   },
   "c.res": (c, _visit, { shared }) => void (c.res = shared.assigned ??= new Response(null)),
   "c.waitUntil()": (c, visit) => {
-    c.waitUntil(visit.work().then(() => visit.see("background work")));
+    const running = visit.running();
+    const work = visit.work().then(() => visit.see("background work"));
+    c.waitUntil(work.finally(() => running[Symbol.dispose]()));
     return c.body(null, 202);
   },
   "Response(text)": (_c, { user }) => new Response(user),
@@ -140,6 +144,7 @@ export function createApp({ web, folder }, { layers, loginAt }, findVisit) {
     const visit = visitOf(c);
     visit.see("WebSocket");
     socket.onMessage(async () => {
+      using _running = visit.running();
       await visit.work();
       socket.send(visit.see("a socket's listener"));
     });
@@ -147,6 +152,7 @@ export function createApp({ web, folder }, { layers, loginAt }, findVisit) {
 
   app.all("/page", async (c) => {
     const visit = visitOf(c);
+    using _running = visit.running();
     c.signal.addEventListener("abort", () => visit.seeNoOther("a request's abort"));
     if (c.method === "POST") c.header("x-body", await c.req.text());
     c.header("x-variables", JSON.stringify([c.get("username"), c.get("jwt"), c.get("language")]));

@@ -16,6 +16,8 @@ const VARYING = ["date", "x-request-id", "server-timing", "ratelimit", "traceres
 /** For a stream, these depend on how much of it was there at once. */
 const FRAMING = ["content-length", "content-encoding", "transfer-encoding", "etag"];
 
+const PATIENT = { port: 0, log() {}, shutdownTimeoutMs: 120_000, handlerGraceMs: 120_000 };
+
 function pooled({ web }, url, closeServer, options) {
   const client = new web.HttpClient(options);
   return {
@@ -25,8 +27,9 @@ function pooled({ web }, url, closeServer, options) {
 }
 
 function served(library, handler, serverOptions, clientOptions) {
-  const server = library.web.serve({ port: 0, log() {}, ...serverOptions }, handler);
-  return pooled(library, server.url, () => server.close(), clientOptions);
+  const server = library.web.serve({ ...PATIENT, ...serverOptions }, handler);
+  const client = pooled(library, server.url, () => server.close(), clientOptions);
+  return { ...client, shutDown: () => server.close() };
 }
 
 const PROTOCOLS = {
@@ -36,11 +39,12 @@ const PROTOCOLS = {
     served(library, handler, { http2: library.http2.http2() }, { http2: true }),
 
   "HTTP/3": async ({ web, http3, certificates: { ca, ...tls } }, handler) => {
-    const server = web.serve({ port: 0, log() {}, tls, http3: http3.http3() }, handler);
+    const server = web.serve({ ...PATIENT, tls, http3: http3.http3() }, handler);
     const client = await http3.Http3Client.connect(server.url, { tls: { caCerts: [ca] } });
     return {
       request: (path, init) => client.fetch(path, init),
       close: () => client.close().then(() => server.close()),
+      shutDown: () => server.close(),
     };
   },
 
@@ -103,16 +107,25 @@ async function send(library, client, visit) {
     return "failed";
   }
 
-  const headers = [...response.headers].filter(([name]) => !isStream || !FRAMING.includes(name));
+  // A shutdown adds `Connection: close`.
+  const headers = [...response.headers]
+    .filter(([name]) => name !== "connection" && (!isStream || !FRAMING.includes(name)));
   return [response.status, body, ...headers.map(comparable)];
 }
 
 export function httpFamily(library) {
   const ways = Object.keys({ ...RESPONSES, ...STREAMS });
   return {
+    canShutDown: (protocol) => protocol !== "HTTP in process",
     protocols: Object.keys(PROTOCOLS).filter((name) => name !== "HTTP/3" || library.http3),
     layers: Object.keys(MIDDLEWARE),
-    callbacks: ["a generator's end", "a socket's listener", "a request's abort", "background work"],
+    callbacks: [
+      "a generator's end",
+      "a socket's listener",
+      "a request's abort",
+      "background work",
+      "a shutdown",
+    ],
     // Repeated, since few protocols have it.
     waysOf: (protocol) =>
       /^HTTP\/[12]$/.test(protocol) ? [...ways, ...Array(5).fill("WebSocket")] : ways,
@@ -122,6 +135,10 @@ export function httpFamily(library) {
       return {
         send: (visit) => send(library, client, visit),
         close: client.close,
+        shutDown: client.shutDown,
+        // A request that GOAWAY rejects dials again, and Deno panics if QUIC stops listening just then.
+        mustNotDialLate: drawn.protocol === "HTTP/3",
+        mayBeCut: (visit) => visit.way === "WebSocket" || visit.way.startsWith("c.sse"),
         hidesErrors: true,
       };
     },

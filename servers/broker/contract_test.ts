@@ -165,9 +165,18 @@ storeContract({
       },
       async get(key) {
         // A repair gives another name to a queue whose declaration is lost.
-        const [{ name = "q" } = {}] = await amqp.queues();
+        const [{ name = "q", ready = 0 } = {}] = await amqp.queues();
         const messages = await amqp.peek(name, 100).catch(() => []);
-        return messages.find(({ properties }) => properties.messageId === key)?.text();
+        const found = messages.find(({ properties }) => properties.messageId === key);
+        if (found || messages.length === 0 || messages.length === ready) return found?.text();
+
+        // Only a consumer gets to the end of a long queue.
+        let left = ready;
+        for await (const message of amqp.consume(name)) {
+          if (message.properties.messageId === key) return message.text();
+          message.ack();
+          if (--left === 0) break;
+        }
       },
       isHealthy: () => isRunning(broker),
       async readEverything() {
@@ -182,7 +191,10 @@ storeContract({
       [Symbol.asyncDispose]: () => broker.close(),
     };
   },
-  notApplicable: { "refused write": "on a full disk, publishers wait" },
+  notApplicable: {
+    "refused write": "on a full disk, publishers wait",
+    "full disk": "on a full disk, publishers wait",
+  },
 });
 
 storeContract({
@@ -218,6 +230,15 @@ storeContract({
         }
       },
       isHealthy: () => isRunning(broker),
+      position: () => broker.kafka.offsetOf(place, "latest"),
+      async *feed(since) {
+        for (let offset = Number(since);;) {
+          const { records, nextOffset } = await read(offset);
+          if (nextOffset === offset) return;
+          yield* records.map((record) => text(record.key!));
+          offset = nextOffset;
+        }
+      },
       async readEverything() {
         await Promise.all(Array.from({ length: 16 }, () => read(0)));
         for (let [offset, next] = [-1, 0]; next > offset;) {
@@ -236,9 +257,10 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "LogStore",
-  async open(path, log) {
+  async open(path, log, purpose) {
+    const segmentBytes = purpose === "fill" ? 2 ** 24 : 2_000;
     await using opening = new AsyncDisposableStack();
-    const store = opening.use(LogStore.open(path, { log, segmentBytes: 2_000, sync: "interval" }));
+    const store = opening.use(LogStore.open(path, { log, segmentBytes, sync: "interval" }));
     const own = store.log("own");
     opening.move();
     return {
@@ -253,6 +275,10 @@ storeContract({
         return Promise.resolve(undefined);
       },
       isHealthy: () => store.failure === undefined,
+      position: () => own.durableOffset,
+      *feed(since) {
+        for (const record of own.records(Number(since))) yield text(record.key!);
+      },
       [Symbol.asyncDispose]: () => store.close(),
     };
   },

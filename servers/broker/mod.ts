@@ -36,7 +36,7 @@ export type {
   TlsFiles,
 } from "../../_internal/net/server_tls.ts";
 export type { Clock, Timer } from "../../_internal/time.ts";
-export type { Codec } from "../../kv/mod.ts";
+export type { Codec } from "../../kv/codec.ts";
 export type {
   GroupInfo,
   KafkaClient,

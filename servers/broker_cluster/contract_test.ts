@@ -48,6 +48,7 @@ storeContract({
   notApplicable: {
     "nothing gone for good": "it has no repair: a damaged member is replaced",
     "refused write": "it refuses all records on a disk with less than 128 MiB free",
+    "full disk": "it refuses all records on a disk with less than 128 MiB free",
     "bounded reads": "the broker serves the reads",
   },
 });

@@ -10,6 +10,7 @@ import { type FileHandle, open, rm } from "node:fs/promises";
 import { dirname } from "@std/path";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { PRIVATE_FILE_MODE } from "../../_internal/disk/private_files.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { replaceFile, syncFolder } from "../../_internal/platform.ts";
 import { bytes, decode, encode, list, record, uint } from "./_codec.ts";
 import { ShardedError } from "./store/sharded_error.ts";
@@ -34,7 +35,7 @@ export async function createFile(
   path: string,
   fill: (partial: string) => Promise<void>,
 ): Promise<void> {
-  if (await Deno.lstat(path).catch(() => undefined)) {
+  if (await Deno.lstat(path).catch(throwIfDenial)) {
     throw new ShardedError("invalid_argument", `Cannot write ${path}: it exists already`);
   }
   const partial = `${path}.${crypto.randomUUID().slice(0, 8)}.partial`;

@@ -40,6 +40,7 @@ storeContract({
     return {
       put: (key, value) => client.put(key, value),
       get: (key) => client.get(key),
+      position: () => client.lastVersionstamp,
       isHealthy: () =>
         fetch(`${node.url}/health`).then((one) => one.text(), String).then((text) =>
           text === "ok\n"

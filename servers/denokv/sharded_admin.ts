@@ -67,8 +67,9 @@ export class ShardedAdmin {
   }
 
   /**
-   * Adds a placement rule, or replaces the one with the same prefix. Throws `invalid_argument` if
-   * replicas would have to stay on stores that it forbids, or if no store could lead.
+   * Adds a placement rule, or replaces the one with the same prefix. A rule that the present stores
+   * cannot meet waits for more of them, and its keys can stay on stores that it forbids until then.
+   * The scheduler logs a warning, and {@linkcode ShardedAdmin.status} lists each range's `violations`.
    */
   setRule(rule: PlacementRule): Promise<void> {
     return this.#cluster.setRule(rule);

@@ -2,6 +2,7 @@
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { checkOptions } from "../../_internal/options.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { Utf8Stream } from "../../_internal/text_file.ts";
 import {
   type CommandContext,
@@ -105,7 +106,7 @@ async function indexFiles(read: Given<typeof OPTIONS>, context: CommandContext):
   const { text: { index: folder = DEFAULT_FOLDER, id, analyzer, schema }, words: paths } = read;
   if (paths.length === 0) throw new UsageError("A file is missing; - is standard input.");
   for (const path of paths) {
-    const info = path === "-" || await Deno.stat(path).catch(() => undefined);
+    const info = path === "-" || await Deno.stat(path).catch(throwIfDenial);
     if (info === undefined) throw new Error(`Cannot read ${path}: there is no such file`);
     if (info !== true && info.isDirectory) {
       throw new Error(`Cannot read ${path}: it is a folder; name its files`);

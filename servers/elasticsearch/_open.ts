@@ -16,7 +16,8 @@ import {
 } from "./_mapping.ts";
 import { Rows } from "./_rows.ts";
 import { Writer } from "./_writer.ts";
-import { type AnalysisSettings, loadAnalysis } from "./analysis/analyzer.ts";
+import type { AnalysisSettings } from "./analysis/settings.ts";
+import { loadAnalysis } from "./analysis/analyzer.ts";
 import { namesSerbian, withoutSerbian } from "./analysis/withdrawn.ts";
 import { SearchError } from "./errors.ts";
 import type { SearchIndexOptions, SearchLimits } from "./options.ts";

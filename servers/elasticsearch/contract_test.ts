@@ -21,8 +21,12 @@ storeContract({
   name: "SearchIndex",
   async open(folder, log) {
     const index = await SearchIndex.open(folder, { dynamic: false, log });
+    let lastSequence = -1;
     return {
-      put: (key, value) => index.put(key, { value }),
+      async put(key, value) {
+        lastSequence = (await index.put(key, { value })).sequence;
+      },
+      position: () => lastSequence + 1,
       get: async (key) => (await index.get(key))?.document.value as string | undefined,
       isHealthy: () => index.stats().problem === undefined,
       readEverything: () => readEverything(index),

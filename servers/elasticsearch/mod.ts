@@ -15,13 +15,12 @@
 export {
   type Analysis,
   type AnalysisChain,
-  type AnalysisDefinition,
-  type AnalysisSettings,
   type AnalyzedToken,
   type Analyzer,
   loadAnalysis,
   type TokenSink,
 } from "./analysis/analyzer.ts";
+export type { AnalysisDefinition, AnalysisSettings } from "./analysis/settings.ts";
 export { SearchError, type SearchErrorCode } from "./errors.ts";
 export type {
   Bucket,

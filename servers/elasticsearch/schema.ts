@@ -1,6 +1,6 @@
 /** The description of an index's fields. */
-import type { JsonNumber } from "../../parser/json/mod.ts";
-import type { AnalysisSettings } from "./analysis/analyzer.ts";
+import type { JsonNumber } from "../../parser/json/value.ts";
+import type { AnalysisSettings } from "./analysis/settings.ts";
 
 /** A document: any JSON object. Each field may hold one value or an array of them. */
 export type SearchDocument = Record<string, unknown>;

@@ -5,7 +5,7 @@
 import { defined } from "../../_internal/defined.ts";
 import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
-import type { Endpoint, Resolver } from "../../rpc/mod.ts";
+import type { Endpoint, Resolver } from "../../rpc/endpoint.ts";
 import type { EtcdClient, KeyValue } from "./client.ts";
 import { RaftError } from "../../raft/internal.ts";
 import type { Lease } from "./lease.ts";

@@ -140,6 +140,11 @@ export class DurableState implements DurableStateMachine<Applied> {
     return queuedBytes > MAX_QUEUED_BYTES && !diskError && !failure;
   }
 
+  /** The error of a read or a write after which the database cannot be relied on. */
+  get failure(): Error | undefined {
+    return this.#database?.failure;
+  }
+
   async open(
     { snapshot, isNew }: { snapshot: Snapshot | undefined; isNew: boolean },
   ): Promise<void> {

@@ -8,6 +8,7 @@ import {
   GrpcError,
   status,
 } from "../../rpc/grpc/mod.ts";
+import { isFromEtcd, recoveryOf } from "./_errors.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
 import { RaftError } from "../../raft/internal.ts";
 
@@ -26,9 +27,10 @@ const KEEPALIVE = { keepaliveMs: 10_000, keepaliveTimeoutMs: 5000 };
 const LIMITS = { receiveMessageBytes: 2 ** 31 - 1 };
 /** The servers' messages for an expired token. */
 export const STALE_TOKEN = /invalid auth token|revision (?:of auth store|in header) is old/;
-/** The servers' messages for a request that certainly had no effect. */
-const NO_LEADER = "etcdserver: no leader";
-const NO_SPACE = "etcdserver: mvcc: database space exceeded";
+/** The new tokens that one call may ask for. Each change of a user or role outdates the last. */
+const MAX_RENEWALS = 5;
+/** A read that any member answers by itself, and that changes nothing. */
+const PROBE = { key: Uint8Array.of(0), serializable: true, countOnly: true };
 const LEADERLESS_METHODS = new Set(["status", "memberList"]);
 
 // deno-lint-ignore no-explicit-any -- messages get their types at run time
@@ -51,9 +53,10 @@ export function isLost(error: unknown): boolean {
 }
 
 /** Whether a call ended without the server's verdict, as when a proxy resets its stream. */
-function wasCutShort({ code, details }: GrpcError): boolean {
+function wasCutShort(error: GrpcError): boolean {
+  const { code, details } = error;
   if (code === status.UNKNOWN) return /^context (?:canceled|deadline exceeded)$/.test(details);
-  return code === status.INTERNAL && !details.startsWith("etcdserver: ");
+  return code === status.INTERNAL && !isFromEtcd(error);
 }
 
 const CONNECT_TIMEOUT_MS = 2000;
@@ -125,6 +128,26 @@ export class Endpoints {
     await this.authenticate(bounds);
   }
 
+  /**
+   * Waits for a server that speaks etcd's API. Some versions keep `Status` for root, and a proxy may
+   * not pass it, so a refusal fails only if a read finds no etcd either.
+   */
+  async greet(bounds: CallBounds): Promise<void> {
+    try {
+      await this.call("Maintenance", "status", {}, bounds, true);
+    } catch (error) {
+      if (!(error instanceof GrpcError) || this.#lacksLogin(error)) throw error;
+      if (isFromEtcd(error)) return;
+      await this.call("KV", "range", PROBE, bounds, true).catch((failure) => {
+        if (!isFromEtcd(failure)) throw error;
+      });
+    }
+  }
+
+  #lacksLogin(error: GrpcError): boolean {
+    return this.#user === undefined && recoveryOf(error) === "sign_in";
+  }
+
   /** Aborted when the client is closed. */
   get closed(): AbortSignal {
     return this.#closing.signal;
@@ -154,7 +177,10 @@ export class Endpoints {
       { timeoutMs },
       true,
     )
-      .then(({ token }) => void (this.#token = token))
+      .then(({ token }) => void (this.#token = token), (error) => {
+        if (recoveryOf(error) !== "no_token") throw error;
+        this.#token = undefined;
+      })
       .finally(() => this.#authenticating = undefined));
   }
 
@@ -236,8 +262,10 @@ export class Endpoints {
     // A frozen server must leave time for the next. A caller that waits for a lock would lose its place.
     const maySplit = isRead && this.#targets.length > 1 && service !== "Lock" &&
       service !== "Election";
-    let full: Set<string> | undefined;
-    for (let mayRenew = method !== "authenticate";;) {
+    let refusing: Set<string> | undefined;
+    const maySignIn = method !== "authenticate";
+    let invalidTokens = 0;
+    for (let renewals = 0;;) {
       const server = await this.#connect(end, signal);
       if (!isRead && !isProven(server) && !await prove(server, end, signal)) {
         signal?.throwIfAborted();
@@ -257,24 +285,22 @@ export class Endpoints {
       } catch (cause) {
         signal?.throwIfAborted();
         if (!(cause instanceof GrpcError)) throw cause;
-        if (mayRenew && STALE_TOKEN.test(cause.details)) {
-          mayRenew = false;
+        const recovery = recoveryOf(cause);
+        const isStale = STALE_TOKEN.test(cause.details) ||
+          (recovery === "sign_in" && this.#user !== undefined);
+        if (recovery === "sign_in_once") invalidTokens++;
+        if (isStale && maySignIn && invalidTokens < 2 && renewals++ < MAX_RENEWALS) {
           await this.authenticate(bounds);
           continue;
         }
-        // It may be this member's disk or heap alone. Each server is asked once.
-        if (cause.details === NO_SPACE && !full?.has(server.target)) {
-          full = (full ?? new Set()).add(server.target);
+        if (recovery === "other_member" && !refusing?.has(server.target)) {
+          refusing = (refusing ?? new Set()).add(server.target);
           this.#leave(server.target);
-          if (full.size < this.#targets.length && systemClock.monotonic() < end) continue;
+          if (refusing.size < this.#targets.length && systemClock.monotonic() < end) continue;
         }
         if (!isLost(cause) && (isRead || !wasCutShort(cause))) throw cause;
         this.#leave(server.target);
-        const code = cause.details === NO_LEADER
-          ? "no_leader"
-          : isRead
-          ? "timeout"
-          : "outcome_unknown";
+        const code = recovery === "repeat" ? "no_leader" : isRead ? "timeout" : "outcome_unknown";
         if (code === "outcome_unknown" || systemClock.monotonic() + 2 * PAUSE_MS >= end) {
           throw new RaftError(code, cause.details, { cause });
         }

@@ -236,6 +236,12 @@ export class MvccStore {
     return version.value ?? (version.valueBytes === 0 ? NO_BYTES : this.#storage!.read(version));
   }
 
+  /** Reads the value of the oldest version that has one, as a probe. Throws as `read()` does. */
+  readAny(): void {
+    const oldest = this.#versions.find(({ isDropped, valueBytes }) => !isDropped && valueBytes > 0);
+    if (oldest !== undefined) this.read(oldest);
+  }
+
   /** A version as clients see it. Throws a `RaftError` where the database cannot be read. */
   read(version: Version, isKeyOnly = false): KeyValue {
     return {

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { isSameSecret } from "../../_internal/net/secret.ts";
 import { clientCertificateOf, type ConnectionInfo } from "../../web/http2/mod.ts";
-import type { RpcTransport } from "../../raft/internal.ts";
+import type { RpcTransport } from "../../raft/mod.ts";
 import { isIssuedFor } from "./_certificate_names.ts";
 import { commonNameOf } from "./_dispatcher.ts";
 import { authorizationOf, GONE, MEMBERS_PATH, type PeerCredentials } from "./_peer_client.ts";

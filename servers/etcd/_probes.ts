@@ -13,8 +13,16 @@ function checkAlarms(backend: Backend, excluded: readonly string[]): void {
   throw new Error("an alarm is active: see `etcdctl alarm list`");
 }
 
-function checkRunning({ closing }: Backend): void {
+/** Reads a key from this member's own store, which needs no quorum. */
+function checkLocalRead({ closing, durable, state }: Backend): void {
   closing.signal.throwIfAborted();
+  try {
+    if (durable?.failure !== undefined) throw durable.failure;
+    state.store.readAny();
+  } catch (cause) {
+    // Probes need no login, and the cause names files.
+    throw new Error("the store cannot be read", { cause });
+  }
 }
 
 async function checkQuorum({ node }: Backend): Promise<void> {
@@ -23,13 +31,18 @@ async function checkQuorum({ node }: Backend): Promise<void> {
   });
 }
 
+async function checkLinearizableRead(backend: Backend): Promise<void> {
+  await checkQuorum(backend);
+  checkLocalRead(backend);
+}
+
 /** The checks of each probe, by etcd's names. */
 const PROBES: Record<string, Record<string, Check>> = {
-  livez: { serializable_read: checkRunning },
+  livez: { serializable_read: checkLocalRead },
   readyz: {
     data_corruption: (backend) => checkAlarms(backend, ["NOSPACE"]),
-    serializable_read: checkRunning,
-    linearizable_read: checkQuorum,
+    serializable_read: checkLocalRead,
+    linearizable_read: checkLinearizableRead,
   },
 };
 
@@ -39,8 +52,8 @@ export async function checkHealth(
   query: URLSearchParams = new URLSearchParams(),
 ): Promise<void> {
   checkAlarms(backend, query.getAll("exclude"));
-  if (query.get("serializable") === "true") checkRunning(backend);
-  else await checkQuorum(backend);
+  if (query.get("serializable") === "true") checkLocalRead(backend);
+  else await checkLinearizableRead(backend);
 }
 
 /** Responds to a probe; undefined for any other path. */

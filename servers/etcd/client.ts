@@ -9,7 +9,7 @@ import { checkOptions, checkValue, either } from "../../_internal/options.ts";
 import { deadline, sleep } from "../../_internal/time.ts";
 import type { GrpcChannelOptions } from "../../rpc/grpc/mod.ts";
 import { Endpoints, isLost, STALE_TOKEN, toBytes } from "./_endpoints.ts";
-import type { Endpoint, Resolver } from "../../rpc/mod.ts";
+import type { Endpoint, Resolver } from "../../rpc/endpoint.ts";
 import { register, type Registration, resolver } from "./_discovery.ts";
 import { OPERATION_RULES, POLICY, RaftError } from "../../raft/internal.ts";
 import {
@@ -42,7 +42,7 @@ export type EtcdMessage = any;
 
 /** Settings of a {@linkcode EtcdClient}. */
 export interface EtcdClientOptions extends GrpcChannelOptions {
-  /** Signs in, where the servers ask for it. */
+  /** Signs in. While the servers have authentication off, the client works without a token. */
   user?: { name: string; password: string };
   /** Milliseconds for each call that does not say otherwise. Default: 5000. */
   timeoutMs?: number;
@@ -289,7 +289,7 @@ export class EtcdClient implements AsyncDisposable {
     const client = new EtcdClient(targets, options);
     try {
       await client.#endpoints.open(options);
-      if (!options.lazy) await client.call("Maintenance", "status", {}, {}, true);
+      if (!options.lazy) await client.#endpoints.greet(options);
     } catch (error) {
       await client.close();
       throw error;

@@ -244,7 +244,8 @@ Deno.test(
     await eventually(() => member.call("KV", "put", { key: bytes("a") }));
     await eventually(() => full.status().diskError && (full.status().leader ?? 1n) !== 1n);
     const run = async (...words: string[]) => {
-      const args = ["--endpoints", cluster.endpoints.join(), "--command-timeout=60s", ...words];
+      const limits = ["--dial-timeout=60s", "--command-timeout=60s"];
+      const args = ["--endpoints", cluster.endpoints.join(), ...limits, ...words];
       const { success, stdout, stderr } = await new Deno.Command(etcdctl!, { args }).output();
       assert(success, new TextDecoder().decode(stderr));
       return new TextDecoder().decode(stdout);

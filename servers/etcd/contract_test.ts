@@ -122,6 +122,16 @@ storeContract({
         return kvs[0] && new TextDecoder().decode(kvs[0].value);
       },
       isHealthy: () => member.check().then(() => true, () => false),
+      async position() {
+        const request = { key: encode("any"), serializable: true };
+        return (await member.call("KV", "range", request)).header!.revision;
+      },
+      async *feed(since) {
+        await using client = await EtcdClient.connect(url, { timeoutMs: TIMEOUT_MS });
+        for await (const { kv } of client.watch({ prefix: "" }, { revision: since + 1n })) {
+          yield new TextDecoder().decode(kv.key);
+        }
+      },
       async readEverything() {
         const drain = async (path: string, request: object) => {
           const response = await gateway(url, path, JSON.stringify(request));

@@ -2,6 +2,8 @@ import { assertEquals } from "@std/assert";
 import { withServer } from "../../raft/testdata/cluster.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { probe } from "./_probes.ts";
+import { api, testBackend, withBytes } from "./_test_backend.ts";
 import { EtcdServer } from "./server.ts";
 
 async function statusesOf(url: string, ...paths: string[]): Promise<number[]> {
@@ -50,4 +52,23 @@ ifAllowed.test("a member without a quorum is live, but not ready", async () => {
   assertEquals(await statusesOf(url, "/health", "/readyz"), [503, 503]);
   const paths = ["/health?serializable=true", "/livez", "/readyz?exclude=linearizable_read"];
   assertEquals(await statusesOf(url, ...paths), [200, 200, 200]);
+});
+
+Deno.test("a member whose store cannot be read is neither live nor ready", async () => {
+  const { backend } = testBackend();
+  const { store } = backend.state;
+  const request = api.PutRequest.encode(withBytes({ key: "a", value: "1" }));
+  store.write(() => store.put(api.PutRequest.decode(request)));
+  const paths = ["/livez", "/readyz/serializable_read", "/readyz/linearizable_read", "/health"]
+    .concat("/health?serializable=true");
+  const statuses = () =>
+    Promise.all(
+      paths.map(async (path) => (await probe(new URL(path, "http://a"), backend))!.status),
+    );
+  assertEquals(await statuses(), [200, 200, 200, 200, 200]);
+
+  store.read = () => {
+    throw new Error("EIO");
+  };
+  assertEquals(await statuses(), [503, 503, 503, 503, 503]);
 });

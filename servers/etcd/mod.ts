@@ -58,6 +58,7 @@ export type {
   RaftNode,
   RaftRepairReport,
   ReadOptions,
+  SnapshotPosition,
   Synced,
   Transport,
   TransportHandler,

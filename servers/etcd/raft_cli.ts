@@ -22,15 +22,16 @@ import {
 } from "../../_internal/cli/server_options.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
+import { optionalVariable } from "../../_internal/permissions.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { EtcdClient, type EtcdMessage } from "./client.ts";
 import { endProcessTree } from "./_end_process_tree.ts";
 import { hasOtherMachine } from "./_durable_state.ts";
 import { SERVE_ETCD } from "./command/etcd_command.ts";
-import { readText, readVariable } from "./command/flags.ts";
+import { readText } from "./command/flags.ts";
 import { EtcdServer, repairEtcd, restoreBackup } from "./mod.ts";
 import { parseAddress, RaftError } from "../../raft/internal.ts";
-import { repairLog } from "../../raft/mod.ts";
+import { recoverCluster, repairLog } from "../../raft/mod.ts";
 import { NodeLines, textOf } from "./_node_lines.ts";
 import { drawHistory, FAULT_KINDS, simulate } from "../../raft/simulation/mod.ts";
 
@@ -105,7 +106,9 @@ class Invocation {
     const { text } = this.#options;
     const file = text["password-file"];
     if (file && text.user) throw new UsageError("Give --password-file or --user, not both.");
-    const login = file ? `root:${readSecretFile(file)}` : text.user ?? readVariable("RAFT_USER");
+    const login = file
+      ? `root:${readSecretFile(file)}`
+      : text.user ?? optionalVariable("RAFT_USER");
     const [name, password] = login?.split(/:(.*)/s) ?? [];
     if (name && password === undefined) throw new UsageError("--user needs NAME:PASSWORD.");
     const [ca, cert, key] = [text.cacert, text.cert, text.key].map((path) =>
@@ -170,6 +173,23 @@ class Invocation {
     return 0;
   }
 
+  async recover(): Promise<number> {
+    const dryRun = this.#options.flags["dry-run"] ?? false;
+    const { id, lastIndex, lastTerm, warnings, keptIn } = await recoverCluster(
+      this.#options.words[0]!,
+      { dryRun },
+    );
+    const { output } = this.#streams;
+    output(`Member ${id.toString(16)} has entries up to ${lastIndex}, of term ${lastTerm}.`);
+    for (const warning of warnings) output(warning);
+    output(
+      dryRun
+        ? "Nothing was changed."
+        : `It is now the only member. The old files are in ${keptIn.join(", ")}`,
+    );
+    return 0;
+  }
+
   async serve(): Promise<number> {
     const { text } = this.#options;
     const { log, ...common } = readServerFlags(text, this.#streams.error);
@@ -192,7 +212,7 @@ class Invocation {
       dataDir,
       ...common,
       signal: this.#signal,
-      ...defined({ snapshotEntries, peerSecret: readVariable("RAFT_PEER_SECRET") }),
+      ...defined({ snapshotEntries, peerSecret: optionalVariable("RAFT_PEER_SECRET") }),
       onStatus: (status) => lines.show(status),
       log: (entry) => {
         if (text["log-format"] === "json") log(entry);
@@ -443,6 +463,14 @@ Needs --allow-net and --allow-env; nodes also --allow-read and --allow-write, lo
       options: showOnly(OPTIONS, []),
       examples: ["node-1.raft node-2.raft node-3.raft"],
       run: (given, context) => new Invocation(given, context).repair(),
+    },
+    recover: {
+      summary: "After a lost quorum, make a stopped RaftNode the only member; may lose writes.",
+      usage: "FOLDER",
+      words: [1, 1],
+      options: { "--dry-run": "Print what would be kept and lost, and change nothing." },
+      examples: ["data/1 --dry-run"],
+      run: (given, context) => new Invocation(given, context).recover(),
     },
     simulate: {
       summary: "Run simulated clusters through faults.",

@@ -9,13 +9,8 @@
  */
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { type Clock, sleep } from "../../_internal/time.ts";
-import {
-  type Database,
-  type Operation,
-  readFixed64,
-  WriteError,
-  writeFixed64,
-} from "../../kv/internal.ts";
+import type { Database } from "../../kv/database.ts";
+import { type Operation, readFixed64, WriteError, writeFixed64 } from "../../kv/internal.ts";
 import { invalid } from "./_messages.ts";
 import { applyUpdate } from "./apply_update.ts";
 import type {

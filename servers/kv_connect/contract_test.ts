@@ -52,6 +52,7 @@ const upkeep: Omit<StoreSubject, "name" | "open"> = {
 storeContract({
   ...upkeep,
   name: "Database",
+  alwaysRuns: ["full disk"],
   async open(folder, log) {
     const db = await Database.open(folder, { log });
     return {
@@ -62,6 +63,12 @@ storeContract({
       },
       isHealthy: () => db.failure === undefined,
       settle: () => db.compactRange(),
+      position: () => db.sequence,
+      async *feed(since) {
+        for await (const { operations } of db.changes({ since: Number(since) })) {
+          yield* operations.map(({ key }) => new TextDecoder().decode(key));
+        }
+      },
       async readEverything() {
         for await (const chunk of exportJsonLines(db)) assert(chunk.length < 2 ** 21);
         assertEquals((await db.verify()).problems, []);
@@ -81,6 +88,7 @@ storeContract({
     return {
       put: (key, value) => client.put(key, value),
       get: (key) => client.get(key),
+      position: () => client.lastVersionstamp,
       async isHealthy() {
         const response = await fetch(`${server.url}/health`);
         await response.text();

@@ -24,7 +24,8 @@ export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 export type { Log, LogEntry } from "../../_internal/log.ts";
 export type { TlsFiles } from "../../_internal/net/server_tls.ts";
 export type { Clock, Timer } from "../../_internal/time.ts";
-export type { Database, KvError, Operation } from "../../kv/internal.ts";
+export type { Database } from "../../kv/database.ts";
+export type { KvError, Operation } from "../../kv/internal.ts";
 export type {
   Batch,
   ChangesOptions,

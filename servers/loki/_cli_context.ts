@@ -1,6 +1,7 @@
 /** The parts that the commands of `cli.ts` share. */
 import { printable } from "../../_internal/cli/command_line.ts";
 import { writeOutput } from "../../_internal/cli/output.ts";
+import { optionalVariable } from "../../_internal/permissions.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {
@@ -21,10 +22,7 @@ export function processContext(signal: AbortSignal): CommandContext {
   return {
     write: writeOutput,
     error: (line) => console.error(printable(line)),
-    env: (variable) =>
-      Deno.permissions.querySync({ name: "env", variable }).state === "granted"
-        ? Deno.env.get(variable)
-        : undefined,
+    env: optionalVariable,
     isTerminal: Deno.stdout.isTerminal(),
     signal,
   };

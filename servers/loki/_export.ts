@@ -8,6 +8,7 @@ import { dirname, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { lockFile } from "../../_internal/disk/lock_file.ts";
 import { openPrivateFile } from "../../_internal/disk/private_files.ts";
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { formatAs } from "./_output.ts";
 import { LogsError } from "./errors.ts";
 import { parseTime } from "./parse_time.ts";
@@ -55,7 +56,8 @@ function savedState(path: string, request: string): State | undefined {
     const state: State = JSON.parse(fs.readFileSync(`${path}.resume`, "utf8"));
     const isUsable = state.version === 1 && state.request === request;
     return isUsable && fs.statSync(`${path}.partial`).size >= state.sizeBytes ? state : undefined;
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return undefined;
   }
 }

@@ -83,6 +83,7 @@ async function command(folder: string, word: string): Promise<boolean> {
 storeContract({
   name: "MailServer",
   notApplicable: IS_SOAK ? {} : { "bounded reads": "it needs GROUNDWORK_SOAK" },
+  smallValueLength: 30_000,
   advice: /kv repair --data /,
   repair: async (folder) => assert(await command(folder, "repair")),
   verify: (folder) => command(folder, "verify"),
@@ -93,10 +94,18 @@ storeContract({
     return { path, sizeBytes: 23 };
   },
   async open(dataDir, log) {
-    const server = await start({ port: 0, dataDir, log, limits: { maxStoredBytes: Infinity } });
+    const server = await start({
+      port: 0,
+      dataDir,
+      log,
+      limits: { maxStoredBytes: Infinity, maxMessages: Infinity },
+    });
     const client = await connect(server.url);
+    let sending: Promise<unknown> = Promise.resolve();
     return {
       put: client.put,
+      // A connection takes one message at a time.
+      putQuickly: (key, value) => sending = sending.then(() => client.put(key, value)),
       get: client.get,
       isHealthy: () => client.request("/readyz").then((response) => response.json(), () => false),
       async readEverything() {

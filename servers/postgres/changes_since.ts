@@ -1,6 +1,6 @@
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { clusters, type Engine } from "./engine.ts";
-import type { TableChange } from "./session/table_changes.ts";
+import type { TableChange } from "./table_change.ts";
 
 export type { TableChange };
 

@@ -108,9 +108,17 @@ storeContract({
   name: "Engine",
   async open(folder, log) {
     const engine = await Engine.open(folder, { log });
-    await engine.query("CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)");
+    await engine.query(
+      "CREATE TABLE IF NOT EXISTS pairs (key text PRIMARY KEY, value text)",
+    );
+    await engine.query("CREATE SEQUENCE IF NOT EXISTS positions");
+    let lastId = 0;
     return {
-      put: (key, value) => engine.query("INSERT INTO pairs VALUES ($1, $2)", [key, value]),
+      async put(key, value) {
+        const text = "INSERT INTO pairs VALUES ($1, $2) RETURNING nextval('positions')::int AS id";
+        lastId = (await engine.query<{ id: number }>(text, [key, value])).rows[0]!.id;
+      },
+      position: () => lastId,
       async get(key) {
         const text = "SELECT value FROM pairs WHERE key = $1";
         return (await engine.query<{ value: string }>(text, [key])).rows[0]?.value;

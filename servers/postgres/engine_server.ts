@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { type Listener, type ListenOptions, listenSockets } from "../../_internal/net/listen.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -121,6 +122,7 @@ function withDefaults(options: EngineServerOptions, engine: Engine) {
   } = options;
   if (!password || !hostname) throw new TypeError("The password and the hostname cannot be empty");
   const limits = limitsOf(options);
+  warnOfLiteralSecrets(OWNER, { password });
   return { ...options, engine, cluster, port, hostname, password, hba, tls, limits, clock };
 }
 

@@ -1,5 +1,6 @@
 /** Checks the options of a server, and turns them into its parameters. */
 import { basename, dirname } from "@std/path";
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import {
   aliasedOption,
@@ -127,5 +128,6 @@ export function configure(options: RedisServerOptions): Config {
     }
     config.set("databases", "1");
   }
+  warnOfLiteralSecrets("Redis", { requirepass: config.text("requirepass") });
   return config;
 }

@@ -6,7 +6,7 @@ import { heapGuard } from "../../_internal/memory.ts";
 import { lfuDecay } from "./_access.ts";
 import { type Command, keyPositions } from "./_command.ts";
 import { type Db, KEY_OVERHEAD, sizeOfValue } from "./_db.ts";
-import { RESERVE_BYTES } from "./data/values.ts";
+import { hasHeapRoom, RESERVE_BYTES } from "./data/values.ts";
 import type { Config } from "./_config.ts";
 import type { Client } from "./_client.ts";
 import type { Stats } from "./_stats.ts";
@@ -21,6 +21,7 @@ const HEAP_PER_ESTIMATE = 2;
 /** Small requests are reported to the guard of the heap together, once they have this many bytes. */
 const REPORT_BYTES = 8_192;
 const HEAP_ADVICE = "raise its size with --max-old-space-size";
+const TOO_LARGE = `the data does not fit in the JavaScript heap: ${HEAP_ADVICE}`;
 
 /** The reply to a command that needs memory when there is none. */
 export const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
@@ -130,7 +131,17 @@ export class Memory {
   /** Counts data that is loaded from a file. @throws {Error} when the heap cannot hold it. */
   checkLoad(bytes: number): void {
     if (this.#excessBytes(bytes + KEY_OVERHEAD) <= RESERVE_BYTES) return;
-    throw new Error(`the data does not fit in the JavaScript heap: ${HEAP_ADVICE}`);
+    throw new Error(TOO_LARGE);
+  }
+
+  /**
+   * Counts a loaded value that is on the heap already, so that a measurement includes it.
+   *
+   * @throws {Error} when the heap has too little room left.
+   */
+  checkBuilt(bytes: number): void {
+    if (bytes < REPORT_BYTES) return this.checkLoad(bytes);
+    if (!hasHeapRoom(0)) throw new Error(TOO_LARGE);
   }
 
   /** By how many bytes the heap would be over its limit after this growth. */

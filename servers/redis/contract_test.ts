@@ -108,13 +108,17 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
       Deno.writeFileSync(path, torn, { append: true, create: false });
       return { path, sizeBytes: torn.length };
     },
-    async open(dir, log) {
+    async open(dir, log, purpose) {
       const server = await RedisServer.start({
         ...optionsOf(dir),
+        ...purpose === "full disk" && { appendfsync: "always" },
         port: 0,
         log: (entry) => log({ ...entry, level: "info" }),
       });
-      const redis = await RedisClient.connect(server.url, { reconnect: false });
+      const redis = await RedisClient.connect(server.url, {
+        reconnect: false,
+        commandTimeoutMs: 300_000,
+      });
       const info = async () => String(await call(server, "INFO", "persistence"));
       const inBackground = async (command: string) => {
         await call(server, command);
@@ -122,12 +126,20 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
       };
       return {
         async put(key, value) {
-          await redis.set(key, value);
+          // A write that cannot be synced costs its connection.
+          if (purpose === "full disk") assertEquals(await call(server, "SET", key, value), "OK");
+          else await redis.set(key, value);
           if (appendonly === "no") assertEquals(await call(server, "SAVE"), "OK");
         },
         get: async (key) => await redis.get(key) ?? undefined,
         isHealthy: async () => (await info()).includes("aof_last_write_status:ok"),
         settle: () => inBackground(appendonly === "yes" ? "BGREWRITEAOF" : "BGSAVE"),
+        putQuickly: (key, value) => redis.set(key, value),
+        settleWhenFull: () => inBackground(appendonly === "yes" ? "BGREWRITEAOF" : "BGSAVE"),
+        collection: {
+          add: (pieces) => redis.rpush("collection", ...pieces),
+          size: async () => Number(await call(server, "LLEN", "collection")),
+        },
         async readEverything() {
           const keys = await call(server, "KEYS", "key*") as string[];
           await drain(server, ["MGET", ...keys, ...keys]);
@@ -150,13 +162,17 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
   };
 }
 
-storeContract(store("`RedisServer` with an append-only file", "yes"));
+storeContract({
+  ...store("`RedisServer` with an append-only file", "yes"),
+  alwaysRuns: ["one large value"],
+});
 
 storeContract({
   ...store("`RedisServer` with snapshots", "no"),
   notApplicable: {
     "torn tail": "a snapshot appears whole or not at all",
     "refused write": "a write is acknowledged before it is saved",
+    "full disk": "a write is acknowledged before it is saved",
     "bounded reads": "the same as with an append-only file",
   },
 });

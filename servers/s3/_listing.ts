@@ -1,6 +1,6 @@
 /** Pages of keys, versions and uploads, with those that share a prefix rolled up into one. */
 import { Buffer } from "node:buffer";
-import type { Database } from "../../kv/internal.ts";
+import type { Database } from "../../kv/database.ts";
 import { KEYS, NULL_VERSION, orderOf, textOf, type Upload, type Version } from "./_records.ts";
 import type { ObjectStore } from "./object_store.ts";
 import { S3Error } from "./s3_error.ts";

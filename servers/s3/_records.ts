@@ -21,7 +21,8 @@
  * Bucket names have no slash, and keys have no NUL.
  */
 import { Buffer } from "node:buffer";
-import type { Database, Operation } from "../../kv/internal.ts";
+import type { Database } from "../../kv/database.ts";
+import type { Operation } from "../../kv/internal.ts";
 import type { Algorithm, Checksum, ChecksumType } from "./_checksums.ts";
 
 export const FORMAT_VERSION = 2;

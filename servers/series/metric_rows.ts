@@ -1,5 +1,5 @@
 /** A server's own metrics as rows. */
-import type { Labels, MetricSnapshot } from "../../web/telemetry/mod.ts";
+import type { Labels, MetricSnapshot } from "../../web/telemetry/metric_types.ts";
 
 /** A name that ends in `_total` is a counter, and any other a gauge. */
 export type MetricRow = [name: string, value: number, labels?: Labels];

@@ -1,12 +1,11 @@
 import { captureContext } from "../../_internal/async_context.ts";
 import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
-import { PATH_RULES } from "../_options.ts";
+import { APP_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../routing/compose.ts";
-import { linkToMount } from "../routing/mount.ts";
+import { linkToMount, mountPrefixOf } from "../routing/mount.ts";
 import {
-  checkMiddleware,
   checkNotJoined,
   type Endpoint,
   entered,
@@ -30,18 +29,17 @@ import type {
   VariablesBehind,
 } from "../routing/route_types.ts";
 import { toBodyError } from "../request/body_error.ts";
-import { RouteSet } from "../routing/route_set.ts";
+import { type RouterOptions, RouteSet } from "../routing/route_set.ts";
 import type { Features } from "../features/features.ts";
-import { connectionOf, testConnection } from "../request/connection_of.ts";
+import { connectionOf, HostConnection, testConnection } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
+import { copyIfReused } from "../response/first_use.ts";
+import { guardUpgrade, needsUpgradeGuard } from "../request/upgrade_guard.ts";
 import { keepBody } from "../request/kept_body.ts";
-import type { Params, RouteMatch, RouterOptions } from "../router.ts";
+import type { RouteMatch } from "../routing/route_tree.ts";
 import { markCopy } from "../../_internal/net/request_copies.ts";
 
-const RULES: OptionRules<CoreAppOptions> = {
-  ...PATH_RULES,
-  logError: "function",
-};
+const RULES: OptionRules<CoreAppOptions> = APP_RULES;
 
 /**
  * Makes the response for a failure that nothing below an {@linkcode App} handled.
@@ -66,6 +64,22 @@ export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
    * @default {console.error}
    */
   logError?: (error: unknown, context: Context) => void;
+  /**
+   * The IP address of a peer whose own is unknown, as in a bare `app.fetch(request)`. Anyone who can
+   * reach the application that way gets this address's rights. Use it in tests, or if only your proxy
+   * can reach the server.
+   *
+   * @default {none: such a peer reads `0.0.0.0`, and is not trusted}
+   */
+  fallbackAddress?: string;
+  /**
+   * When `next()` resolves to a copy of the handler's response. With `"reused"`, the first request
+   * that returns an object gets that very object, and changes its headers. Later requests get copies
+   * with the original headers, but a `clone()` that you make of it has the first user's cookies.
+   *
+   * @default {"always"}
+   */
+  copyResponses?: "always" | "reused";
 }
 
 /**
@@ -125,7 +139,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
     const table: RouteTable = {
       router,
-      features: features ?? {},
+      features: { ...features, ...options.copyResponses === "reused" && { copyIfReused } },
       groups: [],
       passing: [],
       unchecked: [],
@@ -138,7 +152,14 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       const connection = connectionOf(request, info, executionCtx);
       // Our own servers, which give a local address, have made a context for the request already.
       if ("localAddr" in connection) return this.#handle(request, connection);
-      return captureContext().run(() => this.#handle(request, connection));
+
+      const { fallbackAddress } = options;
+      const completed = fallbackAddress !== undefined && connection instanceof HostConnection
+        ? connection.withFallback(fallbackAddress)
+        : connection;
+      const respond = () => captureContext().run(() => this.#handle(request, completed));
+      const isGuarded = request.method === "GET" && needsUpgradeGuard(request);
+      return isGuarded ? guardUpgrade(request, completed, respond) : respond();
     });
     this.request = this.request.bind(this);
   }
@@ -276,7 +297,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
 
   #handle(received: Request, connection: ConnectionInfo): Response | Promise<Response> {
     const { features } = this.#table;
-    if (this.#table.unchecked.length > 0) checkMiddleware(this.#table);
+    features.guards?.check(this.#table);
     const [asked, info] = features.forwarded?.(received, connection) ?? [received, connection];
     const rawPath = pathOf(asked.url);
     const path = normalizePath(rawPath);
@@ -298,39 +319,43 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       };
       return this.#run(compose(this.chainOfMiddleware(), handler), context);
     }
-    if (match === undefined || match.redirect !== undefined) {
-      return this.#handleUnmatched(request, info, path, match?.redirect);
-    }
-    const { route } = match;
+    // Without a route, the parameters are filled from the patterns whose middleware runs.
     const context: Context = new Context(
       this,
       request,
       info,
-      match.params,
-      route.pattern,
+      match?.params ?? {},
+      match?.route.pattern,
       path,
       features,
     );
     linkToMount(received, context);
+    if (match === undefined) return this.#handleUnmatched(context);
+    if (match.redirect !== undefined) {
+      const location = mountPrefixOf(received) + toggleSlash(request.url, path, match.redirect);
+      return this.#redirect(context, match, location);
+    }
+
     features.onRoute?.(context);
-    return this.#run(route.value.chain, context);
+    return this.#run(match.route.value.chain, context);
   }
 
-  /** A redirect of the trailing slash, automatic OPTIONS, 405 or 404. */
-  #handleUnmatched(
-    request: Request,
-    info: ConnectionInfo,
-    path: string,
-    redirect: "add" | "remove" | undefined,
+  /** Redirects a trailing slash, behind the application's middleware and that of the route's groups. */
+  #redirect(
+    context: Context,
+    match: RouteMatch<Endpoint>,
+    location: string,
   ): Response | Promise<Response> {
-    // Filled below from the patterns whose middleware runs.
-    const params: Params = {};
-    const context = new Context(this, request, info, params, undefined, path, this.#table.features);
-    if (redirect !== undefined) {
-      const handler: RouteHandler = (c) =>
-        c.redirect(toggleSlash(request.url, path, redirect), 308);
-      return this.#run(compose(this.chainOfMiddleware(), handler), context);
-    }
+    const ofGroups = this.#table.groups.flatMap((group) => group.middleware());
+    const ofRoute = match.route.value.middleware.filter((entry) => ofGroups.includes(entry));
+    const outer = this.chainOfMiddleware();
+    const middleware = [...outer, ...ofRoute.filter((entry) => !outer.includes(entry))];
+    return this.#run(compose(middleware, (c) => c.redirect(location, 308)), context);
+  }
+
+  /** Automatic OPTIONS, 405 or 404. */
+  #handleUnmatched(context: Context): Response | Promise<Response> {
+    const { lazyReq: request, path } = context;
     const isOptions = request.method === "OPTIONS";
     const isWholeServer = isOptions && (path === "*" || path === "/*");
     // The method that a preflight asks about selects the middleware that answers it.

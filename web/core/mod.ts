@@ -5,24 +5,27 @@
  */
 export { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core_app.ts";
 export { HttpError, type HttpErrorInit, type HttpErrorOptions } from "../http_error.ts";
-export type { Context, Middleware, Next, RouteHandler } from "../context.ts";
+export type {
+  Context,
+  ContextHost,
+  HeaderMode,
+  HeaderRecord,
+  Middleware,
+  MiddlewareResult,
+  Next,
+  PlainResponse,
+  ResponseHeaders,
+  RouteHandler,
+  StatusOrInit,
+  StatusResponse,
+} from "../context.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
 
 // Types that the signatures above name.
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
-export type {
-  ContextHost,
-  HeaderMode,
-  HeaderRecord,
-  JsonResponse,
-  MiddlewareResult,
-  PlainResponse,
-  ResponseHeaders,
-  StatusOrInit,
-  StatusResponse,
-} from "../context.ts";
+export type { JsonResponse } from "../response/types.ts";
 export type { CookieOptions } from "../cookies.ts";
 export type { UpgradedConnection } from "../handler.ts";
 export type {
@@ -45,11 +48,13 @@ export type {
   TypedHandler,
   WithRoute,
 } from "../routing/route_types.ts";
-export type { RouterOptions } from "../router.ts";
+export type { RouterOptions } from "../routing/route_set.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
-export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
-export type { ServeFileOptions } from "../static/serve_file.ts";
-export type { WebSocketServerOptions } from "../websocket/accept.ts";
-export type { WebSocketCompression, WebSocketLimits } from "../websocket/mod.ts";
-export type { WebSocketMessage } from "../websocket/protocol.ts";
+export type { CacheRule, CacheRuleFile, ServeFileOptions } from "../static/types.ts";
+export type {
+  WebSocketCompression,
+  WebSocketLimits,
+  WebSocketMessage,
+  WebSocketServerOptions,
+} from "../websocket/types.ts";
 export type { WebSocketClosed, WebSocketConnection } from "../websocket/websocket_connection.ts";

@@ -1,11 +1,12 @@
 /** The features of an `App`. */
 import { compilerFor } from "../routing/compiled_matcher.ts";
 import { isEventStream, isStreaming } from "../request/headers.ts";
-import { isMounted } from "../routing/mount.ts";
+import { outerContextOf } from "../routing/mount.ts";
 import { peekBody } from "../request/peek_body.ts";
 import { markReplacement } from "../request/request_origin.ts";
 import { entered } from "../routing/route_table.ts";
 import { asLazyRequest, withUrl } from "../server/http1_request.ts";
+import { renderHono } from "../response/hono_element.ts";
 import { serveFile } from "../static/serve_file.ts";
 import { WebSocketAcceptor } from "../websocket/accept.ts";
 import { finishUpgrade } from "../websocket/deno_upgrade.ts";
@@ -15,7 +16,7 @@ import type { Features } from "./features.ts";
 import { FORMS } from "./forms.ts";
 import { STREAMING } from "./streaming.ts";
 import { bodyOf } from "../server/http1_response.ts";
-import { warnOfIdleGuards } from "./idle_guards.ts";
+import { GUARD_WATCH } from "./idle_guards.ts";
 
 /** All but those that depend on an application's options. */
 export const ALL_FEATURES: Features = {
@@ -26,9 +27,11 @@ export const ALL_FEATURES: Features = {
   compilerFor,
   keepBody: asLazyRequest,
   withUrl,
+  renderHono,
   markReplacement,
-  warnOfIdleGuards,
-  finishUpgrade: (c, response) => isMounted(c) ? response : finishUpgrade(c.lazyReq, response),
+  guards: GUARD_WATCH,
+  finishUpgrade: (c, response) =>
+    outerContextOf(c)?.features.finishUpgrade ? response : finishUpgrade(c.lazyReq, response),
 
   async file(path, options, { request, chosen }) {
     const response = await serveFile(request, path, options);

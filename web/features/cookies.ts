@@ -1,7 +1,15 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { Signer } from "../_signer.ts";
 import type { Context, ContextHost, Middleware } from "../context.ts";
-import { checkCookieOptions, cookieName, formatCookie, parseCookies } from "../cookies.ts";
+import {
+  checkCookieOptions,
+  cookieName,
+  formatCookie,
+  hasPrefix,
+  identityOf,
+  parseCookies,
+} from "../cookies.ts";
+import { fieldsOf } from "../response/text_response.ts";
 import { adding, type CookieJar } from "./features.ts";
 import { requestField } from "../request/request_field.ts";
 
@@ -21,11 +29,21 @@ export function cookieJar(signer?: Signer): CookieJar {
       if (value === undefined || !signed) return value;
       return signer ? signer.verify(fullName, value) : host.verifyCookie?.(fullName, value);
     },
-    format(name, value, options, isSecure, host) {
+    format(name, value, options, { info, lazyReq }, host) {
       options = checkCookieOptions(options);
-      const { prefix, signed, secure = prefix !== undefined || isSecure } = options;
+      const { prefix, signed } = options;
+      const isSecure = info.secure ?? lazyReq.url.startsWith("https:");
+      const { secure = isSecure || hasPrefix(cookieName(name, prefix)) } = options;
       const text = signed ? sign(cookieName(name, prefix), value, host) : value;
       return formatCookie(name, text, { ...options, secure });
+    },
+    staysBeside(cookie) {
+      const identity = identityOf(cookie);
+      return ({ name, value }) => name !== "set-cookie" || identityOf(value) !== identity;
+    },
+    headersOf(response) {
+      const values = response === undefined ? [] : fieldsOf(response).getSetCookie();
+      return values.map((value) => ({ name: "set-cookie", value, mode: "append" }));
     },
   };
 }

@@ -2,20 +2,26 @@
  * The optional parts of an application. An `App` has all of them. A `CoreApp` imports none, and gets some
  * from middleware, so that its bundle holds only what the program uses.
  */
-import type { DisconnectWatch } from "../request/disconnect.ts";
-import type { Compile } from "../routing/route_set.ts";
-import type { RouteTable, UsedMiddleware } from "../routing/route_table.ts";
+import type { Compile, RouterOptions } from "../routing/route_set.ts";
+import type { RouteTable } from "../routing/route_table.ts";
 import type { ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 import type { StreamSource } from "../response/body_writer.ts";
-import type { Context, ContextHost, Middleware, RouteHandler } from "../context.ts";
+import type { Context, ContextHost, HeaderMode, Middleware, RouteHandler } from "../context.ts";
 import type { CookieOptions } from "../cookies.ts";
 import type { ConnectionInfo } from "../handler.ts";
-import type { RouterOptions } from "../router.ts";
 import type { SseOptions } from "../sse.ts";
-import type { ServeFileOptions } from "../static/serve_file.ts";
-import type { WebSocketServerOptions } from "../websocket/accept.ts";
+import type { ServeFileOptions } from "../static/types.ts";
+import type { WebSocketServerOptions } from "../websocket/types.ts";
 import type { WebSocketConnection } from "../websocket/websocket_connection.ts";
 import type { Deadline } from "./deadline.ts";
+
+/** Notices a client that leaves before it has the whole response. */
+export interface ClientWatch {
+  /** Returns a signal that aborts when the client leaves. */
+  signalOf(request: Request): AbortSignal;
+  /** Returns the response to send in place of the given one. */
+  watch(response: Response): Response;
+}
 
 /** The private state of a context that a feature needs to make a response. */
 export interface Exchange {
@@ -26,6 +32,21 @@ export interface Exchange {
   /** The value that `c.header()` gave a header. */
   chosen(name: string): string | undefined;
   report(error: unknown): void;
+}
+
+/** Warns of middleware that misses its routes. */
+export interface GuardWatch {
+  noteUse(table: RouteTable, entry: Middleware, prefix: string): void;
+  noteRoute(table: RouteTable, method: string, pattern: string, handler: RouteHandler): void;
+  /** Judges what was noted since the last call. Called once the routes are complete. */
+  check(table: RouteTable): void;
+}
+
+/** A header that was set on a context. */
+export interface StagedHeader {
+  readonly name: string;
+  readonly value: string;
+  readonly mode: HeaderMode;
 }
 
 /** Reads and writes cookies. The host signs them, unless the jar has keys of its own. */
@@ -41,9 +62,13 @@ export interface CookieJar {
     name: string,
     value: string,
     options: CookieOptions,
-    isSecure: boolean,
+    context: Context,
     host: ContextHost,
   ): string;
+  /** Returns a test for the headers that a new `Set-Cookie` does not replace. */
+  staysBeside(cookie: string): (header: StagedHeader) => boolean;
+  /** The `Set-Cookie` headers of a response. */
+  headersOf(response: Response | undefined): StagedHeader[];
 }
 
 /**
@@ -57,6 +82,8 @@ export interface Features {
   parseBody?(request: Request, options: ParseBodyOptions): Promise<ParsedBody>;
   stream?(source: StreamSource, exchange: Exchange): ReadableStream<Uint8Array>;
   sse?(source: Parameters<Context["sse"]>[0], options: SseOptions, exchange: Exchange): Response;
+  /** Also finishes `Suspense` and `css`, which an element's `toString()` leaves open. */
+  renderHono?(element: { isEscaped: true }): string | Promise<string>;
   contentDisposition?(type: "attachment", filename?: string): string;
   file?(path: string, options: ServeFileOptions | undefined, exchange: Exchange): Promise<Response>;
   closerDeadline?(current: Deadline | undefined, timeoutMs: number): Deadline;
@@ -70,12 +97,14 @@ export interface Features {
   compilerFor?(strategy?: RouterOptions["matcher"]): Compile;
   /** Applies what a trusted proxy says of the client. */
   forwarded?(request: Request, info: ConnectionInfo): [Request, ConnectionInfo];
+  /** Replaces the copy that a request makes of each response. */
+  copyIfReused?(response: Response, owner: object): Response;
   keepBody?(request: Request): Request;
   inflated?(request: Request): Request;
   withUrl?(request: Request, url: string): Request;
   markReplacement?(request: Request, replaced: Request): void;
-  watchDisconnect?(info: ConnectionInfo): DisconnectWatch | undefined;
-  warnOfIdleGuards?(used: readonly UsedMiddleware[], table: RouteTable): void;
+  watchDisconnect?(info: ConnectionInfo): ClientWatch | undefined;
+  guards?: GuardWatch;
   /** Is told of each request that has found its route. */
   onRoute?(context: Context): void;
   finishUpgrade?(context: Context, response: Response): Response;

@@ -2,10 +2,11 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import type { ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 import type { Middleware } from "../context.ts";
+import { isEmptyInput } from "../request/empty_input.ts";
 import { adding, type Features } from "./features.ts";
 
 const FORM_TYPE = /^(?:multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
-const BODY_RULES = { all: "boolean", dot: "boolean" } as const;
+const BODY_RULES = { all: "boolean", dot: "boolean", omitEmpty: "boolean" } as const;
 
 export const FORMS: Features = {
   async parseBody(request, options) {
@@ -16,9 +17,11 @@ export const FORMS: Features = {
   },
 };
 
-function fieldsOf(form: FormData, { all }: ParseBodyOptions): ParsedBody {
+function fieldsOf(form: FormData, { all, omitEmpty }: ParseBodyOptions): ParsedBody {
   const lists = new Map<string, (string | File)[]>();
-  for (const [name, value] of form) getOrInsert(lists, name, () => []).push(value);
+  for (const [name, value] of form) {
+    if (!omitEmpty || !isEmptyInput(value)) getOrInsert(lists, name, () => []).push(value);
+  }
 
   const fields: ParsedBody = Object.create(null);
   for (const [name, list] of lists) {

@@ -8,13 +8,27 @@ import {
 } from "../routing/route_table.ts";
 import { readsRest } from "../routing/wildcard_path.ts";
 import { effectsOf } from "../middleware/effects.ts";
+import type { GuardWatch } from "./features.ts";
 
 type Route = RouteTable["router"]["routes"][number];
 
 /** Parameters that `length` does not count: a rest parameter, or a default for the second. */
 const HIDDEN_PARAMETER = /^[\w\s$]*\(\s*(?:(?:[\w$]+\s*,\s*)?\.\.\.|[\w$]+\s*,\s*[\w$]+\s*=)/;
 
-export function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
+export const GUARD_WATCH: GuardWatch = {
+  noteUse({ unchecked }, entry, prefix) {
+    const { method = "*", pattern = `${prefix}/*`, inner = entry } = scopes.get(entry) ?? {};
+    unchecked.push({ method, pattern, given: inner, entry });
+  },
+  noteRoute({ unchecked }, method, pattern, handler) {
+    if (pattern.includes("*")) unchecked.push({ method, pattern, given: handler });
+  },
+  check(table) {
+    if (table.unchecked.length > 0) warnOfIdleGuards(table.unchecked.splice(0), table);
+  },
+};
+
+function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
   const { routes } = table.router;
   // Static files are served without a route, so the middleware before them needs none.
   const lastServing = used.findLastIndex(({ given, entry }) => entry && readsRest(given));

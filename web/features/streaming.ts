@@ -1,27 +1,19 @@
 import { DisconnectWatch, isOfDenoServe } from "../request/disconnect.ts";
 import { markStreaming } from "../request/headers.ts";
+import { RunningHandlers } from "../request/running_handlers.ts";
 import { markReported } from "../failures/logged_errors.ts";
-import { bodyFromSource } from "../response/body_writer.ts";
+import { bodyFromSource, type BodyOwner } from "../response/body_writer.ts";
 import { contentDisposition } from "../response/content_disposition.ts";
 import type { Middleware } from "../context.ts";
 import { decodeLastEventId, sseBody } from "../sse.ts";
 import { adding, type Exchange, type Features } from "./features.ts";
 
 export const STREAMING: Features = {
-  stream: (source, exchange) =>
-    markStreaming(bodyFromSource(source, exchange.signal(), reporterOf(exchange))),
+  stream: (source, exchange) => markStreaming(bodyFromSource(source, ownerOf(exchange))),
   sse(source, options, exchange) {
     const field = exchange.request.headers.get("last-event-id");
     const lastEventId = field === null ? undefined : decodeLastEventId(field);
-    const { closing } = exchange.info;
-    const body = sseBody(
-      source,
-      lastEventId,
-      options,
-      exchange.signal(),
-      reporterOf(exchange),
-      closing,
-    );
+    const body = sseBody(source, lastEventId, options, ownerOf(exchange, exchange.info.closing));
 
     const headers = {
       "content-type": exchange.chosen("content-type") ?? "text/event-stream; charset=utf-8",
@@ -36,11 +28,16 @@ export const STREAMING: Features = {
   watchDisconnect: (info) => isOfDenoServe(info) ? new DisconnectWatch() : undefined,
 };
 
-function reporterOf({ report }: Exchange): (error: unknown) => void {
-  return (error) => {
-    report(error);
-    // The stream fails with it, and the server would tell it once more.
-    markReported(error);
+function ownerOf(exchange: Exchange, closing?: AbortSignal): BodyOwner {
+  return {
+    clientSignal: exchange.signal(),
+    closing,
+    onError(error) {
+      exchange.report(error);
+      // The stream fails with it, and the server would tell it once more.
+      markReported(error);
+    },
+    waitUntil: (work) => void RunningHandlers.of(exchange.info.closing)?.add(work),
   };
 }
 

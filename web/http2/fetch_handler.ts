@@ -2,6 +2,7 @@
 import { bindContext } from "../../_internal/async_context.ts";
 import type { ConnectionInfo, Handler, ProtocolHost, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
+import { RunningHandlers } from "../request/running_handlers.ts";
 import { LazyRequest } from "../server/http1_request.ts";
 import { utf8Length } from "../server/http1_output.ts";
 import { type Outgoing, readResponse, statedLength } from "../server/http1_response.ts";
@@ -103,6 +104,8 @@ export class FetchExchange implements ConnectionInfo {
       let response: Response;
       try {
         const given = handler(request, this);
+        // The connection does not wait for the handler of a stream that its client has reset.
+        if (given instanceof Promise) RunningHandlers.of(host.signal)?.add(given);
         response = given instanceof Response ? given : await given;
         checkResponse(response);
         if (response === this.#upgrade?.response) return await this.#handOver(this.#upgrade);

@@ -54,3 +54,4 @@ export type {
   TlsOptions,
 } from "../server/http1.ts";
 export type { Http1Limits } from "../server/http1_limits.ts";
+export type { ForwardedHeader } from "../request/trusted_proxies.ts";

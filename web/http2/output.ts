@@ -13,7 +13,13 @@ const MAX_KEPT = 64;
 const GATHERING_TURNS = 6;
 
 /** Buffers that no connection needs just now: an idle connection holds none. */
-const kept: ByteWriter[] = [];
+export interface BufferPool {
+  /** The size of a new buffer. */
+  readonly sizeBytes: number;
+  readonly kept: ByteWriter[];
+}
+
+const POOL: BufferPool = { sizeBytes: BUFFER_BYTES, kept: [] };
 const NOTHING = /* @__PURE__ */ new ByteWriter(0);
 
 export class Output {
@@ -27,10 +33,17 @@ export class Output {
   readonly #stream: ByteStream;
   readonly #refill: () => void;
   readonly #onError: (error: unknown) => void;
+  readonly #pool: BufferPool;
   #emptied: PromiseWithResolvers<void> | undefined;
 
   /** `refill` is called when there is room for more data. */
-  constructor(stream: ByteStream, refill: () => void, onError: (error: unknown) => void) {
+  constructor(
+    stream: ByteStream,
+    refill: () => void,
+    onError: (error: unknown) => void,
+    pool: BufferPool = POOL,
+  ) {
+    this.#pool = pool;
     this.#stream = stream;
     this.#refill = refill;
     this.#onError = onError;
@@ -48,12 +61,38 @@ export class Output {
 
   /** Gives the buffer to append to; what is appended is written soon. */
   open(): ByteWriter {
-    if (this.sink === NOTHING) this.sink = kept.pop() ?? new ByteWriter(BUFFER_BYTES);
+    if (this.sink === NOTHING) this.sink = take(this.#pool);
     if (!this.#isWriting) {
       this.#isWriting = true;
       this.#write();
     }
     return this.sink;
+  }
+
+  /**
+   * Writes bytes that never change, at once and without a copy, unless others are waiting. Returns
+   * whether it took them.
+   */
+  writeShared(bytes: Uint8Array): boolean {
+    if (this.#isWriting) return false;
+
+    this.#isWriting = true;
+    this.#writeFrom(bytes);
+    return true;
+  }
+
+  #writeFrom(bytes: Uint8Array): void {
+    this.#writingBytes = bytes.length;
+    this.#stream.write(bytes).then((count) => {
+      if (count !== undefined && count < bytes.length) {
+        return this.#writeFrom(bytes.subarray(count));
+      }
+
+      this.#stalledSinceMs = this.#writingBytes = 0;
+      if (this.sink !== NOTHING) return void this.#write();
+      this.#isWriting = false;
+      this.#endWaiting();
+    }, (error) => this.#fail(error));
   }
 
   /** Resolves when all that was appended is written. */
@@ -81,7 +120,7 @@ export class Output {
       for (let turn = 0; turn < GATHERING_TURNS; turn++) await undefined;
       while (this.sink.length > 0) {
         const { sink } = this;
-        this.sink = kept.pop() ?? new ByteWriter(BUFFER_BYTES);
+        this.sink = take(this.#pool);
         let offset = 0;
         while (offset < sink.length) {
           const rest = sink.bytes.subarray(offset, sink.length);
@@ -91,21 +130,34 @@ export class Output {
           offset += await writing ?? rest.length;
           this.#stalledSinceMs = this.#writingBytes = 0;
         }
-        keep(sink);
+        keep(this.#pool, sink);
       }
-      keep(this.sink);
+      keep(this.#pool, this.sink);
       this.sink = NOTHING;
       this.#isWriting = false;
     } catch (error) {
-      this.#isBroken = true;
-      this.#onError(error);
+      this.#fail(error);
     }
+    this.#endWaiting();
+  }
+
+  #fail(error: unknown): void {
+    this.#isBroken = true;
+    this.#onError(error);
+    this.#endWaiting();
+  }
+
+  #endWaiting(): void {
     this.#emptied?.resolve();
     this.#emptied = undefined;
   }
 }
 
-function keep(sink: ByteWriter): void {
+function take({ kept, sizeBytes }: BufferPool): ByteWriter {
+  return kept.pop() ?? new ByteWriter(sizeBytes);
+}
+
+function keep({ kept }: BufferPool, sink: ByteWriter): void {
   sink.length = 0;
   if (kept.length < MAX_KEPT && sink.bytes.length <= MAX_KEPT_BYTES) kept.push(sink);
 }

@@ -7,7 +7,7 @@ import type { ByteBuffer } from "../server/http1_parser.ts";
 import { type BodyWire, ResponseBody, takeBytes } from "./_body.ts";
 import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 import { LenientResponseParser, type ResponseHead, ResponseParser } from "./_head.ts";
-import type { HttpClientLimits } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import { type IncomingResponse, NO_BYTES, type OutgoingRequest } from "./message.ts";
 import { writeRequest } from "./_request.ts";
 import { TakenStream } from "../server/taken_stream.ts";

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { listOf } from "../request/headers.ts";
 import { type ByteBuffer, FieldScanner, readLength } from "../server/http1_parser.ts";
-import type { HttpClientLimits } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import type { Field } from "./message.ts";
 import { repairHead } from "./_repair_head.ts";
 

@@ -7,7 +7,7 @@ import { Http2Client } from "../http2/client.ts";
 import type { Connector } from "./dial.ts";
 import { nativeSignal } from "../server/lazy_signal.ts";
 import { HttpClientError } from "./error.ts";
-import type { HttpClientLimits } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import type { IncomingResponse, OutgoingRequest } from "./message.ts";
 import type { HttpClientStats, Transport } from "./_pool.ts";
 import { Http2Exchange } from "./_stream.ts";

@@ -6,7 +6,7 @@ import { nativeSignal } from "../server/lazy_signal.ts";
 import { ClientConnection, type ConnectionOwner } from "./_connection.ts";
 import type { Connector } from "./dial.ts";
 import { HttpClientError } from "./error.ts";
-import type { HttpClientLimits } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import { type IncomingResponse, isRepeatable, type OutgoingRequest } from "./message.ts";
 
 /**

@@ -6,7 +6,7 @@ import { Http2Error } from "../http2/http2_error.ts";
 import type { StreamCore } from "../http2/stream_core.ts";
 import { Tunnel } from "../http2/tunnel.ts";
 import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
-import type { HttpClientLimits } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import {
   type BodySource,
   type Field,

@@ -11,7 +11,8 @@ import {
 import { checkDialOptions, Connector, DIAL_RULES, type DialOptions } from "./dial.ts";
 import { HttpClientError } from "./error.ts";
 import { Http2Pool } from "./_http2.ts";
-import { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
+import { DEFAULT_HTTP_CLIENT_LIMITS } from "./_limits.ts";
+import type { HttpClientLimits } from "./types.ts";
 import { type OutgoingRequest, sourceOf, TOKEN } from "./message.ts";
 import { type HttpClientStats, Pool, type Transport } from "./_pool.ts";
 import { CONNECTION_WRITES } from "./_request.ts";
@@ -20,7 +21,8 @@ import { sendTraced } from "./_trace.ts";
 
 export type { ClientTlsOptions, Dialer, DialOptions, DialTarget, Resolver } from "./dial.ts";
 export { HttpClientError, type HttpClientErrorCode } from "./error.ts";
-export { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
+export { DEFAULT_HTTP_CLIENT_LIMITS } from "./_limits.ts";
+export type { HttpClientLimits } from "./types.ts";
 export type { HttpClientStats } from "./_pool.ts";
 export type { HttpClientResponse } from "./response.ts";
 

@@ -11,7 +11,8 @@ export {
 } from "./dial.ts";
 export { HttpClientError } from "./error.ts";
 export { Http2Pool } from "./_http2.ts";
-export { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_limits.ts";
+export { DEFAULT_HTTP_CLIENT_LIMITS } from "./_limits.ts";
+export type { HttpClientLimits } from "./types.ts";
 export {
   type BodySource,
   discard,

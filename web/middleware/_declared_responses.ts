@@ -21,7 +21,8 @@ import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_sche
 import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
-import { type TransformMode, Transforms } from "./schemas/transforms.ts";
+import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
+import { type Doubt, type TransformMode, Transforms } from "./schemas/transforms.ts";
 import { withholderOf } from "./schemas/write_only.ts";
 import { fieldsOf } from "../response/text_response.ts";
 
@@ -64,10 +65,12 @@ export function responseWriter(schemas: Schemas): DeclaredJson["write"] {
 export function responseFilter(
   schemas: Schemas,
   mode: TransformMode,
+  onDoubt: (doubt: Doubt, status: string) => void,
 ): (response: Response) => Promise<Response> {
   const filters = new Map<string, Filter | undefined>();
   for (const [status, schema] of Object.entries(schemas)) {
-    filters.set(status, schema ? filterOf(schema, mode) : undefined);
+    const warn = (doubt: Doubt) => onDoubt(doubt, status);
+    filters.set(status, schema ? filterOf(schema, mode, warn) : undefined);
   }
 
   return async (response) => {
@@ -104,7 +107,11 @@ export function responseFilter(
  * Prefers the JSON Schema to running the validator: a handler returns the schema's output, which
  * need not be valid input, and some libraries keep unknown properties.
  */
-function filterOf(schema: StandardSchema & { "~judge"?(): unknown }, mode: TransformMode): Filter {
+function filterOf(
+  schema: StandardSchema & { "~judge"?(): unknown },
+  mode: TransformMode,
+  onDoubt: (doubt: Doubt) => void,
+): Filter {
   if (schema["~judge"] !== undefined) {
     return (body) => {
       const judge = schema["~judge"]!() as SchemaJudge;
@@ -113,11 +120,10 @@ function filterOf(schema: StandardSchema & { "~judge"?(): unknown }, mode: Trans
   }
 
   const library = readLibrarySchema(schema);
+  if (library === undefined && mode === "skip") return skippingFilterOf(schema);
+
   const tree = SchemaTree.of(schema);
   if (library === undefined || tree === undefined && mode === "run") {
-    if (mode === "skip") {
-      throw new TypeError("Cannot skip the transforms of a schema that has no JSON Schema");
-    }
     const withhold = tree && withholderOf(tree);
     return async (body) => {
       const output = await validatedOutput(schema, body);
@@ -127,7 +133,7 @@ function filterOf(schema: StandardSchema & { "~judge"?(): unknown }, mode: Trans
   }
 
   const { reader, checks } = library;
-  const transforms = tree && new Transforms(tree, mode);
+  const transforms = tree && new Transforms(tree, mode, onDoubt);
   return async (body) => {
     const output = transforms ? await transforms.apply(schema, body) : body;
     if (output === WITHHELD) return output;
@@ -135,6 +141,18 @@ function filterOf(schema: StandardSchema & { "~judge"?(): unknown }, mode: Trans
       ? await pickByValidator(schema, reader, output)
       : await pickByChecks(reader, checks, output);
   };
+}
+
+/** Makes the filter for a schema without a JSON Schema whose transforms must not run. */
+function skippingFilterOf(schema: StandardSchema): Filter {
+  const tree = SchemaTree.ofResponse(schema);
+  if (tree === undefined || tree.library.keepsUndeclared) {
+    throw new TypeError("Cannot skip the transforms of a schema that has no JSON Schema");
+  }
+
+  const skipped = new SkippedTransforms(tree);
+  const withhold = withholderOf(tree);
+  return async (body) => await withhold([schema], await skipped.pick(schema, body));
 }
 
 /** Lets a library's own checks decide between alternatives of the same shape. */

@@ -11,8 +11,9 @@ import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { digestOf } from "../../_internal/net/secret.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { tryParseJson } from "../../_internal/is_json.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { callerClock } from "../../_internal/time.ts";
+import { callerClock, deadline } from "../../_internal/time.ts";
 import type { Signer } from "../_signer.ts";
 import type { SessionStore } from "./session.ts";
 
@@ -27,6 +28,8 @@ interface Kept {
   /** When it was written, in epoch milliseconds. */
   at: number;
   content: Content;
+  /** In a store only: when its cookie was last sent, if it has been written without one since. */
+  cookieAt?: number | undefined;
   /** In a cookie only. A cookie without it is named by its hash. */
   id?: string;
 }
@@ -36,12 +39,37 @@ export interface Found extends Disposable {
   readonly content: Content;
   /** Whether it should be saved even if it is unchanged. */
   needsRenewal(): boolean;
-  /** Saves the changes. Returns the cookie's value, or `undefined` if the session has ended. */
-  save(content: Content, isNewId: boolean): Promise<string | undefined> | string | undefined;
+  /**
+   * Saves the changes since `before`, by default since it was loaded. Returns the cookie's value, or
+   * `undefined` if the session has ended.
+   */
+  save(
+    content: Content,
+    isNewId: boolean,
+    before?: Content,
+  ): Promise<string | undefined> | string | undefined;
+  /**
+   * Saves it unchanged, and returns the cookie's value if there is one to set. A store's failure does
+   * not throw: it rejects the work that `background` is given, which may outlast this call.
+   */
+  renew(
+    background: (work: Promise<unknown>) => void,
+  ): Promise<string | undefined> | string | undefined;
   end(): Promise<void> | void;
+  /** Notes that the response has been sent, so a later write leaves the cookie due for renewal. */
+  noteResponse?(): void;
+}
+
+/** The times of a session's life, in milliseconds since it was written. */
+export interface Lifetime {
+  readonly ttlMs: number;
+  /** An unchanged session is written again after this time, not for each request. */
+  readonly renewAfterMs: number;
 }
 
 export interface Keeper {
+  /** Whether a session can be read and changed without a new cookie. */
+  readonly isInStore: boolean;
   load(cookie: string): Promise<Found | undefined> | Found | undefined;
   /** Keeps a new session, and returns the cookie's value. */
   create(content: Content): Promise<string> | string;
@@ -50,8 +78,8 @@ export interface Keeper {
 /** How long the mark of an ended session stays: far longer than another process takes to save. */
 const END_MARK_TTL_MS = 300_000;
 
-/** An unchanged session is written again after this share of its TTL, not for each request. */
-const RENEWAL_SHARE = 0.01;
+/** How long a response waits for a renewal to begin its write, in the first half of the TTL. */
+const RENEWAL_WAIT_MS = 500;
 
 /**
  * A renewed cookie undoes what another replica has done during the request, such as a logout. So a
@@ -75,8 +103,12 @@ function parse(text: string | null | undefined): Kept | undefined {
     : undefined;
 }
 
-function hasExpired({ at }: Kept, ttlMs: number): boolean {
+function hasExpired({ at }: Pick<Kept, "at">, ttlMs: number): boolean {
   return at + ttlMs < callerClock.now();
+}
+
+function cookieAtOf(kept: Kept): number {
+  return kept.cookieAt ?? kept.at;
 }
 
 /** Applies the differences between `before` and `after` to `current`. */
@@ -133,10 +165,11 @@ async function exclusively<T>(id: string, run: () => Promise<T>): Promise<T> {
  * session first leaves a mark, and a save looks for that mark after its write. In any order of the two,
  * one of them deletes the session last.
  */
-export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): Keeper {
+export function inStore(store: SessionStore, lifetime: Lifetime, isShared: boolean): Keeper {
+  const { ttlMs, renewAfterMs } = lifetime;
   const markOf = (id: string) => hashOf(`ended ${id}`);
-  const write = (id: string, content: Content) =>
-    store.set(id, JSON.stringify({ at: callerClock.now(), content }), ttlMs);
+  const write = (id: string, content: Content, cookieAt?: number) =>
+    store.set(id, JSON.stringify({ at: callerClock.now(), content, cookieAt }), ttlMs);
 
   async function end(id: string): Promise<void> {
     try {
@@ -147,12 +180,23 @@ export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): 
     }
   }
 
-  async function save(id: string, before: Content, after: Content, isNewId: boolean) {
+  async function save(
+    id: string,
+    before: Content,
+    after: Content,
+    isNewId: boolean,
+    hasResponded: boolean,
+  ) {
     const current = parse(await store.get(id));
     if (current === undefined) return undefined;
 
+    const cookieAt = hasResponded ? cookieAtOf(current) : undefined;
+    return await replace(id, merge(before, after, current.content), isNewId, cookieAt);
+  }
+
+  async function replace(id: string, content: Content, isNewId: boolean, cookieAt?: number) {
     const savedId = isNewId ? newId() : id;
-    await write(savedId, merge(before, after, current.content));
+    await write(savedId, content, cookieAt);
     if (isShared && typeof await store.get(markOf(id)) === "string") {
       await store.delete(savedId);
       return undefined;
@@ -162,7 +206,46 @@ export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): 
     return savedId;
   }
 
+  async function renew(
+    id: string,
+    kept: Kept,
+    background: (work: Promise<unknown>) => void,
+    hasResponded: boolean,
+  ) {
+    let isLate = false;
+    let isWriting = false;
+    const renewal = exclusively(id, async () => {
+      const current = parse(await store.get(id));
+      if (current === undefined) return undefined;
+      // It has waited behind another request, which has saved the session.
+      if (isLate && !hasExpired(current, renewAfterMs)) return undefined;
+      // The response has left without a cookie, so the session must stay due for renewal.
+      if (isLate) throw new Error(`the store took over ${RENEWAL_WAIT_MS} ms`);
+
+      isWriting = true;
+      return await replace(
+        id,
+        current.content,
+        false,
+        hasResponded ? cookieAtOf(current) : undefined,
+      );
+    });
+    background(renewal.catch((cause) => {
+      throw new Error(`Cannot renew the session: ${messageOf(cause)}`, { cause });
+    }));
+
+    // A store that is always slow must still renew the session before it expires.
+    const renewed = renewal.catch(() => undefined);
+    if (hasExpired(kept, ttlMs / 2)) return await renewed;
+    return await deadline(renewed, RENEWAL_WAIT_MS, () => {
+      isLate = true;
+      // A write that outlasts its response could undo the user's next change on another replica.
+      return isWriting ? renewed : undefined;
+    });
+  }
+
   return {
+    isInStore: true,
     async load(id) {
       // Only ids that were made here: a key is built of it.
       if (!/^[\w-]{32}$/.test(id)) return undefined;
@@ -171,12 +254,16 @@ export function inStore(store: SessionStore, ttlMs: number, isShared: boolean): 
       // A store may ignore the TTL, as a `Map` does.
       if (kept === undefined || hasExpired(kept, ttlMs)) return undefined;
 
+      let hasResponded = false;
       return {
         content: kept.content,
-        needsRenewal: () => hasExpired(kept, ttlMs * RENEWAL_SHARE),
+        needsRenewal: () =>
+          hasExpired(hasResponded ? kept : { at: cookieAtOf(kept) }, renewAfterMs),
+        renew: (background) => renew(id, kept, background, hasResponded),
         // The text is parsed again, since the request may have changed values in place.
-        save: (content, isNewId) =>
-          exclusively(id, () => save(id, parse(text)!.content, content, isNewId)),
+        save: (content, isNewId, before = parse(text)!.content) =>
+          exclusively(id, () => save(id, before, content, isNewId, hasResponded)),
+        noteResponse: () => void (hasResponded = true),
         end: () => exclusively(id, () => end(id)),
         [Symbol.dispose]() {},
       };
@@ -198,7 +285,8 @@ interface InUse {
 }
 
 /** Keeps sessions in signed cookies. Only the requests of this process can know of each other. */
-export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
+export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keeper {
+  const { ttlMs, renewAfterMs } = lifetime;
   const purpose = `session ${name}`;
   const inUse = new Map<string, InUse>();
   const textOf = (id: string, content: Content) =>
@@ -206,6 +294,7 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
   const sign = (text: string) => signer.sign(purpose, toBase64Url(text));
 
   return {
+    isInStore: false,
     load(cookie) {
       const signed = signer.verify(purpose, cookie);
       if (signed === undefined) return undefined;
@@ -225,19 +314,22 @@ export function inCookie(signer: Signer, name: string, ttlMs: number): Keeper {
       shared.requests++;
       if (latest.at > shared.latest.at) shared.latest = latest;
 
+      const save = (content: Content, isNewId: boolean, before = parse(text)!.content) => {
+        if (shared.hasEnded) return undefined;
+        const merged = merge(before, content, parse(shared.latest.text)!.content);
+        shared.latest = { at: callerClock.now(), text: textOf(isNewId ? newId() : id, merged) };
+        shared.hasEnded = isNewId;
+        return sign(shared.latest.text);
+      };
+
       return {
         content: kept.content,
         needsRenewal() {
           const isSlow = callerClock.now() - loadedAtMs > SLOW_REQUEST_MS;
-          return hasExpired(kept, isSlow ? ttlMs / 2 : ttlMs * RENEWAL_SHARE);
+          return hasExpired(kept, isSlow ? Math.max(ttlMs / 2, renewAfterMs) : renewAfterMs);
         },
-        save(content, isNewId) {
-          if (shared.hasEnded) return undefined;
-          const merged = merge(parse(text)!.content, content, parse(shared.latest.text)!.content);
-          shared.latest = { at: callerClock.now(), text: textOf(isNewId ? newId() : id, merged) };
-          shared.hasEnded = isNewId;
-          return sign(shared.latest.text);
-        },
+        save,
+        renew: () => save(kept.content, false),
         end() {
           shared.hasEnded = true;
         },

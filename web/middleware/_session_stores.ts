@@ -2,6 +2,10 @@
  * Turns what `session({ store })` is given into a `SessionStore`. This module may not import `kv` or
  * `cache`, so their objects are recognised by their methods.
  */
+import { DenoKvTable, isDenoKv, refuseUnopened } from "../../_internal/deno_kv/table.ts";
+import type { DenoKv } from "../../_internal/deno_kv/types.ts";
+import { deadline } from "../../_internal/time.ts";
+import { HttpError } from "../http_error.ts";
 import type { SessionStore } from "./session.ts";
 
 /**
@@ -46,7 +50,7 @@ export interface SessionRedisClient {
   session: unknown;
 }
 
-type Given = SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
+type Given = SessionStore | SessionDatabase | SessionCache | SessionRedisClient | DenoKv;
 
 /** The name of the namespace, and the beginning of the keys in Redis. */
 const NAME = "session";
@@ -60,6 +64,8 @@ export function openStore(given: Given): { store: SessionStore; isShared: boolea
   const has = <Kind extends Given>(value: Given, ...names: (keyof Kind)[]): value is Kind =>
     names.every((name) => typeof Reflect.get(value, name) === "function");
 
+  refuseUnopened("session()", given);
+  if (isDenoKv(given)) return { store: inDenoKv(given), isShared: true };
   if (has<SessionCache>(given, "get", "set", "delete", "sweep") && "getOrLoad" in given) {
     return { store: inCache(given), isShared: false };
   }
@@ -76,8 +82,23 @@ export function openStore(given: Given): { store: SessionStore; isShared: boolea
   }
   throw new TypeError(
     'Cannot use session(): "store" must be a kv database, a cache such as LruCache, a RedisClient, ' +
-      "or an object with get(id), set(id, text, ttlMs) and delete(id)",
+      "a Deno.Kv, or an object with get(id), set(id, text, ttlMs) and delete(id)",
   );
+}
+
+/** Makes each call of a store fail with 503 if it takes over `timeoutMs`. */
+export function withTimeout(store: SessionStore, timeoutMs: number): SessionStore {
+  const limit = <Result>(result: Result | Promise<Result>): Promise<Result> =>
+    deadline(Promise.resolve(result), timeoutMs, () => {
+      const cause = new Error(`The session store did not respond within ${timeoutMs} ms`);
+      throw new HttpError(503, undefined, { cause });
+    });
+
+  return {
+    get: (id) => limit(store.get(id)),
+    set: (id, data, ttlMs) => limit(store.set(id, data, ttlMs)),
+    delete: (id) => limit(store.delete(id)),
+  };
 }
 
 function inCache(cache: SessionCache): SessionStore {
@@ -101,6 +122,18 @@ function inDatabase(database: SessionDatabase): SessionStore {
     get: (id) => sessions.get(id),
     set: (id, data, ttlMs) => sessions.put(id, data, { ttlMs }),
     delete: (id) => sessions.delete(id),
+  };
+}
+
+function inDenoKv(kv: DenoKv): SessionStore {
+  const sessions = new DenoKvTable(kv, NAME);
+  return {
+    async get(id) {
+      const { bytes } = await sessions.read(id);
+      return bytes && new TextDecoder().decode(bytes);
+    },
+    set: (id, data, ttlMs) => sessions.write(id, new TextEncoder().encode(data), ttlMs),
+    delete: (id) => sessions.write(id, undefined),
   };
 }
 

@@ -43,7 +43,7 @@ export const MIDDLEWARE = {
 export const LOGINS = ["basicAuth", "bearerAuth", "jwtAuth"];
 
 /** The tests build these themselves, since they take other middleware or a handler. */
-const COMBINING = ["every", "except", "some", "methodOverride", "validate"];
+export const COMBINING = ["every", "except", "some", "methodOverride", "validate"];
 const NOT_MIDDLEWARE = [
   ...["formatAccessLog", "redirectToHttps", "remoteKeySet", "signJwt", "verifyJwt"],
   ...["activeSpan", "consoleLog", "processMetrics", "traceRequest", "tracedFetch"],

@@ -1,4 +1,5 @@
 import { decodeBase64 } from "@std/encoding";
+import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../request/headers.ts";
@@ -95,6 +96,7 @@ function verifierOf(
   users: Readonly<Record<string, string>> | undefined,
 ): (username: string, password: string) => boolean {
   if (users === undefined) throw new TypeError("Cannot authenticate: there are no users");
+  warnOfLiteralSecrets("basicAuth()", { users });
   const known = Object.entries(users).map(([username, password]) => {
     if (typeof password !== "string" || password === "") {
       throw new TypeError(`Cannot authenticate "${username}": the password is empty or missing`);

@@ -2,6 +2,7 @@ import { withSlashesDecoded } from "../routing/route_table.ts";
 import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import type { ProvidedBy } from "../routing/route_types.ts";
+import { hasPrefixedForm, prefixed, withPrefixedForm } from "../routing/prefixed.ts";
 import { Router } from "../router.ts";
 import { withEffects } from "./effects.ts";
 
@@ -39,6 +40,19 @@ function refusalsOf(middleware: readonly MiddlewareOrCondition[]): number[] {
   return middleware.some((entry) => entry.length < 2) ? [403] : [];
 }
 
+/** Passes a prefix on to the entries of a combination, if any of them needs it. */
+function combining(
+  entries: readonly MiddlewareOrCondition[],
+  combine: (...entries: MiddlewareOrCondition[]) => Middleware,
+  combined: Middleware,
+): Middleware {
+  if (!entries.some(hasPrefixedForm)) return combined;
+  return withPrefixedForm(
+    combined,
+    (prefix) => combine(...entries.map((entry) => prefixed(entry, prefix))),
+  );
+}
+
 function checkAll(owner: string, middleware: readonly unknown[]): void {
   if (middleware.length > 0 && middleware.every((entry) => typeof entry === "function")) return;
   throw new TypeError(`Cannot use ${owner}: it needs middleware, and each has to be a function`);
@@ -69,7 +83,7 @@ function checkAll(owner: string, middleware: readonly unknown[]): void {
  */
 export function some(...middleware: MiddlewareOrCondition[]): Middleware {
   checkAll("some()", middleware);
-  return withEffects<Middleware>(
+  const combined = withEffects<Middleware>(
     { some: middleware, statuses: refusalsOf(middleware) },
     async (c, next) => {
       let refusal: { response: Response | undefined; error: unknown } | undefined;
@@ -91,6 +105,7 @@ export function some(...middleware: MiddlewareOrCondition[]): Middleware {
       throw refusal!.error;
     },
   );
+  return combining(middleware, some, combined);
 }
 
 /**
@@ -123,7 +138,9 @@ export function every<List extends MiddlewareOrCondition[]>(
   };
   const combined: Middleware = (c, next) => run(c, 0, next);
   const effects = { every: middleware, statuses: refusalsOf(middleware) };
-  return withEffects(effects, combined) as MiddlewareWith<ProvidedBy<List>>;
+  return combining(middleware, every, withEffects(effects, combined)) as MiddlewareWith<
+    ProvidedBy<List>
+  >;
 }
 
 /**
@@ -142,6 +159,9 @@ export function every<List extends MiddlewareOrCondition[]>(
  * assertEquals((await app.request("/other")).status, 401);
  * ```
  *
+ * A pattern stands for the whole path, also below `group()` or `route()`. One that begins with `./`,
+ * such as `./health`, is relative to that prefix.
+ *
  * @throws {TypeError} If there is no middleware.
  * @throws {RoutePatternError} If a pattern is malformed.
  *
@@ -152,18 +172,30 @@ export function except(
   ...middleware: Middleware[]
 ): Middleware {
   checkAll("except()", middleware);
-  const inner = every(...middleware);
+  return exceptBelow("", [condition].flat(), every(...middleware));
+}
+
+function isRelative(condition: string | RequestCondition): condition is string {
+  return typeof condition === "string" && condition.startsWith("./");
+}
+
+function exceptBelow(
+  prefix: string,
+  given: readonly (string | RequestCondition)[],
+  inner: Middleware,
+): Middleware {
+  const conditions = given.map((entry) => isRelative(entry) ? prefix + entry.slice(1) : entry);
   const router = new Router<true>({ trailingSlash: "ignore" });
   const tests: RequestCondition[] = [];
-  for (const entry of [condition].flat()) {
+  for (const entry of conditions) {
     if (typeof entry === "function") tests.push(entry);
     else router.add("*", entry === "*" ? "/*" : entry, true);
   }
 
   const hasPatterns = router.routes.length > 0;
   const isExempt = (path: string) => router.match("*", path) !== undefined;
-  return withEffects<Middleware>(
-    { every: [inner], except: [condition].flat() },
+  const combined = withEffects<Middleware>(
+    { every: [inner], except: conditions },
     async (c, next) => {
       if (hasPatterns && isExempt(c.path) && isExempt(withSlashesDecoded(c.path))) {
         return await next();
@@ -173,5 +205,11 @@ export function except(
       }
       return await inner(c, next);
     },
+  );
+
+  if (!given.some(isRelative) && !hasPrefixedForm(inner)) return combined;
+  return withPrefixedForm(
+    combined,
+    (outer) => exceptBelow(outer + prefix, given, prefixed(inner, outer)),
   );
 }

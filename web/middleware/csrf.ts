@@ -2,6 +2,7 @@ import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { noteOriginCheck } from "./_referrer_policy.ts";
 import { type Effects, withEffects } from "./effects.ts";
 
 const EFFECTS: Effects = { statuses: [403], appliesTo: (method) => !SAFE_METHODS.has(method) };
@@ -29,6 +30,10 @@ export interface CsrfOptions {
 }
 
 const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
+
+const OTHER_SITE = "This request comes from another site";
+const HIDDEN_ORIGIN = `${OTHER_SITE}, or from a page whose Referrer-Policy hides its origin: ` +
+  "on plain HTTP, a page with a form needs same-origin rather than no-referrer";
 
 /**
  * Blocks cross-site request forgery: a browser's request from another site's page gets 403.
@@ -66,6 +71,7 @@ export function csrf(options: CsrfOptions = {}): Middleware {
     );
   }
   return withEffects<Middleware>(EFFECTS, (c, next) => {
+    noteOriginCheck(c);
     if (SAFE_METHODS.has(c.method)) return next();
     const { headers } = c.lazyReq;
     const origin = headers.get("origin");
@@ -76,6 +82,6 @@ export function csrf(options: CsrfOptions = {}): Middleware {
       ? origin === null || (URL.canParse(origin) && new URL(origin).host === c.url.host)
       : site === "same-origin" || site === "none";
     if (isOwn || (origin !== null && trusted.has(origin))) return next();
-    throw new HttpError(403, "This request comes from another site");
+    throw new HttpError(403, site === null && origin === "null" ? HIDDEN_ORIGIN : OTHER_SITE);
   });
 }

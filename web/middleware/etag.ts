@@ -23,7 +23,11 @@ const EFFECTS: Effects = {
   statuses: [304],
   appliesTo: (method) => method === "GET" || method === "HEAD",
 };
-const RULES: OptionRules<EtagOptions> = { weak: truthy, maxBytes: numeric("nonNegative") };
+const RULES: OptionRules<EtagOptions> = {
+  weak: truthy,
+  maxBytes: numeric("nonNegative"),
+  waitMs: "nonNegative",
+};
 const POLICY = {
   advice: {
     retainedHeaders: "Leave it out: a 304 keeps all headers but those that describe the body.",
@@ -49,6 +53,13 @@ export interface EtagOptions {
    * @default {1048576}
    */
   maxBytes?: number;
+  /**
+   * How long a stream without a `Content-Length` is held back to see whether it ends, in milliseconds.
+   * With `Infinity`, an endless stream is held back until it exceeds `maxBytes`.
+   *
+   * @default {100 to 250, and more on a busy machine}
+   */
+  waitMs?: number;
 }
 
 /**
@@ -56,7 +67,7 @@ export interface EtagOptions {
  * the client already has that version (`If-None-Match`, RFC 9110 section 13.1.2, compared weakly).
  * A tag that a handler set is used as it is. Bodies over `maxBytes` pass untagged, and so do
  * event streams and the bodies of `c.stream()`. Any other stream without a `Content-Length` is
- * tagged if it ends within a grace period: 100 to 250 ms, and more on a busy machine.
+ * tagged if it ends within `waitMs`.
  *
  * @example Usage
  * ```ts
@@ -94,7 +105,8 @@ export function etag(options: EtagOptions = {}): Middleware {
       let whole = source;
       if (whole instanceof ReadableStream) {
         const mayBeEndless = length === null && !isFiniteStream(whole);
-        const { bytes, isComplete, body } = await peekBody(whole, maxBytes + 1, { mayBeEndless });
+        const patience = { mayBeEndless, graceMs: options.waitMs };
+        const { bytes, isComplete, body } = await peekBody(whole, maxBytes + 1, patience);
         response = withBody(response, body);
         if (!isComplete) return response;
         whole = bytes;

@@ -3,7 +3,9 @@ import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../request/ip_ranges.ts";
 import type { Middleware } from "../context.ts";
-import { UNKNOWN_ADDRESS } from "../request/connection_of.ts";
+import { HostConnection, hostnameOf, UNKNOWN_ADDRESS } from "../request/connection_of.ts";
+import { trackConnections } from "../request/running_requests.ts";
+import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
@@ -56,17 +58,25 @@ export function ipRules(options: IpRulesOptions): Middleware {
   // Such rules still admit a bare `app.fetch(request)`, as in a test.
   const deniesOnlyRemote = allow === undefined && !deny.has("127.0.0.1");
   const warn = warnOnce("GROUNDWORK_UNKNOWN_ADDRESS");
+  trackConnections();
+
+  // A client on a Unix socket has no address, so it matches no allowed range.
+  const admits = (address: string) => !deny.has(address) && (allow?.has(address) ?? true);
+  const admitsUnknown = (info: ConnectionInfo): boolean => {
+    if (info.env !== undefined) throw new TypeError(NO_ADDRESS);
+    warn(NO_ADDRESS);
+
+    const host = info instanceof HostConnection ? info : undefined;
+    if (host?.claimedAddress !== undefined && !admits(host.claimedAddress)) return false;
+
+    const peers = host?.possiblePeers().map(hostnameOf) ?? [UNKNOWN_ADDRESS];
+    return peers.every(admits) && (deniesOnlyRemote || !peers.includes(UNKNOWN_ADDRESS));
+  };
 
   return withEffects<Middleware>({ statuses: [403] }, (c, next) => {
-    const { remoteAddr } = c.info;
-    // A client on a Unix socket has no address, so it matches no allowed range.
-    const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
-    if (address === UNKNOWN_ADDRESS) {
-      if (c.info.env !== undefined) throw new TypeError(NO_ADDRESS);
-      warn(NO_ADDRESS);
-      if (!deniesOnlyRemote) throw new HttpError(403);
-    }
-    if (deny.has(address) || (allow !== undefined && !allow.has(address))) throw new HttpError(403);
+    const address = hostnameOf(c.info.remoteAddr);
+    const isAdmitted = address === UNKNOWN_ADDRESS ? admitsUnknown(c.info) : admits(address);
+    if (!isAdmitted) throw new HttpError(403);
     return next();
   });
 }

@@ -3,6 +3,7 @@ import { peekBody } from "../request/peek_body.ts";
 import { connectionOf } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../request/hand_over.ts";
+import { keepMount } from "../routing/mount.ts";
 import { asLazyRequest } from "../server/http1_request.ts";
 import type { ConnectionInfo, ExecutionContext, Handler } from "../handler.ts";
 import { markCopy } from "../../_internal/net/request_copies.ts";
@@ -75,7 +76,7 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
     const type = request.headers.get("content-type") ?? "";
     if (method === null && field !== false && /^application\/x-www-form-urlencoded\b/i.test(type)) {
       // Read as a whole, and passed on: a form without files is small.
-      request = markCopy(asLazyRequest(request), request);
+      request = keepMount(markCopy(asLazyRequest(request), request), request);
       const text = await request.text();
       method = new URLSearchParams(text).get(field);
       body = text;
@@ -101,7 +102,7 @@ function withMethod(
 ): Request {
   const { url, headers, signal, cf } = request;
   const init = { method, headers, signal, cf, body, duplex: "half" } as RequestInit;
-  return markCopy(new Request(url, init), request);
+  return keepMount(markCopy(new Request(url, init), request), request);
 }
 
 /** Finds a field in the start of a multipart body. A file cannot imitate it, as no file holds the boundary. */

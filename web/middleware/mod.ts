@@ -59,24 +59,27 @@ export { timeout, type TimeoutOptions } from "./timeout.ts";
 export { Timing, timing } from "./timing.ts";
 export {
   type ClientInput,
-  type RequestValidators,
-  type RouteDescription,
   type SchemaIssue,
   type SchemaResult,
   type StandardSchema,
   validate,
   type ValidatedHandler,
   ValidationError,
-  type ValidationIssue,
-  type ValidationProblem,
-  type Validator,
   type ValidatorInput,
   type ValidatorOutput,
   type ValidInput,
 } from "./validate.ts";
+export type {
+  RequestValidators,
+  RouteDescription,
+  ValidationIssue,
+  ValidationProblem,
+  Validator,
+} from "./validation_types.ts";
 
 // Types that the signatures above name.
 export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { DenoKv } from "../../_internal/deno_kv/types.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
@@ -84,7 +87,6 @@ export type {
   Context,
   HeaderMode,
   HeaderRecord,
-  JsonResponse,
   Middleware,
   MiddlewareResult,
   MiddlewareWith,
@@ -95,6 +97,7 @@ export type {
   StatusOrInit,
   StatusResponse,
 } from "../context.ts";
+export type { JsonResponse } from "../response/types.ts";
 export type { CookieOptions } from "../cookies.ts";
 export type {
   Bindings,
@@ -105,5 +108,4 @@ export type {
 } from "../handler.ts";
 export type { HttpError } from "../http_error.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
-export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
-export type { ServeFileOptions } from "../static/serve_file.ts";
+export type { CacheRule, CacheRuleFile, ServeFileOptions } from "../static/types.ts";

@@ -1,5 +1,6 @@
 import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Handler } from "../handler.ts";
+import { mountPrefixOf } from "../routing/mount.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 
 const RULES: OptionRules<RedirectToHttpsOptions> = { port: numeric("port") };
@@ -51,6 +52,7 @@ export function redirectToHttps(options: RedirectToHttpsOptions = {}): Handler {
     const url = new URL(request.url);
     url.protocol = "https:";
     url.port = String(port);
+    url.pathname = mountPrefixOf(request) + url.pathname;
     return new Response(null, { status: 308, headers: { location: url.href } });
   });
 }

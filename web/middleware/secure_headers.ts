@@ -1,5 +1,6 @@
 import { checkValue, either, oneOf } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
+import { noteDefaultPolicy } from "./_referrer_policy.ts";
 
 const VALUE = either("string", "number", oneOf(false));
 
@@ -37,7 +38,8 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
 
 /**
  * Sets security headers on every response, including errors. It keeps any header that a handler has
- * set.
+ * set. On plain HTTP under a host name, a request that also passes {@linkcode csrf} gets
+ * `referrer-policy: same-origin` by default, without which the site's own forms would be refused.
  *
  * @param headers Values in place of the defaults, more headers, or `false` to leave one out.
  *
@@ -64,8 +66,10 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
 export function secureHeaders(headers: Readonly<Record<string, string | false>> = {}): Middleware {
   checkValue("secureHeaders()", "headers", headers, "object");
   const merged: Record<string, string | false> = { ...DEFAULT_SECURE_HEADERS };
+  let hasDefaultPolicy = true;
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined) continue;
+    if (name.toLowerCase() === "referrer-policy") hasDefaultPolicy = false;
     checkName(name);
     merged[name.toLowerCase()] = checkValue("secureHeaders()", name, value, VALUE);
   }
@@ -76,6 +80,7 @@ export function secureHeaders(headers: Readonly<Record<string, string | false>> 
   new Headers(entries);
   return (c, next) => {
     for (const [name, value] of entries) c.header(name, value, "default");
+    if (hasDefaultPolicy) noteDefaultPolicy(c);
     return next();
   };
 }

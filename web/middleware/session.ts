@@ -1,6 +1,8 @@
 import { heapGuard } from "../../_internal/memory.ts";
+import type { DenoKv } from "../../_internal/deno_kv/types.ts";
 import { detach } from "../../_internal/detach.ts";
-import { stringifyWhole } from "../../_internal/json_loss.ts";
+import { isDenial } from "../../_internal/permissions.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, numeric, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
@@ -8,11 +10,13 @@ import { withCookies } from "../features/cookies.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
 import { Signer } from "../_signer.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
+import { type Change, checkStorable, SessionLink, type Visit } from "./_session_link.ts";
 import {
   openStore,
   type SessionCache,
   type SessionDatabase,
   type SessionRedisClient,
+  withTimeout,
 } from "./_session_stores.ts";
 import { fieldsOf } from "../response/text_response.ts";
 
@@ -22,6 +26,9 @@ const RULES: OptionRules<SessionOptions> = {
   keys: "array",
   store: "object",
   ttlMs: "positive",
+  renewAfterMs: "nonNegative",
+  timeoutMs: "positive",
+  failOpen: "boolean",
   name: "string",
   cookie: "object",
 };
@@ -57,19 +64,41 @@ export interface SessionOptions {
   /**
    * Keeps sessions here, and their id in the cookie: a `kv` database that was opened with `ttl: true`
    * (in its namespace `session`), a cache such as `LruCache`, a `RedisClient` or `RedisCluster` (under
-   * `session:ID`), or a store of your own.
+   * `session:ID`), a `Deno.Kv` (under `["groundwork", "session"]`), or a store of your own.
    *
    * @default {the memory of this process, unless there are `keys`}
    */
-  store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient;
+  store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient | DenoKv;
   /**
-   * How long a session lives after it was last used, in milliseconds. It may end up to 1% sooner,
-   * which saves a write for most requests. With `keys`, a request that changes nothing and takes
-   * over a second counts as a use only in the second half of that time.
+   * How long a session lives after it was last used, in milliseconds. It may end up to
+   * `renewAfterMs` sooner. With `keys`, a request that changes nothing and takes over a second counts
+   * as a use only in the second half of that time.
    *
    * @default {604800000}
    */
   ttlMs?: number;
+  /**
+   * The age at which an unchanged session is saved again, in milliseconds. A longer time means fewer
+   * writes, and with `keys` fewer responses that can undo a logout on another replica. A renewal that
+   * fails is logged, and the response is still sent.
+   *
+   * @default {1% of `ttlMs`}
+   */
+  renewAfterMs?: number;
+  /**
+   * How long each call of the store may take, in milliseconds. After that the request fails with 503.
+   * A write that has timed out may still reach the store.
+   *
+   * @default {no limit but the store's own}
+   */
+  timeoutMs?: number;
+  /**
+   * If the store cannot be read, logs the error and goes on with an empty session. The visitor keeps
+   * the cookie. A request that changes such a session fails with 503.
+   *
+   * @default {false}
+   */
+  failOpen?: boolean;
   /**
    * The cookie's name.
    *
@@ -91,12 +120,8 @@ type SessionOf<Values extends object> = string extends keyof Values
 
 const DAY_MS = 86_400_000;
 
-/** The sessions on which `destroy()` was called: what they hold now owes nothing to the old one. */
-const destroyed = new WeakSet<object>();
-
-function checkStorable(name: string, value: unknown): void {
-  stringifyWhole(`keep "${name}" in the session`, value, { refusesText: true });
-}
+/** The default of `renewAfterMs`, as a share of the TTL. */
+const RENEWAL_SHARE = 0.01;
 
 /**
  * The values that a visitor's requests have in common, kept as JSON.
@@ -106,23 +131,38 @@ function checkStorable(name: string, value: unknown): void {
  * @category Cookies and logins
  */
 export class Session<Values extends object = Record<string, unknown>> {
-  #content: Content;
+  readonly #link: SessionLink | undefined;
+  #content!: Content;
   /** The messages that earlier requests left. */
-  #old: Record<string, unknown>;
+  #old!: Record<string, unknown>;
   /** The names among them that this request has neither read nor replaced. */
-  readonly #unread: Set<string>;
+  #unread!: Set<string>;
   /** The JSON of each object when it was first handed out, to notice changes made in place. */
   readonly #snapshots = new Map<object, string>();
   #state: "same" | "changed" | "rotated" | "destroyed" = "same";
 
   /** Made by {@linkcode session}. */
-  constructor(content: Content | undefined) {
+  constructor(content: Content | undefined);
+  /**
+   * Makes a session that can be saved.
+   *
+   * @internal
+   */
+  constructor(content: Content | undefined, link: SessionLink);
+  constructor(content: Content | undefined, link?: SessionLink) {
+    this.#link = link;
+    this.#replace(content);
+  }
+
+  #replace(content: Content | undefined): void {
     this.#content = {
       values: Object.assign(Object.create(null), content?.values),
       flashes: Object.assign(Object.create(null), content?.flashes),
     };
     this.#old = Object.assign(Object.create(null), content?.flashes);
     this.#unread = new Set(Object.keys(this.#old));
+    this.#snapshots.clear();
+    this.#state = "same";
   }
 
   /** The change that has to be saved at the end of the request. */
@@ -248,11 +288,12 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   rotate(): void {
-    this.#state = "rotated";
+    this.#mark("rotated");
   }
 
   /**
-   * Forgets everything: for logging out. Values and messages set after it start a new session.
+   * Forgets everything: for logging out. Values and messages set after it start a new session. With a
+   * store, it also logs out after the response, as from a WebSocket.
    *
    * @example
    * ```ts
@@ -271,11 +312,67 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   destroy(): void {
-    this.#content = { values: Object.create(null), flashes: Object.create(null) };
-    this.#old = Object.create(null);
-    this.#unread.clear();
-    this.#state = "destroyed";
-    destroyed.add(this);
+    this.#replace(undefined);
+    this.#mark("destroyed");
+  }
+
+  /**
+   * Saves the changes now. The middleware does so at the end of the request, so call it for a change
+   * that comes later: in a WebSocket, a stream or `c.waitUntil()`. It also renews the session in its
+   * store, as a request does. The cookie's own expiry moves only with the next response.
+   *
+   * @throws {Error} If the store fails, or the session has expired or was ended by another request.
+   * Also if the response has been sent and the change needs a new cookie: with `keys`, after
+   * {@linkcode Session.rotate}, or if the visitor has no session yet.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   *
+   * const app = new App().use(session<{ room: string }>());
+   * app.ws("/chat", async (socket, c) => {
+   *   for await (const room of socket) {
+   *     c.get("session").set("room", String(room));
+   *     await c.get("session").save();
+   *   }
+   * });
+   * ```
+   */
+  async save(): Promise<void> {
+    await this.#linkTo("save").save(this);
+  }
+
+  /**
+   * Reads the session from its store again, and discards the changes that are not saved. Call it in a
+   * WebSocket or a stream, to see what later requests have done. It renews the session as
+   * {@linkcode Session.save} does.
+   *
+   * @returns False if the session is gone, as after a logout or a rotation. It is then empty.
+   * @throws {TypeError} If it is kept in its cookie, with `keys`.
+   *
+   * @example
+   * ```ts
+   * import { App, session } from "@groundwork/std/web";
+   *
+   * const app = new App().use(session<{ user: string }>());
+   * app.ws("/chat", async (socket, c) => {
+   *   for await (const message of socket) {
+   *     if (!await c.get("session").reload()) return socket.close(1008, "Logged out");
+   *     socket.send(`${c.get("session").get("user")}: ${message}`);
+   *   }
+   * });
+   * ```
+   */
+  async reload(): Promise<boolean> {
+    return await this.#linkTo("reload").reload((content) => {
+      this.#replace(content);
+      return this.#content;
+    });
+  }
+
+  #linkTo(action: string): SessionLink {
+    if (this.#link !== undefined) return this.#link;
+    throw new TypeError(`Cannot ${action} a session that session() has not made`);
   }
 
   /** The contents, as they are kept. */
@@ -286,6 +383,12 @@ export class Session<Values extends object = Record<string, unknown>> {
   #markChanged(): void {
     if (this.#state === "same") this.#state = "changed";
     else if (this.#state === "destroyed") this.#state = "rotated";
+    this.#link?.note(this, "changed");
+  }
+
+  #mark(change: Change): void {
+    this.#state = change;
+    this.#link?.note(this, change);
   }
 }
 
@@ -407,47 +510,55 @@ export function session<Values extends object = Record<string, unknown>>(
     throw new TypeError("Cannot use session(): it has both keys and a store");
   }
 
+  const lifetime = { ttlMs, renewAfterMs: options.renewAfterMs ?? ttlMs * RENEWAL_SHARE };
   const opened = openStore(store ?? new MemorySessionStore());
   const isShared = opened.isShared && !(opened.store instanceof MemorySessionStore);
+  const { timeoutMs } = options;
+  const limited = timeoutMs === undefined ? opened.store : withTimeout(opened.store, timeoutMs);
   const keeper = keys === undefined
-    ? inStore(opened.store, ttlMs, isShared)
-    : inCookie(new Signer("session()", keys), name, ttlMs);
+    ? inStore(limited, lifetime, isShared)
+    : inCookie(new Signer("session()", keys), name, lifetime);
   const cookie: CookieOptions = checkCookieOptions({ ...options.cookie });
 
-  const finish = async (c: Context, found: Found | undefined, session: Session): Promise<void> => {
-    const { state } = session;
-    if (destroyed.has(session)) await found?.end();
-    if (state === "destroyed") {
-      if (found !== undefined) c.deleteCookie(name, cookie);
-      return;
-    }
+  const warn = warnOnce("GROUNDWORK_LATE_SESSION_CHANGE");
 
-    if (state === "same" && !found?.needsRenewal()) return;
-
-    // Values may have been changed in place since they were set.
-    const content = session.toJSON() as Content;
-    for (const part of [content.values, content.flashes]) {
-      for (const [key, value] of Object.entries(part)) checkStorable(key, value);
-    }
-
-    const value = found === undefined || destroyed.has(session)
-      ? await keeper.create(content)
-      : await found.save(content, state === "rotated");
-    // The session has ended meanwhile. The browser may have a newer cookie, which must stay.
-    if (value === undefined) return;
-    c.setCookie(name, value, { ...cookie, maxAgeSeconds: Math.ceil(ttlMs / 1_000) });
-    keepPrivate(c);
-  };
+  const visitOf = (c: Context): Visit => ({
+    setCookie(value) {
+      c.setCookie(name, value, { ...cookie, maxAgeSeconds: Math.ceil(ttlMs / 1_000) });
+      keepPrivate(c);
+    },
+    deleteCookie: () => c.deleteCookie(name, cookie),
+    waitUntil: (work) => c.waitUntil(work),
+    warnOfLateChange: () =>
+      warn(
+        `A session was changed after the response to ${
+          c.pattern ?? "its request"
+        }, so the change ` +
+          "is not saved. Call its save() right after the change, which needs a store.",
+      ),
+  });
 
   return async (c, next) => {
     const value = withCookies(c).cookie(name, cookie);
-    using found = value === undefined ? undefined : await keeper.load(value);
-    const session = new Session(found?.content);
+    let isUnread = false;
+    let loaded: Found | undefined;
+    try {
+      if (value !== undefined) loaded = await keeper.load(value);
+    } catch (error) {
+      if (!options.failOpen || isDenial(error)) throw error;
+      c.waitUntil(Promise.reject(error));
+      isUnread = true;
+    }
+
+    using found = loaded;
+    // A session that could not be read keeps its id, so that a logout still has to reach the store.
+    const link = new SessionLink(keeper, visitOf(c), found || isUnread ? value : undefined, found);
+    const session = new Session(found?.content, link);
     c.set("session", session);
     try {
       await next();
     } finally {
-      await finish(c, found, session);
+      await link.finish(session);
     }
     return c.res;
   };

@@ -10,13 +10,26 @@ import { toBodyError } from "../request/body_error.ts";
 import { responseOf } from "../routing/compose.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import type { DeclaredJson } from "../response/json_text.ts";
-import type { Context, JsonResponse, RouteHandler, StatusResponse } from "../context.ts";
+import type { Context, RouteHandler, StatusResponse } from "../context.ts";
+import type { JsonResponse } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { responseFilter, responseWriter } from "./_declared_responses.ts";
+import { ResponseWarnings } from "./_response_warnings.ts";
+import { isEmptyInput } from "../request/empty_input.ts";
+import { hasStrayEmptyInput } from "./_empty_fields.ts";
 import { fromText } from "./_from_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
 import { listFieldsOf } from "./schemas/list_fields.ts";
+import type {
+  RequestValidators,
+  ResponseSchemas,
+  RouteDescription,
+  ValidationIssue,
+  ValidationProblem,
+  Validator,
+} from "./validation_types.ts";
 
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
@@ -29,6 +42,7 @@ const RULES: OptionRules<RouteDescription> = {
   headers: VALIDATOR,
   responses: "object",
   strict: "boolean",
+  omitEmpty: "boolean",
   transforms: oneOf("run", "skip"),
   summary: "string",
   description: "string",
@@ -36,15 +50,6 @@ const RULES: OptionRules<RouteDescription> = {
   tags: "strings",
   deprecated: "boolean",
 };
-
-/**
- * A schema, or a function that returns the value in its right form and throws an error whose message
- * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
- *
- * @category Validation
- */
-// deno-lint-ignore no-explicit-any
-export type Validator = StandardSchema<any, any> | ((value: any) => any);
 
 /**
  * The output of a validator.
@@ -64,69 +69,6 @@ export type ValidatorOutput<Given> = Given extends StandardSchema<infer _Input, 
 export type ValidatorInput<Given> = Given extends StandardSchema<infer Input, infer _Output> ? Input
   : Given extends (value: infer Input) => unknown ? Input
   : never;
-
-/**
- * Validators for the parts of a request.
- *
- * @category Validation
- */
-export interface RequestValidators {
-  /** The body as JSON. */
-  readonly json?: Validator;
-  /** The fields of a form; one that occurs several times is a list. Files are `File`s. */
-  readonly form?: Validator;
-  /** The parameters of the query; one that occurs several times is a list. */
-  readonly query?: Validator;
-  /** The parameters of the path. */
-  readonly params?: Validator;
-  /** The headers, by their names in lower case. */
-  readonly headers?: Validator;
-}
-
-/**
- * The schemas of JSON responses by status, or `"default"` for all others; `null` for no JSON.
- *
- * @internal
- */
-export type ResponseSchemas = { readonly [Status in number | "default"]?: StandardSchema | null };
-
-/**
- * The validators of a route, and what else its OpenAPI operation says.
- *
- * @category Validation
- */
-export interface RouteDescription extends RequestValidators {
-  /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
-  readonly responses?: ResponseSchemas;
-  /**
-   * Whether a JSON response loses the properties that its schema does not declare. A response that
-   * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
-   *
-   * It cannot be reduced if an object or array fits no alternative of a union, stands where the
-   * schema has another type, or is the result of a zod transform, whose shape `.pipe()` declares.
-   * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
-   * where a schema cannot be converted to JSON Schema.
-   *
-   * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
-   */
-  readonly strict?: boolean;
-  /**
-   * Whether a strict route runs the transforms of its response schemas: `"run"` if the handler
-   * returns their input, and `"skip"` if it returns their output. Without it, the route decides for
-   * each value; see docs/reference/web.md#transforms-in-responses.
-   */
-  readonly transforms?: "run" | "skip";
-  /** One line on what the route does. */
-  readonly summary?: string;
-  /** A longer text. */
-  readonly description?: string;
-  /** The name that generated clients give the route. */
-  readonly operationId?: string;
-  /** The headings that it is listed under. */
-  readonly tags?: readonly string[];
-  /** Whether clients should stop using it. */
-  readonly deprecated?: boolean;
-}
 
 /** The type of a response. Nothing validates it, so it gets no defaults from a `JsonSchema`. */
 type ResponseValue<Schema> = Schema extends { readonly "~valid": infer Value } ? Value
@@ -171,6 +113,20 @@ type Allowed<Schemas> =
   }[keyof Schemas];
 
 /**
+ * The responses that a handler may also make if its route runs the transforms: their input.
+ *
+ * @internal
+ */
+type AllowedInput<Route extends RouteDescription> = Route["transforms"] extends "run" ? Allowed<
+    {
+      [Status in keyof Route["responses"]]: {
+        readonly "~valid": ValidatorInput<Route["responses"][Status]>;
+      };
+    }
+  >
+  : never;
+
+/**
  * The parts of a request that were checked, with their types.
  *
  * @category Validation
@@ -187,39 +143,6 @@ export type ValidInput<Validators> = {
 export type ClientInput<Validators> = {
   readonly [Part in keyof Validators]: ValidatorInput<Validators[Part]>;
 };
-
-/**
- * One thing that is wrong with a request.
- *
- * @category Validation
- */
-export interface ValidationIssue {
-  /** The part of the request. */
-  readonly in: keyof RequestValidators;
-  /** The place in it, such as `items.0.price`; empty for the whole part. */
-  readonly path: string;
-  /** The message for the client. */
-  readonly message: string;
-  /**
-   * The issue as the schema's library reported it, with fields such as zod's `code`. It can hold
-   * the refused value, so it is not enumerable, and is not sent.
-   */
-  readonly original?: SchemaIssue & { readonly [field: string]: unknown };
-}
-
-/**
- * The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457).
- *
- * @category Validation
- */
-export interface ValidationProblem {
-  /** Always `Invalid request`. */
-  readonly title: string;
-  /** The status of the response. */
-  readonly status: number;
-  /** All that is wrong. */
-  readonly errors: Omit<ValidationIssue, "original">[];
-}
 
 /**
  * A request that did not pass its validators. The response is a problem document (RFC 9457) with all
@@ -263,9 +186,10 @@ const MAX_ISSUES = 100;
 type Parts = Record<string, unknown>;
 
 /** Pairs as an object: one value as it is, several as a list. */
-function toObject(pairs: Iterable<readonly [string, unknown]>): Parts {
+function toObject(pairs: Iterable<readonly [string, unknown]>, omitsEmpty = false): Parts {
   const object: Parts = Object.create(null);
   for (const [name, value] of pairs) {
+    if (omitsEmpty && isEmptyInput(value)) continue;
     const there = object[name];
     if (!(name in object)) object[name] = value;
     else if (Array.isArray(there)) there.push(value);
@@ -275,10 +199,12 @@ function toObject(pairs: Iterable<readonly [string, unknown]>): Parts {
   return Object.defineProperties({}, Object.getOwnPropertyDescriptors(object));
 }
 
-const READERS: Readonly<Record<keyof RequestValidators, (c: Context) => unknown>> = {
+const READERS: Readonly<
+  Record<keyof RequestValidators, (c: Context, omitsEmpty: boolean) => unknown>
+> = {
   json: (c) => c.lazyReq.json(),
-  form: async (c) => toObject(await c.lazyReq.formData()),
-  query: (c) => toObject(new URL(c.lazyReq.url).searchParams),
+  form: async (c, omitsEmpty) => toObject(await c.lazyReq.formData(), omitsEmpty),
+  query: (c, omitsEmpty) => toObject(new URL(c.lazyReq.url).searchParams, omitsEmpty),
   params: (c) => toObject(Object.entries(c.params)),
   headers: (c) => toObject(c.lazyReq.headers),
 };
@@ -288,9 +214,10 @@ async function read(
   part: keyof RequestValidators,
   validator: Validator,
   c: Context,
+  omitsEmpty: boolean,
 ): Promise<SchemaResult<unknown>> {
   try {
-    return { value: await READERS[part](c) };
+    return { value: await READERS[part](c, omitsEmpty) };
   } catch (thrown) {
     const error = toBodyError(thrown) ?? thrown;
     if (!(error instanceof HttpError) || error.status !== 400) throw thrown;
@@ -372,13 +299,10 @@ function addSpellings(headers: Parts, names: readonly string[]): void {
   }
 }
 
-/** The filter of a strict route's responses; `undefined` for any other route. */
-function filterOf(
-  { responses, strict, transforms }: RouteDescription,
-): ((response: Response) => Promise<Response>) | undefined {
+function isStrictRoute({ responses, strict, transforms }: RouteDescription): boolean {
   if (responses === undefined) {
     if (strict) throw new TypeError('Cannot use validate(): "strict" needs "responses"');
-    return undefined;
+    return false;
   }
 
   const isStrict = strict ??
@@ -386,7 +310,7 @@ function filterOf(
   if (transforms !== undefined && !isStrict) {
     throw new TypeError('Cannot use validate(): "transforms" needs "strict"');
   }
-  return isStrict ? responseFilter(responses, transforms) : undefined;
+  return isStrict;
 }
 
 /**
@@ -460,7 +384,11 @@ export function validate<
   handler: (
     context: Context<PathParameters, Variables>,
     valid: ValidInput<Validators>,
-  ) => NoInfer<Allowed<Validators["responses"]> | Promise<Allowed<Validators["responses"]>>>,
+  ) => NoInfer<
+    | Allowed<Validators["responses"]>
+    | AllowedInput<Validators>
+    | Promise<Allowed<Validators["responses"]> | AllowedInput<Validators>>
+  >,
 ): ValidatedHandler<
   PathParameters,
   Variables,
@@ -485,18 +413,33 @@ export function validate(
     throw new TypeError(`Cannot use validate(): "${part}" has neither a schema nor a function`);
   }
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
-  const filter = filterOf(description);
-  const write = filter && responseWriter(description.responses!);
+
+  const { responses = {}, transforms, omitEmpty = false } = description;
+  const warnings = isStrictRoute(description)
+    ? new ResponseWarnings(responses, transforms)
+    : undefined;
+  const filter = warnings && responseFilter(responses, transforms, warnings.onDoubt.bind(warnings));
+  const write = filter && responseWriter(responses);
   const headerNames = capitalizedNames(description.headers);
+  const warn = description.omitEmpty === undefined ? warnOnce("GROUNDWORK_EMPTY_INPUT") : undefined;
 
   const validated = async (c: Context) => {
+    if (warnings?.isComplete === false) warnings.onRequest(`${c.method} ${c.pattern ?? "*"}`);
+
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      let result = await read(part, validator, c);
+      let result = await read(part, validator, c, omitEmpty);
       if (result.issues === undefined) {
-        if (part === "headers") addSpellings(result.value as Parts, headerNames);
-        result = await check(part, validator, result.value);
+        const given = result.value as Parts;
+        if (part === "headers") addSpellings(given, headerNames);
+        result = await check(part, validator, given);
+        if (warn && part === "form" && hasStrayEmptyInput(given, result)) {
+          warn(
+            `The form of ${c.pattern ?? "a route"} took an empty input for a value. ` +
+              "Give validate() omitEmpty: true to make such inputs absent, or false to keep them.",
+          );
+        }
       }
       if (result.issues === undefined) {
         valid[part] = result.value;
@@ -522,7 +465,10 @@ export function validate(
     }
     return response === declared.response ? response : await filter!(response);
   };
-  return Object.assign(validated, { "~description": description });
+  return Object.assign(validated, {
+    "~description": description,
+    "~onDefinition": (route: string) => warnings?.onDefinition(route),
+  });
 }
 
 /**

@@ -190,3 +190,27 @@ ifAllowed.test("A handler need not fetch the `writeOnly` property that an altern
   const User = z.object({ name: z.string(), password: z.string().meta({ writeOnly: true }) });
   assertEquals(await send(User.nullable(), { name: "Ada", ...HASH }), { name: "Ada" });
 });
+
+const UPLOADS = {
+  "z.file()": z.object({ photo: z.file().mime(["image/png"]).optional() }),
+  "z.instanceof()": z.object({ photo: z.instanceof(File).optional() }),
+  arktype: type({ "photo?": "File" }),
+  valibot: toStandardJsonSchema(v.object({ photo: v.optional(v.file()) })),
+};
+
+for (const [name, form] of Object.entries(UPLOADS)) {
+  Deno.test(`an optional upload of ${name} may be left empty, and is described as a file`, async () => {
+    const app = new App().post(
+      "/",
+      validate({ form, omitEmpty: true }, (c, valid) => c.json("photo" in valid.form)),
+    );
+    const headers = { "content-type": "multipart/form-data; boundary=b" };
+    const body =
+      '--b\r\nContent-Disposition: form-data; name="photo"; filename=""\r\n\r\n\r\n--b--\r\n';
+    assertEquals(await (await app.request("/", { method: "POST", headers, body })).json(), false);
+
+    const { content } = openApi(app, { title: "Photos", version: "1" }).paths["/"].post.requestBody;
+    const { type, format } = content["multipart/form-data"].schema.properties.photo;
+    assertEquals([type, format], ["string", "binary"]);
+  });
+}

@@ -4,7 +4,8 @@ import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import type { RouteHandler } from "../context.ts";
 import { openApi } from "../openapi.ts";
-import { type RouteDescription, validate } from "./validate.ts";
+import type { RouteDescription } from "./validation_types.ts";
+import { validate } from "./validate.ts";
 
 const ID = { type: "object", properties: { id: { type: "integer" } }, required: ["id"] } as const;
 const ROW = { id: 1, passwordHash: "secret" };

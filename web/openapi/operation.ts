@@ -1,6 +1,6 @@
 /** The Operation Object for the routes of one method and path. */
 import type { PatternSegment } from "../routing/pattern.ts";
-import type { RouteDescription, Validator } from "../middleware/mod.ts";
+import type { RouteDescription, Validator } from "../middleware/validation_types.ts";
 import { mayBeOptional } from "../middleware/optional_body.ts";
 import { statusText } from "../response/status_text.ts";
 import { either, type Guards, hasLogin } from "./guards.ts";
@@ -24,7 +24,8 @@ export interface Surroundings {
 
 type Body = readonly [mediaType: string, schema: Json];
 
-const FORMS = ["multipart/form-data", "application/x-www-form-urlencoded"];
+const MULTIPART = "multipart/form-data";
+const FORMS = [MULTIPART, "application/x-www-form-urlencoded"];
 const STRING = { type: "string" };
 const NOT_MODIFIED = 304;
 
@@ -98,10 +99,20 @@ function needsBody({ json, form }: RouteDescription): boolean {
   }
 }
 
+/** Whether a field holds one upload or several, which a URL-encoded form cannot carry. */
+function isFile(schema: Json | undefined): boolean {
+  return (schema?.items ?? schema)?.format === "binary";
+}
+
 function requestBodyOf(routes: readonly Route[], components: SchemaComponents): Json | undefined {
   const bodies = routes.flatMap(({ description: { json, form } }): Body[] => {
     if (json) return [["application/json", components.describe(json, "input")]];
-    return form ? FORMS.map((mediaType) => [mediaType, components.describe(form, "input")]) : [];
+    if (!form) return [];
+
+    const schema = components.describe(form, "input");
+    const { properties, required } = components.propertiesOf(schema);
+    const needsFile = required.some((name) => isFile(properties[name]));
+    return (needsFile ? [MULTIPART] : FORMS).map((mediaType) => [mediaType, schema]);
   });
   if (bodies.length === 0) return undefined;
 

@@ -1,7 +1,7 @@
 /** The named schemas of an OpenAPI document. */
 import { isWriteOnly } from "../../_internal/declared_properties.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
-import type { Validator } from "../middleware/mod.ts";
+import type { Validator } from "../middleware/validation_types.ts";
 import { anyOf, componentName, type Json } from "./json.ts";
 
 const PREFIX = "#/components/schemas/";

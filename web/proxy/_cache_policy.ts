@@ -1,5 +1,5 @@
 /** The rules of RFC 9111 for one response in a shared cache. Pure: times are passed in. */
-import { STATUS_TEXT } from "@std/http";
+import { STATUS_TEXT } from "@std/http/status";
 import { listOf } from "../internal.ts";
 import { type Field, fieldValue } from "../http_client/internal.ts";
 import {

@@ -168,7 +168,15 @@ function siteOf(
     const unchecked = route.healthCheck === null && { healthCheck: route.healthCheck };
     return routeInSite(own, { ...checked, ...unchecked }, file);
   });
-  if (isLocal(own) || !routes.some(({ path = "/" }) => path === "/")) {
+  const rootIndex = routes.findIndex(({ path = "/" }) => path === "/");
+  const action = LOCAL.find((name) => own[name] !== undefined);
+  if (action !== undefined && rootIndex >= 0) {
+    throw new TypeError(
+      `Cannot use ${owner}: both its "${action}" and its routes[${rootIndex}] serve "/"; ` +
+        `remove the site's "${action}", or give the route another path`,
+    );
+  }
+  if (rootIndex < 0) {
     // The rest of a site never falls to the routes of another, which lack its guards.
     const hasAction = isLocal(own) || (own.upstreams ?? file.upstreams) !== undefined;
     if (!hasAction && routes.length === 0) {

@@ -1,6 +1,7 @@
 /** The rate limits and logins of routes, as middleware. */
 import { bcryptSteps } from "../../_internal/bcrypt.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import { warnOfLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { HttpError, type Middleware, whole } from "../internal.ts";
@@ -96,7 +97,10 @@ class Passwords {
       if (typeof secret !== "string" || secret === "") throw refuse("the password is not a text");
       if (BCRYPT.test(secret)) this.#hashes.set(user, secret);
       else if (ANY_HASH.test(secret)) throw refuse("a hash must be bcrypt with a cost up to 16");
-      else this.#known.set(user, digestOf(secret));
+      else {
+        warnOfLiteralSecret(`The password of ${JSON.stringify(user)} in basicAuth`, secret);
+        this.#known.set(user, digestOf(secret));
+      }
     }
   }
 

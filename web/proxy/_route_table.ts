@@ -5,6 +5,7 @@ import type { Call } from "./_call.ts";
 import type { Environment } from "./_environment.ts";
 import { FieldChanges } from "./_fields.ts";
 import { SharedGuards } from "./_guards.ts";
+import { warnOfIdleRoute } from "./_idle_routes.ts";
 import { isBelow, Route } from "./_route.ts";
 import { bySpecificity, inRoute, routesOf } from "./_settings.ts";
 import type { ReverseProxyOptions } from "./options.ts";
@@ -75,6 +76,7 @@ export class RouteTable {
       guards,
       new FieldChanges("response", options.responseHeaders),
     );
+    for (const { settings } of routes) warnOfIdleRoute(settings);
     table.#warnOfDroppedLogins();
     return table;
   }

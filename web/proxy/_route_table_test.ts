@@ -49,3 +49,47 @@ ifAllowed.test("a route that refuses leaves a spelling that has its own route", 
     assertEquals(response.status, status, path);
   }
 });
+
+const LOGIN = { basicAuth: { users: { ada: "secret" } } };
+
+ifAllowed.test("a guard with another program's pattern is refused, or causes a warning", async () => {
+  const places = {
+    "the web framework": ["/users/:id/admin", "/:id?", "/admin/*", "/users/:id{[0-9]+}"],
+    nginx: ["/admin$", "^/admin", "= /admin", "~ /admin", "/(admin)", "/admin/.+", "/users/$id"],
+    Caddy: ["/admin*", "*.php", "/users/{id}", "/admin /api", "@admin"],
+    typos: ["admin", "//admin", "/a/../admin", "/./admin", "/admin,/api"],
+  };
+  const routes = [
+    ...Object.values(places).flat().map((path) => ({ path })),
+    ...[".example.com", "_", "example.*", "~^www", "example.com:80"].map((host) => ({ host })),
+  ];
+  for (const guard of [LOGIN, { rateLimit: { rate: 1 } }, { respond: { status: 403 } }]) {
+    for (const route of routes) {
+      using warnings = collectWarnings();
+      const options = { upstreams: ["unix:unused"], routes: [{ ...route, ...guard }] };
+      await using proxy = await ReverseProxy.start(options).catch(() => undefined);
+      assertEquals(warnings.messages.length, proxy ? 1 : 0, JSON.stringify(route));
+    }
+  }
+});
+
+ifAllowed.test("a literal path with unusual characters causes no warning", async () => {
+  using warnings = collectWarnings();
+  const paths = ["/v1/jobs:cancel", "/~ada", "/.well-known", "/@scope/a", "/c++", "/admin/"];
+  const routes = [...paths.map((path) => ({ path, ...LOGIN })), { path: "/odata/$metadata" }];
+  await using _proxy = await ReverseProxy.start({ upstreams: ["unix:unused"], routes });
+  assertEquals(warnings.messages, []);
+});
+
+ifAllowed.test("a route for `/` takes the place of the one that `upstreams` implies", async () => {
+  await using upstream = serve({ port: 0 }, () => new Response("in"));
+  const routes = [{ path: "/", ...LOGIN }];
+  await using proxy = await ReverseProxy.start({ upstreams: [upstream.url], routes });
+  await using server = serve({ port: 0 }, proxy);
+  for (const [password, expected] of [["wrong", 401], ["secret", 200]]) {
+    const headers = { authorization: `Basic ${btoa(`ada:${password}`)}` };
+    const response = await fetch(server.url, { headers });
+    await response.body.cancel();
+    assertEquals(response.status, expected);
+  }
+});

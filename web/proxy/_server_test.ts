@@ -207,3 +207,14 @@ Deno.test("a site's routes inherit its health check, have their own, or turn it 
     ["/", { path: "/a" }],
   ]);
 });
+
+Deno.test("a site that serves `/` both itself and by a route is refused with both places", () => {
+  const routes = [{ path: "/a", files: "a" }, { path: "/", upstreams: ["unix:unused"] }];
+  for (const [name, value] of Object.entries({ files: "dist", respond: { status: 403 } })) {
+    assertThrows(
+      () => configOf({ sites: [{ host: "a.test", [name]: value, routes }] }, "."),
+      TypeError,
+      `sites[0]: both its "${name}" and its routes[1] serve "/"`,
+    );
+  }
+});

@@ -159,7 +159,9 @@ export function routesOf(options: ReverseProxyOptions): RouteSettings[] {
     ...checkOptions("a route", route, ROUTE_RULES, ROUTE_POLICY),
     ...route?.healthCheck === null && { healthCheck: route.healthCheck },
   }));
-  const given = upstreams === undefined && routes.length > 0 ? routes : [...routes, {}];
+  const hasRoot = routes.some((route) => nameOf(route) === "/");
+  const isComplete = hasRoot || (upstreams === undefined && routes.length > 0);
+  const given = isComplete ? routes : [...routes, {}];
   const all = given.map((route) => inRoute(nameOf(route), () => settingsOf(options, route)));
   const names = all.flatMap(({ hosts, path }) => hosts.map((host) => host + (path || "/")));
   const repeated = names.filter((name, index) => names.indexOf(name) < index);

@@ -30,61 +30,44 @@ export type { Log, LogEntry } from "../../_internal/log.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { Clock, Timer } from "../../_internal/time.ts";
 export type { SpanIds } from "../../_internal/trace/trace_context.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
+export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
+export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
 export type {
-  AppRequest,
-  Bindings,
-  BodyWriter,
-  ConnectionInfo,
   Context,
-  CookieOptions,
-  ExecutionContext,
   HeaderMode,
   HeaderRecord,
-  JsonResponse,
-  ParseBodyOptions,
-  ParsedBody,
   PlainResponse,
   ResponseHeaders,
-  SseEvent,
-  SseOptions,
-  SseStream,
   StatusOrInit,
   StatusResponse,
-  StreamSource,
-  UpgradedConnection,
-} from "../core/mod.ts";
-export type {
-  ClientTlsOptions,
-  Dialer,
-  DialTarget,
-  HttpClientLimits,
-  Resolver,
-} from "../http_client/mod.ts";
-export type { CompressEncoding, CompressOptions } from "../middleware/mod.ts";
+} from "../context.ts";
+export type { CookieOptions } from "../cookies.ts";
+export type { JsonResponse } from "../response/types.ts";
+export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
+export type { ClientTlsOptions, Dialer, DialTarget, Resolver } from "../http_client/dial.ts";
+export type { HttpClientLimits } from "../http_client/types.ts";
+export type { CompressEncoding, CompressOptions } from "../middleware/compress.ts";
 export type {
   CacheRule,
   CacheRuleFile,
   Listing,
   ListingEntry,
   ServeFileOptions,
-  StaticFilesOptions,
-} from "../static/mod.ts";
+} from "../static/types.ts";
+export type { StaticFilesOptions } from "../static/static.ts";
 export type {
   BucketRange,
   Collector,
-  Counter,
   Exemplar,
-  ExponentialHistogram,
   ExponentialPoint,
-  Gauge,
-  Histogram,
   HistogramPoint,
   Labels,
-  Metric,
-  MetricFamily,
   MetricOf,
-  MetricOptions,
-  Metrics,
   MetricSnapshot,
   NumberPoint,
-} from "../telemetry/mod.ts";
+} from "../telemetry/metric_types.ts";
+export type { Counter, Gauge, Histogram } from "../telemetry/instruments.ts";
+export type { ExponentialHistogram } from "../telemetry/exponential_histogram.ts";
+export type { Metric, MetricOptions, Metrics } from "../telemetry/metrics.ts";
+export type { MetricFamily } from "../telemetry/metric_family.ts";

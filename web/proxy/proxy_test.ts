@@ -341,7 +341,7 @@ ifAllowed.test("`ReverseProxy.reload()` names a wrong option, and changes nothin
     "least-connections": { balance: "fastest" },
     '"hosts"': { routes: [{ hosts: "a" }] },
     "a prefix": { routes: [{ path: "/api/*" }] },
-    "distinct": { routes: [{ path: "/" }] },
+    "distinct": { routes: [{ path: "/" }, { path: "/" }] },
     "content-length": { requestHeaders: { "Content-Length": "1" } },
     "maxBytes": { cache: { maxBytes: NaN } },
   };

@@ -39,6 +39,7 @@ export { OverloadError, type OverloadErrorCode } from "./overload_error.ts";
 export { LoadShedder, type LoadShedderOptions, type Priority } from "./load_shed.ts";
 
 // Types that the signatures above name.
+export type { DenoKv } from "../../_internal/deno_kv/types.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 export type { BodyWriter, StreamSource } from "../response/body_writer.ts";
@@ -46,7 +47,6 @@ export type {
   Context,
   HeaderMode,
   HeaderRecord,
-  JsonResponse,
   Middleware,
   MiddlewareResult,
   Next,
@@ -55,8 +55,8 @@ export type {
   StatusOrInit,
   StatusResponse,
 } from "../context.ts";
+export type { JsonResponse } from "../response/types.ts";
 export type { CookieOptions } from "../cookies.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
-export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
-export type { ServeFileOptions } from "../static/serve_file.ts";
+export type { CacheRule, CacheRuleFile, ServeFileOptions } from "../static/types.ts";

@@ -2,6 +2,7 @@ import { digestOf } from "../../_internal/net/secret.ts";
 import { unawaited } from "../failures/callbacks.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../request/headers.ts";
+import { trackConnections } from "../request/running_requests.ts";
 import { parseIp } from "../../_internal/net/parse_ip.ts";
 import type { Context, Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
@@ -78,6 +79,8 @@ export function rateLimit(limiter: RateLimiter, options: RateLimitOptions = {}):
   const window = toSeconds(limiter.windowMs);
   const { allowOnError, timeoutMs = 500 } = options;
   const store = new StoreDeadline(timeoutMs);
+  trackConnections();
+
   return withEffects<Middleware>({ statuses: [429] }, async (c, next) => {
     const key = bounded(await options.key?.(c) || addressKey(c.info.remoteAddr));
     const cost = unawaited(options.cost?.(c));

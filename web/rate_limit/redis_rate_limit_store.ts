@@ -91,9 +91,9 @@ export class RedisRateLimitStore implements RateLimitStore {
   constructor(client: RedisLike) {
     this.#client = client;
     // In this order: each client also has the later methods, with other meanings.
-    if ("call" in client) this.#send = (...words) => client.call(...words);
-    else if ("sendCommand" in client) this.#send = (...words) => client.sendCommand(words);
-    else if ("command" in client) this.#send = (...words) => client.command(...words);
+    if (hasMethod(client, "call")) this.#send = (...words) => client.call(...words);
+    else if (hasMethod(client, "sendCommand")) this.#send = (...words) => client.sendCommand(words);
+    else if (hasMethod(client, "command")) this.#send = (...words) => client.command(...words);
     else {throw new TypeError(
         "Cannot use a Redis client without call(), sendCommand() or command()",
       );}
@@ -167,7 +167,7 @@ export class RedisRateLimitStore implements RateLimitStore {
         this.#hasScripts = false;
       }
     }
-    if ("session" in this.#client) return await swapInSession(this.#client as SessionLender, swap);
+    if (lendsSessions(this.#client)) return await swapInSession(this.#client, swap);
     const run = () => this.#swapOnConnection(swap);
     return await this.#transactions.run(run);
   }
@@ -187,8 +187,21 @@ function isRefusal(error: unknown): boolean {
   return REFUSAL.test(`${error} ${(error as Error).cause}`);
 }
 
+function hasMethod<Name extends string>(
+  client: object,
+  name: Name,
+): client is Record<Name, (...args: never[]) => unknown> {
+  return typeof Reflect.get(client, name) === "function";
+}
+
+/** A program's own adapter may have a `session` that means something else. */
+function lendsSessions(client: object): client is SessionLender {
+  return hasMethod(client, "session") && hasMethod(client, "command") &&
+    !hasMethod(client, "call") && !hasMethod(client, "sendCommand");
+}
+
 function isCluster(client: object): client is { multi(): Transaction } {
-  return "session" in client && "masters" in client;
+  return lendsSessions(client) && "masters" in client;
 }
 
 /** Converts a reply of `TIME`. Without one, it reads this machine's clock. */

@@ -1,5 +1,8 @@
 import { whole } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { isDenoKv, refuseUnopened } from "../../_internal/deno_kv/table.ts";
+import type { DenoKv } from "../../_internal/deno_kv/types.ts";
+import { denoKvStore } from "./_deno_kv_store.ts";
 import { checkRequest, decide, toStatus } from "./_rate_decision.ts";
 import { RateWaiters } from "./_rate_waiters.ts";
 import type { MemoryRateLimiter } from "./memory_rate_limiter.ts";
@@ -76,16 +79,22 @@ export class SharedRateLimiter implements RateLimiter {
   readonly #waiters: RateWaiters;
   readonly #calls = new Map<string, Call[]>();
 
-  /** Makes a limiter with the algorithm and the numbers of `limit`, and the clock of the store. */
+  /**
+   * Makes a limiter with the algorithm and the numbers of `limit`, and the clock of the store. A
+   * `Deno.Kv` keeps the states under `["groundwork", "rate"]`, with the clock of this machine.
+   */
   constructor(
     limit: MemoryRateLimiter,
-    store: RateLimitStore,
+    store: RateLimitStore | DenoKv,
     options: SharedRateLimiterOptions = {},
   ) {
     options = checkOptions("SharedRateLimiter", options, RULES);
+    refuseUnopened("SharedRateLimiter", store);
     this.windowMs = limit.windowMs;
     this.#algorithm = limit.algorithm;
-    this.#store = store;
+    this.#store = "update" in store || !isDenoKv(store)
+      ? store as RateLimitStore
+      : denoKvStore(store);
     this.#prefix = `${options.prefix ?? "rate:"}${limit.algorithm.id}:`;
     this.#waiters = new RateWaiters(this, options.maxWaiting);
   }

@@ -1,14 +1,12 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
 import { isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
-import { servedConnectionOf } from "./request_link.ts";
+import { servedConnectionOf, tracking } from "./request_link.ts";
 
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";
 
-const IN_PROCESS: ConnectionInfo = {
-  remoteAddr: { transport: "tcp", hostname: "127.0.0.1", port: 0 },
-};
+const IN_PROCESS: ConnectionInfo = { remoteAddr: addressOf("127.0.0.1") };
 
 export function connectionOf(
   request: Request,
@@ -44,10 +42,23 @@ export function sendFromClient(
   return handler(request, IN_PROCESS);
 }
 
-class HostConnection implements ConnectionInfo {
+/** Returns the address of a peer whose port is unknown. */
+export function addressOf(hostname: string): Deno.NetAddr {
+  return { transport: "tcp", hostname, port: 0 };
+}
+
+/** Returns the IP address, or an empty text for a Unix socket. */
+export function hostnameOf(address: Deno.Addr): string {
+  return "hostname" in address ? address.hostname : "";
+}
+
+/** A connection that the host has not passed as such. */
+export class HostConnection implements ConnectionInfo {
   readonly #request: Request;
-  /** Known if a wrapper has passed on the request, but not the second argument. */
-  readonly #served: ConnectionInfo | undefined;
+  /** The connections that a wrapper may have dropped. There are several only if it is unclear which. */
+  readonly #sources: readonly ConnectionInfo[];
+  readonly #fallbackAddress: string;
+  #claimedAddress: string | undefined;
   readonly env: Bindings | undefined;
   readonly executionCtx: ExecutionContext | undefined;
 
@@ -55,17 +66,38 @@ class HostConnection implements ConnectionInfo {
     request: Request,
     env: Bindings | undefined,
     executionCtx: ExecutionContext | undefined,
+    sources: readonly ConnectionInfo[] = HostConnection.#sourcesOf(request, env),
+    fallbackAddress: string = UNKNOWN_ADDRESS,
   ) {
     this.#request = request;
-    const served = servedConnectionOf(request);
-    // A request that is used again and again must not build a chain.
-    this.#served = served instanceof HostConnection && served.env === env ? served.#served : served;
+    this.#sources = sources;
+    this.#fallbackAddress = fallbackAddress;
     this.env = env;
     this.executionCtx = executionCtx;
   }
 
+  static #sourcesOf(request: Request, env: Bindings | undefined): readonly ConnectionInfo[] {
+    const served = servedConnectionOf(request);
+    if (served === undefined) return tracking.tracker?.sourcesOf(request) ?? [];
+
+    tracking.tracker?.noteArrival();
+    // A request that is used again and again must not build a chain.
+    const addsNothing = served instanceof HostConnection && served.env === env &&
+      (served.#request === request || served.#isPlain());
+    return addsNothing ? served.#sources : [served];
+  }
+
+  #isPlain(): boolean {
+    return this.#claimedAddress === undefined && this.#fallbackAddress === UNKNOWN_ADDRESS;
+  }
+
+  /** Returns the same connection with an address of last resort. */
+  withFallback(address: string): HostConnection {
+    return new HostConnection(this.#request, this.env, this.executionCtx, this.#sources, address);
+  }
+
   waitUntil(work: Promise<unknown>): void {
-    this.#served?.waitUntil?.(work);
+    this.#sources[0]?.waitUntil?.(work);
   }
 
   get remoteAddr(): Deno.Addr {
@@ -74,7 +106,34 @@ class HostConnection implements ConnectionInfo {
     const address = (request as { cf?: object }).cf
       ? request.headers.get("cf-connecting-ip")
       : this.env?.requestIP?.(request)?.address;
-    if (!address && this.#served !== undefined) return this.#served.remoteAddr;
-    return { transport: "tcp", hostname: address ?? UNKNOWN_ADDRESS, port: 0 };
+    if (address) return addressOf(address);
+
+    const peers = this.possiblePeers();
+    const hostnames = new Set(peers.map(hostnameOf));
+    if (hostnames.size > 1) return addressOf(UNKNOWN_ADDRESS);
+    if (!hostnames.has(UNKNOWN_ADDRESS)) return peers[0]!;
+    return addressOf(this.#fallbackAddress);
+  }
+
+  /** Lists the addresses of which one is the peer's. An unknown one stands for anyone. */
+  possiblePeers(): Deno.Addr[] {
+    if (this.#sources.length === 0) return [addressOf(UNKNOWN_ADDRESS)];
+
+    return this.#sources.flatMap((source) => {
+      const { remoteAddr } = source;
+      const isUnknown = hostnameOf(remoteAddr) === UNKNOWN_ADDRESS;
+      return isUnknown && source instanceof HostConnection ? source.possiblePeers() : [remoteAddr];
+    });
+  }
+
+  /** The client's address according to an unknown peer. It may refuse a client, but never admit one. */
+  get claimedAddress(): string | undefined {
+    const [source] = this.#sources;
+    return this.#claimedAddress ??
+      (source instanceof HostConnection ? source.claimedAddress : undefined);
+  }
+
+  set claimedAddress(address: string | undefined) {
+    this.#claimedAddress = address;
   }
 }

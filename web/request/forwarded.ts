@@ -1,15 +1,27 @@
 /** Requests behind a proxy, as if there were none. */
 import type { ConnectionInfo } from "../handler.ts";
 import { withUrl } from "../server/http1_request.ts";
-import type { TrustedProxies } from "./trusted_proxies.ts";
+import { HostConnection, hostnameOf, UNKNOWN_ADDRESS } from "./connection_of.ts";
+import type { Forwarded, TrustedProxies } from "./trusted_proxies.ts";
 
-/** The request and its connection as a trusted proxy tells of them. */
+const UNKNOWN_PEER = "Cannot apply trustedProxies: the peer's address is unknown, so forwarding " +
+  "headers are ignored. A wrapper must pass on both arguments: app.fetch(request, info). " +
+  "If only the proxy can reach this server, set the option fallbackAddress to its address";
+
+/**
+ * The request and its connection as a trusted proxy tells of them.
+ *
+ * @param warn Called if there are forwarding headers, but the peer is unknown.
+ */
 export function forwarded(
   proxies: TrustedProxies,
   request: Request,
   info: ConnectionInfo,
+  warn?: (message: string) => void,
 ): [Request, ConnectionInfo] {
-  const told = proxies.read(info.remoteAddr, (name) => request.headers.get(name));
+  const field = (name: string) => request.headers.get(name);
+  const told = proxies.read(info.remoteAddr, field) ??
+    (info instanceof HostConnection ? readFromUnknown(proxies, field, info, warn) : undefined);
   if (told === undefined) return [request, info];
   const secure = told.protocol === undefined ? info.secure ?? false : told.protocol === "https";
   const own = {
@@ -32,4 +44,23 @@ export function forwarded(
       },
     }),
   ];
+}
+
+/** Believes an unknown peer only if all that it could be are trusted. Otherwise notes its claim. */
+function readFromUnknown(
+  proxies: TrustedProxies,
+  field: (name: string) => string | null,
+  info: HostConnection,
+  warn: ((message: string) => void) | undefined,
+): Forwarded | undefined {
+  if (hostnameOf(info.remoteAddr) !== UNKNOWN_ADDRESS) return undefined;
+
+  const told = proxies.readUnchecked(field);
+  if ((told.address ?? told.protocol ?? told.host) === undefined) return undefined;
+
+  if (info.possiblePeers().every((peer) => proxies.trusts(peer))) return told;
+
+  info.claimedAddress = told.address?.hostname;
+  warn?.(UNKNOWN_PEER);
+  return undefined;
 }

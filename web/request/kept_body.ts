@@ -7,7 +7,7 @@ import { mixerOf } from "./mix_in.ts";
 /** How the body is read, if not by the platform's own methods. */
 interface Reading {
   /** Reads a clone, so that `fetch()` still takes the request afterwards. */
-  readonly readsClone?: boolean;
+  readsClone?: boolean;
   readForm?(source: Response): Promise<FormData>;
 }
 
@@ -48,6 +48,8 @@ class KeptBody {
   }
 
   async formData(this: Keeping): Promise<FormData> {
+    // The request can then still be passed on.
+    this[KEPT].readsClone = true;
     const source = new Response(await this.bytes(), { headers: this.headers });
     return await (this[KEPT].readForm?.(source) ??
       source.formData().catch((error) => Promise.reject(invalidBody(error))));

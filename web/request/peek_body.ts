@@ -21,6 +21,8 @@ export interface PeekedBody {
 export interface PeekOptions {
   /** Whether the stream may be slow or endless. If so, it is waited for only for a grace period. */
   readonly mayBeEndless?: boolean;
+  /** The grace period in milliseconds, in place of the usual one. */
+  readonly graceMs?: number | undefined;
   /** Beyond this size nothing is waited for, and only a body that is all in memory is read on. */
   readonly awaitedBytes?: number;
 }
@@ -29,7 +31,7 @@ export interface PeekOptions {
 export async function peekBody(
   source: string | Uint8Array | ReadableStream<Uint8Array>,
   minBytes: number,
-  { mayBeEndless = false, awaitedBytes = Infinity }: PeekOptions = {},
+  { mayBeEndless = false, graceMs, awaitedBytes = Infinity }: PeekOptions = {},
 ): Promise<PeekedBody> {
   if (!(source instanceof ReadableStream)) {
     const bytes = typeof source === "string"
@@ -56,7 +58,9 @@ export async function peekBody(
       if (mayBeEndless && !await settlesSoon(reading)) {
         if (size >= awaitedBytes) return beginning(reading);
         dependsOnIo = true;
-        timer ??= afterGracePeriod(late.resolve);
+        timer ??= graceMs === undefined
+          ? afterGracePeriod(late.resolve)
+          : systemClock.after(graceMs, late.resolve);
       }
 
       const result = await Promise.race([reading, late.promise]);

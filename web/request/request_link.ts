@@ -5,9 +5,10 @@ import type { ConnectionInfo } from "../handler.ts";
  */
 export const CONTEXT = Symbol("context");
 
-/** Whether a request has passed through an `App`. */
-export function isLinked(request: Request): boolean {
-  return (request as { [CONTEXT]?: unknown })[CONTEXT] !== undefined;
+/** Whether a request's application carries out upgrades after its middleware, if it has one. */
+export function defersUpgrades(request: Request): boolean | undefined {
+  const context = (request as { [CONTEXT]?: { features: object } })[CONTEXT];
+  return context && "finishUpgrade" in context.features;
 }
 
 const CONNECTION = Symbol("connection");
@@ -24,3 +25,21 @@ export function linkConnection(request: Served, info: ConnectionInfo): Request {
 export function servedConnectionOf(request: Served): ConnectionInfo | undefined {
   return request[CONTEXT]?.info ?? request[CONNECTION];
 }
+
+/** Finds connections that a wrapper has dropped. */
+export interface ConnectionTracker {
+  /** Runs a handler that is not ours as the one that has received a request. */
+  run(
+    wrapper: object,
+    request: Request,
+    info: ConnectionInfo,
+    respond: () => Response | Promise<Response>,
+  ): Response | Promise<Response>;
+  /** Notes that the running request has reached an application with its own connection. */
+  noteArrival(): void;
+  /** Lists the connections that a request may have come over. */
+  sourcesOf(request: Request): ConnectionInfo[];
+}
+
+/** Has a tracker only in a program that needs one; see `running_requests.ts`. */
+export const tracking: { tracker: ConnectionTracker | undefined } = { tracker: undefined };

@@ -5,7 +5,7 @@
 import { CONTEXT } from "./request_link.ts";
 import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import type { Context } from "../context.ts";
-import type { Params } from "../router.ts";
+import type { Params } from "../routing/route_tree.ts";
 import { lacks } from "../features/features.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";

@@ -11,12 +11,35 @@ export interface Forwarded {
   host: string | undefined;
 }
 
+/**
+ * A header in which a proxy describes the client.
+ *
+ * @category Server
+ */
+export type ForwardedHeader =
+  | "x-forwarded-for"
+  | "x-forwarded-proto"
+  | "x-forwarded-host"
+  | "forwarded";
+
+const HEADERS: readonly string[] = [
+  "x-forwarded-for",
+  "x-forwarded-proto",
+  "x-forwarded-host",
+  "forwarded",
+];
+
 /** The addresses of proxies whose word counts. */
 export class TrustedProxies {
   readonly #ranges: IpRanges;
+  readonly #headers: readonly string[];
 
-  /** @throws {TypeError} If an entry is not an address or a range. */
-  constructor(list: readonly string[]) {
+  /** @throws {TypeError} If an entry is not an address or a range, or a header is unknown. */
+  constructor(list: readonly string[], headers: readonly string[] = HEADERS) {
+    this.#headers = headers.map((name) => name.toLowerCase());
+    if (!this.#headers.every((name) => HEADERS.includes(name))) {
+      throw new TypeError(`Cannot use forwardedHeaders: each must be one of ${HEADERS.join(", ")}`);
+    }
     this.#ranges = new IpRanges("trustedProxies", list);
   }
 
@@ -26,8 +49,18 @@ export class TrustedProxies {
    * a trusted proxy's: what stands before it is hearsay.
    */
   read(peer: Deno.Addr, field: (name: string) => string | null): Forwarded | undefined {
+    return this.trusts(peer) ? this.readUnchecked(field) : undefined;
+  }
+
+  /** Whether a peer is one of the proxies. */
+  trusts(peer: Deno.Addr): boolean {
     // A Unix socket has no address: who may use it is the file system's matter.
-    if ("hostname" in peer && !this.#ranges.has(peer.hostname)) return undefined;
+    return !("hostname" in peer) || this.#ranges.has(peer.hostname);
+  }
+
+  /** Reads the fields, whoever has sent them. */
+  readUnchecked(anyField: (name: string) => string | null): Forwarded {
+    const field = (name: string) => this.#headers.includes(name) ? anyField(name) : null;
     // nginx, haproxy and cloud balancers write X-Forwarded-For and pass a client's own Forwarded on.
     const forwarded = field("x-forwarded-for") === null ? field("forwarded") : null;
     return forwarded === null ? this.#readSeparate(field) : this.#readForwarded(forwarded);

@@ -1,6 +1,7 @@
 import { stopIterator } from "../../_internal/sync/stop_iterator.ts";
 import { bindContext, boundAbortController } from "../../_internal/async_context.ts";
 import { abortable } from "../../_internal/sync/abortable.ts";
+import { callerClock } from "../../_internal/time.ts";
 import { bindStream, markBound } from "../request/bound_stream.ts";
 
 /** How many bytes wait for a slow reader before {@linkcode BodyWriter.write} does not resolve. */
@@ -54,6 +55,7 @@ export class BodyWriter {
   readonly #abort: AbortController;
   readonly #pipe: Pipe;
   #chunks = 0;
+  #writtenAtMs = 0;
 
   /** Made by {@linkcode bodyFrom}. */
   constructor(abort: AbortController, pipe: Pipe) {
@@ -89,6 +91,7 @@ export class BodyWriter {
     const bytes = typeof chunk === "string" ? encoder.encode(chunk) : copyOf(chunk);
     if (bytes.byteLength === 0) return;
     this.#chunks++;
+    this.#writtenAtMs = callerClock.monotonic();
     const { controller } = this.#pipe;
     controller.enqueue(bytes);
     if (controller.desiredSize! > -MAX_BUFFERED_BYTES) return;
@@ -100,6 +103,15 @@ export class BodyWriter {
   /** How many chunks were written. */
   get chunks(): number {
     return this.#chunks;
+  }
+
+  /**
+   * The monotonic time of the last chunk, in milliseconds.
+   *
+   * @internal
+   */
+  get writtenAtMs(): number {
+    return this.#writtenAtMs;
   }
 
   /** Whether bytes wait for the reader. */
@@ -117,6 +129,7 @@ export async function forEachUntilAborted<T>(
   source: AsyncIterable<T>,
   signal: AbortSignal,
   use: (value: T) => Promise<void>,
+  owner: BodyOwner,
 ): Promise<void> {
   const iterator = source[Symbol.asyncIterator]();
   let pending: Promise<IteratorResult<T>> | undefined;
@@ -129,21 +142,29 @@ export async function forEachUntilAborted<T>(
       await use(next.value);
     }
   } catch (error) {
-    stopIterator(iterator, pending);
+    owner.waitUntil(stopIterator(iterator, pending));
     throw error;
   }
 }
 
+/** The request that a streamed body belongs to. */
+export interface BodyOwner {
+  /** Aborts when the client is gone. */
+  readonly clientSignal: AbortSignal;
+  /** Ends the stream, as if its producer had returned. */
+  readonly closing?: AbortSignal | undefined;
+  onError(error: unknown): void;
+  /** Makes a shutdown wait for the producer, which may outlast its connection. */
+  waitUntil(work: Promise<unknown>): void;
+}
+
 /**
  * Makes a body that a producer fills. The producer starts when the body is first read, and a
- * failure breaks the stream, so that the client cannot take the answer for complete. When `closing`
- * aborts, the stream ends as if its producer had.
+ * failure breaks the stream, so that the client cannot take the answer for complete.
  */
 export function bodyFrom(
   produce: (writer: BodyWriter) => void | Promise<void>,
-  clientSignal: AbortSignal,
-  onError: (error: unknown) => void,
-  closing?: AbortSignal,
+  { clientSignal, closing, onError, waitUntil }: BodyOwner,
 ): ReadableStream<Uint8Array> {
   const abort = boundAbortController();
   const pipe: Pipe = { controller: undefined!, wake: () => {}, drained: undefined };
@@ -154,9 +175,11 @@ export function bodyFrom(
   const onClientAbort = () => stop(clientSignal.reason);
   let isClosed = false;
   const onClosing = () => {
+    // A stream that its reader has cancelled cannot be closed.
+    if (isClosed) return;
     isClosed = true;
-    stop(closing!.reason);
     pipe.controller.close();
+    stop(closing!.reason);
   };
   const run = bindContext(async () => {
     try {
@@ -187,9 +210,10 @@ export function bodyFrom(
       isStarted = true;
       clientSignal.addEventListener("abort", onClientAbort, { once: true });
       closing?.addEventListener("abort", onClosing, { once: true });
-      run();
+      waitUntil(run());
     },
     cancel(reason) {
+      isClosed = true;
       stop(reason ?? new DOMException("The client closed the connection", "AbortError"));
     },
   }, { highWaterMark: 0, size: (chunk) => chunk.byteLength });
@@ -199,14 +223,12 @@ export function bodyFrom(
 /** Makes a body from anything that can be streamed. */
 export function bodyFromSource(
   source: StreamSource,
-  clientSignal: AbortSignal,
-  onError: (error: unknown) => void,
+  owner: BodyOwner,
 ): ReadableStream<Uint8Array> {
   if (source instanceof ReadableStream) return bindStream(source);
-  if (typeof source === "function") return bodyFrom(source, clientSignal, onError);
+  if (typeof source === "function") return bodyFrom(source, owner);
   return bodyFrom(
-    (writer) => forEachUntilAborted(source, writer.signal, (chunk) => writer.write(chunk)),
-    clientSignal,
-    onError,
+    (writer) => forEachUntilAborted(source, writer.signal, (chunk) => writer.write(chunk), owner),
+    owner,
   );
 }

@@ -27,6 +27,11 @@ export function markUpgrade(response: Response): Response {
   return response;
 }
 
+/** Whether a response stands for an upgrade. Those of our own servers do not have status 101. */
+export function isUpgrade(response: Response): boolean {
+  return response.status === 101 || upgrades.has(response);
+}
+
 /**
  * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
  * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
@@ -34,7 +39,7 @@ export function markUpgrade(response: Response): Response {
  * @throws {TypeError} If the body has been read.
  */
 export function copyResponse(response: Response): Response {
-  if (response.status === 101 || upgrades.has(response)) return response;
+  if (isUpgrade(response)) return response;
   const copy = TextResponse.copy(response) ?? copyPlatformResponse(response);
 
   // Handlers may leave notes for their middleware on a response.

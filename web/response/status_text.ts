@@ -1,4 +1,4 @@
-import { STATUS_TEXT } from "@std/http";
+import { STATUS_TEXT } from "@std/http/status";
 
 /**
  * The usual text of a status, e.g. `Not Found`.

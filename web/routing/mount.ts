@@ -21,6 +21,13 @@ export function markMounted(request: Request, outer: Context, prefix: string): v
   mounts.set(lazyBehind(request), { prefix: (mounts.get(outer)?.prefix ?? "") + prefix, outer });
 }
 
+/** Lets a request that replaces a mounted one keep its place, and returns it. */
+export function keepMount(request: Request, replaced: Request): Request {
+  const mount = isInUse ? mounts.get(lazyBehind(replaced)) : undefined;
+  if (mount !== undefined) mounts.set(lazyBehind(request), mount);
+  return request;
+}
+
 /** Links the context that an `App` has made for a request to the route that mounts the `App`, if any. */
 export function linkToMount(request: Request, inner: Context): void {
   const mount = isInUse ? mounts.get(lazyBehind(request)) : undefined;
@@ -32,6 +39,11 @@ export function linkToMount(request: Request, inner: Context): void {
 /** Whether another application's middleware runs around this context. */
 export function isMounted(context: Context): boolean {
   return mounts.has(context);
+}
+
+/** The context of the application whose middleware runs around this one's, if any. */
+export function outerContextOf(context: Context): Context | undefined {
+  return mounts.get(context)?.outer;
 }
 
 /** The path that mounting has removed from a request; empty if there is none. */

@@ -16,7 +16,6 @@ import {
   type RouteMatch,
   type TreeNode,
 } from "./route_tree.ts";
-import type { RouterOptions } from "../router.ts";
 import { TreeMatcher } from "./_tree_matcher.ts";
 
 /** Makes a faster matcher of the trees than `walk`, which walks them. */
@@ -239,4 +238,35 @@ function toggleTrailingSlash(
   if (hasTrailingSlash(form)) return form.slice(0, -1);
   if (last.kind === "static" && last.text === "") return undefined;
   return [...form, { kind: "static", text: "" }];
+}
+
+/**
+ * Options of a {@linkcode Router}.
+ *
+ * @category Routing
+ */
+export interface RouterOptions {
+  /**
+   * The meaning of a trailing slash. `"strict"`: `/a` and `/a/` are two paths. `"redirect"`: a path
+   * that differs from a pattern in it only matches with {@linkcode RouteMatch.redirect} set.
+   * `"ignore"`: both match, and `/a/*rest` also matches `/a`.
+   *
+   * @default {"strict"}
+   */
+  trailingSlash?: "strict" | "redirect" | "ignore";
+  /**
+   * How routes are found. `"compiled"` generates one function a method on the first match, four to
+   * nine times as fast as `"tree"`, which walks the tree. `"auto"` compiles where code generation is
+   * allowed, and walks where it is not.
+   *
+   * @default {"auto"}
+   */
+  matcher?: "auto" | "compiled" | "tree";
+  /**
+   * Whether a colon after a letter or a digit is text, as in Hono. `/jobs:purge` then matches only
+   * itself, and not also `/jobs-archive`. In a single pattern, `%3A` has the same effect.
+   *
+   * @default {false}
+   */
+  literalColons?: boolean;
 }

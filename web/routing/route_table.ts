@@ -68,12 +68,6 @@ export const scopes: WeakMap<Middleware, Scope & { inner: Middleware }> = new We
 /** The joined applications with an error handler that a request has entered, the innermost first. */
 export const entered: WeakMap<Context, readonly RouteTable[]> = new WeakMap();
 
-/** Warns of middleware that misses its routes. Called once the routes are complete. */
-export function checkMiddleware(table: RouteTable): void {
-  const used = table.unchecked.splice(0);
-  table.features.warnOfIdleGuards?.(used, table);
-}
-
 /** Throws if a change of the table would not reach the application that it is joined to. */
 export function checkNotJoined(table: RouteTable, action: string): void {
   if (!table.isJoined) return;

@@ -335,6 +335,8 @@ export class Http1Connection implements Wire {
       }
       // A read that was under way brings the next bytes.
       if (input.isReading) return input.fill().then((filled) => filled ? take(buffer)! : null);
+      // The new owner reads into a buffer of its own.
+      input.resize(0);
       return input.ended ? null : undefined;
     };
     return new TakenStream(this.stream, { take }, () => this.close());

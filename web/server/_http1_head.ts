@@ -1,6 +1,6 @@
 /** The head of a response on an HTTP/1 connection, and how the end of its body is marked. */
 import { Buffer } from "node:buffer";
-import { STATUS_TEXT } from "@std/http";
+import { STATUS_TEXT } from "@std/http/status";
 import type { RequestHead } from "./http1_parser.ts";
 import type { HeadMemo, Outgoing } from "./http1_response.ts";
 import { listOf } from "../request/headers.ts";

@@ -7,11 +7,13 @@ import { onStopSignal } from "../../_internal/platform.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import type { Handler, ProtocolHandler, QuicProtocol } from "../handler.ts";
+import type { ForwardedHeader } from "../request/trusted_proxies.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { type HttpWorkers, type ServeWorkersOptions, startWorkers } from "./http_workers.ts";
 import type { Log } from "../../_internal/log.ts";
 import { CONNECTION_RULES, HttpHost } from "./http_host.ts";
 import { isFreePortTaken } from "./quic_side.ts";
+import { ShutdownPromise } from "./shutdown_promise.ts";
 import { linesWritten } from "../../_internal/line_writer.ts";
 import {
   isClusterWorker,
@@ -55,6 +57,14 @@ export interface ServeOptions {
    */
   shutdownTimeoutMs?: number;
   /**
+   * How long a shutdown waits for the callbacks of streams and the handlers of WebSockets once all
+   * connections have ended, in milliseconds. The wait is repeated while they work through queued
+   * messages, and never outlasts `shutdownTimeoutMs`. With `Infinity`, only that limit applies.
+   *
+   * @default {3000}
+   */
+  handlerGraceMs?: number;
+  /**
    * Makes the response when the handler threw. It is called too, and its response dropped, when a
    * response broke off that had begun.
    *
@@ -81,6 +91,13 @@ export interface ServeOptions {
    * @default {no proxy is trusted}
    */
   trustedProxies?: readonly string[];
+  /**
+   * The headers that the trusted proxies write. A proxy passes the others on as a client has sent
+   * them, so they are ignored.
+   *
+   * @default {all four}
+   */
+  forwardedHeaders?: readonly ForwardedHeader[];
   /**
    * Saves building the platform's `Request` for a handler on Node.js 24 and Bun. There, `fetch()` and
    * `new Request()` then refuse the request: pass them `request.clone()`. On Deno and on Node.js 20
@@ -159,11 +176,13 @@ export type ServeConnectionOptions = Pick<
   | "signal"
   | "limits"
   | "shutdownTimeoutMs"
+  | "handlerGraceMs"
   | "onError"
   | "log"
   | "clock"
   | "tracer"
   | "trustedProxies"
+  | "forwardedHeaders"
   | "lazyRequests"
   | "http2"
   | "connect"
@@ -410,7 +429,8 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     this.port = listener.port;
     const scheme = (options as ServeOptions).tls === undefined ? "http" : "https";
     this.url = "path" in options ? "" : urlOf(scheme, listener);
-    this.finished = host.finished.then(() => listener.close()).then(linesWritten);
+    const finished = host.finished.then(() => listener.close()).then(linesWritten);
+    this.finished = ShutdownPromise.of(host, finished);
     const { signal } = options;
     if (signal !== undefined) {
       const onAbort = () => void this.close();
@@ -441,15 +461,16 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
   }
 
   /** @deprecated Use {@linkcode HttpServer.close}, which does the same. */
-  async shutdown(): Promise<void> {
-    await this.#shutdown(true);
+  shutdown(): Promise<void> {
+    return this.#shutdown(true);
   }
 
   /**
    * Shuts down gracefully. It closes the port and tells the handlers (`info.closing`), answers what
    * still comes on idle connections for a tenth of a second, and lets running requests finish with
-   * `Connection: close`. It also waits for the work of `waitUntil()`. After `shutdownTimeoutMs` it
-   * cuts off the rest.
+   * `Connection: close`. It also waits for the handlers of streams and WebSockets (see
+   * `handlerGraceMs`), and for the work of `waitUntil()`. After `shutdownTimeoutMs` it cuts off the
+   * rest.
    *
    * @returns A promise that resolves with {@linkcode HttpServer.finished}.
    *
@@ -463,18 +484,18 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
    * await server.close();
    * ```
    */
-  async close(): Promise<void> {
-    await this.#shutdown(true);
+  close(): Promise<void> {
+    return this.#shutdown(true);
   }
 
-  async #shutdown(isPatient: boolean): Promise<void> {
+  #shutdown(isPatient: boolean): Promise<void> {
     void this.#listener.close();
     void this.#host.shutdown(isPatient);
-    await this.finished;
+    return this.finished;
   }
 
   /** Shuts down, without the tenth of a second that a proxy's next request would get: for tests. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#shutdown(false);
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#shutdown(false);
   }
 }

@@ -13,6 +13,7 @@ import { BodyReaders, bytesOf, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
+import { RecordedBody } from "../request/recorded_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { TAKES_TEXT } from "../response/text_response.ts";
 import type { LazySignal } from "./lazy_signal.ts";
@@ -59,8 +60,9 @@ export class LazyRequest {
   /** The body, once it was read as a whole. */
   #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
   #bytes: Uint8Array<ArrayBuffer> | undefined;
-  /** The form, if it was read from the stream, which keeps no bytes. */
+  /** The form, if it was read from the stream, and the bytes that it was made of. */
   #form: Promise<FormData> | undefined;
+  #recorded: RecordedBody | undefined;
 
   constructor(source: RequestSource) {
     if (!isComplete) completePrototype();
@@ -158,11 +160,13 @@ export class LazyRequest {
 
   #construct(): Request {
     const { method, signal } = this.#source;
-    if (this.#bytes === undefined || method === "GET" || method === "HEAD") {
+    const body = this.#bytes ?? this.#recorded?.stream();
+    if (body === undefined || method === "GET" || method === "HEAD") {
       return this.#source.makeRequest(this.headers);
     }
     // It was read: a copy can be sent on or read again.
-    return new Request(this.url, { method, headers: this.headers, signal, body: this.#bytes });
+    const init = { method, headers: this.headers, signal, body, duplex: "half" };
+    return new Request(this.url, init as RequestInit);
   }
 
   get method(): string {
@@ -191,7 +195,7 @@ export class LazyRequest {
     const { method, hasBody } = this.#source;
     // A missing body is never used up.
     if ((method === "GET" || method === "HEAD") && !hasBody) return false;
-    if (this.#content !== undefined) return true;
+    if (this.#content !== undefined || this.#recorded !== undefined) return true;
     return this.#real?.bodyUsed ?? this.#source.bodyTaken;
   }
 
@@ -201,12 +205,10 @@ export class LazyRequest {
 
   [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
     if (this.#content === undefined) {
-      if (this.#form !== undefined && this.bodyUsed) {
-        throw new TypeError("Cannot read a body after formData(): call text() or bytes() first");
-      }
       // The platform's request leaves the body of a GET where it is.
       const real = this.method === "GET" || this.method === "HEAD" ? undefined : this.#real;
-      const reading = real === undefined ? this.#source.readBody() : bytesOf(real);
+      const message = this.#recorded === undefined ? real : new Response(this.#recorded.stream());
+      const reading = message === undefined ? this.#source.readBody() : bytesOf(message);
       this.#content = reading.then((bytes) => this.#bytes = bytes);
     }
     return this.#content;
@@ -214,10 +216,40 @@ export class LazyRequest {
 
   async formData(): Promise<FormData> {
     const { headers } = this;
-    if (this.#content === undefined) {
-      return await (this.#form ??= readForm({ headers, body: this.body }));
+    // The platform's own request keeps its body only if that is read whole.
+    const base = this.#base();
+    const isKept = base !== undefined && !(#source in base) && CONTENT in base;
+    if (this.#content === undefined && !isKept) {
+      // A body that is not a form must stay untouched, so it is recorded only if it is asked for.
+      const record = () => this.#record();
+      return await (this.#form ??= readForm({
+        headers,
+        get body() {
+          return record();
+        },
+      }));
     }
-    return await readForm({ headers, body: new Blob([await this.#content]).stream() });
+    return await readForm({ headers, body: new Blob([await this[CONTENT]()]).stream() });
+  }
+
+  /** Returns the request that this is a view of. */
+  #base(): Request | undefined {
+    return this[GIVEN] && lazyBehind(this[GIVEN]);
+  }
+
+  /** Returns the body as a stream that leaves it readable, also for a request that this is a view of. */
+  #record(): ReadableStream<Uint8Array> | null {
+    const base = this.#base();
+    const isUnread = base !== undefined && #source in base && base.#content === undefined;
+    if (isUnread && this.#real === undefined && this.#recorded === undefined) return base.#record();
+
+    if (this.#recorded === undefined) {
+      const { body } = this;
+      if (body === null) return null;
+      this.#recorded = new RecordedBody(body);
+      this.#real = undefined;
+    }
+    return this.#recorded.stream();
   }
 }
 

@@ -7,9 +7,10 @@ import type { OptionRules } from "../../_internal/options.ts";
 import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
 import type { ServerTls } from "../../_internal/net/server_tls.ts";
 import { QuicSide } from "./quic_side.ts";
-import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
+import { isDenoTracing, otelMeter } from "../../_internal/trace/open_telemetry.ts";
 import { forOthers } from "../../_internal/net/request_stand_in.ts";
 import { callHandler } from "../request/hand_over.ts";
+import { measured } from "./_measured_handler.ts";
 import { traced } from "./_traced_handler.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { Handler, ProtocolHandler, ProtocolHost, QuicProtocol } from "../handler.ts";
@@ -26,7 +27,10 @@ import { describeError, escapeControls, formatTime } from "../../_internal/log_t
 import { pathOf } from "../routing/path.ts";
 import { isReported } from "../failures/logged_errors.ts";
 import { CoarseClock, TICK_MS } from "./_server_clock.ts";
+import { ShutdownPromise } from "./shutdown_promise.ts";
 import { TakenStream } from "./taken_stream.ts";
+import { RunningHandlers } from "../request/running_handlers.ts";
+import { trackConnections } from "../request/running_requests.ts";
 import { TrustedProxies } from "../request/trusted_proxies.ts";
 import { reportCallback } from "../failures/callbacks.ts";
 
@@ -35,11 +39,13 @@ export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
   signal: "signal",
   limits: "object",
   shutdownTimeoutMs: "nonNegative",
+  handlerGraceMs: "nonNegative",
   onError: "function",
   log: "log",
   clock: "clock",
   tracer: "object",
   trustedProxies: LIST,
+  forwardedHeaders: "strings",
   lazyRequests: "boolean",
   http2: "function",
   connect: "function",
@@ -65,6 +71,8 @@ const LAST_TURNS = 20;
 /** The same for one that only has to read what is there. */
 const QUICK_TURNS = 3;
 const MIN_HANDSHAKES = 1_024;
+/** Well below the ten seconds after which Docker kills a process, since an endless handler uses it up. */
+const HANDLER_GRACE_MS = 3_000;
 
 const BUSY = new TextEncoder().encode(
   "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\n" +
@@ -101,6 +109,7 @@ export class HttpHost implements ConnectionHost {
   readonly #quic: QuicSide | undefined;
   readonly #tls: ServerTls | undefined;
   readonly #closing = new AbortController();
+  readonly #handlers = new RunningHandlers(this.#closing.signal);
   readonly #time: Clock;
   readonly #shutdownTimeoutMs: number;
   readonly #log: Log | undefined;
@@ -129,7 +138,9 @@ export class HttpHost implements ConnectionHost {
   ) {
     const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
     const plain = toHandler(handler, options.lazyRequests ?? false);
-    this.#application = tracer === undefined && !isDenoTracing() ? plain : traced(tracer, plain);
+    const meter = isDenoTracing() ? otelMeter() : undefined;
+    const observed = tracer === undefined && !isDenoTracing() ? plain : traced(tracer, plain);
+    this.#application = meter === undefined ? observed : measured(meter, observed);
     this.#tls = tls;
     this.#quic = http3 && new QuicSide(http3, tls, (message, more) => this.warn(message, more));
     this.handler = this.#quic?.announcing(this.#application) ?? this.#application;
@@ -141,10 +152,12 @@ export class HttpHost implements ConnectionHost {
     this.connect = options.connect;
     this.trustedProxies = options.trustedProxies === undefined
       ? undefined
-      : new TrustedProxies(options.trustedProxies);
+      : new TrustedProxies(options.trustedProxies, options.forwardedHeaders);
+    if (this.trustedProxies !== undefined) trackConnections();
     this.#log = options.log;
     this.#onError = options.onError;
     this.finished = this.#done.promise
+      .then(() => this.#awaitHandlers(options.handlerGraceMs ?? HANDLER_GRACE_MS))
       .then(() => this.#awaitBackgroundWork())
       .then(() => this.#quic?.close());
   }
@@ -226,7 +239,15 @@ export class HttpHost implements ConnectionHost {
     const watched: Promise<unknown> = Promise.resolve(work)
       .catch(reportCallback("waitUntil"))
       .finally(() => this.#backgroundWork.delete(watched));
-    this.#backgroundWork.add(watched);
+    if (!ShutdownPromise.waitsFor(this, work)) this.#backgroundWork.add(watched);
+  }
+
+  /** Waits for the callbacks of streams and WebSockets, whose connections have ended. */
+  async #awaitHandlers(graceMs: number): Promise<void> {
+    await this.#handlers.wait(graceMs, () => this.#deadlineMs - this.#time.monotonic());
+    const { count } = this.#handlers;
+    if (count === 0 || graceMs === 0) return;
+    this.warn("the shutdown timed out on handlers whose clients are gone", { handlers: count });
   }
 
   /** Waits for the work of `waitUntil()`, which may add more, until the shutdown's deadline. */

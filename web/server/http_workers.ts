@@ -18,7 +18,9 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   signal: "signal",
   limits: "object",
   shutdownTimeoutMs: "nonNegative",
+  handlerGraceMs: "nonNegative",
   trustedProxies: LIST,
+  forwardedHeaders: "strings",
   log: "log",
   signals: truthy,
   onListen: "function",
@@ -40,7 +42,9 @@ export interface ServeWorkersOptions extends
     | "signal"
     | "limits"
     | "shutdownTimeoutMs"
+    | "handlerGraceMs"
     | "trustedProxies"
+    | "forwardedHeaders"
     | "log"
     | "signals"
     | "onListen"
@@ -71,7 +75,14 @@ export type WorkerMessage =
     hasLog: boolean;
     options: Pick<
       ServeWorkersOptions,
-      "hostname" | "limits" | "shutdownTimeoutMs" | "trustedProxies" | "tls" | "workerData"
+      | "hostname"
+      | "limits"
+      | "shutdownTimeoutMs"
+      | "handlerGraceMs"
+      | "trustedProxies"
+      | "forwardedHeaders"
+      | "tls"
+      | "workerData"
     >;
   }
   | { type: "ready"; port: number }
@@ -263,11 +274,21 @@ export async function startWorkers(
   options = checkOptions("serve({ workers })", options, RULES);
   const { workers = navigator.hardwareConcurrency, hostname = "127.0.0.1" } = options;
   let { port = 8_000 } = options;
-  const { shutdownTimeoutMs, trustedProxies, workerData } = options;
+  const { shutdownTimeoutMs, handlerGraceMs, trustedProxies, forwardedHeaders, workerData } =
+    options;
   const limits = completeLimits(options.limits);
   const tls = options.tls && checkServerTls("serve({ tls })", options.tls);
   const given = Object.fromEntries(
-    Object.entries({ hostname, limits, shutdownTimeoutMs, trustedProxies, tls, workerData })
+    Object.entries({
+      hostname,
+      limits,
+      shutdownTimeoutMs,
+      handlerGraceMs,
+      trustedProxies,
+      forwardedHeaders,
+      tls,
+      workerData,
+    })
       .filter(([, value]) => value !== undefined),
   );
   const start = async (): Promise<Thread> => {

@@ -41,3 +41,4 @@ export type {
   UpgradedConnection,
   UpgradedRequest,
 } from "../handler.ts";
+export type { ForwardedHeader } from "../request/trusted_proxies.ts";

@@ -16,7 +16,8 @@ export class TakenStream implements UpgradedConnection {
   readonly #stream: ByteStream;
   readonly #close: () => void;
   #early: EarlyBytes | undefined;
-  #lastWrite: Promise<void> = Promise.resolve();
+  /** The latest write, until it has ended. */
+  #lastWrite: Promise<void> | undefined;
 
   /** `close` closes the connection with all that its server holds for it. */
   constructor(stream: ByteStream, early: EarlyBytes | undefined, close: () => void) {
@@ -39,8 +40,11 @@ export class TakenStream implements UpgradedConnection {
   }
 
   write(bytes: Uint8Array): Promise<void> {
-    const writing = this.#lastWrite.then(() => this.#writeAll(bytes));
-    this.#lastWrite = writing.catch(() => {});
+    const writing = this.#lastWrite?.then(() => this.#writeAll(bytes)) ?? this.#writeAll(bytes);
+    const forget = () => {
+      if (this.#lastWrite === ended) this.#lastWrite = undefined;
+    };
+    const ended = this.#lastWrite = writing.then(forget, forget);
     return writing;
   }
 

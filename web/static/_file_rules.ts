@@ -1,5 +1,5 @@
 import { either, numeric, oneOf, type OptionRules, truthy } from "../../_internal/options.ts";
-import type { ServeFileOptions } from "./serve_file.ts";
+import type { ServeFileOptions } from "./types.ts";
 
 export const FILE_RULES: OptionRules<ServeFileOptions> = {
   etag: {

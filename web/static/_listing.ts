@@ -3,36 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "@std/path";
 import { escape } from "@std/html";
 import { type DotfileRule, isVisible } from "./_lookup.ts";
-
-/**
- * One row of a listing.
- *
- * @category Files and uploads
- */
-export interface ListingEntry {
-  /** The name, as it is on disk. */
-  name: string;
-  /** Whether it is a directory; else it is a regular file. */
-  isDirectory: boolean;
-  /** Length in bytes; of no meaning for directories. */
-  sizeBytes: number;
-  /** Last modification in epoch milliseconds, where the file system tells. */
-  mtimeMs: number | undefined;
-}
-
-/**
- * The contents of a directory, for a page that shows it.
- *
- * @category Files and uploads
- */
-export interface Listing {
-  /** The decoded names from the root to the directory; empty for the root. */
-  segments: readonly string[];
-  /** Directories first, each sorted by name. */
-  entries: readonly ListingEntry[];
-  /** Whether there are more entries than `maxListingEntries`. */
-  truncated: boolean;
-}
+import type { ListingEntry } from "./types.ts";
 
 /** Which names of a directory may be shown, and how many. */
 export interface ListingLimits {

@@ -1,6 +1,8 @@
 /** One file as a response: validators, conditions, ranges, precompressed variants. */
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
+import { isDenial } from "../../_internal/permissions.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { basename, extname } from "@std/path";
 import { unawaited } from "../failures/callbacks.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -14,8 +16,8 @@ import {
 import { plain } from "./_plain_response.ts";
 import { type ByteRange, parseRange } from "./_range.ts";
 import { type FileIdentity, fileStream, type Part } from "./_stream.ts";
-import { type CacheRule, defaultCacheRule } from "./cache_rule.ts";
-import type { ServeFileOptions } from "./serve_file.ts";
+import type { CacheRule, ServeFileOptions } from "./types.ts";
+import { defaultCacheRule } from "./cache_rule.ts";
 
 const STRONG_AFTER_MS = 2_000;
 const SMALL_FILE_BYTES = 65_536;
@@ -256,6 +258,8 @@ async function hashFile(path: string, info: Deno.FileInfo): Promise<string> {
   return hash;
 }
 
+const warnOfDenial = warnOnce("GROUNDWORK_DENIED_FILE");
+
 /** The answer for a file system error that is about the request; undefined for other errors. */
 export function statusOfError(error: unknown): 403 | 404 | undefined {
   if (error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotADirectory) {
@@ -264,9 +268,8 @@ export function statusOfError(error: unknown): 403 | 404 | undefined {
   if (error instanceof Deno.errors.FilesystemLoop || error instanceof Deno.errors.IsADirectory) {
     return 404;
   }
-  if (error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotCapable) {
-    return 403;
-  }
+  if (isDenial(error)) warnOfDenial(`A request for a file got 403: ${error.message}`);
+  if (error instanceof Deno.errors.PermissionDenied || isDenial(error)) return 403;
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   return code === "ENAMETOOLONG" || code === "EINVAL" || code === "EILSEQ" ? 404 : undefined;
 }

@@ -1,23 +1,4 @@
-/**
- * The file that a Cache-Control rule decides about.
- *
- * @category Files and uploads
- */
-export interface CacheRuleFile {
-  /** Path on disk, as it was asked for: of a symbolic link, not of its target. */
-  path: string;
-  /** Last segment of the path. */
-  name: string;
-  /** Length in bytes. */
-  sizeBytes: number;
-}
-
-/**
- * Picks the Cache-Control value of a file; undefined sends no such header.
- *
- * @category Files and uploads
- */
-export type CacheRule = (file: CacheRuleFile) => string | undefined;
+import type { CacheRuleFile } from "./types.ts";
 
 const YEAR_SECONDS = 31_536_000;
 /** The words and numbers of a text. A hash has few characters to each, a name has many. */

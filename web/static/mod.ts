@@ -5,13 +5,9 @@
  *
  * @module
  */
-export {
-  type CacheRule,
-  type CacheRuleFile,
-  defaultCacheRule,
-  isHashedName,
-} from "./cache_rule.ts";
-export { FileChangedError, serveFile, type ServeFileOptions } from "./serve_file.ts";
+export type { CacheRule, CacheRuleFile, ServeFileOptions } from "./types.ts";
+export { defaultCacheRule, isHashedName } from "./cache_rule.ts";
+export { FileChangedError, serveFile } from "./serve_file.ts";
 export {
   type Listing,
   type ListingEntry,
@@ -28,13 +24,13 @@ export type {
   Context,
   HeaderMode,
   HeaderRecord,
-  JsonResponse,
   Next,
   PlainResponse,
   ResponseHeaders,
   StatusOrInit,
   StatusResponse,
 } from "../context.ts";
+export type { JsonResponse } from "../response/types.ts";
 export type { CookieOptions } from "../cookies.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";

@@ -2,63 +2,9 @@ import { checkOptions } from "../../_internal/options.ts";
 import { FILE_RULES } from "./_file_rules.ts";
 import { sendFile, statusOfError } from "./_send.ts";
 import { methodNotAllowed, plain } from "./_plain_response.ts";
-import type { CacheRule } from "./cache_rule.ts";
+import type { ServeFileOptions } from "./types.ts";
 
 export { FileChangedError } from "./_stream.ts";
-
-/**
- * Options of {@linkcode serveFile}.
- *
- * @category Files and uploads
- */
-export interface ServeFileOptions {
-  /**
-   * How entity tags are made. `"auto"` takes size and modification time, weak while the file is
-   * younger than two seconds (it may change again within one tick of the clock), strong after.
-   * `"weak"` the same, always weak. `"strong"` hashes the content (SHA-256, the last 1,000 results
-   * are kept). `false` sends none.
-   *
-   * @default {"auto"}
-   */
-  etag?: "auto" | "strong" | "weak" | false;
-  /**
-   * A Cache-Control value, or a rule that picks one; `false` sends none.
-   *
-   * @default {defaultCacheRule}
-   */
-  cacheControl?: string | CacheRule | false;
-  /**
-   * Send `name.br` or `name.gz` beside the file where the client takes that coding and the variant
-   * is not older than the file.
-   *
-   * @default {false}
-   */
-  precompressed?: boolean;
-  /**
-   * Content types by extension (`".ts"`), before those of the media type registry.
-   *
-   * @default {none}
-   */
-  contentTypes?: Readonly<Record<string, string>>;
-  /**
-   * Headers added to every 200, 206 and 304 answer; they win over the computed ones.
-   *
-   * @default {none}
-   */
-  headers?: Readonly<Record<string, string>>;
-  /**
-   * A request for more ranges than this gets the whole file.
-   *
-   * @default {16}
-   */
-  maxRanges?: number;
-  /**
-   * Most bytes of a file in memory at once, per answer.
-   *
-   * @default {65536}
-   */
-  chunkBytes?: number;
-}
 
 /**
  * Answers a GET or HEAD with one file: validators and conditional requests (RFC 9110, section 13),

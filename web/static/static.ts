@@ -22,19 +22,17 @@ import { absolutePath } from "../../_internal/platform.ts";
 import { dropBody } from "../request/headers.ts";
 import { encodeLocation, pathOf } from "../routing/path.ts";
 import { markReadsRest, restOf } from "../routing/wildcard_path.ts";
-import {
-  type Listing,
-  type ListingEntry,
-  listingPolicy,
-  readListing,
-  renderListing,
-} from "./_listing.ts";
+import { withPrefixedForm } from "../routing/prefixed.ts";
+import { prefixRemover } from "./_below_prefix.ts";
+import type { Listing, ListingEntry, ServeFileOptions } from "./types.ts";
+import { listingPolicy, readListing, renderListing } from "./_listing.ts";
 import { isInside, isSpelledAsAsked, splitPath } from "./_lookup.ts";
 import { methodNotAllowed, plain } from "./_plain_response.ts";
 import { sendFile, statusOfError } from "./_send.ts";
 import { Context, type Next } from "../context.ts";
 import { forOthers, ownHandler } from "../../_internal/net/request_stand_in.ts";
-import type { ServeFileOptions } from "./serve_file.ts";
+import { isDenial, isPermitted } from "../../_internal/permissions.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 
 const RULES: OptionRules<StaticFilesOptions> = {
   ...FILE_RULES,
@@ -61,6 +59,9 @@ export interface StaticFilesOptions extends ServeFileOptions {
   /**
    * Path the folder is mounted at, such as `/assets`; a request outside it is a 404. Not needed in
    * an `App` behind a pattern such as `/assets/*`.
+   *
+   * A path that begins with `./` is relative to the prefix of `group()` and `route()`. So `"./"` serves
+   * all files of the root below that prefix, and `""` always looks up the whole path.
    *
    * @default {none}
    */
@@ -126,6 +127,9 @@ export interface StaticHandler {
  * In an `App` it is a route's handler (`app.get("/assets/*", staticFiles({ root }))`) or a middleware
  * (`app.use(staticFiles({ root }))`) that passes on requests without a file.
  *
+ * Below `group("/admin")` or `route("/admin", …)`, set `prefix: "./"` to serve `ROOT/app.js` as
+ * `/admin/app.js`. Otherwise the whole path is looked up, unless a wildcard has matched its end.
+ *
  * Names that start with a dot are 404 unless `dotfiles` is set, and so is a file that is asked for by
  * another spelling than its own where the file system takes any. A path is split before it is
  * decoded, so `%2F` never becomes a separator; segments that decode to something that is not a file
@@ -161,27 +165,62 @@ export function staticFiles(options: StaticFilesOptions): StaticHandler {
   if (typeof root !== "string" || root === "") {
     throw new TypeError("Cannot serve files: the root is missing or empty");
   }
-  const folder = new Folder(absolutePath(root), options);
-  const prefix = options.prefix?.replace(/\/+$/, "");
-  const answer = (request: Request, path: string): Promise<Response> => {
+  return handlerBelow("", new Folder(absolutePath(root), options), options);
+}
+
+/** Makes the handler for the prefix `base` of `group()` and `route()`, which is empty at the root. */
+function handlerBelow(base: string, folder: Folder, options: StaticFilesOptions): StaticHandler {
+  const isRelative = options.prefix?.startsWith("./");
+  const prefix = options.prefix?.slice(isRelative ? 1 : 0).replace(/\/+$/, "");
+  const withoutBase = prefixRemover(base);
+  const warn = warnOnce("GROUNDWORK_STATIC_PREFIX");
+  let mayWarn = base !== "" && prefix === undefined;
+
+  const answer = (request: Request, path: string | undefined): Promise<Response> => {
+    if (path === undefined) return Promise.resolve(plain(404));
     if (prefix === undefined || prefix === "") return folder.answer(request, path);
     if (path !== prefix && !path.startsWith(prefix + "/")) return Promise.resolve(plain(404));
     return folder.answer(request, path.slice(prefix.length));
   };
+
+  const pathIn = (c: Context, hasNext: boolean): string | undefined => {
+    if (!isRelative) return prefix === undefined ? restOf(c) ?? c.path : c.path;
+
+    // The prefix itself goes to its route or the fallback, rather than to its trailing slash.
+    const rest = withoutBase(c.path);
+    const isAnswered = rest === "" && (options.fallback ?? (hasNext ? c.pattern : undefined));
+    return isAnswered ? undefined : rest;
+  };
+
+  const warnIfMissed = (c: Context, path: string): void => {
+    const rest = withoutBase(c.path);
+    if (rest === undefined || rest.length >= path.length || !folder.hasFile(rest)) return;
+
+    mayWarn = false;
+    warn(
+      `staticFiles() below ${base} missed a file, since it looks up the whole path. ` +
+        'Set prefix: "./" to serve all of its root there, or prefix: "" to keep the whole path.',
+    );
+  };
+
   const handler = async (input: Request | Context, next?: Next): Promise<Response> => {
     if (!(input instanceof Context)) return await answer(input, pathOf(input.url));
-    const path = prefix === undefined ? restOf(input) ?? input.path : input.path;
+    const path = pathIn(input, next !== undefined);
     const response = await answer(input.lazyReq, path);
     if (response.status !== 404 && (response.status !== 405 || next === undefined)) return response;
     const below = next === undefined ? undefined : await next();
     const isUnknown = below === undefined || (below.status === 404 && input.pattern === undefined);
+    if (mayWarn && isUnknown && response.status === 404) warnIfMissed(input, path!);
     if (options.fallback !== undefined && isUnknown && isNavigation(input.lazyReq, input.path)) {
       dropBody(below?.body);
       return await folder.answer(input.lazyReq, `/${encodeURI(options.fallback)}`);
     }
     return below ?? await input.notFound();
   };
-  return markReadsRest(ownHandler(handler as StaticHandler));
+  return withPrefixedForm(
+    markReadsRest(ownHandler(handler as StaticHandler)),
+    (outer) => handlerBelow(outer + base, folder, options),
+  );
 }
 
 /** Whether a browser asks for a page, rather than a page for a part of it. */
@@ -211,11 +250,27 @@ class Folder {
     this.#index = options.index ?? "index.html";
   }
 
+  /** Whether a path names a file, or a directory with an index. It only serves for advice. */
+  hasFile(pathname: string): boolean {
+    const segments = splitPath(pathname, this.#options.dotfiles ?? false);
+    if (typeof segments === "number") return false;
+
+    const path = join(this.#root, ...segments, pathname.endsWith("/") && this.#index || "");
+    try {
+      return isPermitted({ name: "read", path }) && Deno.statSync(path).isFile;
+    } catch {
+      // Advice must not change the response.
+      return false;
+    }
+  }
+
   async answer(request: Request, pathname: string): Promise<Response> {
     if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed();
     try {
       return await this.#find(request, pathname);
     } catch (error) {
+      // A file that is denied may be meant to stay private, but not the whole folder.
+      if (isDenial(error) && !isPermitted({ name: "read", path: this.#root })) throw error;
       const status = statusOfError(error);
       if (status === undefined) throw error;
       return plain(status);

@@ -2,10 +2,7 @@
 import { concat } from "@std/bytes";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { dropBody } from "../request/headers.ts";
-
-const MAX_REDIRECTS = 5;
-const MAX_REPLY_BYTES = 65_536;
-const MAX_MESSAGE_LENGTH = 500;
+import { OTLP_LIMITS, REDIRECT_STATUSES } from "./otlp_rules.ts";
 
 /** A collector's response. */
 export interface OtlpReply {
@@ -19,11 +16,11 @@ export interface OtlpReply {
   readonly message: string;
 }
 
-/** Posts a batch. Only 307 and 308 are followed, since other redirects turn a POST into a GET. */
+/** Posts a batch, and follows the redirects that keep its body. */
 export async function postBatch(
   url: URL,
   headers: Headers,
-  body: string,
+  body: BodyInit,
   signal: AbortSignal,
 ): Promise<OtlpReply> {
   for (let hop = 0;; hop++) {
@@ -35,8 +32,10 @@ export async function postBatch(
       redirect: "manual",
     });
     const location = response.headers.get("location");
-    const keepsBody = response.status === 307 || response.status === 308;
-    if (!keepsBody || location === null || hop === MAX_REDIRECTS) return await readReply(response);
+    const keepsBody = REDIRECT_STATUSES.includes(response.status);
+    if (!keepsBody || location === null || hop === OTLP_LIMITS.redirects) {
+      return await readReply(response);
+    }
     dropBody(response.body);
     const next = new URL(location, url);
     if (next.origin !== url.origin) {
@@ -64,7 +63,7 @@ async function readReply(response: Response): Promise<OtlpReply> {
     retryAfter: headers.get("retry-after"),
     isAccepted: ok && !isPage,
     rejected: rejected > 0 ? rejected : 0,
-    message: message.trim().slice(0, MAX_MESSAGE_LENGTH),
+    message: message.trim().slice(0, OTLP_LIMITS.messageLength),
   };
 }
 
@@ -74,7 +73,7 @@ async function readStart({ body }: Response): Promise<string> {
   try {
     for await (const chunk of body ?? []) {
       chunks.push(chunk);
-      if ((sizeBytes += chunk.length) >= MAX_REPLY_BYTES) break;
+      if ((sizeBytes += chunk.length) >= OTLP_LIMITS.replyBytes) break;
     }
   } catch {
     // The status has arrived, and sending an accepted batch again would duplicate it.

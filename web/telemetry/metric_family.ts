@@ -16,11 +16,11 @@ const OVERFLOW = "__overflow__";
 export class MetricFamily<Instrument, Label extends string = string> {
   readonly #names: readonly Label[];
   readonly #maxSeries: number;
-  readonly #create: () => Instrument;
+  readonly #create: (labels: Labels) => Instrument;
   readonly #series = new Map<string, readonly [Labels, Instrument]>();
 
   /** Makes a family without series. */
-  constructor(names: readonly Label[], maxSeries: number, create: () => Instrument) {
+  constructor(names: readonly Label[], maxSeries: number, create: (labels: Labels) => Instrument) {
     this.#names = names;
     this.#maxSeries = maxSeries;
     this.#create = create;
@@ -41,7 +41,7 @@ export class MetricFamily<Instrument, Label extends string = string> {
     const key = keyOf(values);
     if (!this.#series.has(key)) {
       const named = Object.fromEntries(this.#names.map((name, i) => [name, detach(values[i]!)]));
-      this.#series.set(key, [named, this.#create()]);
+      this.#series.set(key, [named, this.#create(named)]);
     }
     return this.#series.get(key)![1];
   }

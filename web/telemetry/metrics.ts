@@ -1,13 +1,15 @@
 import { whole } from "../_options.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import { listOf } from "../request/headers.ts";
+import { type OtelMeter, otelMeter } from "../../_internal/trace/open_telemetry.ts";
+import { type AnyInstrument, forwardCollector, forwardMetric } from "./_forward_metrics.ts";
 import { formatMetrics } from "./_metrics_text.ts";
 import { ExponentialHistogram } from "./exponential_histogram.ts";
 import { Counter, Gauge, Histogram } from "./instruments.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { MetricFamily } from "./metric_family.ts";
-import type { Collector, MetricSnapshot } from "./metric_types.ts";
+import type { Collector, Labels, MetricSnapshot } from "./metric_types.ts";
 
 const RULES: OptionRules<MetricOptions<string>> = {
   help: "string",
@@ -75,13 +77,22 @@ export class Metrics {
   readonly #collectors = new Set<Collector>();
   readonly #names = new Set<string>();
   readonly #log: Log;
+  readonly #meter: OtelMeter | undefined;
 
   /** Makes an empty registry. `log` takes the failures of collectors; standard output by default. */
   constructor(options: {
     /** Receives the failures of collectors. @default {standard output} */
     log?: Log;
+    /**
+     * Also records with the meter provider of `OTEL_DENO=true`, or of an OpenTelemetry SDK that is
+     * already registered. Without a provider it has no effect.
+     *
+     * @default {false}
+     */
+    openTelemetry?: boolean;
   } = {}) {
-    options = checkOptions("Metrics", options, { log: "log" });
+    options = checkOptions("Metrics", options, { log: "log", openTelemetry: "boolean" });
+    this.#meter = options.openTelemetry ? otelMeter() : undefined;
     this.#log = options.log ?? consoleLog();
     ownHandler(this.fetch);
   }
@@ -139,6 +150,10 @@ export class Metrics {
   /** Adds a collector, such as {@linkcode processMetrics}, until the result is disposed. */
   register(collector: Collector): Disposable {
     this.#collectors.add(collector);
+    if (this.#meter !== undefined) {
+      forwardCollector(this.#meter, collector, () => this.#collectors.has(collector))
+        .catch((error) => this.#log(logEntry("error", "metrics collector failed", { error })));
+    }
     return { [Symbol.dispose]: () => void this.#collectors.delete(collector) };
   }
 
@@ -179,7 +194,7 @@ export class Metrics {
     });
   };
 
-  #add<Instrument extends { snapshot(): object }, Label extends string>(
+  #add<Instrument extends AnyInstrument, Label extends string>(
     type: MetricSnapshot["type"],
     name: string,
     options: MetricOptions<Label>,
@@ -191,8 +206,18 @@ export class Metrics {
     // Made with labels too, so that wrong buckets fail here and not at the first observation.
     const single = create();
     claimName(this.#names, { name, type, help }, labels);
-    const family = labels.length > 0 ? new MetricFamily(labels, maxSeries, create) : undefined;
-    this.register(() => {
+
+    const forward = this.#meter && forwardMetric(this.#meter, name, help, single);
+    const createSeries = (values: Labels) => {
+      const series = create();
+      forward?.(series, values);
+      return series;
+    };
+    forward?.(single, {});
+    const family = labels.length > 0
+      ? new MetricFamily(labels, maxSeries, createSeries)
+      : undefined;
+    this.#collectors.add(() => {
       const series = [...family ?? [[{}, single] as const]];
       const points = series.map(([labels, instrument]) => ({ labels, ...instrument.snapshot() }));
       return [{ name, help, type, points } as unknown as MetricSnapshot];

@@ -55,7 +55,6 @@ export type {
   Context,
   HeaderMode,
   HeaderRecord,
-  JsonResponse,
   Middleware,
   MiddlewareResult,
   MiddlewareWith,
@@ -65,8 +64,8 @@ export type {
   StatusOrInit,
   StatusResponse,
 } from "../context.ts";
+export type { JsonResponse } from "../response/types.ts";
 export type { CookieOptions } from "../cookies.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
-export type { CacheRule, CacheRuleFile } from "../static/cache_rule.ts";
-export type { ServeFileOptions } from "../static/serve_file.ts";
+export type { CacheRule, CacheRuleFile, ServeFileOptions } from "../static/types.ts";

@@ -2,9 +2,11 @@ import { isWorkerd } from "../../_internal/runtime.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
 import { HEADERS, whole } from "../_options.ts";
-import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { encodeMetrics, encodeSpans } from "./_otlp_json.ts";
 import { type OtlpReply, postBatch } from "./_otlp_reply.ts";
+import { OTLP_LIMITS, RETRYABLE_STATUSES, type Signal } from "./otlp_rules.ts";
+import { type Target, targetOf } from "./_otlp_target.ts";
 import { retryDelayMs } from "../http_client/retry_delay.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import type { Metrics } from "./metrics.ts";
@@ -18,6 +20,9 @@ const BACKGROUND: Clock = {
 
 const RULES: OptionRules<OtlpExporterOptions> = {
   url: either("string", "url"),
+  tracesUrl: either("string", "url"),
+  metricsUrl: either("string", "url"),
+  compression: oneOf("gzip", "none"),
   serviceName: "string",
   resource: "object",
   headers: HEADERS,
@@ -27,7 +32,7 @@ const RULES: OptionRules<OtlpExporterOptions> = {
   maxQueuedSpans: whole(1),
   log: "log",
 };
-const POLICY = { required: ["url", "serviceName"] };
+const POLICY = { required: ["serviceName"] };
 
 /**
  * Options of an {@linkcode OtlpExporter}.
@@ -35,8 +40,20 @@ const POLICY = { required: ["url", "serviceName"] };
  * @category Metrics, tracing and logs
  */
 export interface OtlpExporterOptions {
-  /** The collector's base URL, without `/v1/traces`: `http://localhost:4318`. */
-  url: string | URL;
+  /**
+   * The collector's base URL, such as `http://localhost:4318`. Without any of the three URLs, the
+   * variables `OTEL_EXPORTER_OTLP_*` give the addresses, and the defaults of `headers`, `timeoutMs`
+   * and `compression`.
+   *
+   * @default {OTEL_EXPORTER_OTLP_ENDPOINT}
+   */
+  url?: string | URL;
+  /** The address for spans, which is used as it is. @default {`url` with `/v1/traces`} */
+  tracesUrl?: string | URL;
+  /** The address for metrics, which is used as it is. @default {`url` with `/v1/metrics`} */
+  metricsUrl?: string | URL;
+  /** The compression of each request. @default {"none"} */
+  compression?: "gzip" | "none";
   /** The resource attribute `service.name`. */
   serviceName: string;
   /** Further resource attributes. @default {none} */
@@ -69,9 +86,12 @@ export interface OtlpExporterStats {
   readonly droppedSpans: number;
 }
 
-const BATCH_SPANS = 512;
-const RETRIES = 4;
-const RETRYABLE = new Set([429, 502, 503, 504]);
+const BATCH_SPANS = OTLP_LIMITS.batchSpans;
+
+function gzip(text: string): Promise<ArrayBuffer> {
+  const stream = new Blob([text]).stream().pipeThrough(new CompressionStream("gzip"));
+  return new Response(stream).arrayBuffer();
+}
 
 /**
  * Sends spans and metrics to an OpenTelemetry collector by OTLP/HTTP with JSON, in batches and in the
@@ -92,11 +112,9 @@ const RETRYABLE = new Set([429, 502, 503, 504]);
  * @category Metrics, tracing and logs
  */
 export class OtlpExporter implements SpanExporter, AsyncDisposable {
-  readonly #url: URL;
+  readonly #targets: Readonly<Record<Signal, Target | undefined>>;
   readonly #resource: Attributes;
-  readonly #headers: Headers;
   readonly #metrics: Metrics | undefined;
-  readonly #timeoutMs: number;
   readonly #maxQueuedSpans: number;
   readonly #log: Log;
   readonly #queue: FinishedSpan[] = [];
@@ -109,21 +127,30 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
   /**
    * Starts exporting.
    *
-   * @throws {TypeError} If an option is unknown, the URL invalid or the service's name missing.
+   * @throws {TypeError} If an option is unknown, an address invalid or missing, or the service's name
+   * missing.
    * @throws {RangeError} If a time or a size is not a positive integer.
    */
   constructor(options: OtlpExporterOptions) {
     const owner = "OtlpExporter";
     options = checkOptions(owner, options, RULES, POLICY);
-    const { serviceName, intervalMs = 5_000, timeoutMs = 10_000, maxQueuedSpans = 2_048 } = options;
-    this.#url = new URL(options.url);
-    this.#resource = { ...options.resource, "service.name": serviceName };
-    this.#headers = new Headers(options.headers);
-    this.#headers.set("content-type", "application/json");
-    this.#metrics = options.metrics;
-    this.#timeoutMs = timeoutMs;
-    this.#maxQueuedSpans = maxQueuedSpans;
+    const { serviceName, intervalMs = 5_000, maxQueuedSpans = 2_048 } = options;
     this.#log = options.log ?? consoleLog();
+    const traces = targetOf("traces", options, this.#log);
+    const metrics = options.metrics || !traces
+      ? targetOf("metrics", options, this.#log)
+      : undefined;
+    if (!metrics && (options.metrics || !traces)) {
+      throw new TypeError(
+        `Cannot use ${owner}: "url" is required, unless each signal has an address of its own ` +
+          "or OTEL_EXPORTER_OTLP_ENDPOINT is set and may be read",
+      );
+    }
+
+    this.#targets = { traces, metrics };
+    this.#resource = { ...options.resource, "service.name": serviceName };
+    this.#metrics = options.metrics;
+    this.#maxQueuedSpans = maxQueuedSpans;
     // On workerd, no timer outlives a request.
     if (!isWorkerd()) this.#finished = outsideTrace(() => this.#flushEvery(intervalMs));
   }
@@ -195,12 +222,15 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
   }
 
   /** Returns the number of items that were lost: `Infinity` for the whole batch. */
-  async #send(kind: "traces" | "metrics", encode: () => string): Promise<number> {
-    const url = new URL(this.#url);
-    url.pathname = `${url.pathname.replace(/\/$/, "")}/v1/${kind}`;
+  async #send(kind: Signal, encode: () => string): Promise<number> {
     try {
-      using timeout = timeoutSignal(this.#timeoutMs);
-      const { rejected, message: reason } = await this.#post(url, encode(), timeout.signal);
+      const target = this.#targets[kind];
+      if (target === undefined) throw new Error(`No address is set for ${kind}`);
+      using timeout = timeoutSignal(target.timeoutMs);
+      const maxPausesMs = this.#closed.signal.aborted ? OTLP_LIMITS.closingPausesMs : Infinity;
+      const body = target.isCompressed ? await gzip(encode()) : encode();
+      const reply = await this.#post(target, body, maxPausesMs, timeout.signal);
+      const { rejected, message: reason } = reply;
       if (rejected > 0 || reason !== "") {
         this.#log(logEntry("warn", "OTLP export partly succeeded", { kind, rejected, reason }));
       }
@@ -211,20 +241,38 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
     }
   }
 
-  async #post(url: URL, body: string, signal: AbortSignal): Promise<OtlpReply> {
+  async #post(
+    { url, headers }: Target,
+    body: BodyInit,
+    maxPausesMs: number,
+    signal: AbortSignal,
+  ): Promise<OtlpReply> {
+    let pausesMs = 0;
     for (let attempt = 0;; attempt++) {
-      const isLast = attempt === RETRIES || this.#closed.signal.aborted;
-      const reply = await postBatch(url, this.#headers, body, signal)
-        .catch((error) => isLast ? Promise.reject(error) : undefined);
-      if (reply?.isAccepted) return reply;
-      if (reply !== undefined && (isLast || !RETRYABLE.has(reply.status))) {
+      const isClosing = this.#closed.signal.aborted;
+      let reply: OtlpReply | undefined;
+      let failure: unknown;
+      try {
+        reply = await postBatch(url, headers, body, signal);
+        if (reply.isAccepted) return reply;
         const { status, message } = reply;
-        throw new Error(
+        failure = new Error(
           `The collector responded with status ${status}${message && `: ${message}`}`,
         );
+      } catch (error) {
+        failure = error;
       }
-      await sleep(retryDelayMs(attempt, reply?.retryAfter), { signal });
-      signal.throwIfAborted();
+
+      // A program whose collector is down ends without a pause.
+      const pauseMs = isClosing && !reply ? 0 : retryDelayMs(attempt, reply?.retryAfter);
+      pausesMs += pauseMs;
+      const isFinal = reply !== undefined && !RETRYABLE_STATUSES.includes(reply.status);
+      const isLast = attempt === OTLP_LIMITS.retries || pausesMs > maxPausesMs;
+      if (isFinal || isLast) throw failure;
+
+      await sleep(pauseMs, { signal });
+      // The collector's words say more than the timeout does.
+      if (signal.aborted) throw failure;
     }
   }
 }

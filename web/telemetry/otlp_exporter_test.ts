@@ -1,6 +1,6 @@
-import { assertEquals, assertMatch, assertObjectMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertObjectMatch, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { Metrics, OtlpExporter, serve, Tracer } from "../mod.ts";
+import { Metrics, OtlpExporter, type OtlpExporterOptions, serve, Tracer } from "../mod.ts";
 
 /** A collector that responds with these statuses first, and with 200 after them. */
 function startCollector(...statuses: number[]) {
@@ -94,4 +94,87 @@ ifAllowed.test("`OtlpExporter` counts only the spans that the collector accepted
     assertEquals(exporter.stats(), { queuedSpans: 0, exportedSpans, droppedSpans });
     assertEquals([urls[0], logged], [`${server.url}/otlp/v1/traces?token=a`, expected]);
   }
+});
+
+/** Sets variables of `OTEL_EXPORTER_OTLP_` while an exporter is made. */
+function withVariables(variables: Record<string, string>, options: OtlpExporterOptions) {
+  const prefix = "OTEL_EXPORTER_OTLP_";
+  for (const [name, value] of Object.entries(variables)) Deno.env.set(prefix + name, value);
+  try {
+    return new OtlpExporter({ intervalMs: 600_000, timeoutMs: 600_000, ...options });
+  } finally {
+    for (const name of Object.keys(variables)) Deno.env.delete(prefix + name);
+  }
+}
+
+ifAllowed.test("`OtlpExporter` reads the variables only if its options have no address", async () => {
+  const seen: unknown[] = [];
+  await using server = serve({ port: 0 }, ({ url, headers }) => {
+    seen.push([new URL(url).pathname, headers.get("x-key"), headers.get("content-encoding")]);
+    return Response.json({});
+  });
+  const metrics = new Metrics();
+  metrics.gauge("depth", { help: "Depth." }).set(1);
+  const variables = {
+    ENDPOINT: `${server.url}/base`,
+    METRICS_ENDPOINT: `${server.url}/numbers`,
+    HEADERS: "x-key=a%20b",
+    COMPRESSION: "gzip",
+  };
+  const cases: [Partial<OtlpExporterOptions>, unknown[]][] = [
+    [{}, [["/base/v1/traces", "a b", "gzip"], ["/numbers", "a b", "gzip"]]],
+    [
+      { headers: { "x-key": "own" }, compression: "none" },
+      [["/base/v1/traces", "own", null], ["/numbers", "own", null]],
+    ],
+    [{ url: server.url }, [["/v1/metrics", null, null], ["/v1/traces", null, null]]],
+    [
+      { url: server.url, metricsUrl: `${server.url}/own` },
+      [["/own", null, null], ["/v1/traces", null, null]],
+    ],
+  ];
+
+  for (const [options, expected] of cases) {
+    const exporter = withVariables(variables, { serviceName: "shop", metrics, ...options });
+    new Tracer({ exporter }).startSpan("job").end();
+    await exporter.close();
+    assertEquals(seen.splice(0).sort(), expected);
+  }
+});
+
+ifAllowed.test("`OtlpExporter` refuses a missing address, and gRPC", () => {
+  const url = "http://collector.test";
+  const options = { serviceName: "shop" };
+  assertThrows(() => withVariables({}, options), TypeError, '"url" is required');
+  assertThrows(
+    () => withVariables({}, { ...options, tracesUrl: url, metrics: new Metrics() }),
+    TypeError,
+    '"url" is required',
+  );
+  assertThrows(
+    () => withVariables({ ENDPOINT: url, PROTOCOL: "grpc" }, options),
+    TypeError,
+    "grpc",
+  );
+});
+
+ifAllowed.test("`OtlpExporter.close()` lets a batch under way pause as long as it is asked to", async () => {
+  const arrived = Promise.withResolvers<void>();
+  const closing = Promise.withResolvers<void>();
+  const statuses = [429];
+  await using server = serve({ port: 0 }, async () => {
+    arrived.resolve();
+    await closing.promise;
+    return Response.json({}, { status: statuses.shift() ?? 200, headers: { "retry-after": "3" } });
+  });
+  const times = { intervalMs: 600_000, timeoutMs: 600_000 };
+  const exporter = new OtlpExporter({ url: server.url, serviceName: "shop", ...times });
+  new Tracer({ exporter }).startSpan("job").end();
+
+  const flushed = exporter.flush();
+  await arrived.promise;
+  const closed = exporter.close();
+  closing.resolve();
+  await Promise.all([flushed, closed]);
+  assertEquals(exporter.stats(), { queuedSpans: 0, exportedSpans: 1, droppedSpans: 0 });
 });

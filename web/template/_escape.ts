@@ -1,67 +1,10 @@
-/** Escapers for each context, and the values that are known to be safe in one. */
+/** Escapers for each context. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { type Context, isSafeAttributeName } from "./_context.ts";
+import { SafeContent, type SafeKind } from "./safe_content.ts";
 
-/**
- * In which context a {@linkcode SafeContent} is trusted.
- *
- * @category Templates
- */
-export type SafeKind = "html" | "attribute" | "url" | "srcset" | "js" | "css";
-
-/**
- * Text that its author vouches for in one context; made by `safeHtml()` and its siblings. In every
- * other context it is escaped as any text is.
- *
- * @example
- * ```ts
- * import {
- *   safeAttribute,
- *   SafeContent,
- *   safeCss,
- *   safeHtml,
- *   safeJs,
- *   safeSrcset,
- *   safeUrl,
- *   TemplateSet,
- * } from "@groundwork/std/web";
- * import { assertEquals } from "@std/assert";
- *
- * const render = (source: string, value: SafeContent) => {
- *   const templates = new TemplateSet();
- *   templates.add("page", source);
- *   return templates.render("page", value);
- * };
- *
- * assertEquals(render("<p>{{.}}</p>", safeHtml("<b>Hi</b>")), "<p><b>Hi</b></p>");
- * assertEquals(render("<p {{.}}>", safeAttribute('lang="en"')), '<p lang="en">');
- * assertEquals(render('<p style="{{.}}">', safeCss("color: red")), '<p style="color: red">');
- * assertEquals(render("<script>{{.}}</script>", safeJs("go()")), "<script>go()</script>");
- * assertEquals(render('<a href="{{.}}">', safeUrl("sms:112")), '<a href="sms:112">');
- * assertEquals(render('<img srcset="{{.}}">', safeSrcset("a.png 2x")), '<img srcset="a.png 2x">');
- * ```
- *
- * @category Templates
- */
-export class SafeContent {
-  /** The context it is trusted in. */
-  readonly kind: SafeKind;
-  /** The text. */
-  readonly text: string;
-
-  /** Wraps `text`; the caller states that it is safe as `kind`. */
-  constructor(kind: SafeKind, text: string) {
-    this.kind = kind;
-    this.text = text;
-  }
-
-  /** The text. */
-  toString(): string {
-    return this.text;
-  }
-}
-
-function isTrusted(value: unknown, kind: SafeKind): value is SafeContent {
+/** Returns whether the author has vouched for `value` as `kind`. */
+export function isTrusted(value: unknown, kind: SafeKind): value is SafeContent {
   return value instanceof SafeContent && value.kind === kind;
 }
 
@@ -112,6 +55,7 @@ function toJson(value: unknown): string {
   }
 }
 
+const HAS_MARKUP = /[&<>"'`\0]/;
 const MARKUP = /[&<>"'`\0]/g;
 const REPLACEMENTS: Readonly<Record<string, string>> = {
   "&": "&amp;",
@@ -125,8 +69,18 @@ const REPLACEMENTS: Readonly<Record<string, string>> = {
 
 /** Escapes text for element content and quoted attribute values alike. */
 export function escapeMarkup(text: string): string {
-  // Most values have nothing to escape, and `search` is several times cheaper than `replace`.
-  return text.search(/[&<>"'`\0]/) < 0 ? text : text.replace(MARKUP, (char) => REPLACEMENTS[char]!);
+  // Most values have nothing to escape, and this test is several times cheaper than replacing.
+  return HAS_MARKUP.test(text) ? replaceMarkup(text) : text;
+}
+
+function replaceMarkup(text: string): string {
+  let escaped = "";
+  let start = 0;
+  for (MARKUP.lastIndex = 0; MARKUP.test(text); start = MARKUP.lastIndex) {
+    const at = MARKUP.lastIndex - 1;
+    escaped += text.slice(start, at) + REPLACEMENTS[text[at]!];
+  }
+  return escaped + text.slice(start);
 }
 
 /** `\uXXXX` for everything that could end a script, a string of any kind, or an attribute. */

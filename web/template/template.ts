@@ -19,7 +19,6 @@ import { systemClock } from "../../_internal/time.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { compile, type Environment, type RunLimits } from "./_compile.ts";
 import { TemplateError, type TemplateErrorCode } from "./_error.ts";
-import { SafeContent, type SafeKind } from "./_escape.ts";
 import { BUILTINS, type TemplateFunction, TEXT_BUILTINS } from "./_functions.ts";
 import { type Definition, type ParsedFile, parseFile } from "./_parse.ts";
 
@@ -39,8 +38,18 @@ const LOAD_RULES: OptionRules<LoadTemplatesOptions> = {
   reload: truthy,
 };
 
-export { SafeContent, TemplateError };
-export type { SafeKind, TemplateErrorCode, TemplateFunction };
+export {
+  safeAttribute,
+  SafeContent,
+  safeCss,
+  safeHtml,
+  safeJs,
+  type SafeKind,
+  safeSrcset,
+  safeUrl,
+} from "./safe_content.ts";
+export { TemplateError };
+export type { TemplateErrorCode, TemplateFunction };
 
 /**
  * Options of {@linkcode TemplateSet}.
@@ -411,70 +420,4 @@ function readVersions({ root, extensions }: Folder): Map<string, string> {
  */
 export function loadTemplates(folder: string | URL, options?: LoadTemplatesOptions): TemplateSet {
   return TemplateSet.load(folder, options);
-}
-
-/**
- * States that `text` is HTML that may stand as it is between tags.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeHtml(text: string): SafeContent {
-  return new SafeContent("html", text);
-}
-
-/**
- * States that `text` is a whole attribute, such as `lang="en"`, that may stand in a tag.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeAttribute(text: string): SafeContent {
-  return new SafeContent("attribute", text);
-}
-
-/**
- * States that `text` is a URL that may be used whatever its scheme.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeUrl(text: string): SafeContent {
-  return new SafeContent("url", text);
-}
-
-/**
- * States that `text` is a srcset value.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeSrcset(text: string): SafeContent {
-  return new SafeContent("srcset", text);
-}
-
-/**
- * States that `text` is a JavaScript expression.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeJs(text: string): SafeContent {
-  return new SafeContent("js", text);
-}
-
-/**
- * States that `text` is CSS that may stand as it is in a declaration.
- *
- * @see {@linkcode SafeContent} for an example.
- *
- * @category Templates
- */
-export function safeCss(text: string): SafeContent {
-  return new SafeContent("css", text);
 }

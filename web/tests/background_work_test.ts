@@ -51,3 +51,17 @@ ifAllowed.test("a shutdown gives up on `c.waitUntil()` at its time limit, and sa
   await server.close();
   assertEquals(entries.map(({ level, tasks }) => [level, tasks]), [["warn", 1]]);
 });
+
+ifAllowed.test("a shutdown does not wait for work that waits for it", async () => {
+  const stops = [
+    (server) => server.close(),
+    (server) => server.shutdown(),
+    (server) => server.finished,
+    (server) => server.close().then(() => {}).finally(() => {}),
+  ];
+  for (const stop of stops) {
+    const server = serve({ port: 0, shutdownTimeoutMs: Infinity }, appDoing(() => stop(server)));
+    await visit(server);
+    assertEquals(await server.close(), undefined);
+  }
+});

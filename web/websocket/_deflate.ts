@@ -5,7 +5,8 @@
 import type { Transform } from "node:stream";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { concat } from "@std/bytes";
-import { MAX_WINDOW_BITS, type WebSocketCompression } from "./_extension.ts";
+import { MAX_WINDOW_BITS } from "./_extension.ts";
+import type { WebSocketCompression } from "./types.ts";
 import { CloseCode, Violation } from "./protocol.ts";
 
 /** The end of the empty block with which every flush ends; it is not sent. */

@@ -7,11 +7,12 @@ import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
+import type { RunningHandlers } from "../request/running_handlers.ts";
 import { Input } from "../server/http1_input.ts";
 import { MessageDeflate } from "./_deflate.ts";
-import { formatExtension, type WebSocketCompression } from "./_extension.ts";
+import { formatExtension } from "./_extension.ts";
+import type { WebSocketCompression, WebSocketLimits, WebSocketMessage } from "./types.ts";
 import { Inbox } from "./_inbox.ts";
-import type { WebSocketLimits } from "./_limits.ts";
 import {
   CloseCode,
   isSendable,
@@ -19,11 +20,10 @@ import {
   Opcode,
   Violation,
   WebSocketError,
-  type WebSocketMessage,
 } from "./protocol.ts";
 import { decodeText, FrameReader, type Received } from "./_reader.ts";
 import { readableOf, throwClosed, writableOf } from "./_streams.ts";
-import { FrameWriter } from "./_writer.ts";
+import { FrameWriter, type SharedText } from "./_writer.ts";
 
 /** The outcome of an opening handshake. */
 export interface Terms {
@@ -43,7 +43,7 @@ export class Endpoint implements WebSocketConnection {
   readonly #input: Input;
   readonly #writer: FrameWriter;
   readonly #deflate: MessageDeflate | undefined;
-  readonly #inbox = new Inbox((error) => this.fail(error));
+  readonly #inbox: Inbox;
   readonly #closed = Promise.withResolvers<WebSocketClosed>();
   /** Set once this end has sent its close frame, or the connection is lost. */
   #ending: Omit<WebSocketClosed, "wasClean"> | undefined;
@@ -55,11 +55,12 @@ export class Endpoint implements WebSocketConnection {
   #readable: ReadableStream<WebSocketMessage> | undefined;
   #writable: WritableStream<WebSocketMessage> | undefined;
 
-  constructor(stream: ByteStream, terms: Terms) {
+  constructor(stream: ByteStream, terms: Terms, handlers?: RunningHandlers) {
     const { isServer, compression, limits } = terms;
     const lose = (error: unknown): void => this.#end(messageOf(error));
     this.#stream = stream;
     this.#terms = terms;
+    this.#inbox = new Inbox((error) => this.fail(error), handlers);
     this.#input = new Input(stream, () => {});
     this.#deflate = compression && new MessageDeflate(compression, isServer);
     this.#writer = new FrameWriter(stream, !isServer, this.#deflate, lose);
@@ -152,7 +153,7 @@ export class Endpoint implements WebSocketConnection {
   }
 
   #handle({ opcode, payload, isCompressed, isBorrowed }: Received): Promise<void> | undefined {
-    if (!this.isOpen) return undefined;
+    if (this.#inbox.hasEnded) return undefined;
     if (opcode === Opcode.Ping) {
       this.#write(Opcode.Pong, payload);
       // A peer that pings and reads nothing is not read either.
@@ -174,6 +175,12 @@ export class Endpoint implements WebSocketConnection {
       this.#end(`The peer is over ${this.#terms.limits.maxBufferedBytes} bytes behind`);
     }
     return this.#write(typeof message === "string" ? Opcode.Text : Opcode.Binary, message);
+  }
+
+  /** Like `send()`, for a message that goes to many sockets. */
+  sendShared(shared: SharedText): void {
+    if (this.isOpen && !this.#isBehind) this.#writer.writeShared(shared);
+    else this.send(shared.text);
   }
 
   get #isBehind(): boolean {
@@ -214,6 +221,12 @@ export class Endpoint implements WebSocketConnection {
     return this.closed;
   }
 
+  /** Closes for a shutdown. An application with a backlog still gets all that precedes the peer's close. */
+  goAway(): void {
+    this.#writeClose(CloseCode.GoingAway, "The server is shutting down");
+    if (!this.#inbox.hasBacklog) this.#inbox.end();
+  }
+
   /** The application failed. */
   fail(error: unknown): void {
     reportFailure(this, this.#terms, error, () => this.#sendClose(CloseCode.InternalError, ""));
@@ -228,11 +241,15 @@ export class Endpoint implements WebSocketConnection {
   }
 
   #sendClose(code: number, reason: string): void {
+    this.#writeClose(code, reason);
+    this.#inbox.end();
+  }
+
+  #writeClose(code: number, reason: string): void {
     if (!this.isOpen) return;
     this.#ending = { code, reason };
     const payload = Uint8Array.of(code >> 8, code, ...globalThis.Buffer.from(reason));
     this.#writer.write(Opcode.Close, code === CloseCode.NoStatus ? "" : payload);
-    this.#inbox.end();
     this.#timer?.cancel();
     this.#timer = systemClock.after(this.#terms.limits.closeTimeoutMs, () => this.terminate());
   }

@@ -7,6 +7,7 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import { trimBlanks } from "../request/headers.ts";
+import type { WebSocketCompression } from "./types.ts";
 
 const RULES: OptionRules<WebSocketCompression> = {
   serverNoContextTakeover: truthy,
@@ -15,24 +16,6 @@ const RULES: OptionRules<WebSocketCompression> = {
   clientMaxWindowBits: numeric(integer(8, 15)),
   thresholdBytes: numeric("nonNegative"),
 };
-
-/**
- * Parameters of permessage-deflate (RFC 7692). Where both ends set one, the thriftier counts.
- *
- * @category WebSockets
- */
-export interface WebSocketCompression {
-  /** The server compresses each message by itself. @default {false} */
-  serverNoContextTakeover?: boolean;
-  /** The client compresses each message by itself. @default {false} */
-  clientNoContextTakeover?: boolean;
-  /** The server's window, from 8 to 15 bits. @default {15} */
-  serverMaxWindowBits?: number;
-  /** The client's window, from 8 to 15 bits. @default {15} */
-  clientMaxWindowBits?: number;
-  /** Shorter messages are sent as they are. @default {1024} */
-  thresholdBytes?: number;
-}
 
 export const MAX_WINDOW_BITS = 15;
 const NAME = "permessage-deflate";

@@ -1,7 +1,8 @@
 /** Received messages, on their way to a listener or a reader. */
 import { bindContext } from "../../_internal/async_context.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
-import type { WebSocketMessage } from "./protocol.ts";
+import type { RunningHandlers } from "../request/running_handlers.ts";
+import type { WebSocketMessage } from "./types.ts";
 
 /** Beyond either, the connection is not read until the application takes a message. */
 const MAX_MESSAGES = 256;
@@ -14,6 +15,7 @@ type Listener = (message: WebSocketMessage) => unknown;
 
 export class Inbox {
   readonly #onError: (error: unknown) => void;
+  readonly #handlers: RunningHandlers | undefined;
   readonly #messages: WebSocketMessage[] = [];
   readonly #readers: ((message: WebSocketMessage | null) => void)[] = [];
   #length = 0;
@@ -26,13 +28,23 @@ export class Inbox {
   #unreadBeats = 0;
   #isDiscarding = false;
 
-  /** `onError` gets what a listener throws. */
-  constructor(onError: (error: unknown) => void) {
+  /** `onError` gets what a listener throws, and `handlers` counts a listener while it is busy. */
+  constructor(onError: (error: unknown) => void, handlers?: RunningHandlers) {
+    this.#handlers = handlers;
     this.#onError = onError;
   }
 
   get isFull(): boolean {
     return this.#room !== undefined;
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  /** Whether the application reads, but has not kept up. More may then wait in the connection. */
+  get hasBacklog(): boolean {
+    return this.#wasEverRead && this.#messages.length > 0;
   }
 
   /** Returns a promise where the next message has to wait for it. */
@@ -98,6 +110,7 @@ export class Inbox {
   #shift(): WebSocketMessage {
     const message = this.#messages.shift()!;
     this.#length -= message.length;
+    this.#handlers?.noteProgress();
     if (this.#hasRoom()) this.#resume();
     return message;
   }
@@ -115,6 +128,8 @@ export class Inbox {
         this.#isBusy = false;
         this.#callWithQueued();
       }, this.#onError);
+      // Second, so that the next message is counted before this one is done.
+      this.#handlers?.add(result);
     } catch (error) {
       // A listener that failed gets no further messages.
       this.#isBusy = true;

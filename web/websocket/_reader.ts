@@ -7,7 +7,7 @@
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import type { Input } from "../server/http1_input.ts";
-import type { WebSocketLimits } from "./_limits.ts";
+import type { WebSocketLimits } from "./types.ts";
 import {
   applyMask,
   CloseCode,

@@ -1,6 +1,7 @@
 /** A WebSocket as Web Streams. */
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import { CloseCode, WebSocketError, type WebSocketMessage } from "./protocol.ts";
+import { CloseCode, WebSocketError } from "./protocol.ts";
+import type { WebSocketMessage } from "./types.ts";
 
 /** Unsent bytes beyond which a writer waits. */
 const HIGH_WATER_BYTES = 65_536;

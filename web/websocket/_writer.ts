@@ -1,13 +1,16 @@
 /** Writes frames in the order in which they were given, many in one write. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { Output } from "../http2/output.ts";
+import { type BufferPool, Output } from "../http2/output.ts";
 import { utf8Length } from "../server/http1_output.ts";
 import type { MessageDeflate } from "./_deflate.ts";
-import { applyMask, COMPRESSED, FIN, MASKED, Opcode, type WebSocketMessage } from "./protocol.ts";
+import { applyMask, COMPRESSED, FIN, MASKED, Opcode } from "./protocol.ts";
+import type { WebSocketMessage } from "./types.ts";
 
 const MAX_HEADER_BYTES = 14;
 /** Up to this many ASCII characters a loop beats the encoder. */
 const LOOP_CHARS = 128;
+/** A broadcast takes a buffer for each of thousands of sockets, so they start small. */
+const BUFFERS: BufferPool = { sizeBytes: 256, kept: [] };
 const encoder = new TextEncoder();
 const keys = new Int32Array(1_024);
 let keysLeft = 0;
@@ -22,6 +25,20 @@ export function sizeOf(message: WebSocketMessage): number {
   if (typeof message === "string") return utf8Length(message);
   if (message instanceof Uint8Array) return message.length;
   throw new TypeError("A WebSocket message must be a string or a Uint8Array");
+}
+
+/** A text message for many sockets, with the frame that a server sends for it. */
+export interface SharedText {
+  readonly text: string;
+  readonly frame: Uint8Array;
+}
+
+export function shareText(text: string): SharedText {
+  const length = utf8Length(text);
+  const bytes = new Uint8Array(MAX_HEADER_BYTES + length);
+  const at = putHeader(bytes, 0, FIN | Opcode.Text, length, undefined);
+  encoder.encodeInto(text, bytes.subarray(at));
+  return { text, frame: bytes.subarray(0, at + length) };
 }
 
 export class FrameWriter {
@@ -39,7 +56,7 @@ export class FrameWriter {
     deflate: MessageDeflate | undefined,
     onError: (error: unknown) => void,
   ) {
-    this.#output = new Output(stream, () => {}, onError);
+    this.#output = new Output(stream, () => {}, onError, BUFFERS);
     this.#masks = masks;
     this.#deflate = deflate;
     this.#onError = onError;
@@ -62,6 +79,13 @@ export class FrameWriter {
       this.#queuedBytes -= MAX_HEADER_BYTES + length;
       this.#put(FIN | (compresses ? COMPRESSED : 0) | opcode, bytes, bytes.length);
     }).catch(this.#onError);
+  }
+
+  /** Writes the shared frame itself if this connection needs no other, and is idle. */
+  writeShared({ text, frame }: SharedText): void {
+    const isPlain = !this.#masks && this.#queuedBytes === 0 &&
+      frame.length < (this.#deflate?.thresholdBytes ?? Infinity);
+    if (!isPlain || !this.#output.writeShared(frame)) this.write(Opcode.Text, text);
   }
 
   /** Resolves when all is written, or cannot be. */

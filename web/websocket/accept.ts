@@ -13,16 +13,13 @@ import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 import { listOf, trimBlanks } from "../request/headers.ts";
+import { RunningHandlers } from "../request/running_handlers.ts";
 import { acceptInDeno, canUpgradeInDeno } from "./deno_upgrade.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
-import {
-  acceptOffer,
-  compressionOf,
-  formatExtension,
-  type WebSocketCompression,
-} from "./_extension.ts";
-import { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
-import { acceptValue, CloseCode } from "./protocol.ts";
+import { acceptOffer, compressionOf, formatExtension } from "./_extension.ts";
+import type { WebSocketCompression, WebSocketLimits, WebSocketServerOptions } from "./types.ts";
+import { DEFAULT_WEBSOCKET_LIMITS } from "./_limits.ts";
+import { acceptValue } from "./protocol.ts";
 
 const RULES: OptionRules<WebSocketServerOptions> = {
   origins: either(oneOf("*"), "strings", "function"),
@@ -31,33 +28,6 @@ const RULES: OptionRules<WebSocketServerOptions> = {
   limits: "object",
   onError: "function",
 };
-
-/**
- * Options of {@linkcode upgradeWebSocket} and `app.ws()`.
- *
- * @category WebSockets
- */
-export interface WebSocketServerOptions {
-  /**
-   * The origins of pages that may connect beside the server's own: a list, a test, or `"*"` for
-   * all. Others get 403. Clients that are not browsers send no `Origin`, and are let in.
-   *
-   * @default {only the server's own origin}
-   */
-  origins?: "*" | readonly string[] | ((origin: string) => boolean);
-  /** The subprotocols that the server speaks, the preferred one first. @default {none} */
-  protocols?: readonly string[];
-  /** Takes permessage-deflate where it is offered, at some 300 KB a connection. @default {false} */
-  compression?: boolean | WebSocketCompression;
-  /**
-   * Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}.
-   *
-   * @default {each limit's own default}
-   */
-  limits?: Partial<WebSocketLimits>;
-  /** Takes what the handler or its listener throws. @default {the App's log, else standard error} */
-  onError?: (error: unknown) => void;
-}
 
 const KEY = /^[A-Za-z0-9+/]{22}==$/;
 
@@ -159,10 +129,13 @@ async function run(
   onOpen: OnOpen,
   closing: AbortSignal | undefined,
 ): Promise<void> {
-  const socket = new Endpoint(connection, terms);
-  Promise.resolve(socket).then(onOpen).catch((error) => socket.fail(error));
+  const handlers = RunningHandlers.of(closing);
+  const socket = new Endpoint(connection, terms, handlers);
+  const handled = Promise.resolve(socket).then(onOpen).catch((error) => socket.fail(error));
+  handlers?.add(handled);
+
   const open = closing && socketsOf(closing).add(socket);
-  if (closing?.aborted) goAway(socket);
+  if (closing?.aborted) socket.goAway();
   await socket.closed;
   open?.delete(socket);
 }
@@ -173,11 +146,10 @@ const socketsBySignal = new WeakMap<AbortSignal, Set<Endpoint>>();
 function socketsOf(closing: AbortSignal): Set<Endpoint> {
   if (!socketsBySignal.has(closing)) {
     socketsBySignal.set(closing, new Set());
-    closing.addEventListener("abort", () => socketsOf(closing).forEach(goAway));
+    closing.addEventListener(
+      "abort",
+      () => socketsOf(closing).forEach((socket) => socket.goAway()),
+    );
   }
   return socketsBySignal.get(closing)!;
-}
-
-function goAway(socket: Endpoint): void {
-  socket.close(CloseCode.GoingAway, "The server is shutting down");
 }

@@ -4,7 +4,7 @@
  * That function cannot be undone: if the handler then returns another response, Deno closes the whole
  * server. So inside an `App` the request is upgraded only when the 101 has passed all middleware.
  */
-import { isLinked } from "../request/request_link.ts";
+import { defersUpgrades } from "../request/request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { originOf } from "../request/request_origin.ts";
 import { DenoSocket } from "./_deno_socket.ts";
@@ -41,7 +41,7 @@ export function acceptInDeno(
     return response;
   };
 
-  if (!isLinked(request) && !isLinked(origin)) return upgrade();
+  if (!(defersUpgrades(request) ?? defersUpgrades(origin))) return upgrade();
   waiting.set(origin, upgrade);
   return new Response(null, { status: 101 });
 }

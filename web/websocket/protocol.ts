@@ -1,13 +1,6 @@
 /** The words and numbers of RFC 6455. */
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 
-/**
- * A message: text or bytes.
- *
- * @category WebSockets
- */
-export type WebSocketMessage = string | Uint8Array;
-
 /** Section 5.2. Those from `Close` on are control frames. */
 export const enum Opcode {
   Continuation = 0,

@@ -1,6 +1,7 @@
 import type { ConnectionInfo } from "../handler.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
-import { WebSocketAcceptor, type WebSocketServerOptions } from "./accept.ts";
+import { WebSocketAcceptor } from "./accept.ts";
+import type { WebSocketServerOptions } from "./types.ts";
 
 /**
  * Accepts a WebSocket over HTTP/1.1 (RFC 6455) or HTTP/2 (RFC 8441), also under `Deno.serve`. The

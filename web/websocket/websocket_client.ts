@@ -7,13 +7,9 @@ import type { WebSocketConnection } from "./websocket_connection.ts";
 import { checkDialOptions, DIAL_RULES, type DialOptions } from "../http_client/dial.ts";
 import { TOKEN } from "../http_client/message.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
-import {
-  acceptResponse,
-  compressionOf,
-  formatOffer,
-  type WebSocketCompression,
-} from "./_extension.ts";
-import { DEFAULT_WEBSOCKET_LIMITS, type WebSocketLimits } from "./_limits.ts";
+import { acceptResponse, compressionOf, formatOffer } from "./_extension.ts";
+import type { WebSocketCompression, WebSocketLimits } from "./types.ts";
+import { DEFAULT_WEBSOCKET_LIMITS } from "./_limits.ts";
 import { acceptValue, WebSocketError } from "./protocol.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { WebSocketMessage } from "./protocol.ts";
+import type { WebSocketMessage } from "./types.ts";
 
 /**
  * How a WebSocket ended.
@@ -95,6 +95,18 @@ export interface WebSocketConnection extends AsyncIterable<WebSocketMessage>, As
    * Closes after what was sent, by default with 1000. Messages that still come are dropped.
    *
    * @throws {RangeError} If the code may not be sent, or the reason has over 123 bytes.
+   *
+   * @example
+   * ```ts
+   * import { App, connectWebSocket, serve } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new App().ws("/chat", (socket) => socket.close(1008, "Logged out"));
+   * await using server = serve({ port: 0 }, app);
+   *
+   * await using socket = await connectWebSocket(`${server.url}/chat`);
+   * assertEquals((await socket.closed).reason, "Logged out");
+   * ```
    */
   close(code?: number, reason?: string): Promise<WebSocketClosed>;
   /** Cuts the connection without a closing handshake. */

@@ -8,7 +8,8 @@ import { connectWebSocket, type WebSocketClientOptions } from "./websocket_clien
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
 import { HttpClientError } from "../http_client/error.ts";
 import { DEFAULT_WEBSOCKET_LIMITS } from "./_limits.ts";
-import { CloseCode, WebSocketError, type WebSocketMessage } from "./protocol.ts";
+import { CloseCode, WebSocketError } from "./protocol.ts";
+import type { WebSocketMessage } from "./types.ts";
 import { throwClosed } from "./_streams.ts";
 import { sizeOf } from "./_writer.ts";
 

@@ -1,6 +1,6 @@
 /**
- * A service for private notes, set up to run as several replicas behind nginx, on PgBouncer,
- * PostgreSQL and Redis. docs/guides/production.md explains its settings.
+ * A service for private notes and tenants' tickets, set up to run as several replicas behind nginx,
+ * on PgBouncer, PostgreSQL and Redis. docs/guides/production.md explains its settings.
  *
  * It runs on Deno and on Node.js 24, in a folder that has `migrations/`. It needs the variables
  * `PORT`, `DATABASE_URL`, `REDIS_URL` and `JWT_SECRET`.
@@ -9,37 +9,16 @@
  */
 import { LruCache, TieredCache } from "@groundwork/std/cache";
 import { RedisClient } from "@groundwork/std/cache/redis_client";
-import {
-  and,
-  DatabaseError,
-  eq,
-  migrateUp,
-  open,
-  readMigrations,
-  table,
-  text,
-} from "@groundwork/std/orm";
+import { and, DatabaseError, eq, migrateUp, readMigrations } from "@groundwork/std/orm";
 import { App, drainOnUnhandled, HttpError, JwtError, serve, verifyJwt } from "@groundwork/std/web";
 import { AsyncLocalStorage } from "node:async_hooks";
-import process from "node:process";
+import { desk } from "./desk.ts";
+import { db, tokens, variable } from "./environment.ts";
+import { events, notes } from "./models.ts";
 
 /** The failures after which a client should send its request again. */
 const TEMPORARY = ["connection", "unknown_outcome", "aborted", "busy"];
 
-const notes = table("notes", {
-  owner: text().notNull(),
-  id: text().notNull(),
-  body: text().notNull(),
-});
-const events = table("events", { owner: text().notNull(), note: text().notNull() });
-
-function variable(name: string): string {
-  const value = process.env[name];
-  if (!value) throw new Error(`Cannot start: set ${name}`);
-  return value;
-}
-
-const db = open(variable("DATABASE_URL"), { maxConnections: 10, timeoutMs: 5_000 });
 await migrateUp(db, await readMigrations("migrations"), { allowNewer: true });
 
 const redis = await RedisClient.connect(variable("REDIS_URL"));
@@ -55,7 +34,6 @@ const bodies = new TieredCache(
   },
 );
 
-const tokens = { algorithm: "HS256", key: variable("JWT_SECRET") } as const;
 const currentUser = new AsyncLocalStorage<string | undefined>();
 
 function requireUser(): string {
@@ -74,6 +52,7 @@ app.use(async (c, next) => {
 });
 
 app.get("/health", (c) => c.text("OK"));
+app.route("/desk", desk);
 
 // The client chooses the id, so it can repeat a request whose outcome it does not know.
 app.put("/notes/:id", async (c) => {

@@ -14,7 +14,7 @@ const note = (name, text) => Deno.writeTextFileSync(name, text + "\\n", { append
 /** A project with the real runner and one test file. */
 function project() {
   const folder = temporaryFolder();
-  for (const path of [".ci", "_internal", "cloud/stack/program.ts", "deno.json"]) {
+  for (const path of [".ci", "_internal", "cloud/stack/shell_word.ts", "deno.json"]) {
     cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
   }
   Deno.mkdirSync(join(folder.path, "kv"));

@@ -1,6 +1,7 @@
 /** Fresh servers, each in a process of its own, that trust the user `postgres` on 127.0.0.1. */
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { toText } from "@std/streams";
+import { freePort } from "../../../_internal/testing/free_port.ts";
 import { fileIn } from "../../../_internal/testing/moved_paths.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { run } from "../../../orm/testdata/run.ts";
@@ -48,7 +49,7 @@ async function postgresUser(): Promise<{ uid?: number; gid?: number }> {
 }
 
 /** Starts PostgreSQL with the settings that `initdb` gives it. */
-export async function startPostgres(): Promise<Server> {
+export async function startPostgres(port: number = freePort()): Promise<Server> {
   const folder = await Deno.makeTempDir();
   const user = await postgresUser();
   if (user.uid !== undefined) await Deno.chown(folder, user.uid, user.gid!);
@@ -56,9 +57,6 @@ export async function startPostgres(): Promise<Server> {
   const initial = ["-D", "data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8"];
   await run(`${POSTGRES_PROGRAMS}/initdb`, initial, options);
 
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = listener.addr;
-  listener.close();
   const control = (...args: string[]) =>
     run(`${POSTGRES_PROGRAMS}/pg_ctl`, ["-D", "data", "-w", ...args], options);
   await control("-l", "log", "-o", `-p ${port} -h 127.0.0.1 -k ${folder}`, "start");

@@ -28,6 +28,7 @@ export function emptyPlan(): TestPlan {
     missing: [],
     skipped: [],
     ports: [],
+    furtherPorts: [],
     [Symbol.dispose]() {},
   };
 }

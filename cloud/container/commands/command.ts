@@ -2,6 +2,7 @@
 import { formatTable } from "../../../_internal/cli/table.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
+import { throwIfDenial } from "../../../_internal/permissions.ts";
 import type { ApiClient, Message } from "../_api_client.ts";
 import { FlagError, type Flags, type FlagTable, SWITCH } from "../_flags.ts";
 import { humanSize } from "../_format.ts";
@@ -143,7 +144,7 @@ export async function writeArchive(flags: Flags, chunks: Chunks): Promise<void> 
     return;
   }
   // A rename would put a file in the place of a device, a pipe or a link such as /dev/stdout.
-  if ((await Deno.lstat(path).catch(() => undefined))?.isFile === false) {
+  if ((await Deno.lstat(path).catch(throwIfDenial))?.isFile === false) {
     using file = await Deno.open(path, { write: true, create: true, truncate: true, mode: 0o600 });
     for await (const chunk of chunks) await writeAll(file, chunk);
     return;

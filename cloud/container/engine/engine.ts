@@ -14,6 +14,7 @@ import { exists, isInUserNamespace, MNT_DETACH, raw, readFile } from "../linux/s
 import type { AddressPool } from "../network/address_pools.ts";
 import { parseAddress } from "../network/addresses.ts";
 import { type Endpoint, type Network, Networks } from "../network/networks.ts";
+import { checkHeapRoom } from "../_heap_room.ts";
 import { refuseOthers } from "../runtime/spec.ts";
 import {
   checkHostConfig,
@@ -227,6 +228,7 @@ export class Engine implements Surroundings {
   ): Promise<ManagedContainer> {
     // Some clients put the runtime beside the container's own settings.
     checkRequest(request);
+    checkHeapRoom(request);
     const { HostConfig: host = {}, NetworkingConfig, Runtime, ...given } = request;
     if (Runtime) host.Runtime ??= Runtime;
     checkHostConfig(host);

@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { RealFileSystem } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { discard } from "../_discard.ts";
+import { checkHeapRoom } from "../_heap_room.ts";
 import { randomId } from "../_ids.ts";
 import { type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
@@ -95,6 +96,7 @@ export class Volumes {
     const name = checkVolumeName(given || randomId());
     if (!this.#volumes.has(name)) {
       checkLabels(labels);
+      checkHeapRoom(labels);
       const part = `${this.#folder}/.new-${randomId()}`;
       try {
         const about = write(part, given ? labels : { ...labels, [ANONYMOUS]: "" }, options);

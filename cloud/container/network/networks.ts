@@ -9,6 +9,7 @@ import { randomId } from "../_ids.ts";
 import { type OnLoss, readNeeded } from "../_losses.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { createNetworkNamespace } from "../linux/call_chain.ts";
+import { checkHeapRoom } from "../_heap_room.ts";
 import { exists, type Fd, open, readFile, writeControl } from "../linux/sys.ts";
 import { type AddressPool, nameServers, subnetsOf } from "./address_pools.ts";
 import {
@@ -180,6 +181,7 @@ export class Networks {
       request,
       "Name Driver IPAM Options Labels Internal Attachable Scope EnableIPv6",
     );
+    checkHeapRoom(request);
     const {
       Name = "",
       Driver,

@@ -78,15 +78,28 @@ export function waitForHosts(folder: RunFolder, request: DataRequest): void {
   }
 }
 
-async function askDesk(folder: RunFolder, desk: string, request: DataRequest): Promise<DataAnswer> {
+async function askDesk<Value>(
+  folder: RunFolder,
+  desk: string,
+  request: Question | DataRequest,
+): Promise<Value | { refusal: string }> {
   const id = post(folder, desk, request);
 
   for (let pauses = 0; pauses < MAX_PAUSES && isOpen(folder, desk); pauses++) {
     await sleep(PAUSE_MS);
-    const answer = takeAnswer<DataAnswer>(folder, id);
+    const answer = takeAnswer<Value>(folder, id);
     if (answer !== undefined) return answer;
   }
   return { refusal: "the host of a service does not answer" };
+}
+
+/** Asks the host of a port, without blocking. */
+export function askForRoute(
+  folder: RunFolder,
+  { desk }: ServicePort,
+  question: Question,
+): Promise<Answer> {
+  return askDesk<Answer>(folder, desk, question);
 }
 
 /** Asks every host of the run, without blocking. Resolves to the first refusal, if there is one. */
@@ -95,7 +108,7 @@ export async function askHosts(
   request: DataRequest,
 ): Promise<string | undefined> {
   const answers = await Promise.all(
-    listDesks(folder).map((desk) => askDesk(folder, desk, request)),
+    listDesks(folder).map((desk) => askDesk<DataAnswer>(folder, desk, request)),
   );
   return answers.find(({ refusal }) => refusal !== undefined)?.refusal;
 }

@@ -7,13 +7,14 @@ const holder = Socket as { [KEY]?: CurrentRun };
 
 /** The parts of the preload that our package uses in the same thread. */
 export interface CurrentRun {
-  readonly settings: RunSettings;
+  /** Absent under Deno, whose test files may lack access to the run's folder. */
+  readonly settings?: RunSettings;
   /** In a worker, returns where a published port leads. */
   findFork(port: number): Answer | undefined;
   /** Tells whether this worker has asked to listen on a port, and may have got another. */
   hasListener?(port: number): boolean;
   /** In a runner that has not started its workers yet, turns on `reuseWorkers`, except for some files. */
-  reuseWorkers(fresh?: readonly string[]): void;
+  reuseWorkers?(fresh?: readonly string[]): void;
 }
 
 /** Returns the parallel run that has preloaded this thread, if any. */

@@ -10,10 +10,10 @@ import {
 } from "./current_detours.ts";
 import { currentRun } from "./current_run.ts";
 import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
-import { existsSync, readFileSync } from "./real_files.ts";
-import { PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
+import { isPermitted, readVariable } from "./permissions.ts";
+import { existsSync, readFileSync, writeFileSync } from "./real_files.ts";
+import { markOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
-const { process } = globalThis;
 const { lookup } = dns;
 
 const LOOPBACK = "127.0.0.1";
@@ -43,15 +43,19 @@ function portOf({ port, path }: Target): number {
 
 /** Returns the servers that this process's variables lead to, which may be a project's or a worker's own. */
 function readServers(): PortsByKey {
-  const read = (name: string): PortsByKey => JSON.parse(process.env[name] || "{}");
+  const read = (name: string): PortsByKey => JSON.parse(readVariable(name) || "{}");
   return { ...read(SERVICES_VARIABLE), ...read(PROJECT_VARIABLE) };
 }
 
-class Detours implements CurrentDetours {
+/** Decides where the connections of `node:net` go. */
+export type Redirection = Pick<Detours, "follow" | "needsLookup">;
+
+export class Detours implements CurrentDetours {
   /** The latest contents of each file. A process may outlive its run, and must still avoid the other server. */
   readonly #files = new Map<string, readonly Detour[]>();
   /** A test may have a server at the same port of another address, such as 127.0.0.2. */
   readonly #isOwnServer = watchListeners();
+  readonly #noted = new Set<number>();
   #forks: PortsByKey = {};
 
   add(path: string, copy: readonly Detour[] = []): void {
@@ -80,6 +84,7 @@ class Detours implements CurrentDetours {
       return new Error(`Cannot connect to port ${from}: ${refusal}`);
     }
 
+    if (detours.every(({ isFree }) => isFree)) this.#noteFreePort(portOf(target));
     const { path: _, ...options } = target;
     return { ...options, host: LOOPBACK, port };
   }
@@ -90,6 +95,21 @@ class Detours implements CurrentDetours {
     return !path && typeof host === "string" && !isIP(host) && this.#listFor(target).length > 0;
   }
 
+  /** Tells the run that a connection has been answered which would otherwise have been refused. */
+  #noteFreePort(port: number): void {
+    if (this.#noted.has(port)) return;
+    this.#noted.add(port);
+
+    for (const path of this.#files.keys()) {
+      try {
+        const mark = markOf(path, port);
+        if (isPermitted({ name: "write", path: mark })) writeFileSync(mark, "");
+      } catch {
+        // The run has ended, or the permission model forbids it. Only a hint is lost.
+      }
+    }
+  }
+
   #listFor(target: Target): Detour[] {
     const port = portOf(target);
     const detours = port > 0 ? this.#list().filter(({ from }) => from === port) : [];
@@ -97,13 +117,14 @@ class Detours implements CurrentDetours {
 
     // A server that the tests have started keeps its port.
     const isInUse = target.path
-      ? existsSync(target.path)
+      ? !isPermitted({ name: "read", path: target.path }) || existsSync(target.path)
       : currentRun()?.hasListener?.(port) || hasListener(port);
     return isInUse ? [] : detours;
   }
 
   #list(): Detour[] {
     for (const [path, known] of this.#files) {
+      if (!isPermitted({ name: "read", path })) continue;
       try {
         this.#files.set(path, JSON.parse(readFileSync(path, "utf8")));
       } catch (error) {
@@ -117,7 +138,7 @@ class Detours implements CurrentDetours {
   }
 }
 
-function install(detours: Detours): void {
+export function redirectSockets(detours: Redirection): void {
   const connect = Socket.prototype.connect as (this: Socket, ...args: unknown[]) => Socket;
 
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
@@ -141,12 +162,16 @@ function install(detours: Detours): void {
   };
 }
 
+/** Returns the detours of this thread, with those in a file if one is given. */
+export function addDetours(path: string | undefined, copy?: readonly Detour[]): Detours {
+  if (currentDetours() === undefined) announceDetours(new Detours());
+  if (path !== undefined) currentDetours()!.add(path, copy);
+  return currentDetours() as Detours;
+}
+
 /** Makes this thread's connections follow the detours in a file. */
 export function followDetours(path: string, copy?: readonly Detour[]): void {
-  if (currentDetours() === undefined) {
-    const detours = new Detours();
-    announceDetours(detours);
-    install(detours);
-  }
-  currentDetours()!.add(path, copy);
+  const isFirst = currentDetours() === undefined;
+  const detours = addDetours(path, copy);
+  if (isFirst) redirectSockets(detours);
 }

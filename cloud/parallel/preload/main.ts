@@ -160,7 +160,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     if (unforked) announceUnforked(files, unforked);
     if (found) connections.clientName = `${found.runner.name}'s own process`;
     followChildren({ ...heritageOf(preload), worker, slots });
-    if (settings.reuseWorkers) run.reuseWorkers(settings.fresh);
+    if (settings.reuseWorkers) run.reuseWorkers!(settings.fresh);
     if (settings.check && slots && canReuse(found!)) {
       recordResults(files, testFiles);
       keepResultsCache();
@@ -187,7 +187,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
 
 export function install(settings: PreloadSettings): void {
   const { nodeOption, parallel, pipes, detours } = settings;
-  if (process.versions["deno"] || process.versions["bun"]) return;
+  if (process.versions["bun"]) return;
   const own = isMainThread ? findPackage() : undefined;
   if (isMainThread) {
     restoreVariables(settings);

@@ -4,12 +4,16 @@ import { networkInterfaces } from "node:os";
 import { getSystemErrorName } from "node:util";
 import { pause } from "./ask.ts";
 import { localPortOf } from "./connect_arguments.ts";
+import { IS_DENO, isPermitted, netPermission, readVariable } from "./permissions.ts";
 import { existsSync, readFileSync } from "./real_files.ts";
 import { PIPES_VARIABLE } from "./variables.ts";
 
 /** Outside Linux, a listener conflicts only with a socket at the very same address. */
 const LISTENING_ADDRESSES = ["127.0.0.1", "0.0.0.0", "::1", "::"];
 const PROBE_TRIES = 3;
+
+/** As it was before the preload or a test replaced it. */
+const listenOnDeno = IS_DENO ? Deno.listen : undefined;
 
 /** Binds a socket without listening on it. A number is an error. */
 type Bind = (
@@ -23,6 +27,7 @@ function familyOf(address: string): "ipv4" | "ipv6" {
 }
 
 function listInterfaces(): string[] {
+  if (!isPermitted({ name: "sys", kind: "networkInterfaces" })) return [];
   try {
     return Object.values(networkInterfaces()).flatMap((list) => list ?? [])
       .map(({ address }) => address);
@@ -65,7 +70,18 @@ export function watchListeners(): (host: string, port: number) => boolean {
     });
 }
 
+/** Deno reports a conflict only to a socket that listens. */
+function isBoundOnDeno(hostname: string, port: number): boolean {
+  try {
+    listenOnDeno!({ hostname, port }).close();
+    return false;
+  } catch (error) {
+    return error instanceof Deno.errors.AddrInUse;
+  }
+}
+
 function isBound(address: string, port: number): boolean {
+  if (IS_DENO) return isBoundOnDeno(address, port);
   const { _createServerHandle: bind } = net as unknown as { _createServerHandle: Bind };
   const handle = bind(address, port, isIP(address));
 
@@ -77,6 +93,7 @@ function isBound(address: string, port: number): boolean {
 
 /** Returns Linux's table of sockets, or an empty text. */
 function readSockets(name: string): string {
+  if (!isPermitted({ name: "read" })) return "";
   try {
     return readFileSync(`/proc/net/${name}`, "utf8");
   } catch {
@@ -86,13 +103,18 @@ function readSockets(name: string): string {
 
 /** Tells whether any process listens on a port, without connecting to it. */
 export function hasListener(port: number): boolean {
-  const pipes = globalThis.process.env[PIPES_VARIABLE];
+  const pipes = readVariable(PIPES_VARIABLE);
   if (pipes) return existsSync(`${pipes}/listen.${port}`);
+
+  // A program that may dial only this port could not reach our server either, so it keeps the port.
+  if (!["127.0.0.1", "localhost"].some((host) => isPermitted(netPermission(host, 0)))) return true;
+  const addresses = [...LISTENING_ADDRESSES, ...IS_DENO ? ["localhost"] : []]
+    .filter((address) => isPermitted(netPermission(address, port)));
 
   // A try may meet that of another worker.
   for (let tries = 0; tries < PROBE_TRIES; tries++) {
     if (tries > 0) pause();
-    if (!LISTENING_ADDRESSES.some((address) => isBound(address, port))) return false;
+    if (!addresses.some((address) => isBound(address, port))) return false;
   }
 
   // The port may only be the source of an outgoing connection. 0A is the state of a listener.

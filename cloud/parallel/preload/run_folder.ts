@@ -109,6 +109,8 @@ export interface Route {
   readonly descriptor?: unknown;
   /** Whether the host must be asked again before a write. */
   readonly awaitsWrite?: boolean;
+  /** Whether it leads to a listener of the worker itself, which has the host that the test chose. */
+  readonly isListener?: boolean;
 }
 
 /** A route, or the reason for a refusal. */

@@ -9,7 +9,6 @@ const STANDARD_ERROR = 2;
 const RUNNERS = new Map([
   ["playwright", "Playwright"],
   ["@playwright/test", "Playwright"],
-  ["deno", "deno test"],
   ["bun", "bun test"],
 ]);
 

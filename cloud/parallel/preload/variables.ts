@@ -34,8 +34,20 @@ export function isRestricted(args: readonly string[], nodeOptions = ""): boolean
   return flags.some((flag) => PERMISSION_FLAG.test(flag));
 }
 
+/** Returns the words of `NODE_OPTIONS` that load a script. Deno ignores the form with an equals sign. */
+export function requireOptionOf(script: string): string {
+  // Some tools take the variable apart carelessly, so only a path that needs quotes has them.
+  const path = globalThis.process.platform === "win32" ? script.replaceAll("\\", "/") : script;
+  return `--require ${/^[\w./:~+-]+$/.test(path) ? path : JSON.stringify(path)}`;
+}
+
 /** Puts the preload first in `NODE_OPTIONS`, so that it redirects other preloads' connections. */
 export function withPreload(nodeOptions: string | undefined, nodeOption: string): string {
   if (nodeOptions?.includes(nodeOption)) return nodeOptions;
   return `${nodeOption} ${nodeOptions ?? ""}`.trimEnd();
+}
+
+/** Returns the file, beside a table of detours, that exists once a free port has been redirected. */
+export function markOf(table: string, port: number): string {
+  return `${table}.followed.${port}`;
 }

@@ -65,7 +65,8 @@ ifAllowed.test("init starts a node that other programs can use, and stop ends it
   await t.step({
     ...needing("etcdctl", "version", "etcdctl"),
     async fn() {
-      const etcdctl = ["etcdctl", `--endpoints=https://localhost:${etcdPort}`];
+      const limits = ["--dial-timeout=2m", "--command-timeout=2m"];
+      const etcdctl = ["etcdctl", `--endpoints=https://localhost:${etcdPort}`, ...limits];
       const files = { cacert: "ca", cert: "node", key: "node-key" };
       const tls = Object.entries(files).map(([flag, file]) => `--${flag}=${data}/tls/${file}.pem`);
       assertStringIncludes(await output(...etcdctl, ...tls, "member", "list"), "started, node-1");

@@ -26,7 +26,8 @@ ifAllowed.test("The stack serves profiles of all its threads, behind its passwor
   const headers = { authorization: `Basic ${btoa("admin:secret")}` };
   const redisUrl = new URL(services[0]!.endpoints[0]!.url);
   redisUrl.password = "secret";
-  await using redis = await RedisClient.connect(redisUrl.href);
+  // During a recording, a busy machine can take longer to answer than the default allows.
+  await using redis = await RedisClient.connect(redisUrl.href, { commandTimeoutMs: 180_000 });
 
   // A worker joins a recording once it has loaded the inspector, which can take a busy machine that second.
   let hasWorker = false;

@@ -3,6 +3,7 @@ import { join, SEPARATOR } from "@std/path";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../../_internal/disk/private_files.ts";
+import { throwIfDenial } from "../../../_internal/permissions.ts";
 import { HttpError, readMultipart } from "../../../web/mod.ts";
 
 /** Hidden files are not served; the other characters are not portable. */
@@ -19,7 +20,8 @@ async function folderOf(root: string, path: string): Promise<string> {
     const isInside = `${folder}${SEPARATOR}`.startsWith(`${top}${SEPARATOR}`) &&
       !segments.some((name) => name.startsWith("."));
     if (isInside && (await Deno.stat(folder)).isDirectory) return folder;
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     // Whatever the reason, the path does not name a folder.
   }
   throw new HttpError(404, "There is no such folder.");

@@ -1,6 +1,6 @@
 /** The container in which init scripts seem to run: the image's paths and variables, and a way to the server. */
 import { statSync } from "node:fs";
-import { basename, dirname, join, posix } from "node:path";
+import { basename, dirname, posix } from "node:path";
 import process from "node:process";
 import { findUnsupported } from "../../programs/find_unsupported.ts";
 import type { Endpoint, Guest } from "../../programs/guest.ts";
@@ -8,6 +8,7 @@ import { Files, Input, Output, spawn, type Surroundings } from "../../programs/i
 import type { InitTarget, ServerFiles } from "./_init_target.ts";
 import { inheritedVariables, RUN_FILE, runBash, ShellOutput, type ShellResult } from "./_shell.ts";
 import { loginOf, type PostgresSettings } from "./definition.ts";
+import { throughMounts } from "./_mounts.ts";
 
 const INIT_FOLDER = "/docker-entrypoint-initdb.d";
 const DATA_FOLDER = "/var/lib/postgresql/data";
@@ -16,16 +17,6 @@ const LOCAL_HOST = /^(?:localhost|127\.0\.0\.1|::1|0\.0\.0\.0)$/;
 const FUNCTIONS = ["docker_process_sql"];
 const NEEDS_SHELL = "so it would run on this machine's shell, not in a container. " +
   "If you trust it, allow that with --allow-shell, or the setting allowShell";
-
-/** This machine's paths by the container's. */
-type Mounts = Readonly<Record<string, string>>;
-
-/** Returns this machine's path for one of the container. The deepest mount counts. */
-export function throughMounts(mounts: Mounts, path: string): string | undefined {
-  const target = Object.keys(mounts).sort((a, b) => b.length - a.length)
-    .find((target) => `${path}/`.startsWith(posix.join(target, "/")));
-  return target && join(mounts[target]!, posix.relative(target, path));
-}
 
 export function needsShell(problem: string): Error {
   return new Error(`${problem}, ${NEEDS_SHELL}`);

@@ -2,7 +2,8 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join, posix, resolve } from "node:path";
 import { readScripts } from "../../stack/first_start.ts";
-import { InitContainer, needsShell, throughMounts } from "./_init_container.ts";
+import { InitContainer, needsShell } from "./_init_container.ts";
+import { throughMounts } from "./_mounts.ts";
 import type { InitTarget } from "./_init_target.ts";
 import { runPsql, type ScriptOutput } from "./_psql.ts";
 import { runScript, ScriptError } from "./_script.ts";

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
-import { throughMounts } from "./_init_container.ts";
+import { throughMounts } from "./_mounts.ts";
 import type { PostgresSettings } from "./definition.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
-import type { ServiceDefinition } from "../../stack/definition.ts";
+import type { ServiceDescription } from "../../stack/definition.ts";
 
 /** The superuser, and its database, unless the settings name them. */
 export const DEFAULT_NAME = "postgres";
@@ -189,8 +189,6 @@ export const POSTGRES = {
       flag: { value: "path", collects: "list", help: "Run this SQL file or folder first." },
     },
   },
-  module: () => new URL("./service.ts", import.meta.url),
-  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "sqlService",
   thread: "at start",
   endpoints({ address, settings, hasPassword, quote }) {
@@ -217,4 +215,4 @@ export const POSTGRES = {
       return { url, env: { DATABASE_URL: url, ...server, ...login } };
     },
   },
-} as const satisfies ServiceDefinition;
+} as const satisfies ServiceDescription;

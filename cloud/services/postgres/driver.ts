@@ -33,6 +33,11 @@ import { createDatabases, engineOptionsOf } from "./_setup.ts";
 const INIT_SCRIPTS = new URL("./init_scripts.ts", import.meta.url);
 const SNAPSHOTS = new URL("./_snapshots.ts", import.meta.url);
 
+/** The part of `init_scripts.ts` that the driver calls. Its own types would bring all of its files. */
+interface InitScripts {
+  runInitScripts(...args: Parameters<typeof runScripts>): Promise<void>;
+}
+
 /** A test's author sees all that an engine in memory has to say. */
 const show = warnOnConsole(POSTGRES.name);
 const consoleLog: Log = ({ message }) => show({ level: "warn", message });
@@ -48,7 +53,7 @@ async function runScripts(
   settings: PostgresSettings,
   output: { print(line: string): void; warn(line: string): void },
 ): Promise<void> {
-  const { runInitScripts }: typeof import("./init_scripts.ts") = await import(INIT_SCRIPTS.href);
+  const { runInitScripts }: InitScripts = await import(INIT_SCRIPTS.href);
   await runInitScripts(engine, settings, output).catch(noteRefusedScript);
 }
 

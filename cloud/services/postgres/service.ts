@@ -8,6 +8,8 @@ import { driver } from "./driver.ts";
 import { EngineView, sqlPage } from "./page.ts";
 import type { PostgresServer } from "./_server.ts";
 import { snapshotsView } from "./_snapshots_view.ts";
+// The driver fetches this on demand, but a stack must work from Deno's cache alone.
+import type {} from "./init_scripts.ts";
 import { hidePasswords } from "../../console/hide_passwords.ts";
 
 /** Options of {@linkcode sqlService}. */

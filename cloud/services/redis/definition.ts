@@ -1,5 +1,5 @@
 import { REDIS_VERSIONS, versionRule } from "../../../_internal/versions.ts";
-import type { ServiceDefinition } from "../../stack/definition.ts";
+import type { ServiceDescription } from "../../stack/definition.ts";
 
 /** The settings of Redis, in a stack and in tests. */
 export interface RedisSettings {
@@ -103,8 +103,6 @@ export const REDIS = {
     tls: { rule: "object" },
     requiresTls: { rule: "boolean" },
   },
-  module: () => new URL("./service.ts", import.meta.url),
-  compose: () => new URL("./compose.ts", import.meta.url),
   factory: "redisService",
   thread: "at start",
   endpoints({ hostname, port, address, settings, hasPassword, quote }) {
@@ -130,4 +128,4 @@ export const REDIS = {
       return { url, env: { ...env, ...password !== undefined && { REDIS_PASSWORD: password } } };
     },
   },
-} as const satisfies ServiceDefinition;
+} as const satisfies ServiceDescription;

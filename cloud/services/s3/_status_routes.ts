@@ -43,6 +43,7 @@ function localStackStatus(path: string, stateFile: string): object | undefined {
 export function withStatusRoutes(
   next: Handler,
   { hookStateFile, isRustFs }: ImageSettings,
+  store: { readonly failure: Error | undefined },
 ): Handler {
   if (hookStateFile === undefined && !isRustFs) return next;
   const bodyAt = (path: string): string | undefined => {
@@ -60,6 +61,7 @@ export function withStatusRoutes(
       !headers.has("authorization");
     const body = isProbe ? bodyAt(path) : undefined;
     if (body === undefined) return next(request, info);
+    if (store.failure !== undefined) return new Response(null, { status: 503 });
     return new Response(body, { headers: { "content-type": "application/json" } });
   };
 }

@@ -73,7 +73,7 @@ async function open(
 
   return {
     open: { store, handler },
-    handler: withStatusRoutes(folders?.around(api) ?? api, settings),
+    handler: withStatusRoutes(folders?.around(api) ?? api, settings, store),
     async capture() {
       await folders?.update();
       return store.capture();

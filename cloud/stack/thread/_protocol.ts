@@ -68,7 +68,7 @@ export interface ThreadMethods {
   /** Aborts the signal of `stop`. */
   hurry(): void;
   /** Holds back what the service sends to its clients, or lets it go. */
-  pause(isPaused: boolean): void;
+  pause(isPaused: boolean, sparedPort: number | undefined): void;
   check(): Promise<void>;
   stats(purpose: "limits" | undefined): Promise<Readonly<Record<string, number>>>;
   backup(folder: string, purpose?: "fork"): Promise<void>;

@@ -251,8 +251,8 @@ class ThreadService extends ManagedService {
   }
 
   /** Holds back what it sends to its clients, or lets it go. */
-  async pause(isPaused: boolean): Promise<void> {
-    await this.#loaded?.channel.call("pause", isPaused);
+  async pause(isPaused: boolean, sparedPort?: number): Promise<void> {
+    await this.#loaded?.channel.call("pause", isPaused, sparedPort);
   }
 
   async verify(): Promise<void> {

@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { isPermitted } from "../../../_internal/permissions.ts";
 import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
 import { readFileIfAny, readTextIfAny } from "../../_files.ts";
-import { isPermitted } from "../../_process.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { mustRead, peelTo, readTag } from "../../objects/object_store.ts";
 import { formatMessage, subjectOf } from "../../history/pretty.ts";

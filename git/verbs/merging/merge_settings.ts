@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../../_internal/permissions.ts";
 import { type ByteString, shellQuote } from "../../_bytes.ts";
 import { nativePath, removeFile } from "../../_files.ts";
 import { runChild, shellPath } from "../../system/program.ts";
@@ -172,7 +173,8 @@ function submoduleAt(context: Context, path: ByteString): SubmoduleRepository | 
   let sub: Repository;
   try {
     sub = Repository.open(context.repo.worktreePath(path), { environment: context.env });
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return undefined;
   }
   // An empty directory is found to be a part of this repository.
@@ -188,7 +190,7 @@ function submoduleAt(context: Context, path: ByteString): SubmoduleRepository | 
         const id = sub.refs.id(ref.name);
         if (id !== undefined) yield id;
       }
-      const head = sub.head();
+      const head = sub.refs.id("HEAD");
       if (head !== undefined) yield head;
     },
     abbreviate: (id: ObjectId) => {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unlessDenied } from "../../../_internal/permissions.ts";
 import { type ByteString, joinLines } from "../../_bytes.ts";
 import type { Context } from "../context.ts";
 import { idAndSubject } from "../switch_messages.ts";
@@ -55,9 +56,14 @@ export function departureText(context: Context, { from: { ref, commit }, to }: R
   ]);
 }
 
+/** Stands for a list of local changes, if the command has done its work without a denied file. */
+export const UNLISTED_CHANGES =
+  "Cannot list the local changes: a file needs the --allow-read flag\n";
+
 /** Lists the local changes that have come along. */
 export function carriedText(context: Context, tree: ObjectId, index: GitIndex): ByteString {
   const quotesAll = context.config.bool("core.quotepath", true);
-  const pairs = diffTreeIndex(context.repo, tree, index, { cached: false });
+  const pairs = unlessDenied(() => diffTreeIndex(context.repo, tree, index, { cached: false }));
+  if (pairs === undefined) return UNLISTED_CHANGES;
   return joinLines(pairs.map((pair) => `${pair.status}\t${quotePath(pair.new.path, quotesAll)}`));
 }

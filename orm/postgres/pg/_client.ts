@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import { quote } from "../../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../../errors.ts";
+import { callListener } from "../_call_listener.ts";
 import type { PoolLease } from "../pool_lease.ts";
 import type { AdapterContext } from "./_adapter_context.ts";
 import { defaultParser } from "./_parsers.ts";
@@ -57,7 +58,14 @@ export class Client extends EventEmitter {
   readonly query = (...args: unknown[]): unknown => {
     if (args[0] instanceof PgCursor) return args[0].start(this.#lease(), this.#context.pg, this);
     refuseWaitless(args);
-    return this.#run(args);
+
+    const result = this.#run(args);
+    const { callback } = Object(args[0]);
+    if (typeof callback === "function") {
+      const call = (...outcome: unknown[]) => callListener("callback", () => callback(...outcome));
+      result.then((value) => call(null, value), call);
+    }
+    return result;
   };
 
   readonly release = (cause?: unknown): void => {

@@ -49,7 +49,6 @@ export function queryOf([first, second]: readonly unknown[], context: AdapterCon
   }
 
   if (query.binary) context.warn("binary results", "values are read from their text");
-  if (query.callback) context.warn("a query's callback", "await the promise");
   const timeoutMs = query.query_timeout || context.pg?.defaults?.query_timeout || undefined;
   return { text, values, name, rowMode, types, queryMode, query_timeout: timeoutMs };
 }

@@ -39,6 +39,8 @@ function membersOf(pool: PostgresPool, events: EventEmitter, context: AdapterCon
 
   async function run(args: readonly unknown[]): Promise<unknown> {
     const query = queryOf(args, context);
+    // The pool of `pg` does not call it either.
+    if (Object(args[0]).callback) context.warn("a query's callback", "await the promise");
     checkSelfContained(query.text, statements);
     context.checkDefaults();
     // Without a client of its own, a query may share a connection with others.
@@ -103,8 +105,8 @@ function inertOptions(options: object, context: AdapterContext): object {
 
 /**
  * Gives a pool the promise API of `pg.Pool`, for libraries such as Kysely and Better Auth. Values and
- * the server's errors have the forms that `pg` gives them. Callbacks are refused, and whatever else
- * differs from `pg` writes a warning.
+ * the server's errors have the forms that `pg` gives them. Callback arguments are refused, and
+ * whatever else differs from `pg` writes a warning.
  *
  * - Values and errors are as with `pg`: `count(*)` is a string, a `timestamp` is in local time, and
  *   `error.code` is the SQLSTATE.
@@ -119,8 +121,11 @@ function inertOptions(options: object, context: AdapterContext): object {
  *   are those of the `PostgresPool`.
  * - A lost connection emits `error` only if there is a listener. A second `end()` does nothing.
  * - `end()`, which Kysely's `destroy()` calls, closes the pool for everyone.
- * - Callbacks and `pg`'s plug-ins are refused. The events `notice` and `drain`, binary results and
- *   a field's `dataTypeSize` or a client's `database` are not supported, and write a warning.
+ * - A client calls the `callback` in a query's object, and returns the promise too. The pool
+ *   ignores it, as that of `pg` does, and warns.
+ * - Callback arguments and `pg`'s plug-ins are refused. The events `notice` and `drain`, binary
+ *   results and a field's `dataTypeSize` or a client's `database` are not supported, and write a
+ *   warning.
  *
  * @throws {DatabaseError} With code `bad_query` if `pool` is not a {@linkcode PostgresPool}.
  *

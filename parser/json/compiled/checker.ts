@@ -83,6 +83,8 @@ export class Checker {
   }
 
   #plain(keywords: Keywords): string {
+    // Files are left to the evaluation.
+    if (keywords.format === "binary") return "";
     const program = this.#program;
     const lists = literalsOf(keywords);
     const common = lists.map((list) => isAmong(program, "value", list));

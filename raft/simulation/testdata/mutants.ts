@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a torn record is skipped instead of ending the log",
     file: "storage/wal_reader.ts",
     from: "if (isLast && torn) return;",
-    to: "if (isLast && torn) { this.position = end; continue; }",
+    to: "if (isLast && torn) { this.#position = end; continue; }",
   },
   {
     name: "a snapshot gets its name before it is durable",
@@ -131,6 +131,12 @@ export const MUTANTS: readonly Mutant[] = [
     file: "replica/replica.ts",
     from: "{ ...snapshot, ...this.#position }",
     to: "{ ...snapshot, ...this.#position, confState: snapshot.confState }",
+  },
+  {
+    name: "new members get a saved snapshot that does not list them",
+    file: "replica/replica.ts",
+    from: "const listing = { ...confState, learners };",
+    to: "const listing = confState;",
   },
   {
     name: "a leader reads without asking whether it still leads",

@@ -1,8 +1,17 @@
-import { check } from "../kafka/protocol/kafka_error.ts";
+import { CLIENT_LIMITS } from "../kafka/protocol/error_table.ts";
+import { check, ruleOf } from "../kafka/protocol/kafka_error.ts";
 import type { Compression } from "../log/compression.ts";
 import { encodeBatch, type NewRecord } from "../log/record_batch.ts";
 import { inDoubt, leavesDoubt } from "./_outcome.ts";
-import { byTopic, checkPartitions, type Cluster, isTransient } from "./cluster.ts";
+import {
+  byTopic,
+  checkPartition,
+  checkPartitions,
+  type Cluster,
+  isTransient,
+  newStreak,
+  type Streak,
+} from "./cluster.ts";
 import type { TopicOffset, TopicPartition } from "./records.ts";
 
 export interface Outgoing extends NewRecord {
@@ -19,8 +28,10 @@ interface Send extends PromiseWithResolvers<TopicOffset[]> {
   topic: string;
   records: Outgoing[];
   results: TopicOffset[];
-  /** Whether a batch with some of its records may have been stored. */
-  mayBeStored?: boolean;
+  /** The batches with some of its records that are stored, or may be. */
+  maybeStored: Set<Batch>;
+  /** The partitions in which one of its batches has failed for good. */
+  failedPartitions: Set<number>;
   /** The first error of any of its batches. */
   failure?: unknown;
 }
@@ -28,10 +39,18 @@ interface Send extends PromiseWithResolvers<TopicOffset[]> {
 interface Batch extends TopicPartition {
   entries: { send: Send; index: number }[];
   sizeBytes: number;
+  /** How often it was given a new producer id. */
+  renewals: number;
 }
 
-/** Below the 1 MiB that brokers take by default. */
-const BATCH_BYTES = 900_000;
+/** A batch with its sequence number. Every attempt sends the same bytes. */
+interface Flight extends Batch {
+  baseSequence: number;
+  records: Uint8Array;
+  /** Whether an attempt may have stored it. */
+  isInDoubt: boolean;
+}
+
 const BATCHES_PER_REQUEST = 16;
 const RECORD_OVERHEAD_BYTES = 24;
 
@@ -55,6 +74,33 @@ function sizeOf({ key, value, headers = [] }: NewRecord): number {
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   for (const [name, bytes] of headers) size += 8 + 3 * name.length + (bytes?.length ?? 0);
   return size;
+}
+
+/** Splits a batch near its middle, and between two sends if it has several. */
+function halvesOf(batch: Batch): Batch[] {
+  const { entries } = batch;
+  const middle = Math.floor(entries.length / 2);
+  const start = entries.findIndex(({ send }) => send === entries[middle]!.send);
+  const next = entries.findIndex(({ send }) => send !== entries[0]!.send);
+  const cut = start > 0 ? start : next > 0 ? next : middle;
+  return [entries.slice(0, cut), entries.slice(cut)].map((entries) => ({ ...batch, entries }));
+}
+
+/** Leaves out the records that would be stored behind a gap in their send. */
+function withoutFailed(queue: readonly Batch[]): Batch[] {
+  return queue.flatMap((batch) => {
+    const entries = batch.entries.filter(({ send }) => !send.failedPartitions.has(batch.partition));
+    return entries.length > 0 ? { ...batch, entries } : [];
+  });
+}
+
+/** Notes where a batch is stored. The offset is -1 if the broker does not say. */
+function markStored(batch: Batch, offset: number): void {
+  const { topic, partition, entries } = batch;
+  entries.forEach(({ send, index }, i) => {
+    send.maybeStored.add(batch);
+    send.results[index] = { topic, partition, offset: offset < 0 ? -1 : offset + i };
+  });
 }
 
 /** An idempotent producer. Sends that come while others are under way share the next requests. */
@@ -104,7 +150,14 @@ export class Sender {
   }
 
   send(topic: string, records: Outgoing[]): Promise<TopicOffset[]> {
-    const send = { topic, records, results: [], ...Promise.withResolvers<TopicOffset[]>() };
+    const send: Send = {
+      topic,
+      records,
+      results: [],
+      maybeStored: new Set(),
+      failedPartitions: new Set(),
+      ...Promise.withResolvers<TopicOffset[]>(),
+    };
     this.#queue.push(send);
     this.#draining ??= this.#drain();
     return send.promise;
@@ -121,9 +174,9 @@ export class Sender {
   }
 
   /** Comes after all batches of a send, since one may be stored after another was refused. */
-  #settle({ failure, mayBeStored, results, resolve, reject }: Send): void {
+  #settle({ failure, maybeStored, results, resolve, reject }: Send): void {
     // A transaction with a failed send is aborted.
-    const isInDoubt = mayBeStored && this.#options.transactionalId === undefined;
+    const isInDoubt = maybeStored.size > 0 && this.#options.transactionalId === undefined;
     if (failure === undefined) resolve(results);
     else reject(isInDoubt ? inDoubt(failure) : failure);
   }
@@ -136,12 +189,18 @@ export class Sender {
         const queues = await this.#arrange(sends);
         while (queues.size > 0) {
           const wave = [...queues.values()].slice(0, BATCHES_PER_REQUEST).map((q) => q.shift()!);
-          for (const place of wave.map(placeOf)) {
-            if (queues.get(place)!.length === 0) queues.delete(place);
-          }
           if (this.#options.transactionalId === undefined) await this.identify();
           else await this.#enlist(wave);
-          await this.#deliver(wave);
+          for (const batch of (await this.#deliver(wave)).reverse()) {
+            queues.get(placeOf(batch))!.unshift(batch);
+          }
+          for (const batch of wave) {
+            const place = placeOf(batch);
+            if (batch.entries.some(({ send }) => send.failedPartitions.has(batch.partition))) {
+              queues.set(place, withoutFailed(queues.get(place)!));
+            }
+            if (queues.get(place)!.length === 0) queues.delete(place);
+          }
         }
       } catch (error) {
         this.reset();
@@ -157,8 +216,7 @@ export class Sender {
     const cluster = this.#cluster;
     const queues = new Map<string, Batch[]>();
     for (const [topic, own] of Map.groupBy(sends, (send) => send.topic)) {
-      const leaders = await cluster.retry(() => cluster.leaders(topic, true))
-        .catch((error) => this.#fail(own, error));
+      const leaders = await cluster.leadersToSend(topic).catch((error) => this.#fail(own, error));
       if (leaders === undefined) continue;
       for (const send of own) {
         const turn = this.#turn++;
@@ -167,8 +225,8 @@ export class Sender {
           const place = placeOf({ topic, partition });
           if (!queues.has(place)) queues.set(place, []);
           const [queue, sizeBytes] = [queues.get(place)!, sizeOf(record)];
-          if ((queue.at(-1)?.sizeBytes ?? Infinity) + sizeBytes > BATCH_BYTES) {
-            queue.push({ topic, partition, entries: [], sizeBytes: 0 });
+          if ((queue.at(-1)?.sizeBytes ?? Infinity) + sizeBytes > CLIENT_LIMITS.batchBytes) {
+            queue.push({ topic, partition, entries: [], sizeBytes: 0, renewals: 0 });
           }
           queue.at(-1)!.entries.push({ send, index });
           queue.at(-1)!.sizeBytes += sizeBytes;
@@ -191,54 +249,123 @@ export class Sender {
     });
   }
 
-  /** Sends one batch to each of some partitions, again and again while leaders move. */
-  async #deliver(wave: readonly Batch[]): Promise<void> {
-    const cluster = this.#cluster;
+  #number(batch: Batch): Flight {
     const { compression, transactionalId } = this.#options;
+    const baseSequence = this.#sequences.get(placeOf(batch)) ?? 0;
+    this.#sequences.set(placeOf(batch), (baseSequence + batch.entries.length) % 2 ** 31);
+
     const isTransactional = transactionalId !== undefined;
-    const left = new Map(wave.map((batch) => {
-      const baseSequence = this.#sequences.get(placeOf(batch)) ?? 0;
-      this.#sequences.set(placeOf(batch), (baseSequence + batch.entries.length) % 2 ** 31);
-      const options = { now: 0, compression, isTransactional, baseSequence, ...this.#identity };
-      const records = batch.entries.map(({ send, index }) => send.records[index]!);
-      return [placeOf(batch), { ...batch, records: encodeBatch(records, options) }];
-    }));
-    await cluster.retry(async () => {
-      let transient: unknown;
-      const refuse = (batch: Batch, error: unknown) => {
-        if (isTransient(error)) return void (transient = error);
-        left.delete(placeOf(batch));
-        this.reset();
-        this.#fail(batch.entries.map(({ send }) => send), error);
-      };
-      const routed = [];
-      for (const batch of left.values()) {
-        const leader = await cluster.leader(batch.topic, batch.partition)
-          .catch((error) => refuse(batch, error));
-        if (leader !== undefined) routed.push({ leader, ...batch });
+    const options = { now: 0, compression, isTransactional, baseSequence, ...this.#identity };
+    const records = batch.entries.map(({ send, index }) => send.records[index]!);
+    return { ...batch, baseSequence, records: encodeBatch(records, options), isInDoubt: false };
+  }
+
+  /** Sends batches to their leaders once, and returns the errors of those that failed. */
+  async #attempt(flights: readonly Flight[]): Promise<Map<Flight, unknown>> {
+    const cluster = this.#cluster;
+    const { transactionalId } = this.#options;
+    const failures = new Map<Flight, unknown>();
+    const leaders = new Map<Flight, number>();
+    for (const flight of flights) {
+      try {
+        leaders.set(flight, await cluster.leader(flight.topic, flight.partition));
+      } catch (error) {
+        failures.set(flight, error);
       }
-      await Promise.all([...Map.groupBy(routed, ({ leader }) => leader)].map(async ([id, own]) => {
-        const topics = byTopic(own, ({ partition, records }) => ({ partition, records }));
-        const request = { transactionalId, acks: -1, timeoutMs: cluster.timeoutMs, topics };
-        const sent = cluster.send(id, "Produce", request);
-        for (const batch of own) {
-          try {
-            const { topic, partition, entries } = batch;
-            const part = (await sent).topics.find(({ name }) => name === topic)!.partitions
-              .find((part) => part.partition === partition)!;
-            check(`send to ${topic}`, part);
-            left.delete(placeOf(batch));
-            entries.forEach(({ send, index }, i) => {
-              send.mayBeStored = true;
-              send.results[index] = { topic, partition, offset: part.offset + i };
-            });
-          } catch (error) {
-            for (const { send } of batch.entries) send.mayBeStored ||= leavesDoubt(error);
-            refuse(batch, error);
+    }
+
+    const byLeader = Map.groupBy(leaders.keys(), (flight) => leaders.get(flight)!);
+    await Promise.all([...byLeader].map(async ([id, own]) => {
+      const topics = byTopic(own, ({ partition, records }) => ({ partition, records }));
+      const request = { transactionalId, acks: -1, timeoutMs: cluster.timeoutMs, topics };
+      const sent = cluster.send(id, "Produce", request);
+      for (const flight of own) {
+        try {
+          const part = (await sent).topics.find(({ name }) => name === flight.topic)!.partitions
+            .find(({ partition }) => partition === flight.partition)!;
+          checkPartition("send to", flight.topic, part);
+          markStored(flight, part.offset);
+        } catch (error) {
+          flight.isInDoubt ||= leavesDoubt(error);
+          if (flight.isInDoubt) {
+            for (const { send } of flight.entries) send.maybeStored.add(flight);
           }
+          if (ruleOf(error)?.recovery === "stored") markStored(flight, -1);
+          else failures.set(flight, error);
         }
-      }));
-      if (transient !== undefined) throw transient;
-    });
+      }
+    }));
+    return failures;
+  }
+
+  /** Ends the doubt about a batch that is too large for its topic, since no attempt can have stored it. */
+  async #clearDoubt(flight: Flight): Promise<void> {
+    const maxBytes = await this.#cluster.maxBatchBytes(flight.topic);
+    if (maxBytes === 0 || flight.records.length <= maxBytes) return;
+
+    flight.isInDoubt = false;
+    for (const { send } of flight.entries) send.maybeStored.delete(flight);
+  }
+
+  /** The records of one send are split only if each fits alone, so that none is stored without the others. */
+  async #maySplit({ topic, entries }: Batch): Promise<boolean> {
+    if (entries.length === 1) return false;
+    if (entries[0]!.send !== entries.at(-1)!.send) return true;
+
+    const maxBytes = await this.#cluster.maxBatchBytes(topic);
+    const options = { now: 0, compression: this.#options.compression };
+    return entries.every(({ send, index }) =>
+      encodeBatch([send.records[index]!], options).length <= maxBytes
+    );
+  }
+
+  /**
+   * Returns the batches that take the place of a refused one, or else fails its sends. Brokers cannot
+   * tell new batches from new records, so a batch that may have been stored gets none.
+   */
+  async #replace(flight: Flight, error: unknown): Promise<Batch[]> {
+    const { topic, partition, entries, sizeBytes, renewals } = flight;
+    const batch = { topic, partition, entries, sizeBytes, renewals };
+    if (flight.isInDoubt && ruleOf(error)?.recovery === "split") await this.#clearDoubt(flight);
+    const recovery = flight.isInDoubt ? undefined : ruleOf(error)?.recovery;
+    if (recovery === "split" && await this.#maySplit(batch)) {
+      this.#sequences.set(placeOf(flight), flight.baseSequence);
+      return halvesOf(batch);
+    }
+
+    this.reset();
+    // A new epoch would abort an open transaction.
+    const mayRenew = this.#options.transactionalId === undefined &&
+      renewals < CLIENT_LIMITS.renewals;
+    if (recovery === "new_producer" && mayRenew) return [{ ...batch, renewals: renewals + 1 }];
+    this.#fail(entries.map(({ send }) => send), error);
+    for (const { send } of entries) send.failedPartitions.add(partition);
+    return [];
+  }
+
+  /**
+   * Sends one batch to each of some partitions, again and again while leaders move. Returns the
+   * batches that must go before the rest of their partitions.
+   */
+  async #deliver(wave: readonly Batch[]): Promise<Batch[]> {
+    const cluster = this.#cluster;
+    const replacements: Batch[] = [];
+    let streak: Streak | undefined;
+    for (let left = wave.map((batch) => this.#number(batch));;) {
+      const failures = await this.#attempt(left);
+      if (failures.size === 0) return replacements;
+
+      cluster.forget();
+      streak ??= newStreak();
+      left = [];
+      for (const [flight, error] of failures) {
+        if (await cluster.mayRetry(error, streak)) left.push(flight);
+        // The cluster is down, and each later wave would wait as long.
+        else if (isTransient(error)) throw error;
+        else replacements.push(...await this.#replace(flight, error));
+      }
+      if (left.length === 0) return replacements;
+      await cluster.pause(streak);
+    }
   }
 }

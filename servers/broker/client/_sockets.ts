@@ -2,7 +2,7 @@ import { hostnameOf } from "../../../_internal/net/address.ts";
 import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type ClientTls, dial } from "../../../_internal/net/dial.ts";
 import { deadline, systemClock } from "../../../_internal/time.ts";
-import type { BrokerAddress } from "../kafka/options.ts";
+import type { BrokerAddress } from "../kafka/address.ts";
 import { type ApiName, APIS, type NewRequest, type Response } from "../kafka/protocol/apis.ts";
 import { decodeResponse, encodeRequest, PieceReader } from "../kafka/protocol/frames.ts";
 import { check } from "../kafka/protocol/kafka_error.ts";
@@ -25,6 +25,20 @@ async function ask<Name extends ApiName>(
   return decodeResponse(header, await link.exchange(encodeRequest(header, request)));
 }
 
+/** The escapes of one character in UTF-8, whose first byte gives its length. */
+const ESCAPED_CHARACTER = /%(?:[0-7]\w|[cd]\w%[89ab]\w|e\w(?:%[89ab]\w){2}|f\w(?:%[89ab]\w){3})/gi;
+
+/** Decodes a part of a URL, in which a percent sign that begins no character stands for itself. */
+function withoutEscapes(part: string): string {
+  return part.replace(ESCAPED_CHARACTER, (escapes) => {
+    try {
+      return decodeURIComponent(escapes);
+    } catch {
+      return escapes;
+    }
+  });
+}
+
 /** Logs in, and returns how long that lasts; 0 for no limit. */
 async function authenticate(
   link: Link,
@@ -33,11 +47,7 @@ async function authenticate(
   version: number,
 ): Promise<number> {
   check("log in", await ask(link, "SaslHandshake", 1, { mechanism }));
-  const exchange = logIn(
-    mechanism,
-    decodeURIComponent(url.username),
-    decodeURIComponent(url.password),
-  );
+  const exchange = logIn(mechanism, withoutEscapes(url.username), withoutEscapes(url.password));
   let lifetimeMs = 0;
   for (let step = await exchange.next(); !step.done;) {
     const token = new TextEncoder().encode(step.value);

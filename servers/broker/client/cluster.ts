@@ -1,9 +1,25 @@
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import type { BrokerAddress } from "../kafka/options.ts";
-import { type ApiName, APIS, type NewRequest, type Response } from "../kafka/protocol/apis.ts";
+import type { BrokerAddress } from "../kafka/address.ts";
+import {
+  type ApiName,
+  APIS,
+  BROKER_RESOURCE,
+  type NewRequest,
+  type Response,
+  TOPIC_RESOURCE,
+} from "../kafka/protocol/apis.ts";
+import { CLIENT_LIMITS } from "../kafka/protocol/error_table.ts";
 import { decodeResponse, encodeRequest } from "../kafka/protocol/frames.ts";
-import { check, ERRORS, hasCode, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
+import {
+  check,
+  errorOf,
+  ERRORS,
+  hasCode,
+  KafkaError,
+  refusal,
+  ruleOf,
+} from "../kafka/protocol/kafka_error.ts";
 import { inDoubt, leavesDoubt } from "./_outcome.ts";
 
 /** A connection that carries one request at a time. */
@@ -38,26 +54,33 @@ const MAX_VERSIONS: Partial<Record<ApiName, number>> = {
 const MIN_VERSIONS: Partial<Record<ApiName, number>> = { Produce: 3, ListOffsets: 1, Metadata: 1 };
 const MAX_IDLE_LINKS = 4;
 const METADATA_TTL_MS = 10_000;
-const RETRY = { baseMs: 10, maxMs: 500, jitter: 0.5 };
+const AUTO_CREATE = "auto.create.topics.enable";
+/** Beyond these, the topic that was noted first is forgotten. */
+const MAX_KNOWN_TOPICS = 1_000;
 const ANY = -1;
+/** In place of a partition, where the cluster's own list lacks the topic. */
+const UNLISTED = -1;
 
 /** Tells whether the same request may succeed later, or at another broker. */
-export const isTransient = (error: unknown): boolean =>
-  hasCode(
-    error,
-    "network_exception",
-    "request_timed_out",
-    "leader_not_available",
-    "not_leader_or_follower",
-    "not_controller",
-    "not_enough_replicas",
-    "not_enough_replicas_after_append",
-    "coordinator_load_in_progress",
-    "coordinator_not_available",
-    "not_coordinator",
-    "concurrent_transactions",
-    "unstable_offset_commit",
-  );
+export const isTransient = (error: unknown): boolean => ruleOf(error)?.recovery === "retry";
+
+/** The failures of one operation so far. */
+export interface Streak {
+  /** The time of the first, on the monotonic clock. */
+  readonly startMs: number;
+  retries: number;
+}
+
+/** Begins to count an operation's failures. */
+export const newStreak = (): Streak => ({ startMs: systemClock.monotonic(), retries: 0 });
+
+/** The topic, and perhaps the partition, that an error is about. */
+const subjects = new WeakMap<object, { topic: string; partition: number }>();
+
+/** Turns an error of the protocol into `undefined`, and throws any other. */
+function ignoreRefusal(error: unknown): undefined {
+  if (ruleOf(error) === undefined) throw error;
+}
 
 /** A client's view of a cluster: its links, the leaders, and retries. */
 export class Cluster {
@@ -70,6 +93,9 @@ export class Cluster {
   readonly #leaders = new Map<string, { leaders: number[]; until: number }>();
   readonly #coordinators = new Map<string, number>();
   readonly #brokers = new Map<number, BrokerAddress & { id: number }>();
+  /** The topics that this client has created or seen. A broker that lacks one may only be behind. */
+  readonly #knownTopics = new Set<string>();
+  #openedLinks = 0;
   #isAlone = false;
   #turn = 0;
 
@@ -155,6 +181,7 @@ export class Cluster {
     const opening = (async () => idle.pop() ?? await this.#open(id))();
     try {
       const link = await Promise.race([opening, stopped.promise]);
+      if (!this.#versions.has(link)) this.#openedLinks++;
       const response = await Promise.race([this.#exchange(link, api, request), stopped.promise]);
       if (idle.length < MAX_IDLE_LINKS && !this.signal.aborted) idle.push(link);
       else link.close();
@@ -179,19 +206,87 @@ export class Cluster {
     this.#coordinators.clear();
   }
 
+  /** Makes the first request. It is repeated only for a broker that connects and then hangs up. */
+  async greet(): Promise<void> {
+    for (let retries = 0;; retries++) {
+      const before = this.#openedLinks;
+      try {
+        await this.metadata([]);
+        return;
+      } catch (error) {
+        const wasDropped = hasCode(error, "network_exception") && this.#openedLinks > before;
+        if (!wasDropped || retries === CLIENT_LIMITS.greetingRetries) throw error;
+      }
+    }
+  }
+
+  /** Notes that a topic exists, or that it was deleted. */
+  noteTopic(name: string, exists: boolean): void {
+    if (exists) this.#knownTopics.add(name);
+    else this.#knownTopics.delete(name);
+    if (this.#knownTopics.size > MAX_KNOWN_TOPICS) {
+      this.#knownTopics.delete(this.#knownTopics.values().next().value!);
+    }
+  }
+
+  /** Tells whether the partition that a broker does not know may still exist. */
+  async #mayExist(error: KafkaError, isEarly: boolean): Promise<boolean> {
+    const subject = subjects.get(error);
+    if (subject === undefined) return false;
+
+    const { topic, partition } = subject;
+    if (partition !== UNLISTED) {
+      try {
+        const [found] = (await this.metadata([topic])).topics;
+        checkListing(topic, found!);
+        return partition < found!.partitions.length;
+      } catch (failure) {
+        const recovery = ruleOf(failure)?.recovery;
+        if (recovery !== "retry_if_listed") return recovery !== undefined;
+      }
+    }
+
+    if (!isEarly) this.noteTopic(topic, false);
+    return this.#knownTopics.has(topic);
+  }
+
+  /** Tells whether an operation is tried again after an error, by the table of errors. */
+  async mayRetry(error: unknown, { startMs, retries }: Streak): Promise<boolean> {
+    if (systemClock.monotonic() >= startMs + this.timeoutMs) return false;
+
+    const isEarly = retries < CLIENT_LIMITS.briefRetries;
+    switch (ruleOf(error)?.recovery) {
+      case "retry":
+        return true;
+      case "retry_briefly":
+        return isEarly;
+      case "retry_elsewhere":
+        return isEarly || !this.#isAlone;
+      case "retry_if_listed":
+        return await this.#mayExist(error as KafkaError, isEarly);
+      default:
+        return false;
+    }
+  }
+
+  /** Waits before a retry, and counts it. */
+  async pause(streak: Streak, signal: AbortSignal = this.signal): Promise<void> {
+    await sleep(backoffMs(streak.retries++, CLIENT_LIMITS.backoff), { signal });
+    signal.throwIfAborted();
+  }
+
   /** Runs an operation until it succeeds, fails for good, or the client's timeout has passed. */
   async retry<Result>(run: () => Promise<Result>, signal?: AbortSignal): Promise<Result> {
-    let until: number | undefined;
-    for (let attempt = 0;; attempt++) {
+    let streak: Streak | undefined;
+    for (;;) {
       try {
         return await run();
       } catch (error) {
         this.forget();
-        until ??= systemClock.monotonic() + this.timeoutMs;
-        if (!isTransient(error) || systemClock.monotonic() >= until) throw error;
+        streak ??= newStreak();
+        if (!await this.mayRetry(error, streak)) throw error;
       }
-      await sleep(backoffMs(attempt, RETRY), { signal: signal ?? this.signal });
-      (signal ?? this.signal).throwIfAborted();
+      await this.pause(streak, signal);
     }
   }
 
@@ -227,6 +322,7 @@ export class Cluster {
       const leaders = partitions.toSorted((a, b) => a.partition - b.partition).map((p) => p.leader);
       if (error === 0) this.#leaders.set(name, { leaders, until });
       else this.#leaders.delete(name);
+      if (error === 0) this.noteTopic(name, true);
     }
     return response;
   }
@@ -240,8 +336,59 @@ export class Cluster {
     if (autoCreate && found!.error === ERRORS.unknown_topic_or_partition) {
       [found] = (await this.metadata([topic], autoCreate)).topics;
     }
-    check(`find the topic ${topic}`, found!);
+    checkListing(topic, found!);
     return found!.partitions.toSorted((a, b) => a.partition - b.partition).map((p) => p.leader);
+  }
+
+  /** Returns a setting of a broker or a topic, if the cluster will say it. */
+  async #readConfig(
+    broker: number | "any",
+    type: number,
+    name: string,
+    key: string,
+  ): Promise<string | undefined> {
+    const request = { resources: [{ type, name, keys: [key] }] };
+    const [resource] = (await this.send(broker, "DescribeConfigs", request)).resources;
+    return resource?.configs.find(({ name }) => name === key)?.value || undefined;
+  }
+
+  /** Tells whether the brokers create a topic at its first use, if they will say so. */
+  async #createsTopics(): Promise<boolean | undefined> {
+    const [id = 0] = this.#brokers.keys();
+    const value = await this.#readConfig(id, BROKER_RESOURCE, `${id}`, AUTO_CREATE).catch(
+      ignoreRefusal,
+    );
+    return value === undefined ? undefined : value === "true";
+  }
+
+  /** Returns the size of the largest batch that a topic takes, or 0 if the cluster will not say. */
+  async maxBatchBytes(topic: string): Promise<number> {
+    // A lost connection must not pass for a hidden limit.
+    const read = this.retry(() =>
+      this.#readConfig("any", TOPIC_RESOURCE, topic, "max.message.bytes")
+    );
+    return Number(await read.catch(ignoreRefusal) ?? 0);
+  }
+
+  /**
+   * Returns the leaders of a topic to which records will go. Kafka calls a topic unknown while it
+   * creates it, so this waits: until the timeout if the brokers say that they create topics, briefly
+   * if they do not say, and otherwise not at all.
+   */
+  async leadersToSend(topic: string): Promise<number[]> {
+    const streak = newStreak();
+    let creates: Promise<boolean | undefined> | undefined;
+    for (;;) {
+      try {
+        return await this.retry(() => this.leaders(topic, true));
+      } catch (error) {
+        if (ruleOf(error)?.recovery !== "retry_if_listed") throw error;
+        const isComing = await (creates ??= this.#createsTopics()) ??
+          streak.retries < CLIENT_LIMITS.briefRetries;
+        if (!isComing || systemClock.monotonic() >= streak.startMs + this.timeoutMs) throw error;
+      }
+      await this.pause(streak);
+    }
   }
 
   async leader(topic: string, partition: number): Promise<number> {
@@ -273,13 +420,36 @@ export class Cluster {
   }
 }
 
+/** Throws the error of a broker that should know a topic, or a partition of it. */
+export function checkPartition(
+  action: string,
+  topic: string,
+  part: { error: number; message?: string | null; partition?: number },
+): void {
+  if (part.error === 0) return;
+  const error = errorOf(`${action} ${topic}`, part);
+  subjects.set(error, { topic, partition: part.partition ?? 0 });
+  throw error;
+}
+
+/** Throws the error that the cluster's metadata has for a topic. */
+export function checkListing(topic: string, { error }: { error: number }): void {
+  checkPartition("find the topic", topic, { error, partition: UNLISTED });
+}
+
 /** Throws the first error of a response's partitions. */
 export function checkPartitions(
   action: string,
   { topics }: { topics: { name: string; partitions: { error: number }[] }[] },
 ): void {
   for (const { name, partitions } of topics) {
-    for (const part of partitions) check(`${action} ${name}`, part);
+    // This error only says that another partition has one.
+    for (const part of partitions) {
+      if (part.error !== ERRORS.operation_not_attempted) checkPartition(action, name, part);
+    }
+  }
+  for (const { name, partitions } of topics) {
+    for (const part of partitions) checkPartition(action, name, part);
   }
 }
 

@@ -3,7 +3,7 @@ import { checkOptions, checkValue, integer, oneOf } from "../../../_internal/opt
 import { EARLIEST, LATEST, TOPIC_RESOURCE } from "../kafka/protocol/apis.ts";
 import { check, hasCode } from "../kafka/protocol/kafka_error.ts";
 import { MECHANISMS, type SaslMechanism } from "../kafka/protocol/sasl.ts";
-import { checkPartitions, Cluster } from "./cluster.ts";
+import { checkListing, checkPartition, checkPartitions, Cluster } from "./cluster.ts";
 import {
   commitOffsets,
   committedOffsets,
@@ -114,7 +114,7 @@ export class KafkaClient implements AsyncDisposable {
     checkOptions("KafkaClient.connect()", options.tls, CLIENT_TLS_RULES);
     const urls = checkValue("KafkaClient.connect()", "url", [url].flat(), "strings");
     const cluster = new Cluster(socketNetwork(urls, options), options);
-    await cluster.metadata([]);
+    await cluster.greet();
     return new KafkaClient(cluster);
   }
 
@@ -151,11 +151,13 @@ export class KafkaClient implements AsyncDisposable {
     checkPlace("read()", from);
     const { waitMs = 0, maxBytes, signal } = checkOptions("read()", options, READ_RULES);
     const cluster = this.#cluster;
-    return await cluster.retry(async () => {
+    const part = await cluster.retry(async () => {
       const leader = await cluster.leader(from.topic, from.partition);
       const { topics } = await fetchFrom(cluster, leader, [from], { waitMs, maxBytes, signal });
-      return decodeFetched(from, topics[0]!.partitions[0]!);
+      checkPartitions("fetch from", { topics });
+      return topics[0]!.partitions[0]!;
     }, signal);
+    return decodeFetched(from, part);
   }
 
   /** Returns a partition's first offset, its end, or the first offset from a time on, else its end. */
@@ -199,6 +201,7 @@ export class KafkaClient implements AsyncDisposable {
         };
         return (await cluster.send(controller, "CreateTopics", request)).topics;
       });
+      this.#cluster.noteTopic(name, true);
       return true;
     } catch (error) {
       if (hasCode(error, "topic_already_exists")) return false;
@@ -207,11 +210,12 @@ export class KafkaClient implements AsyncDisposable {
   }
 
   /** Deletes a topic with its records. */
-  deleteTopic(name: string): Promise<void> {
-    return this.#control("delete the topic", name, async (cluster, controller) => {
+  async deleteTopic(name: string): Promise<void> {
+    await this.#control("delete the topic", name, async (cluster, controller) => {
       const request = { names: [name], timeoutMs: cluster.timeoutMs };
       return (await cluster.send(controller, "DeleteTopics", request)).topics;
     });
+    this.#cluster.noteTopic(name, false);
   }
 
   /** Raises a topic's number of partitions, which changes the partitions of its keys. */
@@ -228,7 +232,7 @@ export class KafkaClient implements AsyncDisposable {
     return this.#cluster.retry(async () => {
       const request = { resources: [{ type: TOPIC_RESOURCE, name }] };
       const [topic] = (await this.#cluster.send("any", "DescribeConfigs", request)).resources;
-      check(`read the configs of ${name}`, topic!);
+      checkPartition("read the configs of", name, topic!);
       return Object.fromEntries(topic!.configs.map(({ name, value }) => [name, value]));
     });
   }
@@ -269,7 +273,7 @@ export class KafkaClient implements AsyncDisposable {
       const infos: TopicInfo[] = [];
       for (const topic of topics.toSorted((a, b) => a.name < b.name ? -1 : 1)) {
         if (topic.isInternal && names === undefined) continue;
-        check(`find the topic ${topic.name}`, topic);
+        checkListing(topic.name, topic);
         const partitions = [];
         for (const { partition, leader } of topic.partitions) {
           const place = { topic: topic.name, partition };

@@ -2,7 +2,7 @@ import { checkOptions, integer, oneOf } from "../../../_internal/options.ts";
 import { deadline, systemClock } from "../../../_internal/time.ts";
 import { EARLIEST, LATEST, READ_COMMITTED } from "../kafka/protocol/apis.ts";
 import { ERRORS, hasCode, KafkaError } from "../kafka/protocol/kafka_error.ts";
-import { type Cluster, isTransient } from "./cluster.ts";
+import { type Cluster, isTransient, newStreak, type Streak } from "./cluster.ts";
 import { isRebalance, Membership } from "./membership.ts";
 import {
   commitOffsets,
@@ -74,6 +74,10 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
   readonly #fetching = new Set<number>();
   #fetched: { position: TopicOffset; part: FetchedPartition }[] = [];
   #failure: unknown;
+  /** The partitions whose last fetch has failed. */
+  readonly #streaks = new Map<string, Streak>();
+  /** Whether one of them waits for its retry. */
+  #isRecovering = false;
   #wake = () => {};
   #isPolling = false;
   #closed: Promise<void> | undefined;
@@ -103,6 +107,7 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
   rewind(): void {
     this.#positions = undefined;
     this.#handled.clear();
+    this.#streaks.clear();
   }
 
   async #startOf(place: TopicPartition): Promise<TopicOffset> {
@@ -170,6 +175,16 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
     }
   }
 
+  /** Tells whether a broker's error for a partition may pass, and counts the retry. */
+  async #mayPass(place: string, error: unknown): Promise<boolean> {
+    const streak = this.#streaks.get(place) ?? newStreak();
+    const mayPass = await this.#cluster.mayRetry(error, streak);
+    streak.retries++;
+    if (mayPass) this.#streaks.set(place, streak);
+    else this.#streaks.delete(place);
+    return mayPass;
+  }
+
   /** Decodes what has been fetched. A partition stops before a record that a codec refuses. */
   async #take(positions: Map<string, TopicOffset>): Promise<KafkaRecord<Key, Value>[]> {
     const moved = new Map<string, TopicOffset>();
@@ -185,6 +200,7 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
         moved.set(place, await this.#startOf(position));
         continue;
       }
+      if (part.error === 0) this.#streaks.delete(place);
       let { offset } = position;
       try {
         const { records, nextOffset } = decodeFetched(position, part);
@@ -195,7 +211,8 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
         }
         offset = nextOffset;
       } catch (error) {
-        this.#failure = error;
+        if (part.error !== 0 && await this.#mayPass(place, error)) this.#isRecovering = true;
+        else this.#failure = error;
       }
       if (offset > position.offset) moved.set(place, { ...position, offset });
     }
@@ -226,7 +243,8 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
         this.#failure = undefined;
         const isMoving = isTransient(failure) || hasCode(failure, "unknown_topic_or_partition");
         if (failure !== undefined && !isMoving) throw failure;
-        const isHealthy = !isMoving && await this.#fetch(positions);
+        const isHealthy = !isMoving && !this.#isRecovering && await this.#fetch(positions);
+        this.#isRecovering = false;
         if (!isHealthy) this.#cluster.forget();
         const leftMs = until - systemClock.monotonic();
         if (leftMs <= 0) break;

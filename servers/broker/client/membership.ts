@@ -46,7 +46,7 @@ export class Membership {
     try {
       return (await this.#cluster.leaders(topic, true)).length;
     } catch (error) {
-      if (hasCode(error, "unknown_topic_or_partition")) return 0;
+      if (hasCode(error, "unknown_topic_or_partition", "unknown_topic_id")) return 0;
       throw error;
     }
   }

@@ -30,4 +30,4 @@ export type {
 } from "./records.ts";
 
 // Types that the signatures above name.
-export type { Codec } from "../../../kv/mod.ts";
+export type { Codec } from "../../../kv/codec.ts";

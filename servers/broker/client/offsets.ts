@@ -2,7 +2,7 @@
 import { READ_COMMITTED, type Response } from "../kafka/protocol/apis.ts";
 import { check, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
 import { batchesOf } from "../log/record_batch.ts";
-import { byTopic, checkPartitions, type Cluster } from "./cluster.ts";
+import { byTopic, checkPartition, checkPartitions, type Cluster } from "./cluster.ts";
 import type { KafkaRecord, TopicOffset, TopicPartition } from "./records.ts";
 
 export type FetchedPartition = Response<"Fetch">["topics"][number]["partitions"][number];
@@ -46,7 +46,7 @@ export function decodeFetched(
   { topic, partition, offset: from }: TopicOffset,
   part: FetchedPartition,
 ): { records: KafkaRecord[]; nextOffset: number } {
-  check(`fetch from ${topic}`, part);
+  checkPartition("fetch from", topic, part);
   const upcoming = (part.aborted ?? []).toSorted((a, b) => b.firstOffset - a.firstOffset);
   const aborted = new Set<number>();
   const records: KafkaRecord[] = [];

@@ -1,4 +1,4 @@
-import type { Codec } from "../../../kv/mod.ts";
+import type { Codec } from "../../../kv/codec.ts";
 
 /** A partition of a topic. */
 export interface TopicPartition {

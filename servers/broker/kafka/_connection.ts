@@ -5,7 +5,8 @@ import { type Clock, systemClock, type Timer } from "../../../_internal/time.ts"
 import { int32At } from "../log/record_batch.ts";
 import { attempt, type Call } from "./_handlers.ts";
 import { PROXY_BINARY, PROXY_TEXT, readProxyHeader } from "./_proxy_header.ts";
-import type { BrokerAddress, KafkaLimits, KafkaListener } from "./options.ts";
+import type { BrokerAddress } from "./address.ts";
+import type { KafkaLimits, KafkaListener } from "./options.ts";
 import type { NewResponse, Request } from "./protocol/apis.ts";
 import { decodeRequest, encodeResponse, frame, PieceReader } from "./protocol/frames.ts";
 import { check, ERRORS, KafkaError, refusal } from "./protocol/kafka_error.ts";

@@ -1,7 +1,7 @@
 /** The shape of the functions that answer requests, and how their failures become error codes. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { BrokerLogError, type BrokerLogErrorCode } from "../log/log_error.ts";
-import type { BrokerAddress } from "./options.ts";
+import type { BrokerAddress } from "./address.ts";
 import type { ApiName, NewResponse, Request } from "./protocol/apis.ts";
 import type { Header } from "./protocol/frames.ts";
 import { type ErrorName, ERRORS, KafkaError } from "./protocol/kafka_error.ts";

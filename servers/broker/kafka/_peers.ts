@@ -1,7 +1,7 @@
 import { deadline, systemClock, type Timer } from "../../../_internal/time.ts";
 import type { Replication } from "../log/replication.ts";
 import { failureOf } from "./_handlers.ts";
-import type { BrokerAddress } from "./options.ts";
+import type { BrokerAddress } from "./address.ts";
 import { check, type ErrorName, KafkaError, refusal } from "./protocol/kafka_error.ts";
 
 /** Runs a procedure on the leader of a log. `unavailable` is the error if that cannot be reached. */

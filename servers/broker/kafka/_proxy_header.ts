@@ -1,6 +1,6 @@
 /** The PROXY protocol of HAProxy, by which a load balancer tells the address that a client dialled. */
 import { isIP } from "node:net";
-import type { BrokerAddress } from "./options.ts";
+import type { BrokerAddress } from "./address.ts";
 import type { PieceReader } from "./protocol/frames.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 

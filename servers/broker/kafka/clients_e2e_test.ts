@@ -54,12 +54,16 @@ testWith(
       "sasl.username=ada",
       "sasl.password=secret",
       "fetch.wait.max.ms=10",
+      "api.version.request.timeout.ms=120000",
+      "socket.connection.setup.timeout.ms=120000",
+      // A batch of one record would not be compressed.
+      "linger.ms=500",
     ];
     const address = `127.0.0.1:${await broker.listen({ passwordOf })}`;
     const kcat = (args: string[], input?: string) =>
       run(
         "kcat",
-        ["-b", address, ...settings.flatMap((setting) => ["-X", setting]), ...args],
+        ["-b", address, "-m", "120", ...settings.flatMap((setting) => ["-X", setting]), ...args],
         input,
       );
     const lines = Array.from({ length: 3000 }, (_, i) => `${i} ${"ab".repeat(i % 50)}`);

@@ -23,12 +23,8 @@ import { topicApis } from "./topic_apis.ts";
 import { PROTOCOLS_CONFIG, REAUTH_CONFIG } from "./topic_config.ts";
 import { logNameOf, Topics } from "./topics.ts";
 import type { Enlistment } from "./_transactions.ts";
-import {
-  type BrokerAddress,
-  DEFAULT_KAFKA_LIMITS,
-  type KafkaListener,
-  type KafkaServiceOptions,
-} from "./options.ts";
+import type { BrokerAddress } from "./address.ts";
+import { DEFAULT_KAFKA_LIMITS, type KafkaListener, type KafkaServiceOptions } from "./options.ts";
 import { type ApiName, APIS, LATER_VERSIONS } from "./protocol/apis.ts";
 import { decodeRequest, encodeResponse } from "./protocol/frames.ts";
 import { ERRORS, refusal } from "./protocol/kafka_error.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 export { KafkaService, type KafkaStats } from "./kafka_service.ts";
+export type { BrokerAddress } from "./address.ts";
 export {
-  type BrokerAddress,
   DEFAULT_KAFKA_LIMITS,
   type KafkaLimits,
   type KafkaListener,

@@ -2,6 +2,7 @@ import type { Log } from "../../../_internal/log.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import type { Replication } from "../log/replication.ts";
 import type { SaslMechanism } from "./protocol/sasl.ts";
+import type { BrokerAddress } from "./address.ts";
 
 /** Bounds on what Kafka's clients may ask of a broker. */
 export interface KafkaLimits {
@@ -54,14 +55,6 @@ export const DEFAULT_KAFKA_LIMITS: Readonly<KafkaLimits> = Object.freeze({
   maxTransactionTimeoutMs: 900_000,
   groupRetentionMs: 604_800_000,
 });
-
-/** Where clients reach a broker. */
-export interface BrokerAddress {
-  /** A name or an IP address. */
-  hostname: string;
-  /** The port. */
-  port: number;
-}
 
 /** Options of `KafkaService`, which the broker has checked. */
 export interface KafkaServiceOptions {

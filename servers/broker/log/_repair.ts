@@ -22,9 +22,12 @@ export function repairLogFolder(
   }
   const changes = meta ? [] : [`${folder}/meta is lost`];
   const segments: number[] = [];
-  for (const file of isItsName(name) ? names.filter((name) => name.endsWith(".log")) : []) {
+  const logs = isItsName(name) ? names.filter((name) => name.endsWith(".log")) : [];
+  for (const file of logs) {
     const segment = new Segment(files, folder, parseInt(file));
-    const cutBytes = segment.salvage(dirname(folder));
+    // Once a later segment exists, compaction may have left gaps.
+    const isGapless = file === logs.at(-1) && segment.baseOffset === meta?.gapless;
+    const cutBytes = segment.salvage(dirname(folder), isGapless);
     if (cutBytes > 0) changes.push(`${cutBytes} bytes of ${segment.path} were cut off`);
     if (segment.isEmpty) segment.remove();
     else segments.push(segment.baseOffset);

@@ -108,7 +108,7 @@ export class Segment {
   }
 
   /** Reads the whole file, and returns its size, which is more than `sizeBytes` after a bad batch. */
-  #scan(): number {
+  #scan(isGapless = false): number {
     const fileBytes = this.#reader().size();
     if (this.#read(0, SEGMENT_HEADER.length).some((byte, i) => byte !== SEGMENT_HEADER[i])) {
       const message = `Cannot read ${this.path}: it is damaged, or from a newer version`;
@@ -138,6 +138,8 @@ export class Segment {
         this.sizeBytes = gapAt;
         throw this.damage(gapAt);
       }
+      // No batch follows the last, so only this shows that its offset was raised.
+      if (isGapless && batch.baseOffset > this.endOffset) throw this.damage(this.sizeBytes);
       gapAt = batch.baseOffset > this.endOffset ? this.sizeBytes : undefined;
       this.#note(batch.bytes);
       chunk = chunk.subarray(batch.bytes.length);
@@ -146,8 +148,8 @@ export class Segment {
   }
 
   /** Opens the last segment, and returns the size of the torn tail that it cut. An acknowledged one is damage. */
-  recover(isAcknowledged: (position: number) => boolean = () => false): number {
-    const tornBytes = this.#scan() - this.sizeBytes;
+  recover(isAcknowledged: (position: number) => boolean = () => false, isGapless = false): number {
+    const tornBytes = this.#scan(isGapless) - this.sizeBytes;
     if (tornBytes > 0) {
       if (isAcknowledged(this.sizeBytes)) throw this.damage(this.sizeBytes);
       const tail = this.#read(this.sizeBytes, tornBytes);
@@ -175,10 +177,10 @@ export class Segment {
   }
 
   /** Cuts the file at its first damage, after copying it to the folder `lost` in `root`. Returns the bytes cut. */
-  salvage(root: string): number {
+  salvage(root: string, isGapless = false): number {
     const fileBytes = this.#reader().size();
     try {
-      this.#scan();
+      this.#scan(isGapless);
     } catch (error) {
       if (!(error instanceof BrokerLogError)) throw error;
     }

@@ -1,5 +1,7 @@
 import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { systemClock } from "../../../_internal/time.ts";
@@ -369,4 +371,31 @@ Deno.test("no power cut loses an acknowledged record, or brings back what was dr
     }
   }
   if (IS_SHORT_FORM) assertGreater(compactedCuts, 0);
+});
+
+Deno.test("a raised offset in the last batch is damage, and a replica's gap is not", async () => {
+  for (const hasGap of [false, true]) {
+    const options = { fileSystem: new MemoryFileSystem() };
+    const disk = options.fileSystem;
+    let lastAt;
+    {
+      await using store = LogStore.open("data", options);
+      const log = store.log("a");
+      log.append([record("a", "1")]);
+      lastAt = log.sizeBytes;
+      log.appendBatch(encodeBatch([record("b", "2")], { now: 0 }), hasGap ? 7 : 1);
+    }
+    if (hasGap) {
+      await using store = LogStore.open("data", options);
+      assertEquals(contents(store.log("a")), ["0 a=1", "7 b=2"]);
+      continue;
+    }
+
+    const path = fileOf(disk, ".log");
+    const stored = readContents(disk, path);
+    stored[lastAt + 5]! ^= 1;
+    replaceContents(path, stored, disk);
+    await using store = LogStore.open("data", options);
+    assertThrows(() => store.log("a"), BrokerLogError, `damaged at byte ${lastAt}`);
+  }
 });

@@ -2,7 +2,7 @@
  * A log is a folder, which is made at its first append.
  *
  * ```text
- * meta:        a small file (_files.ts) of JSON: { name, startOffset, segments? }
+ * meta:        a small file (_files.ts) of JSON: { name, startOffset, segments?, gapless? }
  * checkpoint:  a small file of JSON that belongs to the log's user
  * cleanings:   the times of compactions (cleanings.ts)
  * OFFSET.log, OFFSET.index: the segments (_segment.ts)
@@ -14,6 +14,9 @@
  *
  * Compaction leaves gaps between segments, so a lost one shows only in `segments`: the first offsets of
  * files that must exist. A file is listed after it is made, and removed after it is no longer listed.
+ *
+ * A batch's checksum leaves out its offset. `gapless` names the last segment while no offset is left out
+ * in it, as a replica's may be, so that recovery notices an offset that damage has raised.
  *
  * A merge first replaces the oldest of its segments. After a crash the others may still be there,
  * and are recognized by the batches that they share with it.
@@ -59,6 +62,7 @@ export interface LogMeta {
   readonly name: string;
   readonly startOffset: number;
   readonly segments?: readonly number[];
+  readonly gapless?: number | undefined;
 }
 
 /** Returns a batch's own bytes, those of a smaller one, or nothing. */
@@ -134,6 +138,8 @@ export class SegmentLog implements WritableLog {
   #running: Promise<void> | undefined;
   #timer: Timer | undefined;
   #hasWarned = false;
+  /** The first offset of the last segment, while that is known to have no gaps. */
+  #gapless: number | undefined;
 
   /** Recovers the log if its `meta` file is given. */
   constructor(context: LogContext, name: string, folder: string, meta?: LogMeta) {
@@ -151,8 +157,10 @@ export class SegmentLog implements WritableLog {
       }
       for (const segment of this.#segments.slice(0, -1)) segment.load();
       const last = this.#segments.at(-1);
-      const sizeBytes = last?.recover((position) =>
-        context.inventory?.hasAcknowledged(this.#nameOf(last), position) ?? false
+      this.#gapless = meta.gapless;
+      const sizeBytes = last?.recover(
+        (position) => context.inventory?.hasAcknowledged(this.#nameOf(last), position) ?? false,
+        last.baseOffset === meta.gapless,
       ) ?? 0;
       if (sizeBytes > 0) {
         context.warn("cut the torn tail of a log", { name, file: last!.path, sizeBytes });
@@ -234,6 +242,7 @@ export class SegmentLog implements WritableLog {
       this.roll();
       segment = this.#segments.at(-1)!;
     }
+    if (offset > segment.endOffset && segment.baseOffset === this.#gapless) this.#allowGaps();
     setInt64(batch, 0, offset);
     try {
       segment.append(batch);
@@ -248,6 +257,22 @@ export class SegmentLog implements WritableLog {
       if (this.#running === undefined) immediate(() => this.#commit());
     }
     return offset;
+  }
+
+  /** No client sees a queue's offsets, so a raised one does less harm than a repair that cuts it off. */
+  #forbidGaps({ baseOffset }: Segment): void {
+    if (!this.name.startsWith("amqp:queue:")) this.#gapless = baseOffset;
+  }
+
+  #allowGaps(): void {
+    const gapless = this.#gapless;
+    this.#gapless = undefined;
+    try {
+      this.#writeMeta(this.startOffset);
+    } catch (error) {
+      this.#gapless = gapless;
+      throw diskError(`append to ${this.name}`, error);
+    }
   }
 
   /** Runs a step after whose failure nobody knows what the file holds. */
@@ -346,7 +371,7 @@ export class SegmentLog implements WritableLog {
     const segments = this.#segments
       .filter((segment) => segment !== without && segment.endOffset > startOffset)
       .map(({ baseOffset }) => baseOffset);
-    const meta: LogMeta = { name: this.name, startOffset, segments };
+    const meta: LogMeta = { name: this.name, startOffset, segments, gapless: this.#gapless };
     files.writeSmall(`${this.#folder}/meta`, encodeJson(meta));
     files.disk.syncDirectory(this.#folder);
     if (!isNew) return;
@@ -363,7 +388,10 @@ export class SegmentLog implements WritableLog {
     const segment = new Segment(files, this.#folder, this.endOffset);
     this.#syncNow();
     try {
-      if (last === undefined) this.#writeMeta(this.startOffset);
+      if (last === undefined) {
+        this.#forbidGaps(segment);
+        this.#writeMeta(this.startOffset);
+      }
       segment.create();
     } catch (error) {
       throw diskError(`append to ${this.name}`, error);
@@ -371,6 +399,7 @@ export class SegmentLog implements WritableLog {
     this.#orFail(() => files.disk.syncDirectory(this.#folder));
     last?.seal();
     this.#segments.push(segment);
+    this.#forbidGaps(segment);
     try {
       if (last !== undefined) this.#writeMeta(this.startOffset);
     } catch {

@@ -11,7 +11,7 @@
  * The changelog is a compacted topic of the same KEYs and values, and is what counts after a crash.
  */
 import { systemClock } from "../../../_internal/time.ts";
-import type { Transaction } from "../../../kv/mod.ts";
+import type { Transaction } from "../../../kv/transaction.ts";
 import type { KafkaMessage, KafkaRecord } from "../client/records.ts";
 import { fromJson, toExactJson, toJson } from "./_json.ts";
 

@@ -16,28 +16,32 @@ export {
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../../../_internal/coded_error.ts";
+export type { Batch } from "../../../kv/batch.ts";
+export type { ChangesOptions, WatchEvent, WatchOptions } from "../../../kv/changes.ts";
+export type { Codec, CodecTypes, Tuple, TupleElement } from "../../../kv/codec.ts";
 export type {
-  Batch,
-  ChangesOptions,
-  Codec,
-  CodecTypes,
   CommittedBatch,
   CommittedOperation,
-  CorruptionError,
-  CutLog,
-  Database,
-  DatabaseIterator,
-  DatabaseStats,
   DeleteOperation,
   DeleteRangeOperation,
-  Encoded,
-  Encoding,
+  Operation,
+  PutOperation,
+  PutOptions,
+  WriteOptions,
+} from "../../../kv/operation.ts";
+export type { CorruptionError, KvError, KvErrorCode } from "../../../kv/errors.ts";
+export type { CutLog } from "../../../kv/engine/engine.ts";
+export type { Database, LongOptions } from "../../../kv/database.ts";
+export type {
+  DatabaseIterator,
   IteratorOptions,
   KeyRange,
-  KvError,
-  KvErrorCode,
-  LevelStats,
-  LongOptions,
+  ReadOptions,
+} from "../../../kv/iterator.ts";
+export type { DatabaseStats, LevelStats, VerifyReport } from "../../../kv/engine/maintenance.ts";
+export type {
+  Encoded,
+  Encoding,
   Namespace,
   NamespaceEvent,
   NamespaceIteratorOptions,
@@ -45,19 +49,11 @@ export type {
   NamespacePutOptions,
   NamespaceRange,
   NamespaceTarget,
-  Operation,
-  PutOperation,
-  PutOptions,
-  ReadOptions,
-  Snapshot,
-  SortedRun,
+} from "../../../kv/namespace.ts";
+export type { Snapshot } from "../../../kv/snapshot.ts";
+export type { SortedRun } from "../../../kv/engine/ingest.ts";
+export type {
   Transaction,
   TransactionIsolation,
   TransactionOptions,
-  Tuple,
-  TupleElement,
-  VerifyReport,
-  WatchEvent,
-  WatchOptions,
-  WriteOptions,
-} from "../../../kv/mod.ts";
+} from "../../../kv/transaction.ts";

@@ -1,6 +1,6 @@
 import { checkOptions, integer } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
-import type { Database } from "../../../kv/mod.ts";
+import type { Database } from "../../../kv/database.ts";
 import { isTransient } from "../client/cluster.ts";
 import { isRebalance } from "../client/membership.ts";
 import { recordError } from "../client/offsets.ts";

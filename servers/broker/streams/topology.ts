@@ -1,5 +1,5 @@
 import { checkOptions, checkValue, integer } from "../../../_internal/options.ts";
-import type { Codec } from "../../../kv/mod.ts";
+import type { Codec } from "../../../kv/codec.ts";
 import type { KafkaRecord } from "../client/records.ts";
 import {
   aggregate,

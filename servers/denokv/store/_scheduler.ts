@@ -32,7 +32,7 @@ import {
 import { keyBytes } from "./_span_map.ts";
 import type { ClusterStatus, RegionStatus, StoreStatus } from "./contract.ts";
 import type { StoreSettings } from "./settings.ts";
-import { mayHold, mayLead, shortageOf } from "./violations.ts";
+import { shortageOf } from "./violations.ts";
 
 /** Stores send a heartbeat, and the scheduler looks around, once in so many ticks. */
 export const HEARTBEAT_TICKS = 10;
@@ -413,16 +413,9 @@ export class Scheduler {
     if (leaderZone !== undefined && !places.some(({ zone }) => zone === leaderZone)) {
       throw invalid(`Cannot set the rule: no store is in the zone "${leaderZone}"`);
     }
-    if (!places.some((place) => mayHold(place, rule) && mayLead(place, rule))) {
-      throw invalid("Cannot set the rule: no store that may hold its keys may also lead them");
-    }
 
     const shortage = shortageOf(rule, places);
     if (shortage === undefined) return;
-    // A replica leaves a forbidden store only when another store takes it.
-    if (places.some((place) => !mayHold(place, rule))) {
-      throw invalid(`Cannot set the rule: ${shortage}. Add stores, or ask for fewer replicas`);
-    }
     const details = { prefix: rule.prefix };
     this.#options.log?.(logEntry("warn", `A rule waits for more stores: ${shortage}`, details));
   }

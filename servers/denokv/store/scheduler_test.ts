@@ -4,6 +4,7 @@ import { statusText } from "../_status_text.ts";
 import { bytes, read, write } from "./_test_lists.ts";
 import { inWorld, placeOn, until, valuesOn } from "./_test_world.ts";
 import { ShardedError } from "./sharded_error.ts";
+import { shortageOf } from "./violations.ts";
 import type { World } from "./simulation/world.ts";
 
 const keyOf = (i: number) => `k${String(i).padStart(3, "0")}`;
@@ -259,28 +260,39 @@ Deno.test("a hold keeps the safe point back until it expires", () =>
     assertEquals(await admin.holdSafePoint("backup", held, 5_000), false);
   }));
 
-Deno.test("a rule that cannot be met is refused, or else marked in the status", () =>
+Deno.test("a rule that cannot be met is marked in the status", () =>
   inWorld([["eu-west", "a"], ["eu-north", "b"], ["us-east", "c"]], {}, async (world) => {
     const regions = ["eu-west", "eu-north"];
     const set = (rule) => world.admin.setRule({ prefix: bytes("eu/"), ...rule });
     const marks = async () =>
       (await world.admin.status()).regions.flatMap(({ violations = [] }) => violations);
 
-    const shortage = "3 replicas need 3 stores in eu-west or eu-north, and the cluster has 2";
-    await assertRejects(() => set({ replicas: 3, regions }), ShardedError, shortage);
-    for (const rule of [{ regions }, { leaderRegion: "eu-west" }]) {
-      const homeless = () => set({ replicas: 2, leaderZone: "c", ...rule });
-      await assertRejects(homeless, ShardedError, "may also lead");
-    }
-    assertEquals(await marks(), []);
-
+    await world.sleep(10_000);
     await set({ replicas: 2, regions });
     assertEquals(await marks(), ["store 3 may not hold it", "3 of 2 replicas"]);
     await world.sleep(10_000);
     assertEquals(await marks(), []);
+
+    await set({ replicas: 3, regions });
+    await world.sleep(10_000);
+    assertEquals(await marks(), ["2 of 3 replicas"]);
 
     await set({ replicas: 5 });
     await world.sleep(10_000);
     assertEquals(await marks(), ["3 of 5 replicas"]);
     assertMatch(statusText(await world.admin.status()), /BREAKS ITS RULE[^]*"eu\/".*3 of 5/);
   }));
+
+Deno.test("`shortageOf()` says what a rule waits for", () => {
+  const stores = [{ region: "eu", zone: "a" }, { region: "us", zone: "b" }];
+
+  assertEquals(shortageOf({ replicas: 1, regions: ["eu"] }, stores), undefined);
+  assertEquals(
+    shortageOf({ replicas: 2, regions: ["eu"] }, stores),
+    "2 replicas need 2 stores in eu, and the cluster has 1. Until then, its keys can stay on other stores",
+  );
+  assertEquals(
+    shortageOf({ replicas: 1, regions: ["eu"], leaderZone: "b" }, stores),
+    "no store that may hold its keys may also lead them",
+  );
+});

@@ -14,14 +14,21 @@ export function mayLead({ region, zone }: Place, { leaderRegion, leaderZone }: D
   return (leaderRegion ?? region) === region && (leaderZone ?? zone) === zone;
 }
 
-/** Returns why these stores are too few for a rule, if they are. */
+/** Returns why these stores cannot meet a rule, if they cannot. */
 export function shortageOf(rule: Demands, stores: readonly Place[]): string | undefined {
   const { replicas, regions } = rule;
-  const count = stores.filter((store) => mayHold(store, rule)).length;
-  if (count >= replicas) return undefined;
+  const holders = stores.filter((store) => mayHold(store, rule));
+  if (holders.length >= replicas) {
+    const hasLeader = holders.some((store) => mayLead(store, rule));
+    return hasLeader ? undefined : "no store that may hold its keys may also lead them";
+  }
 
   const where = regions === undefined ? "" : ` in ${regions.join(" or ")}`;
-  return `${replicas} replicas need ${replicas} stores${where}, and the cluster has ${count}`;
+  const shortage =
+    `${replicas} replicas need ${replicas} stores${where}, and the cluster has ${holders.length}`;
+  // A replica leaves a forbidden store only when another store takes it.
+  const hasForbidden = holders.length < stores.length;
+  return hasForbidden ? `${shortage}. Until then, its keys can stay on other stores` : shortage;
 }
 
 /** A region has several rules until it has been split at their prefixes. */

@@ -3,6 +3,7 @@ import { SearchError } from "../errors.ts";
 import type { Chain } from "./_chain.ts";
 import { Library } from "./_library.ts";
 import { Parameters } from "./parameters.ts";
+import type { AnalysisDefinition, AnalysisSettings } from "./settings.ts";
 
 /**
  * The receiver of tokens. Offsets are UTF-16 indexes into the original text. Positions count from 0
@@ -29,23 +30,6 @@ export interface Analyzer {
    * queries. A normalizer has no other steps.
    */
   normalize(text: string): string;
-}
-
-/** The definition of an analyzer or of one of its parts: a `type`, and that type's parameters. */
-export type AnalysisDefinition = Readonly<Record<string, unknown>>;
-
-/** An index's own analyzers and their parts by name, with Elasticsearch's types and parameters. */
-export interface AnalysisSettings {
-  /** Analyzers. `default` replaces `standard`, and `default_search` does so for queries. */
-  analyzer?: Readonly<Record<string, AnalysisDefinition>>;
-  /** Normalizers, for keyword fields. */
-  normalizer?: Readonly<Record<string, AnalysisDefinition>>;
-  /** Tokenizers. */
-  tokenizer?: Readonly<Record<string, AnalysisDefinition>>;
-  /** Token filters. */
-  filter?: Readonly<Record<string, AnalysisDefinition>>;
-  /** Character filters. */
-  char_filter?: Readonly<Record<string, AnalysisDefinition>>;
 }
 
 /** An analyzer or normalizer by name, or a chain of parts. An empty object stands for the default analyzer. */

@@ -2,7 +2,8 @@ import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { SearchError } from "../errors.ts";
-import { type AnalysisChain, type AnalysisSettings, loadAnalysis } from "./analyzer.ts";
+import { type AnalysisChain, loadAnalysis } from "./analyzer.ts";
+import type { AnalysisSettings } from "./settings.ts";
 
 const analysis = await loadAnalysis();
 

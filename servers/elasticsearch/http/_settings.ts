@@ -1,5 +1,5 @@
 /** The settings of an index, kept flat and without `index.` in front. */
-import type { AnalysisSettings } from "../analysis/analyzer.ts";
+import type { AnalysisSettings } from "../analysis/settings.ts";
 import type { SearchLimits } from "../options.ts";
 import { classOf } from "./_classes.ts";
 import { illegal } from "./_failure.ts";

@@ -147,8 +147,12 @@ async function openStore(dataDir: string, log: Log) {
     throw new SearchError("corrupt", error.reason);
   }
   if (error !== undefined) await client.send("PUT", "/notes", { mappings: { dynamic: false } });
+  let lastSequence = -1;
   return {
-    put: (key: string, value: string) => client.send("PUT", `/notes/_doc/${key}`, { value }),
+    async put(key: string, value: string) {
+      lastSequence = (await client.send("PUT", `/notes/_doc/${key}`, { value }))._seq_no;
+    },
+    position: () => lastSequence + 1,
     get: client.get,
     isHealthy: async () => (await client.send("GET", "/_cluster/health")).status === "green",
     readEverything: () => readEverything(server.url),

@@ -18,7 +18,7 @@ export type { FileSystem, StorageFile } from "../../../_internal/disk/file_syste
 export type { StorageLock } from "../../../_internal/disk/lock_file.ts";
 export type { Log, LogEntry } from "../../../_internal/log.ts";
 export type { Clock, Timer } from "../../../_internal/time.ts";
-export type { AnalysisDefinition, AnalysisSettings } from "../analysis/analyzer.ts";
+export type { AnalysisDefinition, AnalysisSettings } from "../analysis/settings.ts";
 export type { SearchError, SearchErrorCode } from "../errors.ts";
 export type {
   Bucket,

@@ -14,6 +14,7 @@ import {
 import { aliasesOf, type Options, optionsOf } from "../../../_internal/cli/commands.ts";
 import { readSecretFile, serverFlags } from "../../../_internal/cli/server_options.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
+import { optionalVariable } from "../../../_internal/permissions.ts";
 import { decodeText } from "../../../_internal/text_file.ts";
 import type { JwtAlgorithm } from "../../../web/middleware/mod.ts";
 import { parseConfigFile } from "./_config_file.ts";
@@ -104,12 +105,6 @@ export const ETCD_OPTIONS: Options = {
 /** The options of every server that are one of etcd's under another name. */
 const RENAMED = { "data": "data-dir", "tls-cert": "cert-file", "tls-key": "key-file" };
 
-/** The value of a variable; undefined where it is not set, or may not be read. */
-export function readVariable(variable: string): string | undefined {
-  const isAllowed = Deno.permissions.querySync({ name: "env", variable }).state === "granted";
-  return isAllowed ? Deno.env.get(variable) : undefined;
-}
-
 /** Reads a file that a person wrote, with or without a byte order mark. */
 export function readText(path: string): string {
   return decodeText(Deno.readFileSync(path), path).text;
@@ -141,7 +136,8 @@ export class Flags {
     const { text } = parsed;
     const names = optionsOf({ options: ETCD_FLAGS }).map(({ name }) => name);
     const valueOf = (name: string) =>
-      text[name] ?? (readVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
+      text[name] ??
+        (optionalVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
     const path = valueOf("config-file");
     const values: Record<string, string | undefined> = path
       ? { ...parseConfigFile(readText(path), path, names), "config-file": path }
@@ -352,7 +348,7 @@ export async function serverOptionsOf(flags: Flags): Promise<EtcdServerOptions> 
   const shared = {
     name,
     dataDir: flags.text("data-dir") ?? `${name}.etcd`,
-    ...defined({ peerTls: peerTlsOf(flags), peerSecret: readVariable("RAFT_PEER_SECRET") }),
+    ...defined({ peerTls: peerTlsOf(flags), peerSecret: optionalVariable("RAFT_PEER_SECRET") }),
   };
   return {
     ...shared,

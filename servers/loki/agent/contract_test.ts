@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { storeContract } from "../../../_internal/testing/store_contract.ts";
 import { setUp } from "./_test_rig.ts";
@@ -17,23 +18,40 @@ async function open(folder: string, options: LogAgentOptions) {
     state_dir: folder,
     sources: [{ stdin: "lines" }, rig.path("none.log")],
     aggregators: [{ url: rig.url, id: "main" }],
-    limits: { poll_interval: "2ms", max_backoff: "5ms" },
+    limits: { poll_interval: "2ms", max_backoff: "5ms", max_spool_size: "1GB" },
   };
   const agent = resources.use(await LogAgent.start({ config, stdin, ...options }));
   agent.finished.catch(() => isHealthy = false);
   let flushed: Promise<void> | undefined;
   const kept = resources.move();
+  /** The values that have arrived, outside the heap. */
+  const received = new Map<string, Buffer>();
+  const receive = (entries: { line: string }[]) => {
+    for (const { line } of entries) {
+      const bytes = Buffer.from(line), spaceAt = bytes.indexOf(" ");
+      const key = bytes.toString("utf8", 0, spaceAt);
+      if (!received.has(key)) received.set(key, bytes.subarray(spaceAt + 1));
+    }
+    return new Response(null, { status: 204 });
+  };
+  // The agent reads on once the lines are in the spool.
+  let reading: PromiseWithResolvers<void> | undefined;
+  onRead = () => {
+    reading?.resolve();
+    reading = undefined;
+  };
+  agent.finished.then(() => onRead(), (error) => reading?.reject(error));
   return {
     async put(key: string, value: string) {
+      if (!isHealthy) await agent.finished;
       input.enqueue(new TextEncoder().encode(`${key} ${value}\n`));
-      // The agent reads on once the line is in the spool.
-      await Promise.race([new Promise<void>((resolve) => onRead = resolve), agent.finished]);
+      await (reading ??= Promise.withResolvers()).promise;
     },
     async get(key: string) {
-      rig.before = undefined;
+      rig.before = receive;
       if (flushed === undefined) input.close();
       await (flushed ??= agent.flush());
-      return rig.lines().find((line) => line.startsWith(`${key} `))?.slice(key.length + 1);
+      return received.get(key)?.toString();
     },
     isHealthy: () => isHealthy,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
@@ -57,6 +75,8 @@ storeContract({
   },
   notApplicable: {
     "refused write": "its inputs have no acknowledgement, and drops are logged",
+    "full disk": "its inputs have no acknowledgement, and drops are logged",
+    "one large value": "it takes no line of more than max_line_size",
     "bounded reads": "it answers no queries, and holds one batch",
   },
 });

@@ -127,6 +127,7 @@ storeContract({
     };
   },
   smallHeapMib: 192,
+  smallValueLength: 30_000,
   advice: /loki serve --repair/,
   bookkeeping: /^FORMAT$/,
   failsReads: /are missing: .*\.seg is damaged/,

@@ -1,6 +1,7 @@
 // Extensions in SQL that are read from their own files (PostgreSQL 15, section 38.17).
 import { readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { throwIfDenial } from "../../../_internal/permissions.ts";
 import type { Extension } from "../catalog/extensions.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
 import type { ExternalContext } from "../external/context.ts";
@@ -23,7 +24,8 @@ type UpdatePath = [source: string, target: string, path: string | null];
 function listFolder(folder: string): string[] {
   try {
     return readdirSync(folder);
-  } catch {
+  } catch (error) {
+    throwIfDenial(error);
     return [];
   }
 }

@@ -13,18 +13,7 @@ import { ValueWriter } from "../storage/value_codec.ts";
 import { heapOf, treeOf } from "../storage/versions.ts";
 import type { Value } from "../types/mod.ts";
 import type { Cluster } from "./cluster.ts";
-
-/** How one table differs. */
-export interface TableChange {
-  readonly database: string;
-  readonly schema: string;
-  readonly table: string;
-  /** What has become of its definition: its columns, and the names of its indexes, constraints and triggers. */
-  readonly definition: "created" | "dropped" | "altered" | "same";
-  readonly inserted: number;
-  readonly updated: number;
-  readonly deleted: number;
-}
+import type { TableChange } from "../table_change.ts";
 
 interface TableState extends Pick<TableChange, "database" | "schema" | "table"> {
   readonly outline: string;

@@ -127,7 +127,7 @@ storeContract({
       },
       async get(key) {
         const parts = await db.series(`stored{key="${key}"}`);
-        return parts.map(({ text }) => text).join("") || undefined;
+        return parts.sort((a, b) => a.part - b.part).map(({ text }) => text).join("") || undefined;
       },
       isHealthy: async () => await statusOf("/-/healthy") === 200,
       async settle() {

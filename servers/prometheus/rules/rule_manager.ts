@@ -173,7 +173,10 @@ export class RuleManager {
         if (rule instanceof AlertingRule) alerting.push([rule, definition]);
         else if (catchUpMs > 0) {
           const lastMs = await lastRecordedMs(store, rule.definition, nowMs);
-          if (lastMs !== undefined) this.#behind.set(rule, lastMs + definition.queryOffsetMs);
+          if (lastMs === undefined) continue;
+          // A result that was deleted was not missed.
+          const evaluatedMs = Math.max(lastMs, store.deletedEnds.of(rule.definition.name));
+          this.#behind.set(rule, evaluatedMs + definition.queryOffsetMs);
         }
       }
     }

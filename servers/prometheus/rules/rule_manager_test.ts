@@ -162,3 +162,32 @@ ifAllowed.test("A reload keeps the alerts of rules that stay, and resolves those
   await until(() => resolvedAt(hook).length > 0);
   assertEquals(resolvedAt(hook), ["Goes"]);
 });
+
+for (const place of ["the head", "a block"]) {
+  ifAllowed.test(`A recording rule makes up what it missed, but not what was deleted from ${place}`, async () => {
+    using folder = tempFolder();
+    const { path } = folder;
+    const config = configOf([{ record: "one", expr: "vector(1)" }]);
+    const timesOf = async ({ db }) => (await db.query("one[1d]")).result[0].timesMs;
+    let all;
+    {
+      await using it = await startMonitor({ config }, { path });
+      await it.step(7);
+      all = [...await timesOf(it)];
+      await it.monitor.close();
+      if (place === "a block") {
+        await it.clock.advance(6 * 3_600_000);
+        it.db.append({ __name__: "other" }, it.clock.now(), 1);
+        await it.db.compact();
+        assertEquals(it.db.stats().headSeries, 1);
+      }
+      await it.db.delete("one", { startMs: all[3] });
+    }
+
+    await using it = await startMonitor({ config }, { path, startMs: START_MS + 7 * 3_600_000 });
+    const firstMissedMs = all.at(-1) + 10_000;
+    await until("the missed results", async () => (await timesOf(it)).includes(firstMissedMs));
+    const times = [...await timesOf(it)];
+    assertEquals(times.slice(0, 4), [...all.slice(0, 3), firstMissedMs]);
+  });
+}

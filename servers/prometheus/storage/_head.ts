@@ -23,6 +23,8 @@ export class Head implements PostingsIndex {
   nextId = 1;
   /** The latest time that a tombstone in the log covers. */
   deletedMaxMs = -Infinity;
+  /** Is told of each series that `sweep()` forgets. */
+  onForget: ((series: HeadSeries) => void) | undefined;
   readonly series: Map<number, HeadSeries> = new Map();
   /** Series by a hash of their labels. A key of the labels themselves would double their memory. */
   readonly #byHash = new Map<number, HeadSeries[]>();
@@ -105,6 +107,7 @@ export class Head implements PostingsIndex {
       const hash = this.#hash(labels),
         others = this.#byHash.get(hash)!.filter((other) => other !== series);
       series.isRemoved = this.series.delete(id);
+      this.onForget?.(series);
       if (others.length > 0) this.#byHash.set(hash, others);
       else this.#byHash.delete(hash);
       for (let i = 0; i < labels.length; i += 2) {
@@ -152,7 +155,8 @@ export class Head implements PostingsIndex {
   }
 
   all(): number[] {
-    return [...this.series.keys()];
+    // A series that came back has its old number.
+    return [...this.series.keys()].sort((a, b) => a - b);
   }
 }
 

@@ -99,6 +99,28 @@ Deno.test("a full disk leaves nothing of a sender's samples or of a deletion", a
   await reopened.close();
 });
 
+for (const step of ["compact", "close"] as const) {
+  Deno.test(`a deletion needs no room for its times, which \`${step}()\` writes later`, async () => {
+    const files = new MemoryFileSystem();
+    const settings = toSettings(QUIET, true);
+    const store = await Store.open(files, "/db", settings);
+    const samples = new Samples();
+    samples.push(5, 1);
+    store.append({ labels: ["__name__", "up"] }, samples);
+    await store.sync();
+
+    files.fail = ({ name }) => name === "create" ? "ENOSPC" : undefined;
+    await store.delete([[new Matcher("__name__", "=", "up")]], [0, 9]);
+    assertEquals([store.stats().headSeries, store.deletedEnds.of("up")], [0, 5]);
+
+    files.fail = undefined;
+    await store[step]();
+    const reopened = await Store.open(files.crash(() => 0), "/db", settings);
+    assertEquals([reopened.stats().headSeries, reopened.deletedEnds.of("up")], [0, 5]);
+    await Promise.all([store.close(), reopened.close()]);
+  });
+}
+
 Deno.test("a failed fsync ends all writes, and the statistics say so", async () => {
   const files = new MemoryFileSystem();
   const store = await Store.open(files, "/db", toSettings(QUIET, true));

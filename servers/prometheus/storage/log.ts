@@ -12,6 +12,7 @@ import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type LabelList, Samples, TimeSeriesError } from "../../series/internal.ts";
 import { damage, FieldReader } from "./_binary.ts";
 import { removeFolder, sizeOf } from "./_files.ts";
+import { FormerIds } from "./_former_ids.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { frameRecord, readRecords } from "./_log_pages.ts";
 import { RecordBatch, type RecordHandler, replayRecord } from "./log_records.ts";
@@ -49,6 +50,7 @@ export class WriteAheadLog {
   checkpoint = -1;
   /** All numbers of the series that had several in the replayed segments. */
   readonly aliases: Map<number, LabelList> = new Map();
+  readonly formerIds: FormerIds = new FormerIds();
   #lastReplayed = -1;
   /** The places of those who read along. */
   readonly followers: Map<string, LogPlace> = new Map();
@@ -78,6 +80,11 @@ export class WriteAheadLog {
       (sum, number) => sum + sizeOf(this.files, this.pathOf(number)),
       0,
     );
+  }
+
+  /** Remembers the number of a series that has left the head. The batch may begin another segment. */
+  retire({ labels, id }: HeadSeries): void {
+    this.formerIds.add(labels, id, this.#number + (this.batch.sizeBytes > 0 ? 1 : 0));
   }
 
   pathOf(number: number): string {
@@ -315,6 +322,7 @@ export class WriteAheadLog {
     const later = [...this.#segments].filter(([number]) => number > last);
     this.#segments = new Map(hasSamples ? [[last, maxMs], ...later] : later);
     this.checkpoint = last;
+    this.formerIds.dropThrough(last);
   }
 
   /** Removes what the checkpoint has replaced. */

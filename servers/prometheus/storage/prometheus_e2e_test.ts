@@ -228,3 +228,30 @@ await testWith(
     }
   },
 );
+
+for (const between of ["nothing", "a restart", "a compaction"]) {
+  await testWith(
+    ["prometheus"],
+    `Prometheus shows no deleted sample of a series that came back after ${between}`,
+    async () => {
+      using folder = temporaryFolder();
+      const open = () => TimeSeries.open(`${folder.path}/db`);
+      let db = await open();
+      db.append({ __name__: "other" }, START, 0);
+      for (let round = 1; round <= 3; round++) {
+        for (const name of ["whole", "part"]) db.append({ __name__: name }, END + round, round);
+        if (round === 3) db.append({ __name__: "part" }, END + 4, 4);
+        await db.delete('{__name__=~"whole|part"}', { endMs: END + round });
+        if (between === "a compaction") await db.compact();
+        if (between !== "a restart") continue;
+        await db.close();
+        db = await open();
+      }
+      await db.close();
+
+      await using prometheus = await startPrometheus(folder.path);
+      assertEquals(await prometheus.query("sum_over_time(whole[1d])", END + MINUTE), []);
+      assertEquals(await prometheus.query("sum_over_time(part[1d])", END + MINUTE), [4]);
+    },
+  );
+}

@@ -24,6 +24,7 @@ import type { Cardinality, TimeSeriesStats } from "../stats.ts";
 import { overlaps } from "./_block.ts";
 import { cardinalityOf } from "./_cardinality.ts";
 import { copyDatabase } from "./_copy.ts";
+import { DeletedEnds } from "./_deleted_ends.ts";
 import { Folder, LATE_HINT } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import type { HeadSeries } from "./_head_series.ts";
@@ -92,6 +93,7 @@ export class Store implements SeriesSource, Host {
   #sender: Sender | undefined;
   #appendedSamples = 0;
   #refusedSamples = 0;
+  #deletedEnds: DeletedEnds | undefined;
 
   private constructor(
     readonly files: FileSystem,
@@ -100,6 +102,7 @@ export class Store implements SeriesSource, Host {
   ) {
     this.signal = this.#closing.signal;
     this.wal = folder && new WriteAheadLog(folder.files, `${folder.path}/wal`, folder);
+    this.head.onForget = (series) => this.wal?.retire(series);
     this.#maintenance = folder && new Maintenance(this, folder, this.wal!);
   }
 
@@ -182,7 +185,7 @@ export class Store implements SeriesSource, Host {
         continue;
       }
       if (!series) {
-        series = head.create(ref.labels);
+        series = head.restore(ref.labels, this.wal?.formerIds.take(ref.labels) ?? head.nextId);
         batch?.series(series.id, series.labels);
       }
       head.add(series, samples, i);
@@ -345,6 +348,7 @@ export class Store implements SeriesSource, Host {
 
   compact(): Promise<void> {
     return this.#inTurn(async () => {
+      this.#deletedEnds?.save();
       const run = () => this.#maintenance!.run();
       if (this.#maintenance) return await this.failures.watch("compactions_failed", run);
       const retention = this.#retention;
@@ -354,9 +358,49 @@ export class Store implements SeriesSource, Host {
     });
   }
 
+  /** The newest deleted sample of each metric. */
+  get deletedEnds(): DeletedEnds {
+    return this.#deletedEnds ??= new DeletedEnds(this.stateFile("deleted.json"), (path, reason) => {
+      const { log, clock } = this.settings;
+      log(logEntry("warn", "set aside the damaged times of deletions", { path, reason }, clock));
+    });
+  }
+
+  /** Yields each series whose last sample in the head or in a block is in the interval, with its time. */
+  *#endsIn(matchers: readonly Matcher[], interval: Interval): Generator<[LabelList, number]> {
+    for (const { labels, maxMs } of this.head.select(matchers, interval)) {
+      if (maxMs <= interval[1]) yield [labels, maxMs];
+    }
+    for (const block of this.folder?.raw ?? []) {
+      if (!overlaps(block.interval, interval)) continue;
+      for (const { labels, chunks } of block.select(matchers, interval)) {
+        const maxMs = chunks.at(-2)!;
+        if (maxMs <= interval[1]) yield [labels, maxMs];
+      }
+    }
+  }
+
+  /** Adds the tombstones of series to the log's batch, under each number that the log has for them. */
+  #logDeletion(found: readonly HeadSeries[], [minMs, maxMs]: Interval): void {
+    const { wal } = this;
+    if (wal === undefined) return;
+    const add = (id: number, series: HeadSeries) =>
+      wal.batch.tombstone(id, [Math.max(minMs, series.minMs), Math.min(maxMs, series.maxMs)]);
+
+    for (const series of found) add(series.id, series);
+    const deleted = new Set(found);
+    for (const [id, labels] of wal.aliases) {
+      const series = this.head.find(labels);
+      if (series && series.id !== id && deleted.has(series)) add(id, series);
+    }
+  }
+
   delete(selectors: readonly (readonly Matcher[])[], interval: Interval): Promise<void> {
     return this.#inTurn(async () => {
       for (const matchers of selectors) {
+        const keptFromMs = this.nowMs - this.settings.retentionMs;
+        this.deletedEnds.record(this.#endsIn(matchers, interval), keptFromMs);
+
         // Summaries first: a crash in between then leaves none of deleted samples.
         const blocks = this.folder?.blocks.filter((block) => overlaps(block.interval, interval)) ??
             [],
@@ -368,12 +412,7 @@ export class Store implements SeriesSource, Host {
         // A batch is replayed with its tombstones last, so samples must not share one with them.
         this.commit();
         const found = this.head.select(matchers, interval);
-        for (const series of found) {
-          this.wal?.batch.tombstone(series.id, [
-            Math.max(interval[0], series.minMs),
-            Math.min(interval[1], series.maxMs),
-          ]);
-        }
+        this.#logDeletion(found, interval);
         try {
           this.wal?.write();
         } catch (error) {
@@ -384,6 +423,8 @@ export class Store implements SeriesSource, Host {
         this.head.sweep();
         await this.sync();
       }
+      // Last, so that it never takes the room that the deletion needs.
+      this.#deletedEnds?.save();
     });
   }
 
@@ -512,6 +553,10 @@ export class Store implements SeriesSource, Host {
       this.wal?.write();
       await this.wal?.sync();
       if (this.folder === undefined) return;
+      if (this.#deletedEnds?.save() === false) {
+        const { log, clock } = this.settings;
+        log(logEntry("warn", "cannot write the times of deletions: the disk is full", {}, clock));
+      }
       await saveLateSamples(this.head, this.folder).catch((error) =>
         this.#report("cannot write late samples as a block", error)
       );

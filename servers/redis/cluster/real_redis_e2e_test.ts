@@ -75,8 +75,9 @@ for (const kinds of ["own own own", "own real own"]) {
         await untilChecked(c);
         assert(Number(await ask(to, "dbsize")) > before);
       }
-      // A migration that has stopped half-way.
-      await tell(c, "mset {foo}1 1 {foo}2 2");
+      // A migration that has stopped early. `fix` gives the slot to the node with the most keys, and
+      // a node that hears by gossip that it has lost a slot deletes its keys there, in Redis too.
+      await tell(c, "mset {foo}1 1 {foo}2 2 {foo}3 3");
       await tell(b, `cluster setslot 12182 importing ${await idOf(c)}`);
       await tell(c, `cluster setslot 12182 migrating ${await idOf(b)}`);
       await tell(c, `migrate 127.0.0.1 ${b.port} {foo}1 0 30000`);
@@ -86,7 +87,7 @@ for (const kinds of ["own own own", "own real own"]) {
       );
       await mustRun(`fix ${addressOf(a)}`);
       await untilChecked(a);
-      assertEquals(await redis.mget("{foo}1", "{foo}2"), ["1", "2"]);
+      assertEquals(await redis.mget("{foo}1", "{foo}2", "{foo}3"), ["1", "2", "3"]);
       assertEquals(await redis.mget(...keys), keys);
     },
   });

@@ -48,7 +48,7 @@ export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory
   readonly access: Pick<Access, "lfu">;
   readonly admission: Pick<Admission, "folderFault" | "saveFailed" | "sinkFault">;
   readonly functions: Pick<Functions, "flush" | "load" | "sources">;
-  readonly memory: Pick<Memory, "checkLoad" | "used">;
+  readonly memory: Pick<Memory, "checkBuilt" | "checkLoad" | "used">;
   readonly acl: AclFileHost["acl"] & AppendOnlyHost["acl"];
 }
 
@@ -194,7 +194,7 @@ export class Persistence {
           return onExpired?.(index, key);
         }
         if (!merge && db.dict.has(key)) throw new Error(`the key ${quote(key)} is there already`);
-        engine.memory.checkLoad(sizeOfValue(value));
+        engine.memory.checkBuilt(sizeOfValue(value));
         this.#loaded++;
         db.put(key, value);
         if (expiry !== -1) db.setExpiry(key, expiry);

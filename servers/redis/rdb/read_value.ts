@@ -238,7 +238,8 @@ function readStream(
       }
       at++;
       if (at > items.length) fail("damaged stream node");
-      if ((flags & 1) === 0) stream.append(BigInt.asUintN(64, ms) << 64n | seq, fields);
+      // An array that has grown keeps room for 16 more items, so the entry gets an exact copy.
+      if ((flags & 1) === 0) stream.append(BigInt.asUintN(64, ms) << 64n | seq, fields.slice());
     }
   }
   const halves = (): bigint => {

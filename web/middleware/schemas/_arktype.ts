@@ -15,7 +15,7 @@ interface Node extends StandardSchema {
   resolution: Node;
   unit: unknown;
   structure?: {
-    props: { key: string; value: Node }[];
+    props: { key: string; kind: string; value: Node }[];
     index?: { signature: Node; value: Node }[];
     sequence?: { tuple: { kind: string; node: Node }[]; variadic?: Node; postfix?: Node[] };
   };
@@ -53,6 +53,7 @@ function structureOf(node: Node): Parts {
     kind: "object",
     members: Object.fromEntries(props.map(({ key, value }) => [key, value])),
     signatures: index.map(({ signature, value }) => ({ key: signature, value })),
+    isOptional: (name) => props.some(({ key, kind }) => key === name && kind === "optional"),
   };
 }
 

@@ -14,40 +14,26 @@ export function isSameJson(left: unknown, right: unknown): boolean {
  * Chooses between a value and its transform. A transform that changes nothing the second time, such
  * as a mask, does no harm to an output. With any other, the value stays unless it could be a secret.
  *
- * @param onGuess Called if the other choice could have been meant.
  * @throws {TypeError} For a text that the transform hides anew each time, as a hash does.
  */
-export function chooseOutput(
-  given: unknown,
-  once: unknown,
-  twice: unknown,
-  onGuess: () => void,
-): unknown {
+export function chooseOutput(given: unknown, once: unknown, twice: unknown): unknown {
   if (isSameJson(given, once)) return given;
 
   if (isRecord(given) && isRecord(once) && isRecord(twice)) {
-    const choose = (name: string) => chooseOutput(given[name], once[name], twice[name], onGuess);
+    const choose = (name: string) => chooseOutput(given[name], once[name], twice[name]);
     return Object.fromEntries(Object.keys(once).map((name) => [name, choose(name)]));
   }
   if (Array.isArray(given) && Array.isArray(once) && Array.isArray(twice)) {
-    if (isSameJson(once, twice)) {
-      onGuess();
-      return once;
-    }
+    if (isSameJson(once, twice)) return once;
     // A transform that undoes itself, such as a reversal, hides nothing.
-    if (isSameJson(given, twice)) {
-      onGuess();
-      return given;
-    }
+    if (isSameJson(given, twice)) return given;
     if (given.length === once.length) {
-      return once.map((item, index) => chooseOutput(given[index], item, twice[index], onGuess));
+      return once.map((item, index) => chooseOutput(given[index], item, twice[index]));
     }
   } else if (typeof given !== typeof once || typeof given === "object") {
-    if (given !== undefined && given !== null) onGuess();
     return once;
   }
 
-  onGuess();
   if (typeof given === "string" && isMisreadNumber(given, once as string)) return given;
   if (once === twice && typeof given !== "boolean") return once;
   if (typeof given === "number" || typeof given === "boolean") return given;

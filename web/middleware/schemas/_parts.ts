@@ -2,7 +2,7 @@
 import type { SchemaIssue, StandardSchema } from "../../../_internal/standard_schema.ts";
 
 /** A step of a transform: another schema, or a function of the user's. */
-export type Stage = StandardSchema | { run(value: unknown): unknown };
+export type Stage = StandardSchema | { run(value: unknown): unknown; readonly keepsType?: boolean };
 
 /** The schemas of the keys and values of an object's unnamed members. */
 export interface Signature {
@@ -25,6 +25,10 @@ type Structure =
     readonly kind: "object";
     readonly members: Readonly<Record<string, StandardSchema>>;
     readonly signatures: readonly Signature[];
+    /** Whether it keeps members that have no schema. */
+    readonly isOpen?: boolean;
+    /** Whether a named member may be absent from an input. */
+    isOptional?(name: string): boolean;
   }
   | {
     readonly kind: "array";
@@ -32,6 +36,8 @@ type Structure =
     readonly rest?: StandardSchema | undefined;
     /** The items after the rest. */
     readonly last?: readonly StandardSchema[] | undefined;
+    /** Whether it keeps items that have no schema. */
+    readonly isOpen?: boolean;
   }
   /** `all` is a wrapper or an intersection, and `fallback` replaces an invalid value. */
   | { readonly kind: "all" | "union" | "fallback"; readonly inner: readonly StandardSchema[] }

@@ -1,5 +1,6 @@
 /** Looks into the schemas of Valibot. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
+import { KEEPS_TYPE } from "../../_json_schema_of.ts";
 import type { Library, Parts, Stage } from "./_parts.ts";
 
 /** A schema or an action. Each type has some of these members. */
@@ -24,10 +25,15 @@ interface Node extends StandardSchema {
 /** Transformations that change only the type. */
 const INERT = ["brand", "flavor", "readonly", "guard"];
 
+/** The schemas of members that an object may lack. */
+const OPTIONAL = ["optional", "exact_optional", "nullish"];
+
 function stagesOf(step: Node): Stage[] {
   if (step.kind === "schema") return [step];
   if (step.kind !== "transformation" || INERT.includes(step.type!)) return [];
-  return [{ run: async (value) => (await step["~run"]({ typed: true, value }, {})).value }];
+
+  const run = async (value: unknown) => (await step["~run"]({ typed: true, value }, {})).value;
+  return [{ run, keepsType: KEEPS_TYPE.test(step.type!) }];
 }
 
 /** `toStandardJsonSchema()` hides its schema, but a conversion shows it last. */
@@ -67,8 +73,12 @@ function partsOf(schema: StandardSchema): Parts {
   }
 
   const { entries, items, rest, wrapped } = node;
-  if (entries) return { kind: "object", members: entries, signatures: [{ value: rest }] };
-  if (items) return { kind: "array", items, rest };
+  const isOpen = node.type.startsWith("loose_");
+  if (entries) {
+    const isOptional = (name: string) => OPTIONAL.includes(entries[name]!.type!);
+    return { kind: "object", members: entries, signatures: [{ value: rest }], isOpen, isOptional };
+  }
+  if (items) return { kind: "array", items, rest, isOpen };
   if (wrapped) return { kind: "all", inner: [wrapped] };
   switch (node.type) {
     case "record":

@@ -24,7 +24,7 @@ interface Definition {
 }
 
 interface Node extends StandardSchema {
-  readonly _zod: { def: Definition; innerType: Node };
+  readonly _zod: { def: Definition; innerType: Node; optin?: string };
   clone(definition: Definition): Node;
   meta?(): { writeOnly?: unknown } | undefined;
 }
@@ -43,7 +43,11 @@ function structureOf(node: Node): Parts {
   const overwrites = (def.checks ?? []).flatMap(({ _zod }) => _zod.def.tx ?? []);
   if (overwrites.length > 0) {
     const input = node.clone({ ...def, checks: [] });
-    return { kind: "transform", input, stages: overwrites.map((run) => ({ run })) };
+    return {
+      kind: "transform",
+      input,
+      stages: overwrites.map((run) => ({ run, keepsType: true })),
+    };
   }
   if (def.coerce) return { kind: "fallback", inner: [node.clone({ ...def, coerce: false })] };
 
@@ -53,7 +57,8 @@ function structureOf(node: Node): Parts {
   switch (def.type) {
     case "object": {
       const signatures = def.catchall ? [{ value: def.catchall }] : [];
-      return { kind: "object", members: def.shape, signatures };
+      const isOptional = (name: string) => def.shape[name]!._zod.optin !== undefined;
+      return { kind: "object", members: def.shape, signatures, isOptional };
     }
     case "record": {
       const signatures = [{ key: def.keyType, value: def.valueType }];

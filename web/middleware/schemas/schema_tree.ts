@@ -8,6 +8,7 @@ import { ARKTYPE } from "./_arktype.ts";
 import { childrenOf, type Library, type Parts } from "./_parts.ts";
 import { VALIBOT } from "./_valibot.ts";
 import { ZOD } from "./_zod.ts";
+import { ZOD_3 } from "./_zod3.ts";
 
 const LIBRARIES: Readonly<Record<string, Library>> = {
   arktype: ARKTYPE,
@@ -32,6 +33,12 @@ export class SchemaTree {
   static of(schema: StandardSchema): SchemaTree | undefined {
     const library = LIBRARIES[schema["~standard"].vendor];
     return library && new SchemaTree(library);
+  }
+
+  /** Like {@linkcode SchemaTree.of}, but also looks into zod 3, whose requests only it validates. */
+  static ofResponse(schema: StandardSchema): SchemaTree | undefined {
+    const isZod3 = schema["~standard"].vendor === "zod" && !("_zod" in schema);
+    return isZod3 ? new SchemaTree(ZOD_3) : SchemaTree.of(schema);
   }
 
   constructor(library: Library) {

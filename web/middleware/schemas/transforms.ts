@@ -10,7 +10,6 @@ import {
   type SchemaResult,
   type StandardSchema,
 } from "../../../_internal/standard_schema.ts";
-import { warnOnce } from "../../../_internal/warn_once.ts";
 import { jsonText } from "../../response/json_text.ts";
 import { isContainer } from "../_response_shapes.ts";
 import { breachOf, checkJson, passes } from "../_validated_output.ts";
@@ -19,8 +18,13 @@ import { isSchema, type Parts, type Stage, type Transform } from "./_parts.ts";
 import type { SchemaTree } from "./schema_tree.ts";
 import { type Withholder, withholderOf } from "./write_only.ts";
 
+export { ADVICE };
+
 /** Whether handlers return a schema's input (`run`) or its output (`skip`), if the route says so. */
 export type TransformMode = "run" | "skip" | undefined;
+
+/** A reason for a warning that shows only when a response is sent. */
+export type Doubt = "hidden_transform" | "undeclared_shape";
 
 type Schemas = readonly StandardSchema[];
 
@@ -47,9 +51,10 @@ export class Transforms {
   readonly #withhold: Withholder;
   readonly #hasWork: (schema: StandardSchema) => boolean;
   readonly #hasTransform: (schema: StandardSchema) => boolean;
-  readonly #warn = warnOnce("GROUNDWORK_RESPONSE_TRANSFORM");
+  readonly #onDoubt: (doubt: Doubt) => void;
 
-  constructor(tree: SchemaTree, mode: TransformMode) {
+  constructor(tree: SchemaTree, mode: TransformMode, onDoubt: (doubt: Doubt) => void) {
+    this.#onDoubt = onDoubt;
     this.#tree = tree;
     this.#mode = mode;
     this.#withhold = withholderOf(tree);
@@ -60,10 +65,11 @@ export class Transforms {
   /** Returns the output for a body, or {@linkcode WITHHELD}. Throws if that cannot be told. */
   async apply(schema: StandardSchema, body: unknown): Promise<unknown> {
     const parts = this.#tree.partsOf(schema);
-    if (parts.kind === "all" && parts.mayHideTransform) {
+    if (parts.kind === "all" && parts.mayHideTransform && this.#mode !== "skip") {
       const input = parts.inner[0]!;
       const [outer, inner] = [await attempt(schema, body), await attempt(input, body)];
       if (outer && !outer.issues && !isSameJson(outer, inner)) {
+        if (this.#mode === undefined) this.#onDoubt("hidden_transform");
         return await this.#outputOf(schema, { kind: "transform", input, stages: [] }, body);
       }
     }
@@ -163,24 +169,18 @@ export class Transforms {
     if (once === undefined || once.issues) return await this.#afterRefusal(transform, value, once);
     if (isSameJson(once.value, value)) return once.value;
     // A lookup gives nothing for its own output, but so does a transform that hides a value.
-    if (once.value === undefined || once.value === null) return this.#guess(once.value);
+    if (once.value === undefined || once.value === null) return once.value;
     if (typeof value === "number" && once.value === 0 && await this.#divides(transform)) {
-      return this.#guess(value);
+      return value;
     }
 
     // If the output is not an input, the value is probably not an output. The two can overlap.
     const twice = await this.#runAgain(schema, transform, once.value);
-    if (twice === undefined) return this.#guess(once.value);
+    if (twice === undefined) return once.value;
 
     const renamed = this.#renamedMembers(transform, value);
-    const first = renamed ? this.#guess({ ...once.value, ...renamed }) : once.value;
-    return chooseOutput(value, first, twice.value, () => this.#guess(undefined));
-  }
-
-  /** Returns a choice, and warns that the other one could have been meant. */
-  #guess(choice: unknown): unknown {
-    this.#warn(`A strict route has guessed whether to run a transform of its response: ${ADVICE}`);
-    return choice;
+    const first = renamed ? { ...once.value, ...renamed } : once.value;
+    return chooseOutput(value, first, twice.value);
   }
 
   /** Runs a transform on its own result. Returns `undefined` if that is not an input. */
@@ -241,9 +241,7 @@ export class Transforms {
     if (hasInputType && typeof value === "string") {
       const run = (text: unknown) => this.#runUnchecked(transform, text).catch(() => undefined);
       const once = await run(value);
-      if (typeof once === "string" && once !== value && once === await run(once)) {
-        return this.#guess(once);
-      }
+      if (typeof once === "string" && once !== value && once === await run(once)) return once;
     }
     return await this.#asOutput(transform, value);
   }
@@ -272,13 +270,38 @@ export class Transforms {
   async #asOutput(transform: Transform, value: unknown): Promise<unknown> {
     if (!isContainer(value)) return value;
 
-    const last = transform.stages.at(-1) ?? transform.input;
+    const { input, stages } = transform;
+    if (this.#mode === "skip" && input && this.#onlyChecks(stages)) {
+      return await this.#declared([input], await this.#visit([input], value), false);
+    }
+
+    const last = stages.at(-1) ?? input;
     if (isSchema(last) && this.#tree.partsOf(last).kind !== "transform") {
       return await this.#visit([last], value);
     }
     if (this.#tree.library.keepsUndeclared && this.#takesContainer(transform)) {
-      throw new TypeError("the output of a transform has no declared shape; add one with to()");
+      // An input that is invalid would go out with all of its secrets.
+      if (this.#mode !== "skip" && this.#hasShapeOfInput(transform, value)) {
+        throw new TypeError("the output of a transform has no declared shape; add one with to()");
+      }
+      this.#onDoubt("undeclared_shape");
     }
     return value;
+  }
+
+  /** Whether stages leave the shape to the input, as ArkType's `narrow()` after a morph does. */
+  #onlyChecks(stages: readonly Stage[]): boolean {
+    const isCheck = (stage: Stage) => isSchema(stage) && this.#tree.partsOf(stage).kind === "other";
+    return this.#tree.library.keepsUndeclared && stages.length > 0 && stages.every(isCheck);
+  }
+
+  /** Whether a container is of the input's kind, and has every member that the input requires. */
+  #hasShapeOfInput({ input }: Transform, value: object): boolean {
+    const parts = this.#tree.partsOf(input!);
+    if (parts.kind === "transform") return this.#hasShapeOfInput(parts, value);
+    if (parts.kind !== "object") return Array.isArray(value);
+
+    const isThere = (name: string) => Object.hasOwn(value, name) || parts.isOptional?.(name);
+    return isRecord(value) && Object.keys(parts.members).every(isThere);
   }
 }

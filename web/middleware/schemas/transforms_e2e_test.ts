@@ -15,6 +15,8 @@ import { validate } from "../validate.ts";
 const SECRET = "SECRET1234";
 const MASKED = "****1234";
 const MARK = { writeOnly: true };
+/** Marks a holder whose output only a function knows. */
+const SHAPELESS = true;
 const mask = (text) => `****${text.slice(-4)}`;
 const same = (value) => value;
 const inList = (value) => [value];
@@ -92,7 +94,7 @@ const VALIBOT = {
     [(a) => v.intersect([v.object({ tag: v.string() }), v.object({ a })]), tagged],
     [(a) => v.lazy(() => a), same],
     [(a) => v.pipe(a, v.readonly()), same],
-    [(a) => v.pipe(a, v.transform(same)), same],
+    [(a) => v.pipe(a, v.transform(same)), same, SHAPELESS],
     [(a) => v.fallback(a, { name: "" }), same],
   ],
 };
@@ -112,13 +114,13 @@ const ARKTYPE = {
     [(a) => a.array(), inList],
     [(a) => type([a]), inList],
     [(a) => type([a.optional()]), inList],
-    [(a) => type(["...", "number[]", a]).pipe(same), inList],
+    [(a) => type(["...", "number[]", a]).pipe(same), inList, SHAPELESS],
     [(a) => a.or("null"), same],
     [(a) => a.or(type("string").pipe(same)), same],
     [(a) => type({ tag: "'x'", a }).or({ tag: "'y'" }), tagged],
     [(a) => type({ tag: "string" }).and({ a }), tagged],
     [(a) => a.narrow(() => true), same],
-    [(a) => a.pipe((value) => ({ ...value })), same],
+    [(a) => a.pipe((value) => ({ ...value })), same, SHAPELESS],
     [(a) => a.onUndeclaredKey("delete"), same],
   ],
 };
@@ -155,6 +157,80 @@ for (const [name, library] of Object.entries(LIBRARIES)) {
     assertEquals(wrong, []);
   });
 }
+
+const ZOD_3 = {
+  object: (card) => z3.object({ name: z3.string(), card }),
+  hiders: [[z3.string().transform(mask)], [z3.preprocess(mask, z3.string())]],
+  holders: [
+    ...["optional", "nullable", "nullish", "readonly", "brand"]
+      .map((name) => [(a) => a[name](), same]),
+    ...["default", "catch"].map((name) => [(a) => a[name]({ name: "" }), same]),
+    ...["strip", "strict", "passthrough"]
+      .map((name) => [(a) => z3.object({ a })[name](), inObject]),
+    [(a) => z3.object({}).catchall(a), inObject],
+    [(a) => z3.record(z3.string(), a), inObject],
+    [(a) => z3.union([z3.number(), a]), same],
+    [(a) => z3.discriminatedUnion("tag", [z3.object({ tag: z3.literal("x"), a })]), tagged],
+    [(a) => z3.object({ tag: z3.string() }).and(z3.object({ a })), tagged],
+    [(a) => z3.array(a), inList],
+    [(a) => z3.tuple([a]), inList],
+    [(a) => z3.tuple([]).rest(a), inList],
+    [(a) => z3.lazy(() => a), same],
+    [(a) => z3.preprocess(same, a), same],
+    [(a) => z3.unknown().pipe(a), same],
+    [(a) => a.refine(() => true), same],
+  ],
+};
+
+for (const [name, library] of Object.entries({ ...LIBRARIES, "zod 3": ZOD_3 })) {
+  const { object, hiders, holders, finish = same } = library;
+  const masked = object(hiders[0][0]);
+
+  ifAllowed.test(`A transform of ${name} warns once, unless \`transforms\` is set`, async () => {
+    const wrong = [];
+    for (const [index, [hold, wrap]] of holders.entries()) {
+      for (const transforms of [undefined, "run", "skip"]) {
+        using warnings = collectWarnings();
+        await send(finish(hold(masked)), wrap({ name: "Ada", card: SECRET }), { transforms });
+        const count = warnings.messages.filter((text) => text.includes("GET / has a")).length;
+        if (count !== (transforms ? 0 : 1)) wrong.push(`holder ${index}, ${transforms}: ${count}`);
+      }
+    }
+    assertEquals(wrong, []);
+  });
+
+  ifAllowed.test(`\`"skip"\` runs no transform of ${name}, and leaks nothing in silence`, async () => {
+    const wrong = [];
+    for (const [index, [hold, wrap, isShapeless]] of holders.entries()) {
+      using warnings = collectWarnings();
+      const row = wrap({ name: "Ada", card: "as it is", hash: SECRET });
+      const sent = JSON.stringify(await send(finish(hold(masked)), row, { transforms: "skip" }));
+      const asksForShape = warnings.messages.some((text) => text.includes("add one with to()"));
+      if (isShapeless && (sent === "500" || asksForShape)) continue;
+      if (sent === JSON.stringify(wrap({ name: "Ada", card: "as it is" }))) continue;
+      wrong.push(`holder ${index}: ${sent}`);
+    }
+    assertEquals(wrong, []);
+  });
+}
+
+ifAllowed.test("A narrowed object keeps the output of a member's morph", async () => {
+  const schema = type({ data: "string.json.parse" }).narrow(() => true);
+  const sent = await send(schema, { data: { a: [1] }, hash: SECRET }, { transforms: "skip" });
+  assertEquals(sent, { data: { a: [1] } });
+});
+
+ifAllowed.test("The warning of a transform comes with the route, and has each field's path", () => {
+  const card = z.object({ number: z.string().transform(mask) });
+  const responses = { 200: z.object({ cards: z.array(card), nick: z.string().trim() }) };
+  using warnings = collectWarnings();
+  new App().group("/v1").get("/users/:id", validate({ strict: true, responses }, same));
+
+  assertEquals(warnings.messages.map((text) => text.split(", and may")[0]), [
+    'The strict route GET /v1/users/:id has a transform for "nick", "cards.*.number" of its 200 ' +
+    "response",
+  ]);
+});
 
 ifAllowed.test("A strict route sends a schema's output as it is", async () => {
   const cases = [

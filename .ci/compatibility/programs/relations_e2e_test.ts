@@ -1,0 +1,642 @@
+// @ts-nocheck: tests need no type annotations
+// Needs Deno: it imports the source of earlier releases.
+import { toFileUrl } from "@std/path";
+import { collectWarnings } from "../../../_internal/testing/warnings.ts";
+import { cluster, postgresTest } from "../../../orm/postgres/_test_cluster.ts";
+import { Choices, Sealed, WRAPPERS } from "../../../orm/testdata/column_mappings.ts";
+import { readsPrelude } from "../../../orm/testdata/conditional_reads.ts";
+import { ARITHMETIC_SEEDS, checkArithmetic } from "../../../orm/testdata/random_arithmetic.ts";
+import { checkRelations, RELATION_SEEDS } from "../../../orm/testdata/random_relations.ts";
+import { refusedLines } from "../../../orm/testdata/refused_lines.ts";
+import { acrossReleases, corrected } from "./releases.ts";
+
+const CENTS = { read: (n) => n / 100, write: (n) => Math.round(n * 100) };
+const CELSIUS = { read: (n) => n - 273, write: (n) => n + 273 };
+const HIDING = ["sealed", "lazy"];
+const NEGATED = { read: (n) => -n, write: (n) => -n };
+
+/** Makes a program that gets the ORM and a database. */
+function onSqlite(program) {
+  return async (release) => {
+    const orm = await release.load("orm");
+    await using db = orm.memory();
+    return await program(orm, db);
+  };
+}
+
+/** Stores users and notes with these keys, and returns the numbers of each user's notes. */
+async function notesOfUsers(orm, db, [userKey, noteKey], userKeys, noteKeys) {
+  const users = orm.table("users", { id: orm.integer(), key: userKey });
+  const notes = orm.table("notes", { id: orm.integer(), key: noteKey });
+  await db.createTables(users, notes);
+  await db.insert(users).values(userKeys.map((key, id) => ({ id, key }))).run();
+  await db.insert(notes).values(noteKeys.map((key, id) => ({ id, key }))).run();
+
+  const relations = { users: { notes: orm.many("notes", { from: "key", to: "key" }) } };
+  const rows = await new orm.Schema({ users, notes }, relations)
+    .find(db, "users", { orderBy: [users.id], with: { notes: { orderBy: [notes.id] } } });
+  return rows.map((user) => user.notes.map(({ id }) => id));
+}
+
+/**
+ * Makes a program on two items, whose `x` has a mapping. `expressionsOf` gives functions that make
+ * an expression or a query, and the program returns the first value of each or the error's code.
+ */
+function onItems(mapping, [first, second], expressionsOf) {
+  return onSqlite(async (orm, db) => {
+    const t = orm.table("items", { x: orm.integer().mapped(mapping), qty: orm.integer() });
+    await db.createTables(t);
+    await db.insert(t).values([{ x: first, qty: 4 }, { x: second, qty: 4 }]).run();
+
+    const results = [];
+    for (const make of expressionsOf(orm, t, db)) {
+      try {
+        const made = make();
+        const query = made instanceof orm.Sql ? db.select({ x: made }).from(t) : made;
+        results.push((await query.find())[0]?.x);
+      } catch (error) {
+        results.push(error.code);
+      }
+    }
+    return results;
+  });
+}
+
+corrected(
+  "A relation whose key is mapped to a class with private fields gave a row another row's children",
+  { "0.5.0": [[1], [1]], now: [[0], [1]] },
+  onSqlite((orm, db) => {
+    const key = orm.integer().mapped(WRAPPERS.sealed);
+    const keys = [new Sealed(1), new Sealed(2)];
+    return notesOfUsers(orm, db, [key, key], keys, keys);
+  }),
+);
+
+corrected(
+  "A relation lost the rows whose key is equal but has another case, padding or scale",
+  { "0.5.0": [[[0]], [[]]], now: [[[0, 1]], [[0]]] },
+  async (release) => [
+    await onSqlite((orm, db) => {
+      const key = orm.text().databaseType("TEXT COLLATE NOCASE");
+      return notesOfUsers(orm, db, [key, key], ["Ada"], ["Ada", "ada"]);
+    })(release),
+    await onSqlite((orm, db) =>
+      notesOfUsers(orm, db, [orm.numeric(10, 0), orm.numeric(10, 2)], ["1"], ["1"])
+    )(release),
+  ],
+);
+
+corrected(
+  "On PostgreSQL, a relation lost the rows of a `timestamp()` key that holds microseconds",
+  { "0.5.0": [[]], now: [[0]] },
+  async (release) => {
+    const orm = await release.load("orm");
+    await using db = orm.postgres(await cluster.createDatabase());
+    const keys = [orm.raw("'2027-03-01T10:00:00.123456Z'")];
+    const key = orm.timestamp().databaseType("timestamptz");
+    return await notesOfUsers(orm, db, [key, key], keys, keys);
+  },
+  postgresTest,
+);
+
+corrected(
+  "`multiply()` and `divide()` converted a factor as if it were a value of the mapped column",
+  { "0.5.0": [300, 0, 300], now: [3, 0.75, 3] },
+  onItems(CENTS, [1.5, 2.5], ({ divide, multiply }, t, db) => [
+    () => multiply(t.x, 2),
+    () => divide(t.x, 2),
+    () => db.update(t).set({ x: multiply(t.x, 2) }).all().returning(),
+  ]),
+);
+
+corrected(
+  "`avg()`, `cast()`, `round()`, `value()`, a range frame and the right side of a product used a mapped column's stored unit",
+  { "0.5.0": [200, 150, 1.5, 250, false, 1, 1600], now: [2, 1.5, 2, 2.5, true, 2, 16] },
+  onItems(CENTS, [1.5, 2.5], (orm, t, db) => [
+    () => orm.avg(t.x),
+    () => orm.cast(t.x, "real"),
+    () => orm.round(t.x),
+    () => orm.value(db.select({ x: orm.max(t.x) }).from(t)),
+    () => orm.lt(t.x, orm.value(2)),
+    () => {
+      const frame = { unit: "range", start: "current row", end: { following: 1 } };
+      return orm.over(orm.count(), { orderBy: [t.x], frame });
+    },
+    () => orm.sum(orm.multiply(t.qty, t.x)),
+  ]),
+);
+
+corrected(
+  "`divide()` of a column that is mapped to fractions dropped the remainder",
+  { "0.5.0": [0.37], now: [0.375] },
+  onItems(CENTS, [1.5, 2.5], ({ divide }, t) => [() => divide(t.x, t.qty)]),
+);
+
+corrected(
+  "A mapped column and a plain one mixed their stored values, without a warning",
+  { "0.5.0": 0, now: 1 },
+  onSqlite((orm) => {
+    using warnings = collectWarnings();
+    const t = orm.table("mixed", { x: orm.integer().mapped(CENTS), euros: orm.integer() });
+    orm.add(t.x, t.euros);
+    orm.lt(t.x, t.euros);
+    return warnings.messages.filter((message) => message.includes("mixed.x")).length;
+  }),
+);
+
+corrected(
+  "A sum, comparison or assignment of columns with different mappings mixed their stored values",
+  { "0.5.0": { sum: 11.5, isLess: true }, now: { sum: 2.5, isLess: false } },
+  onSqlite(async (orm, db) => {
+    const mills = { read: (n) => n / 1_000, write: (n) => Math.round(n * 1_000) };
+    const t = orm.table("t", { a: orm.integer().mapped(CENTS), b: orm.integer().mapped(mills) });
+    await db.createTables(t);
+    await db.insert(t).values({ a: 1.5, b: 1 }).run();
+    return await db.select({ sum: orm.add(t.a, t.b), isLess: orm.lt(t.a, t.b) }).from(t).first();
+  }),
+);
+
+corrected(
+  "Arithmetic gave wrong numbers if a mapping does more than multiply by a constant",
+  { "0.5.0": [303, 288, 288], now: ["bad_query", 15, 15] },
+  onItems(CELSIUS, [10, 20], ({ add, avg, sum }, t) => [
+    () => sum(t.x),
+    () => avg(t.x),
+    () => add(t.x, 5),
+  ]),
+);
+
+corrected(
+  "`lt()`, `gt()`, `min()` and `max()` gave the opposite if a mapping reverses the order",
+  { "0.5.0": [false, 1], now: ["bad_query", "bad_query"] },
+  onItems(NEGATED, [1, 2], ({ lt, max }, t) => [() => lt(t.x, 2), () => max(t.x)]),
+);
+
+const same = (results) => ({ "0.5.0": results, now: results });
+
+/** Registers a test of each database, which must give the same results. */
+function onBoth(name, results, program) {
+  acrossReleases(name, results, onSqlite(program));
+  const onPostgres = async (release) => {
+    const orm = await release.load("orm");
+    await using db = orm.postgres(await cluster.createDatabase());
+    return await program(orm, db);
+  };
+  acrossReleases(`${name} (PostgreSQL)`, results, onPostgres, postgresTest);
+}
+
+/** Creates a table with these rows of stored values. */
+async function tableOf(orm, db, name, columns, rows) {
+  const table = orm.table(name, columns);
+  await db.createTables(table);
+  await db.run(orm.sql`INSERT INTO ${table} VALUES ${orm.raw(rows)}`);
+  return table;
+}
+
+/** Gives the stored value that an update writes to a column, and takes the update back. */
+async function storedBy(db, table, key, content) {
+  const stored = table[key].reads("integer");
+  const before = await db.select({ stored }).from(table).first();
+  const [after] = await db.update(table).set({ [key]: content }).all().returning({ stored }).find();
+  await db.update(table).set({ [key]: table[key].codec?.read(before.stored) ?? before.stored })
+    .all().run();
+  return after.stored;
+}
+
+const BRANDED = { read: (n) => n, write: (n) => n };
+const IN_CENTS = { read: (cents) => ({ cents }), write: ({ cents }) => cents };
+
+onBoth(
+  "columns that store cents meet as they are, if one only wraps them",
+  same([[1, 0, 1_999, 1_999, 1, 1], [1, 0, 1_999, 1_999, 1, 1]]),
+  async (orm, db) => {
+    const results = [];
+    for (const [at, mapping] of [BRANDED, IN_CENTS].entries()) {
+      const columns = { price: orm.integer().mapped(CENTS), paid: orm.integer().mapped(mapping) };
+      const t = await tableOf(orm, db, `bills${at}`, columns, "(1999, 1999)");
+      const countOf = (condition) => db.select().from(t).where(condition).count();
+      const mean = db.select({ x: orm.avg(t.price, { exact: true }) }).from(t);
+      results.push([
+        await countOf(orm.eq(t.paid, t.price)),
+        (await db.select({ due: orm.subtract(t.price, t.paid) }).from(t).first()).due,
+        await storedBy(db, t, "paid", t.price),
+        await storedBy(db, t, "price", t.paid),
+        await countOf(orm.lte(t.paid, mean)),
+        await countOf(orm.gte(t.price, mean)),
+      ]);
+    }
+    return results;
+  },
+);
+
+onBoth(
+  "keys with different mappings are joined by their stored values",
+  same(Array(4).fill([1, 1])),
+  async (orm, db) => {
+    const times = (factor) => ({ read: (n) => n * factor, write: (n) => n / factor });
+    const pairs = [[CELSIUS, BRANDED], [times(10), BRANDED], [times(10), CENTS], [CELSIUS, CENTS]];
+    const results = [];
+    for (const [at, mappings] of pairs.entries()) {
+      const [id, reference] = mappings.map((mapping) => orm.integer().mapped(mapping));
+      const orders = await tableOf(orm, db, `orders${at}`, { id: id.primaryKey() }, "(1), (2)");
+      const lines = await tableOf(orm, db, `lines${at}`, { reference }, "(1)");
+      const all = db.select().from(orders);
+      results.push([
+        await all.innerJoin(lines, orm.eq(orders.id, lines.reference)).count(),
+        await all.where(orm.inArray(orders.id, db.select().from(lines))).count(),
+      ]);
+    }
+    return results;
+  },
+);
+
+onBoth(
+  "a parameter in plain SQL is a stored value",
+  same([500, 500, 2_499, 1, 15]),
+  async (orm, db) => {
+    const columns = { price: orm.integer().mapped(CENTS), heat: orm.integer().mapped(CELSIUS) };
+    const t = await tableOf(orm, db, "t", columns, "(1999, 10)");
+    const plain = orm.sql`${500}`;
+    return [
+      await storedBy(db, t, "price", plain),
+      await storedBy(db, t, "price", plain.reads("integer")),
+      await storedBy(db, t, "price", orm.add(t.price, plain)),
+      await db.select().from(t).where(orm.gt(t.price, plain)).count(),
+      await storedBy(db, t, "heat", orm.add(t.heat, orm.sql`${5}`)),
+    ];
+  },
+);
+
+onBoth(
+  "`round()` for a column of integers rounds to the stored unit, and a cast to text gives it",
+  same([2_379, 2_379, 2_379, 4_378, 2_379, 2_379, 2_379, "1999"]),
+  async (orm, db) => {
+    const cents = orm.integer().mapped(CENTS);
+    const columns = { price: cents, plain: orm.integer(), rate: orm.numeric(5, 3) };
+    const t = await tableOf(orm, db, "t", columns, "(1999, 0, '1.190')");
+    const gross = orm.round(orm.multiply(t.price, t.rate));
+    const copies = orm.table("copies", { price: cents });
+    const source = { price: cents, rate: orm.numeric(5, 3) };
+    const { price, rate } = orm.table("computed", source);
+    const computed = orm.table("computed", {
+      ...source,
+      gross: orm.integer().generatedAs(orm.round(orm.multiply(price, rate))),
+    });
+    await db.createTables(copies, computed);
+    await db.insert(copies).select(db.select({ price: gross }).from(t)).run();
+    await db.insert(computed).values({ price: 19.99, rate: "1.19" }).run();
+
+    return [
+      await storedBy(db, t, "price", gross),
+      await storedBy(db, t, "plain", gross),
+      await storedBy(db, t, "price", orm.cast(gross, "integer")),
+      await storedBy(db, t, "price", orm.add(t.price, gross)),
+      await storedBy(db, t, "price", orm.round(orm.multiply(t.price, orm.sql`1.19`), 0)),
+      (await db.query(orm.sql`SELECT price FROM copies`))[0].price,
+      (await db.select().from(computed).first()).gross,
+      (await db.select({ x: orm.cast(t.price, "text") }).from(t).first()).x,
+    ];
+  },
+);
+
+acrossReleases(
+  "stored values cause a warning where the program may mean others, but not between keys",
+  { "0.5.0": [0, 0, 0, 0, 0], now: [1, 1, 1, 1, 0] },
+  onSqlite((orm, db) => {
+    const uses = [
+      (t) => orm.eq(t.price, t.paid),
+      (t) => orm.subtract(t.price, t.paid),
+      (t) => orm.cast(t.price, "text"),
+      (t) => db.update(t).set({ price: orm.round(orm.multiply(t.price, t.rate)) }).all().prepare(),
+      (t) => orm.eq(t.id, t.paid),
+    ];
+    return uses.map((use, at) => {
+      using warnings = collectWarnings();
+      use(orm.table(`doubtful${at}`, {
+        id: orm.integer().mapped(CELSIUS).primaryKey(),
+        price: orm.integer().mapped(CENTS),
+        paid: orm.integer().mapped(BRANDED),
+        rate: orm.real(),
+      }));
+      return warnings.messages.filter((message) => message.includes("doubtful")).length;
+    });
+  }),
+);
+
+onBoth(
+  "a column with an offset is compared with its average",
+  same([[{ x: 20 }], [{ x: 20 }]]),
+  async (orm, db) => {
+    const t = await tableOf(orm, db, "t", { x: orm.integer().mapped(CELSIUS) }, "(282), (293)");
+    const above = (mean) => db.select().from(t).where(orm.gt(t.x, db.select({ mean }).from(t)));
+    return [await above(orm.avg(t.x)).find(), await above(orm.avg(t.x, { exact: true })).find()];
+  },
+);
+
+onBoth(
+  "`value()` has the program's unit in a choice and in the select of an insert",
+  { "0.5.0": [5, 7, 5], now: [500, 700, 500] },
+  async (orm, db) => {
+    const t = await tableOf(orm, db, "t", { price: orm.integer().mapped(CENTS) }, "(1999)");
+    const choice = (limit) => orm.caseWhen([[orm.gt(t.price, limit), orm.value(5)]], orm.value(7));
+    const results = [
+      await storedBy(db, t, "price", choice(10)),
+      await storedBy(db, t, "price", choice(30)),
+    ];
+    const inserted = await db.insert(t).select(db.select({ price: orm.value(5) }).from(t))
+      .returning({ stored: t.price.reads("integer") }).first();
+    return [...results, inserted.stored];
+  },
+);
+
+const datesOf = (tickMs) => ({ read: (n) => new Date(n * tickMs), write: (date) => date / tickMs });
+
+corrected(
+  "`Date`s that are mapped to seconds and to milliseconds mixed their stored values",
+  { "0.5.0": [true, 9, 2_000, 9_000], now: [false, 9_000, 2, 9_000] },
+  onSqlite(async (orm, db) => {
+    const [s, ms] = [1_000, 1].map((tickMs) => orm.integer().mapped(datesOf(tickMs)));
+    const t = await tableOf(orm, db, "t", { s, ms }, "(9, 2000)");
+    return [
+      (await db.select({ x: orm.gt(t.ms, t.s) }).from(t).first()).x,
+      await storedBy(db, t, "ms", t.s),
+      await storedBy(db, t, "s", t.ms),
+      await storedBy(db, t, "ms", orm.multiply(t.s, orm.sql`1000`)),
+    ];
+  }),
+);
+
+corrected(
+  "On SQLite, a subquery stored a fraction in a column of integers, which could not be read",
+  { "0.5.0": [100.75, 100.75, 100.75], now: [101, 101, 101] },
+  onSqlite(async (orm, db) => {
+    const columns = { a: orm.integer().mapped(CENTS), b: orm.integer(), c: orm.integer() };
+    const rows = [100, 100, 100, 103].map((n) => `(${n}, ${n}, ${n})`).join();
+    const t = await tableOf(orm, db, "t", columns, rows);
+    const mean = (column) => db.select({ x: orm.avg(column) }).from(t);
+    await db.update(t).set({ a: mean(t.a), b: mean(t.b), c: orm.value(mean(t.c)) }).all().run();
+    return Object.values((await db.query(orm.sql`SELECT * FROM t`))[0]);
+  }),
+);
+
+onBoth(
+  "a factor in plain SQL may have a fraction",
+  { "0.5.0": ["bad_value"], now: [1.785, 179] },
+  async (orm, db) => {
+    const t = await tableOf(orm, db, "t", { price: orm.integer().mapped(CENTS) }, "(150)");
+    const gross = orm.multiply(t.price, orm.sql`1.19`);
+    return await db.select({ gross }).from(t).first().then(
+      async (row) => [row.gross, await storedBy(db, t, "price", gross)],
+      (error) => [error.code],
+    );
+  },
+);
+
+acrossReleases(
+  "on SQLite, a relation from a number finds the texts that a join finds",
+  { "0.5.0": "bad_value", now: [[0], [1]] },
+  onSqlite((orm, db) =>
+    notesOfUsers(orm, db, [orm.integer(), orm.text()], [1, 2], ["1", "02"])
+      .catch((error) => error.code)
+  ),
+);
+
+acrossReleases(
+  "on PostgreSQL, a parent's key may be too large for the type of its reference",
+  { "0.5.0": "bad_value", now: [[0], []] },
+  async (release) => {
+    const orm = await release.load("orm");
+    await using db = orm.postgres(await cluster.createDatabase());
+    const keys = [orm.integer(), orm.integer().databaseType("smallint")];
+    return await notesOfUsers(orm, db, keys, [1, 70_000], [1]).catch((error) => error.code);
+  },
+  postgresTest,
+);
+
+acrossReleases(
+  "a plain column counts in the stored unit of a mapped one",
+  same([1.54, 1.46, 154, -146, false, true, 4, 1.5, 4, 6.04, true, 150, 1.5]),
+  onItems(CENTS, [1.5, 2.5], (orm, t, db) => [
+    () => orm.add(t.x, t.qty),
+    () => orm.subtract(t.x, t.qty),
+    () => orm.add(t.qty, t.x),
+    () => orm.subtract(t.qty, t.x),
+    () => orm.lt(t.x, t.qty),
+    () => orm.lt(t.qty, t.x),
+    () => orm.coalesce(t.qty, t.x),
+    () => orm.coalesce(t.x, t.qty),
+    () => db.select({ x: t.qty }).from(t).unionAll(db.select({ x: t.x }).from(t)),
+    () => orm.add(orm.multiply(t.x, t.qty), t.qty),
+    () => orm.gt(orm.avg(t.x), orm.max(t.qty)),
+    () => db.update(t).set({ qty: t.x }).all().returning({ x: t.qty }),
+    () => db.update(t).set({ x: t.qty }).all().returning({ x: t.x }),
+  ]),
+);
+
+acrossReleases(
+  "expressions on a scaled column that were right stay so",
+  same([4, 2.5, 2.5, 0.5, 1.5, 16, 3, 1.54, 300]),
+  onItems(CENTS, [1.5, 2.5], (orm, t) => [
+    () => orm.sum(t.x),
+    () => orm.max(t.x),
+    () => orm.add(t.x, 1),
+    () => orm.subtract(t.x, 1),
+    () => orm.coalesce(t.x, 0),
+    () => orm.sum(orm.multiply(t.x, t.qty)),
+    () => orm.multiply(t.x, orm.sql`2`),
+    () => orm.add(t.x, orm.sql`${t.qty}`),
+    () => orm.multiply(t.x.reads("integer"), 2),
+  ]),
+);
+
+acrossReleases(
+  "a mapping that changes no number meets plain columns and fractions",
+  same([5, true, true, 2.5, "1"]),
+  onItems({ read: (n) => n, write: (n) => n }, [1, 2], (orm, t) => [
+    () => orm.add(t.x, t.qty),
+    () => orm.gt(orm.multiply(t.qty, t.x), 3.5),
+    () => orm.lt(t.x, orm.value(1.2)),
+    () => orm.caseWhen([[orm.gt(t.qty, 9), t.x]], orm.value(2.5)),
+    () => orm.cast(t.x, "text"),
+  ]),
+);
+
+acrossReleases(
+  "a mapping that shows no number is averaged, measured and cast as it is stored",
+  same([150, 2, "100", true]),
+  onItems(
+    { read: (n) => new Date(n * 1_000), write: (date) => date / 1_000 },
+    [new Date(100_000), new Date(200_000)],
+    ({ avg, cast, count, gt, over }, t) => [
+      () => avg(t.x),
+      () => {
+        const frame = { unit: "range", start: "current row", end: { following: 100 } };
+        return over(count(), { orderBy: [t.x], frame });
+      },
+      () => cast(t.x, "text"),
+      () => gt(t.x, t.qty),
+    ],
+  ),
+);
+
+acrossReleases(
+  "a shifted key is joined with a plain reference, and sorted",
+  same([true, true, 1_005]),
+  onItems({ read: (n) => n + 1_000, write: (n) => n - 1_000 }, [1_004, 1_005], (orm, t, db) => [
+    () => orm.eq(t.qty, t.x),
+    () => orm.inArray(t.x, db.select({ qty: t.qty }).from(t)),
+    () => db.select().from(t).orderBy(orm.desc(t.x)),
+  ]),
+);
+
+acrossReleases(
+  "definitions on mapped columns that were right need no migration",
+  same(
+    [
+      'CHECK ("price" > 50)',
+      'AS (("price" * "qty"))',
+      'AS (("qty" * "price"))',
+      'AS ((coalesce("price", 0) + 100))',
+    ],
+  ),
+  async (release) => {
+    const orm = await release.load("orm");
+    const cents = () => orm.integer().mapped(CENTS);
+    const { price, qty } = orm.table("items", { price: cents(), qty: orm.integer() });
+    const items = orm.table("items", {
+      price: cents().check(orm.gt(price, 0.5)),
+      qty: orm.integer(),
+      a: cents().generatedAs(orm.multiply(price, qty)),
+      b: cents().generatedAs(orm.multiply(qty, price)),
+      c: cents().generatedAs(orm.add(orm.coalesce(price, 0), 1)),
+    });
+    const { up } = await orm.generateMigration([], [items], "start");
+    return up.match(/(?:CHECK|AS) \(.*\)/g);
+  },
+);
+
+acrossReleases(
+  "a relation takes one statement for everyday keys",
+  same([2, 2, 2, 2, 2]),
+  async (release) => {
+    const orm = await release.load("orm");
+    const url = await cluster.createDatabase();
+    const cases = [
+      [orm.integer(), [1, 2]],
+      [orm.integer().mapped(WRAPPERS.open), [{ stored: 1 }, { stored: 2 }]],
+      [orm.uuid(), [crypto.randomUUID(), crypto.randomUUID()]],
+      [orm.text(), ["ada", "Ada", "éva"]],
+      [orm.text().databaseType("char(2)"), ["de", "fr"]],
+    ];
+
+    const counts = [];
+    for (const [key, keys] of cases) {
+      let selects = 0;
+      const log = ({ text }) => selects += Number(text.startsWith("SELECT"));
+      await using db = orm.postgres(url, { log });
+      await db.script("DROP TABLE IF EXISTS users, notes");
+      await notesOfUsers(orm, db, [key, key], keys, keys);
+      counts.push(selects);
+    }
+    return counts;
+  },
+  postgresTest,
+);
+
+acrossReleases(
+  "the random relations find keys with private fields, and keys that ignore case",
+  { "0.5.0": [true, true], now: [false, false] },
+  onSqlite(async (orm, db) => {
+    const faults = [];
+    for (let seed = 1; seed <= RELATION_SEEDS.sqlite; seed++) {
+      faults.push(...await checkRelations(orm, db, new Choices(seed, new Set())));
+    }
+
+    const wrongRows = faults.filter(({ actual }) => Array.isArray(actual));
+    const isFound = (fits) => wrongRows.some(({ columns }) => columns.every(fits));
+    return [
+      isFound(({ mapping, collation }) => mapping === "sealed" && collation === undefined),
+      isFound(({ mapping, collation }) => !HIDING.includes(mapping) && /NOCASE/.test(collation)),
+    ];
+  }),
+);
+
+acrossReleases(
+  "the random expressions find a wrong product and a wrong average of cents",
+  { "0.5.0": [true, true], now: [false, false] },
+  onSqlite(async (orm, db) => {
+    const wrong = [];
+    for (let seed = 1; seed <= ARITHMETIC_SEEDS; seed++) {
+      const results = await checkArithmetic(orm, db, new Choices(seed, new Set()));
+      wrong.push(...results.filter(({ outcome }) => outcome === "wrong"));
+    }
+    return [/multiply\(a, 2\).*with a \w+ cents/, /avg\(a\).*with a \w+ cents/]
+      .map((pattern) => wrong.some(({ text }) => pattern.test(text)));
+  }),
+);
+
+/** Makes a program that says, for each line, whether it compiles. */
+function compiles(module, ...lines) {
+  return async (release) => {
+    const prelude = readsPrelude(toFileUrl(release.fileOf(module)).href);
+    const refused = await refusedLines(release.flags, prelude, lines);
+    return lines.map((line) => !refused.includes(line));
+  };
+}
+
+const user = (options) => `(await schema.firstOrThrow(db, "users", ${options}))`;
+
+corrected(
+  "A row's type had a relation, count or column that a conditional option leaves out",
+  { "0.5.0": [true, true, true, true, true], now: [false, false, false, false, true] },
+  compiles(
+    "orm/models",
+    `${user("{ with: { posts: full ? true : undefined } }")}.posts.length;`,
+    `${user("{ with: full ? { posts: true } : undefined }")}.posts.length;`,
+    `${user("{ count: { posts: full ? true : undefined } }")}._count.posts;`,
+    `${user('{ columns: full ? ["id", "name"] : ["id"] }')}.name.length;`,
+    `${user("{ with: { posts: full ? true : undefined } }")}.posts?.length;`,
+  ),
+);
+
+acrossReleases(
+  "a generic function passes its list of columns on",
+  same([true, true, true, true]),
+  compiles(
+    "orm/models",
+    ...[
+      ["K[]", "{ columns: given }", "Pick"],
+      ["readonly K[]", "{ columns: given, with: { posts: true } }", "Pick"],
+      ["K", "{ columns: [given] }", "Pick"],
+      ["K[]", "{ omit: given }", "Omit"],
+    ].map(([type, options, part]) =>
+      `{ type User = orm.InferSelect<typeof users>; <K extends keyof User>(given: ${type}): ` +
+      `Promise<${part}<User, K>[]> => schema.find(db, "users", ${options}); }`
+    ),
+  ),
+);
+
+acrossReleases(
+  "the type of a selected condition has the `null` that a nullable column gives it",
+  {
+    "0.4.0": { compiles: [true, true], value: null },
+    now: { compiles: [false, true], value: null },
+  },
+  async (release) => {
+    const big = (column) =>
+      `(await orm.memory().select({ big: orm.gt(${column}, 1) }).from(t).find())[0].big`;
+    const declared = 'const t = table("t", { a: integer(), b: integer().notNull() });';
+    const types = compiles(
+      "orm",
+      `{ ${declared} const _: boolean = ${big("t.a")}; }`,
+      `{ ${declared} const _: boolean = ${big("t.b")}; }`,
+    );
+    const value = onSqlite(async (orm, db) => {
+      const t = orm.table("t", { a: orm.integer() });
+      await db.createTable(t);
+      await db.insert(t).values({ a: null }).run();
+      return (await db.select({ big: orm.gt(t.a, 1) }).from(t).find())[0].big;
+    });
+    return { compiles: await types(release), value: await value(release) };
+  },
+);

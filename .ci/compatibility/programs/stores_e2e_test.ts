@@ -1,0 +1,271 @@
+// deno-lint-ignore-file no-explicit-any
+// Needs Deno: it imports the source of earlier releases.
+/** Stores, guards and models on this commit and on earlier releases. */
+import { dirname, join, toFileUrl } from "@std/path";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { ManualClock } from "../../../_internal/manual_clock.ts";
+import { heapFlags } from "../../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
+import { acrossReleases, corrected, type Release, releaseOf } from "./releases.ts";
+
+const bytes = (text: string) => Buffer.from(text);
+
+corrected(
+  "After a full disk and a restart, `changes()` skipped writes",
+  { now: "c", "0.5.0": "f" },
+  async (release) => {
+    const { Database, MemoryFileSystem } = await release.load("kv");
+    const fileSystem = new MemoryFileSystem();
+    let db = await Database.open("/db", { fileSystem });
+    await db.put(bytes("a"), bytes("1"));
+    fileSystem.fail = ({ name }: any) => name === "append" ? "short" : undefined;
+    for (const key of "xyz") await db.put(bytes(key), bytes("1")).catch(() => {});
+    const since = db.sequence;
+    fileSystem.fail = () => undefined;
+    await db.close();
+
+    await using _reopened = db = await Database.open("/db", { fileSystem });
+    for (const key of "cdefg") await db.put(bytes(key), bytes("1"));
+    for await (const { operations } of db.changes({ since })) {
+      return Buffer.from(operations[0].key).toString();
+    }
+  },
+);
+
+corrected(
+  "Redis could not load its own snapshot if one key took over 42% of the heap",
+  { now: ["60000", "60000"], "0.5.0": ["60000", "ERR_LOAD"] },
+  async ({ flags }) => {
+    using folder = temporaryFolder();
+    const program = `
+      import { RedisServer } from "@groundwork/std/cache/redis";
+      import { RedisClient } from "@groundwork/std/cache/redis_client";
+      const server = await RedisServer.start({ port: 0, dir: Deno.args[0], log() {} })
+        .catch((error) => void console.log(error.code));
+      if (server !== undefined) {
+        const redis = await RedisClient.connect(server.url, { commandTimeoutMs: 300_000 });
+        for (let length = await redis.llen("k"); length < 60_000;) {
+          const items = Array.from({ length: 100 }, (_, at) => String(length + at).padStart(1_000));
+          length = await redis.rpush("k", ...items);
+        }
+        console.log(await redis.llen("k"));
+        await redis.destroy();
+        await server.close({ save: true });
+      }`;
+    const args = ["eval", ...flags, ...heapFlags(128), program, folder.path];
+    const run = async () => {
+      const { stdout } = await new Deno.Command(Deno.execPath(), { args }).output();
+      return Buffer.from(stdout).toString().trim();
+    };
+    return [await run(), await run()];
+  },
+);
+
+function dumpWithPromtool(folder: string): Promise<Deno.CommandOutput> {
+  return new Deno.Command("promtool", { args: ["tsdb", "dump", folder] }).output();
+}
+
+const hasPromtool = await Promise.resolve().then(() => dumpWithPromtool("--help"))
+  .then(() => true, () => false);
+
+corrected(
+  "Prometheus showed samples that were deleted from a series that had come back",
+  { now: ["kept"], "0.5.0": ["deleted", "kept"] },
+  async (release) => {
+    const { TimeSeries } = await release.load("kv/tsdb");
+    using folder = temporaryFolder();
+    {
+      await using db = await TimeSeries.open(folder.path);
+      db.append({ __name__: "kept" }, 1_000, 1);
+      for (const timeMs of [2_000, 3_000]) {
+        db.append({ __name__: "deleted" }, timeMs, 1);
+        await db.delete("deleted");
+      }
+    }
+    const { stdout } = await dumpWithPromtool(folder.path);
+    return Buffer.from(stdout).toString().match(/(?<=__name__=")\w+/g)?.sort();
+  },
+  (name, fn) =>
+    Deno.test(hasPromtool ? name : `${name} (needs promtool)`, { ignore: !hasPromtool }, fn),
+);
+
+corrected(
+  "etcd's probes passed although the store could not be read",
+  { now: 503, "0.5.0": 200 },
+  async (release) => {
+    const { EtcdServer } = await release.load("raft/server");
+    const source = join(dirname(release.fileOf("raft/server")), "_mvcc_store.ts");
+    const { prototype } = (await import(toFileUrl(source).href)).MvccStore;
+    await using server = await EtcdServer.start({ port: 0 });
+    await server.member.call("KV", "put", { key: bytes("a"), value: bytes("1") });
+
+    const { read } = prototype;
+    prototype.read = () => {
+      throw new Error("EIO");
+    };
+    try {
+      const response = await fetch(`${server.url}/livez`);
+      await response.text();
+      return response.status;
+    } finally {
+      prototype.read = read;
+    }
+  },
+);
+
+corrected(
+  "The health checks of RustFS's and LocalStack's images passed after the store had failed",
+  { now: 503, "0.5.0": 200 },
+  async ({ root }) => {
+    const source = join(root, "cloud/services/s3/_status_routes.ts");
+    const { withStatusRoutes } = await import(toFileUrl(source).href);
+    const store = { failure: new Error("The folder was deleted") };
+    const handler = withStatusRoutes(() => Response.error(), { isRustFs: true }, store);
+    return (await handler(new Request("http://localhost/health"))).status;
+  },
+);
+
+corrected(
+  "Deleted results of a recording rule came back at the next start",
+  { now: false, "0.5.0": true },
+  async (release) => {
+    const { Monitor, TimeSeries } = await release.load("kv/tsdb");
+    using folder = temporaryFolder();
+    const startMs = 1_700_000_000_000;
+    const clock = new ManualClock(startMs + 100_000);
+    {
+      await using db = await TimeSeries.open(folder.path, { clock });
+      for (let step = 0; step < 7; step++) {
+        db.append({ __name__: "one" }, startMs + step * 10_000, 1);
+      }
+      await db.delete("one", { startMs: startMs + 25_000 });
+    }
+
+    await using db = await TimeSeries.open(folder.path, { clock });
+    const rules = [{ record: "one", expr: "vector(1)" }];
+    const config = { groups: [{ name: "main", interval: "10s", rules }] };
+    await using _monitor = await Monitor.start(db, { config });
+    const times = async () => [...(await db.query("one[1h]")).result[0].timesMs];
+    await until("a missed result", async () => (await times()).at(-1) > startMs + 70_000);
+    return (await times()).some((timeMs) => timeMs > startMs + 30_000 && timeMs < startMs + 60_000);
+  },
+);
+
+corrected(
+  "The broker did not notice damage that raised the offset of a log's last batch",
+  { now: "damaged", "0.5.0": [0, 65_537] },
+  async (release) => {
+    const { LogStore } = await release.load("rpc/broker/log");
+    using folder = temporaryFolder();
+    let lastAt = 0;
+    {
+      await using store = LogStore.open(folder.path);
+      for (const value of "ab") {
+        lastAt = store.log("a").sizeBytes;
+        store.log("a").append([{ key: null, value: bytes(value) }]);
+      }
+    }
+    const { name } = [...Deno.readDirSync(folder.path)].find(({ isDirectory }) => isDirectory)!;
+    const path = `${folder.path}/${name}/${"0".repeat(20)}.log`;
+    const stored = Deno.readFileSync(path);
+    stored[lastAt + 5]! ^= 1;
+    Deno.writeFileSync(path, stored);
+
+    try {
+      await using store = LogStore.open(folder.path);
+      return [...store.log("a").records(0)].map(({ offset }) => offset);
+    } catch (error) {
+      return (error as any).code;
+    }
+  },
+);
+
+corrected(
+  "In the Git host's access file, a hash written `SHA256:` became the password",
+  { now: [true, "challenge"], "0.5.0": ["challenge", true] },
+  async (release) => {
+    const { accessRules } = await release.load("git/host");
+    const hash = `SHA256:${createHash("sha256").update("s3cret").digest("hex")}`;
+    return ["s3cret", hash].map((secret) => {
+      const headers = { authorization: `Bearer ${secret}` };
+      const request = new Request("http://localhost/", { headers });
+      return accessRules(`ada ${hash} write *`)({ repository: "a", write: true, request });
+    });
+  },
+);
+
+corrected(
+  "The proxy refused a single route for `/` as a duplicate",
+  { now: "started", "0.5.0": "refused" },
+  async (release) => {
+    const { ReverseProxy } = await release.load("web/proxy");
+    try {
+      const options = { upstreams: ["unix:unused"], routes: [{ path: "/", retries: 0 }] };
+      await using _proxy = await ReverseProxy.start(options);
+      return "started";
+    } catch {
+      return "refused";
+    }
+  },
+);
+
+/** Trains on each day of a year, written day first, with its month as the target. */
+async function trainOnDays(release: Release): Promise<Uint8Array> {
+  const { TableModel } = await release.load("kv/ml");
+  const rows = Array.from({ length: 12 * 28 }, (_, index) => {
+    const month = 1 + index % 12;
+    return { day: `${1 + Math.floor(index / 12)}/${month}/2024`, month };
+  });
+  return (await TableModel.train(rows, { target: "month" })).model.save();
+}
+
+async function predictFirst(release: Release, saved: Uint8Array): Promise<unknown[]> {
+  const model = (await release.load("kv/ml")).TableModel.load(saved);
+  return [[], ["25/11/2024"], ["11/25/2024"]].map((others) => {
+    try {
+      return Math.round(model.predict(["03/11/2024", ...others].map((day) => ({ day })))[0].value);
+    } catch {
+      return "refused";
+    }
+  });
+}
+
+corrected(
+  "A model forgot the order of its dates and its decimal separator",
+  { now: [11, 11, "refused"], "0.5.0": ["refused", 11, 3] },
+  async (release) => await predictFirst(release, await trainOnDays(release)),
+);
+
+corrected(
+  "A model that was trained on decimal commas read the string `1,234` in an object as 1234",
+  { now: "small", "0.5.0": "large" },
+  async (release) => {
+    const { Table, TableModel } = await release.load("kv/ml");
+    const lines = Array.from({ length: 240 }, (_, i) => `${i},5;${i > 100 ? "large" : "small"}`);
+    const table = Table.parse(["x;y", ...lines].join("\n"));
+    const { model } = await TableModel.train(table, { target: "y" });
+    return model.predict([{ x: "1,234" }])[0].value;
+  },
+);
+
+corrected(
+  "`accessRules()` refused the first user after a byte order mark",
+  { now: true, "0.5.0": "challenge" },
+  async (release) => {
+    const { accessRules } = await release.load("git/host");
+    const headers = { authorization: `Basic ${btoa("ci:secret")}` };
+    const request = new Request("http://localhost/", { headers });
+    return accessRules("\ufeffci secret read *")({ repository: "a", write: false, request });
+  },
+);
+
+const previous = releaseOf("0.5.0");
+if (previous !== undefined) {
+  acrossReleases(
+    "A model of version 3 predicts as it did",
+    { now: ["refused", 11, 3], "0.5.0": ["refused", 11, 3] },
+    async (release) => await predictFirst(release, await trainOnDays(previous)),
+  );
+}

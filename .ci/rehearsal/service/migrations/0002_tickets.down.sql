@@ -1,0 +1,4 @@
+-- loses: table tickets
+DROP VIEW "open_tickets";
+
+DROP TABLE "tickets";

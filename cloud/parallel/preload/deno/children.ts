@@ -1,0 +1,153 @@
+/**
+ * Passes the preload and the worker on to child processes, whatever variables they are given, and keeps database
+ * clients from other programs' servers.
+ */
+import childProcess, { ChildProcess } from "node:child_process";
+import { syncBuiltinESMExports } from "node:module";
+import { readVariable } from "../permissions.ts";
+import { withPreload, WORKER_VARIABLE } from "../variables.ts";
+import { wrapConstructor, wrapMethod } from "../wrappers.ts";
+import type { Variables } from "./client_targets.ts";
+import { type Clients, type Command, nameOf } from "./clients.ts";
+
+type Env = Record<string, string | undefined>;
+
+/** The changes to each child. */
+interface Heritage {
+  /** Returns our variables for a child, given its own. */
+  readonly additions: (command: Command, variables: Variables) => Env;
+  /** Present if another program has the port of a service. */
+  readonly clients: Clients | undefined;
+}
+
+interface Options {
+  readonly args?: readonly unknown[];
+  readonly env?: Env;
+  readonly clearEnv?: boolean;
+  readonly shell?: boolean | string;
+}
+
+/** The arguments of a function that starts a process. */
+interface Call {
+  readonly program: unknown;
+  /** The program's arguments, if they are not among the options. */
+  readonly words: unknown[] | undefined;
+  readonly options: Options;
+}
+
+function readCall([program, ...rest]: unknown[]): Call {
+  const options = rest.find((arg) => typeof arg === "object" && arg && !Array.isArray(arg));
+  return { program, words: rest.find(Array.isArray), options: options ?? {} };
+}
+
+function commandOf({ program, words, options }: Call): Command {
+  return [String(program), ...Array.from(words ?? options.args ?? [], String)];
+}
+
+/** Tells whether a command only prints its variables, so that it starts no program that would need ours. */
+function printsVariables([program, ...args]: Command): boolean {
+  const name = nameOf(program);
+  return name === "printenv" || name === "env" && args.every((arg) => /^(?:-0|--null)$/.test(arg));
+}
+
+/** Deno adds `env` to the variables of this process. */
+function changeDenoCall(call: Call, { additions, clients }: Heritage): Call {
+  const { env, clearEnv } = call.options;
+  const variables: Variables = (name) => env?.[name] ?? (clearEnv ? undefined : readVariable(name));
+  const command = commandOf(call);
+  const options = { ...call.options, env: { ...env, ...additions(command, variables) } };
+
+  const led = clients?.lead(command, variables) ?? command;
+  if (led === command) return { ...call, options };
+  const [path, ...args] = led;
+  // A shell stays, and may be given as a URL.
+  const program = path === command[0] ? call.program : path;
+  return call.words
+    ? { program, words: args, options }
+    : { program, words: undefined, options: { ...options, args } };
+}
+
+function followCommands(heritage: Heritage): void {
+  const change = (args: unknown[]): unknown[] => {
+    const { program, words, options } = changeDenoCall(readCall(args), heritage);
+    return words ? [program, words, options] : [program, options];
+  };
+
+  wrapConstructor(Deno, "Command", (args, construct) => construct(change(args)));
+  for (const name of ["spawn", "spawnAndWait", "spawnAndWaitSync"]) {
+    wrapMethod(Deno, name, (spawn) => (...args) => spawn(...change(args)));
+  }
+
+  wrapMethod(Deno, "run", (run) => (given) => {
+    const { cmd: [first, ...rest], ...others } = given as Options & { cmd: unknown[] };
+    const call = { program: first, words: rest, options: others };
+    const { program, words, options } = changeDenoCall(call, heritage);
+    return run({ ...options, cmd: [program, ...words!] });
+  });
+}
+
+/** For `node:child_process`, `env` replaces the variables of this process. */
+function followNodeChildren({ additions, clients }: Heritage): void {
+  wrapMethod(ChildProcess.prototype, "spawn", (spawn) =>
+    function (given) {
+      const options = given as Options & { file: string; envPairs?: string[] };
+      const pairs = options.envPairs ?? [];
+      const variables: Variables = (name) =>
+        pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1);
+
+      const command = commandOf({ program: options.file, words: options.args?.slice(1), options });
+      const led = clients?.lead(command, variables) ?? command;
+      const start = led !== command && { file: led[0], args: led };
+
+      const added = additions(command, variables);
+      const envPairs = [
+        ...pairs.filter((pair) => !Object.hasOwn(added, pair.split("=")[0]!)),
+        ...Object.entries(added).map(([name, value]) => `${name}=${value}`),
+      ];
+      const env = options.env && { ...options.env, ...added };
+      return spawn.call(this, { ...options, ...start, envPairs, ...env && { env } });
+    });
+}
+
+function followSyncChildren({ additions, clients }: Heritage): void {
+  const change = (call: Call, isLine: boolean): unknown[] => {
+    const env = call.options.env ?? globalThis.process.env;
+    const variables: Variables = (name) => env[name];
+    const command = commandOf({ ...call, words: call.words ?? [] });
+    const line = isLine || call.options.shell ? command.join(" ") : undefined;
+    const added = additions(line === undefined ? command : ["sh", "-c", line], variables);
+    const options = { ...call.options, env: { ...env, ...added } };
+
+    if (line === undefined) {
+      const led = clients?.lead(command, variables) ?? command;
+      if (led !== command) return [led[0], led.slice(1), options];
+    } else {
+      const led = clients?.leadLine(line, variables) ?? line;
+      if (led !== line) return [led, options];
+    }
+    return call.words ? [call.program, call.words, options] : [call.program, options];
+  };
+
+  for (const name of ["spawnSync", "execSync", "execFileSync"]) {
+    const isLine = name === "execSync";
+    wrapMethod(childProcess, name, (run) => (...args) => run(...change(readCall(args), isLine)));
+  }
+}
+
+export function followChildren(
+  nodeOption: string,
+  worker: string | undefined,
+  clients: Clients | undefined,
+): void {
+  const additions = (command: Command, variables: Variables): Env =>
+    printsVariables(command) ? {} : {
+      NODE_OPTIONS: withPreload(variables("NODE_OPTIONS"), nodeOption),
+      ...worker !== undefined && { [WORKER_VARIABLE]: worker },
+    };
+
+  const heritage = { additions, clients };
+  followCommands(heritage);
+  followNodeChildren(heritage);
+  followSyncChildren(heritage);
+  syncBuiltinESMExports();
+}

@@ -1,0 +1,77 @@
+/**
+ * The preload under Deno, which loads it into each process, and into each test file's isolate. It needs no
+ * permission, and it opens nothing during a test, where a sanitizer would report that.
+ */
+import { announceRun, currentRun } from "../current_run.ts";
+import { addDetours, type Detour, redirectSockets } from "../detours.ts";
+import { currentDetours } from "../current_detours.ts";
+import { readVariable } from "../permissions.ts";
+import { WORKER_VARIABLE } from "../variables.ts";
+import { followChildren } from "./children.ts";
+import { Clients, type ClientScripts } from "./clients.ts";
+import { Line, type RelayAddress } from "./line.ts";
+import { separateListeners } from "./listeners.ts";
+import { Router } from "./router.ts";
+import { redirectConnections } from "./connections.ts";
+import { redirectRequests } from "./requests.ts";
+import { followWorkers } from "./workers.ts";
+
+/** The tasks of the preload under Deno. */
+export interface DenoSettings {
+  /** The words of `NODE_OPTIONS` that load the preload. */
+  readonly nodeOption: string;
+  /** The file with the detours. */
+  readonly detours?: string | undefined;
+  /** A copy of that file's list, for a program that may not read it. */
+  readonly detoursCopy?: readonly Detour[] | undefined;
+  /** In a run that gives forks to test files, the place to ask for them. */
+  readonly relay?: RelayAddress | undefined;
+  /** The clients that replace installed ones. */
+  readonly clients?: ClientScripts | undefined;
+  /** In a `Worker`, the worker of the run to which its parent belongs. */
+  readonly worker?: string | undefined;
+}
+
+/** Returns the line to the run, if this isolate is a test file or belongs to one. */
+function joinRun({ relay, worker }: DenoSettings): Line | undefined {
+  // Of two runs, one inside the other, the inner one comes first in `NODE_OPTIONS`.
+  if (relay === undefined || currentRun() !== undefined) return undefined;
+
+  const inherited = worker ?? readVariable(WORKER_VARIABLE);
+  const line = Line.open(relay, inherited);
+  if (line === undefined) return undefined;
+
+  const listeners = separateListeners(line);
+  announceRun({
+    findFork: (port) => listeners.routeTo(port) ?? line.ask({ type: "route", port }).answer,
+    hasListener: (port) => listeners.routeTo(port) !== undefined,
+  });
+  return line;
+}
+
+/** @param source The text of a function that installs this preload, given settings. */
+export function install(settings: DenoSettings, source: string): void {
+  const { nodeOption, detours, detoursCopy = [] } = settings;
+  // `deno compile` embeds the preload, and its program outlives the run.
+  if (Deno.build.standalone && !readVariable("NODE_OPTIONS")?.includes(nodeOption)) return;
+
+  const isFirst = currentDetours() === undefined;
+  const table = addDetours(detours, detoursCopy);
+  const worker = joinRun(settings)?.worker;
+  if (isFirst) {
+    const router = new Router(table);
+    redirectSockets(router);
+    redirectConnections(router);
+    redirectRequests(router);
+  }
+
+  const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
+  const clients = takenPorts.length > 0 && settings.clients
+    ? new Clients(settings.clients, takenPorts)
+    : undefined;
+  const isNeeded = worker !== undefined || takenPorts.length > 0;
+  if (isNeeded) followChildren(nodeOption, worker, clients);
+  if (isNeeded || detours !== undefined) {
+    followWorkers(`(${source})(${JSON.stringify({ ...settings, worker })});`);
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Finds where the files of one commit are in another. Renames are looked for commit by commit: between
+ * the two ends alone, a renamed file may have changed beyond recognition, and a deleted one may
+ * resemble a stranger.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { type RenameOptions, renameSteps } from "../diff/rename.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { ObjectStore } from "../objects/object_store.ts";
+import type { Steps } from "./steps.ts";
+
+/** The latest path of a file. A deleted file comes back if a new one is added there. */
+export interface Place {
+  readonly path: ByteString;
+  readonly isDeleted: boolean;
+}
+
+interface Search {
+  readonly store: ObjectStore;
+  readonly options: RenameOptions;
+  /** The number of merges whose other side is being searched. */
+  readonly depth: number;
+}
+
+/** Below this many nested merges, a file that vanishes in one counts as deleted. */
+const MAX_DEPTH = 16;
+
+/** The shortest chain of commits from an ancestor to a descendant, with both ends. */
+function* chain(store: ObjectStore, ancestor: ObjectId, tip: ObjectId): Steps<ObjectId[]> {
+  const children = new Map<ObjectId, ObjectId | undefined>([[tip, undefined]]);
+  for (const id of children.keys()) {
+    if (children.has(ancestor)) break;
+    for (const parent of commitLinks(store, id).parents) {
+      if (!children.has(parent)) children.set(parent, id);
+    }
+    yield;
+  }
+
+  const commits = [];
+  for (let id: ObjectId | undefined = ancestor; id; id = children.get(id)) commits.push(id);
+  return commits;
+}
+
+/** Takes some files from a commit to its child or its parent. */
+function* step(
+  search: Search,
+  from: ObjectId,
+  to: ObjectId,
+  places: readonly Place[],
+): Steps<readonly Place[]> {
+  const { store, options, depth } = search;
+  const { tree, parents } = commitLinks(store, to);
+  const pairs = diffTrees(store, commitLinks(store, from).tree, tree);
+  const statuses = new Map(pairs.map((pair) => [pair.new.path, pair.status]));
+  const isAffected = ({ path, isDeleted }: Place) => statuses.get(path) === (isDeleted ? "A" : "D");
+  if (!places.some(isAffected)) return places;
+
+  const renames = (yield* renameSteps(store, pairs, options)).filter(({ status }) =>
+    status === "R"
+  );
+  const newPaths = new Map(renames.map((pair) => [pair.old.path, pair.new.path]));
+  const targets = new Set(newPaths.values());
+  const next = places.map((place): Place => {
+    if (!isAffected(place)) return place;
+    const { path } = place;
+    if (place.isDeleted) return { path, isDeleted: targets.has(path) };
+    return { path: newPaths.get(path) ?? path, isDeleted: !newPaths.has(path) };
+  });
+
+  // A merge shows a whole branch as one change. That branch's own commits tell what happened.
+  const others = parents.includes(from) ? parents.filter((parent) => parent !== from) : [];
+  for (const other of others) {
+    const there = depth < MAX_DEPTH
+      ? yield* travel({ ...search, depth: depth + 1 }, from, other, places)
+      : places.map(({ path }) => ({ path, isDeleted: true }));
+    for (const [at, place] of there.entries()) {
+      const explains = place.isDeleted || statuses.get(place.path) === "A";
+      if (explains && isAffected(places[at]!)) next[at] = place;
+    }
+  }
+  return next;
+}
+
+/** Takes some files back to the commit that two commits share, and from there to the second. */
+function* travel(
+  search: Search,
+  from: ObjectId,
+  to: ObjectId,
+  places: readonly Place[],
+): Steps<readonly Place[]> {
+  const { store } = search;
+  const [fork] = mergeBases(store, from, [to]);
+  if (fork === undefined) return places;
+
+  const back = (yield* chain(store, fork, from)).reverse();
+  const route = back.concat((yield* chain(store, fork, to)).slice(1));
+  for (let at = 1; at < route.length; at++) {
+    places = yield* step(search, route[at - 1]!, route[at]!, places);
+    yield;
+  }
+  return places;
+}
+
+/** Returns the place in `to` of each file of `from`. Between unrelated commits, no file moves. */
+export function* followFiles(
+  store: ObjectStore,
+  from: ObjectId,
+  to: ObjectId,
+  paths: readonly ByteString[],
+  options: RenameOptions,
+): Steps<readonly Place[]> {
+  const places = paths.map((path) => ({ path, isDeleted: false }));
+  if (from === to || paths.length === 0) return places;
+  return yield* travel({ store, options, depth: 0 }, from, to, places);
+}

@@ -1,0 +1,209 @@
+/**
+ * Merges an edit into a branch, file by file. The edit's renames are those that it states, and the
+ * branch's are those of its commits, so nothing is guessed from the three trees.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { directoriesAbove } from "../_files.ts";
+import { looksBinary } from "../diff/diff_format.ts";
+import { type MergeSide, mergeTrees } from "../diff/merge_trees.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
+import { followFiles } from "../history/moved_files.ts";
+import type { Steps } from "../history/steps.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readBlob } from "../objects/object_store.ts";
+import { isFileMode, isGitlinkMode, isTreeMode } from "../objects/objects.ts";
+import { findInTree } from "../revision.ts";
+import type { Context } from "../verbs/context.ts";
+import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import { editTree, type FileEdit } from "./_edit_tree.ts";
+import { applyChanges, type CopiedChange, touchedPaths } from "./file_changes.ts";
+
+/** A file as one tree has it. */
+interface Version extends MergeSide {
+  readonly path: ByteString;
+}
+
+/** One file in the three trees, under whatever path it has in each. */
+interface Versions {
+  readonly base?: Version | undefined;
+  readonly current?: Version | undefined;
+  readonly edited?: Version | undefined;
+}
+
+/** A file that could not be merged. */
+export interface Dispute extends Versions {
+  readonly path: ByteString;
+  /** Its text with conflict markers. */
+  readonly marked?: MergeSide | undefined;
+}
+
+/** A file that was merged. Without a `result`, it is deleted. */
+interface Settled extends Versions {
+  readonly result: Version | undefined;
+}
+
+function isSame(a: MergeSide | undefined, b: MergeSide | undefined): boolean {
+  return a?.id === b?.id && a?.mode === b?.mode;
+}
+
+function isUnchanged(before: Version | undefined, after: Version | undefined): boolean {
+  return isSame(before, after) && before?.path === after?.path;
+}
+
+function fileAt({ repo }: Context, tree: ObjectId, path: ByteString): Version | undefined {
+  const entry = findInTree(repo, tree, path);
+  return entry && !isTreeMode(entry.mode) ? { path, id: entry.id, mode: entry.mode } : undefined;
+}
+
+/** Lists the files that an edit changes, with their versions before and after it. */
+function editedFiles(context: Context, base: ObjectId, changes: readonly CopiedChange[]) {
+  const [before, after] = [context.treeOf(base), applyChanges(context, base, changes)];
+  // Of several files with one source, the first is its new name and the others are new files.
+  const renames = Map.groupBy(changes, ({ source }) => source);
+
+  const files: Versions[] = [];
+  const claimed = new Set<ByteString>();
+  for (const path of new Set(touchedPaths(changes))) {
+    const old = fileAt(context, before, path);
+    if (old === undefined) continue;
+    const newPath = renames.get(path)?.[0]?.path ?? path;
+    claimed.add(newPath);
+    files.push({ base: old, edited: fileAt(context, after, newPath) });
+  }
+  for (const { path } of changes) {
+    if (!claimed.has(path)) files.push({ edited: fileAt(context, after, path) });
+  }
+  return files.filter(({ base, edited }) => !isUnchanged(base, edited));
+}
+
+/** Adds the branch's version to each file. */
+function* withCurrent(
+  context: Context,
+  files: readonly Versions[],
+  base: ObjectId,
+  tip: ObjectId,
+): Steps<Versions[]> {
+  const tree = context.treeOf(tip);
+  const old = files.filter((file) => file.base !== undefined);
+  const paths = old.map((file) => file.base!.path);
+  const { renames, renameLimit } = mergeSettings(context);
+  const options = { empty: false, ...renameLimit !== undefined && { limit: renameLimit } };
+  const places = renames === false
+    ? paths.map((path) => ({ path, isDeleted: false }))
+    : yield* followFiles(context.repo.objects, base, tip, paths, options);
+
+  const followed = places.map(({ path, isDeleted }, at) => ({
+    ...old[at],
+    current: isDeleted ? undefined : fileAt(context, tree, path),
+  }));
+  const taken = new Set(followed.map(({ current }) => current?.path));
+  const added = files.filter((file) => file.base === undefined).map(({ edited }) => ({
+    edited,
+    current: taken.has(edited!.path) ? undefined : fileAt(context, tree, edited!.path),
+  }));
+  return [...followed, ...added];
+}
+
+/** Merges the contents and modes of a file that both sides have changed. */
+function mergeContents(context: Context, path: ByteString, file: Versions): Settled | Dispute {
+  const { objects } = context.repo;
+  const { base, current, edited } = file;
+  if ([base, current].some((side) => side && isGitlinkMode(side.mode))) return { ...file, path };
+
+  const treeWith = (side: Version | undefined) =>
+    editTree(objects, undefined, side ? [{ path, blob: side.id, mode: side.mode }] : []);
+  const merge = mergeTrees(objects, treeWith(base), treeWith(current), treeWith(edited), {
+    ...mergeSettings(context),
+    renames: false,
+    base: "base",
+    ours: "current",
+    theirs: "edited",
+  });
+  const result = fileAt(context, merge.tree, path);
+  if (merge.clean) return { ...file, result };
+
+  const isText = ({ id, mode }: Version) => isFileMode(mode) && !looksBinary(readBlob(objects, id));
+  const hasMarkers = result?.id !== current!.id && isText(current!) && isText(edited!);
+  return { ...file, path, marked: hasMarkers ? result : undefined };
+}
+
+function mergeFile(context: Context, file: Versions): Settled | Dispute {
+  const { base, current, edited } = file;
+  if (isUnchanged(base, current) || isUnchanged(current, edited)) {
+    return { ...file, result: edited };
+  }
+  if (!current || !edited) return { ...file, path: (current ?? edited)!.path };
+
+  const path = current.path === base?.path ? edited.path : current.path;
+  if (edited.path !== path && edited.path !== base?.path) return { ...file, path };
+  if (isSame(base, current)) return { ...file, result: { ...edited, path } };
+  return mergeContents(context, path, file);
+}
+
+/** Finds the merged files whose path another file or a folder needs. */
+function collisions(
+  context: Context,
+  tree: ObjectId,
+  settled: readonly Settled[],
+  vacated: ReadonlySet<ByteString | undefined>,
+): Dispute[] {
+  const { repo } = context;
+  const byPath = Map.groupBy(settled, ({ result }) => result?.path);
+  const staying = (path: ByteString) => vacated.has(path) ? undefined : fileAt(context, tree, path);
+
+  function isFolder(path: ByteString): boolean {
+    const entry = findInTree(repo, tree, path);
+    return entry !== undefined && isTreeMode(entry.mode) &&
+      diffTrees(repo.objects, undefined, entry.id)
+        .some((pair) => !vacated.has(`${path}/${pair.new.path}`));
+  }
+
+  return settled.flatMap((file): Dispute | [] => {
+    if (file.result === undefined) return [];
+    const { path } = file.result;
+    const above = directoriesAbove(path).find((name) => staying(name) || byPath.has(name));
+    if (above !== undefined) return { path: above, current: fileAt(context, tree, above) };
+
+    const isTaken = staying(path) || byPath.get(path)!.length > 1 || isFolder(path);
+    return isTaken ? { ...file, path, current: fileAt(context, tree, path) } : [];
+  });
+}
+
+/** Returns the edits that bring changes of `base` into `tip`, or the disputes, in order of path. */
+export function* mergeEdit(
+  context: Context,
+  base: ObjectId,
+  tip: ObjectId,
+  changes: readonly CopiedChange[],
+): Steps<{ edits: FileEdit[]; disputes: Dispute[] }> {
+  const files = yield* withCurrent(context, editedFiles(context, base, changes), base, tip);
+  const settled: Settled[] = [];
+  const disputes = new Map<ByteString, Dispute>();
+  for (const file of files) {
+    const outcome = mergeFile(context, file);
+    if ("result" in outcome) settled.push(outcome);
+    else disputes.set(outcome.path, outcome);
+    yield;
+  }
+
+  const vacated = new Set(settled.map(({ current }) => current?.path));
+  for (const dispute of collisions(context, context.treeOf(tip), settled, vacated)) {
+    if (!disputes.has(dispute.path)) disputes.set(dispute.path, dispute);
+  }
+
+  const changed = settled.filter(({ current, result }) => !isUnchanged(current, result));
+  const edits = new Map<ByteString, FileEdit>();
+  for (const { current } of changed) {
+    if (current) edits.set(current.path, { path: current.path, blob: undefined });
+  }
+  for (const { result } of changed) {
+    if (result) edits.set(result.path, { path: result.path, blob: result.id, mode: result.mode });
+  }
+  return { edits: inOrder(edits), disputes: inOrder(disputes) };
+}
+
+function inOrder<Value>(byPath: ReadonlyMap<ByteString, Value>): Value[] {
+  return [...byPath.keys()].sort().map((path) => byPath.get(path)!);
+}

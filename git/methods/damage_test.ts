@@ -1,0 +1,110 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { Git } from "../git.ts";
+import { env, scene } from "./_test_repositories.ts";
+
+const UNKNOWN = "1".repeat(40);
+
+const causeOf = (call) =>
+  call.then(() => "no error", (error) => error.is("not_found") ? "not_found" : error.code);
+
+ifAllowed.test("an id that names nothing is `not_found` in each method", async (t) => {
+  using place = await scene();
+  const { git } = place;
+  const calls = [
+    () => git.bisect(UNKNOWN, "HEAD", () => true),
+    () => git.blame(UNKNOWN, "a"),
+    () => git.branch("new", { start: UNKNOWN }),
+    () => git.changedFiles(UNKNOWN),
+    () => git.changedFiles("HEAD", { from: UNKNOWN }),
+    () => git.checkout(UNKNOWN),
+    () => git.cherryPick(UNKNOWN),
+    () => git.commitEdit("Edit", { a: "" }, { branch: "side", base: UNKNOWN }),
+    () => git.commitFiles("Edit", { a: "" }, { branch: "side", base: UNKNOWN }),
+    () => git.diff({ commit: UNKNOWN }),
+    () => git.diff({ from: UNKNOWN }),
+    () => git.diff({ from: "HEAD", to: UNKNOWN }),
+    () => git.findFile(UNKNOWN, "a"),
+    () => git.listTree(UNKNOWN),
+    () => git.log(UNKNOWN),
+    () => git.log(`${UNKNOWN}..HEAD`),
+    () => git.merge(UNKNOWN),
+    () => git.merge(UNKNOWN, { branch: "side" }),
+    () => git.readFile(UNKNOWN, "a"),
+    () => git.readFiles(UNKNOWN),
+    () => git.rebase(UNKNOWN),
+    () => git.reset(UNKNOWN),
+    () => git.restore(["a"], { source: UNKNOWN }),
+    () => git.revert(UNKNOWN),
+    () => git.revert(UNKNOWN, { branch: "side" }),
+    () => git.tag("new", { target: UNKNOWN }),
+  ];
+  for (const call of calls) {
+    await t.step(String(call), async () => assertEquals(await causeOf(call()), "not_found"));
+  }
+});
+
+ifAllowed.test("a submodule's commit and a shallow clone's past are not damage", async () => {
+  using place = await scene();
+  const { git, root } = place;
+  await git.run(["update-index", "--add", "--cacheinfo", `160000,${UNKNOWN},sub`]);
+  await git.commit("Add a submodule");
+  assertEquals(await git.resolve("HEAD:sub"), UNKNOWN);
+  assertEquals(await causeOf(git.readFile("HEAD", "sub")), "not_found");
+  assertEquals(await git.findFile("HEAD", "sub"), undefined);
+
+  const shallow = await Git.clone(git.directory, `${root}/shallow`, { env, depth: 1 });
+  for (const revision of ["HEAD~1", "HEAD~2"]) {
+    assertEquals(await causeOf(shallow.readFile(revision, "a")), "not_found");
+  }
+});
+
+ifAllowed.test("a damaged branch can be left and repaired", async () => {
+  using place = await scene();
+  const { git } = place;
+  const id = await git.resolve("main");
+  Deno.writeTextFileSync(`${git.directory}/.git/refs/heads/main`, "");
+
+  assertEquals(await git.readTextFile("side", "c"), "side");
+  await git.checkout("side", { force: true });
+  await git.run(["update-ref", "refs/heads/main", id]);
+  assertEquals(await git.branches(), ["ahead", "main", "rival", "side"]);
+});
+
+ifAllowed.test("a stray file among the refs is damage only if it was a ref", async () => {
+  using place = await scene();
+  const { git } = place;
+  const put = (ref, text) => Deno.writeTextFileSync(`${git.directory}/.git/refs/${ref}`, text);
+  put("heads/desktop.ini", "[.ShellClassInfo]\r\n");
+  put("tags/Thumbs.db", "\xd0\xcf\x11\0\0");
+  assertEquals(await git.branches(), ["ahead", "main", "rival", "side"]);
+  assertEquals(await git.tags(), ["v1"]);
+
+  for (const text of ["", "\0\0\0", "1a2b", "1a2b\n", "1a2b\0\0", "re"]) {
+    put("tags/v1", text);
+    assertEquals(await causeOf(git.tags()), "corrupt", JSON.stringify(text));
+  }
+  put("tags/v1", await git.resolve("main"));
+  await git.run(["pack-refs"]);
+  put("tags/v1", "junk");
+  assertEquals(await causeOf(git.tags()), "corrupt", "it has a packed value");
+
+  put("heads/side", "junk");
+  assertEquals(await causeOf(git.branches()), "corrupt", "it has a reflog");
+  Deno.removeSync(`${git.directory}/.git/logs`, { recursive: true });
+  assertEquals(await git.branches(), ["ahead", "main", "rival"]);
+  put("heads/main", "junk");
+  assertEquals(await causeOf(git.branches()), "corrupt", "HEAD names it");
+});
+
+ifAllowed.test("picking the oldest commit of a shallow clone names the cause", async () => {
+  using place = await scene();
+  const { git, root } = place;
+  const bare = await Git.clone(git.directory, `${root}/bare`, { env, depth: 1, bare: true });
+  const copy = await Git.clone(git.directory, `${root}/copy`, { env, depth: 1 });
+  for (const [clone, method] of [[bare, "revert"], [copy, "revert"], [copy, "cherryPick"]]) {
+    const { code, message } = await clone[method]("HEAD").catch((error) => error);
+    assertEquals([code, message.includes("the clone is shallow")], ["not_found", true], message);
+  }
+});

@@ -1,0 +1,63 @@
+/** Checks the role and the settings with which a handle of a database runs its statements. */
+import { checkOptions, describeValue } from "../../_internal/options.ts";
+import { guarding } from "../_options.ts";
+import type { Actor } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+
+/**
+ * Options of {@linkcode Database.actAs}. Give a role, settings, or both.
+ *
+ * @category Database
+ */
+export interface ActAsOptions {
+  /**
+   * The role, of which the login must be a member.
+   *
+   * @default {the login's role}
+   */
+  role?: string;
+  /**
+   * Settings by name, such as `{ "app.tenant": 7 }`. Policies read them with `current_setting()`.
+   *
+   * @default {none}
+   */
+  settings?: Readonly<Record<string, string | number | bigint | boolean>>;
+}
+
+const RULES = { role: "string", settings: "object" } as const;
+const POLICY = /* @__PURE__ */ guarding("role", "settings");
+
+function refuse(reason: string): never {
+  throw new DatabaseError("bad_query", `Cannot use actAs(): ${reason}`);
+}
+
+function textOf(name: string, value: unknown): string {
+  if (name === "role" || name === "session_authorization") {
+    refuse(`give a role as the option "role", not as the setting "${name}"`);
+  }
+  if (Number.isFinite(value) || ["string", "bigint", "boolean"].includes(typeof value)) {
+    return String(value);
+  }
+  refuse(
+    `the setting "${name}" must be a string, a number or a boolean, not ${describeValue(value)}`,
+  );
+}
+
+/** Returns an actor that has the options, and whatever they leave out from `outer`. */
+export function extendActor(outer: Actor, options: ActAsOptions): Actor {
+  const { role = outer.role, settings = {} } = checkOptions("actAs()", options, RULES, POLICY) ??
+    {};
+  // PostgreSQL takes "none" for the login's own role.
+  if (role === "" || role === "none") refuse(`"${role}" is not the name of a role`);
+  // The entries of a `Map` or of a promise would be left out in silence.
+  if (Symbol.toStringTag in settings) refuse(`"settings" must be a plain object`);
+
+  const values = new Map(outer.settings);
+  for (const [given, value] of Object.entries(settings)) {
+    const name = given.toLowerCase();
+    values.set(name, textOf(name, value));
+  }
+  if (role === undefined && values.size === 0) refuse("give a role or a setting");
+
+  return { role, settings: values, checkedRoles: outer.checkedRoles };
+}

@@ -1,0 +1,52 @@
+/**
+ * Releases up to 0.5 wrote migrations that create a view again without its options. A replay runs
+ * them as they are written, so only the texts tell which options the view should still have.
+ *
+ * @module
+ */
+import { FULL_NAME, IF, objectNameOf } from "./_postgres_names.ts";
+import { findRecreations } from "./_recreations.ts";
+import { statementsOf } from "./_step.ts";
+import type { Migration } from "./migrate.ts";
+import { keyOf, lossesOf } from "./schema_diff.ts";
+
+const VIEW_STATEMENT = new RegExp(
+  String.raw`^(?<verb>CREATE|ALTER|DROP)\s+(?:OR\s+REPLACE\s+)?VIEW\s+${IF}(?<view>${FULL_NAME})` +
+    String.raw`(?:\s*\([^)]*\))?(?:\s+(?<clause>WITH|SET|RESET)\s*\((?<options>[^)]*)\))?`,
+  "iu",
+);
+const OPTION =
+  /\b(?<name>security_invoker|security_barrier|check_option)\b(?<isOff>\s*=\s*'?(?:f|of|n|0))?/gi;
+
+function keyOfView(written: string): string {
+  const { schema, name } = objectNameOf(written);
+  return keyOf({ name, schema: schema === "public" ? undefined : schema });
+}
+
+/** The options that migrations have turned on and none has meant to turn off, by the keys of views. */
+export function intendedOptions(migrations: readonly Migration[]): Map<string, Set<string>> {
+  const intended = new Map<string, Set<string>>();
+  for (const { up, down } of migrations) {
+    const recreating = findRecreations(up, down ?? "", []).objects
+      .flatMap(({ dropAt, createAt }) => [dropAt, createAt]);
+    const losses = lossesOf(up);
+
+    for (const [at, statement] of statementsOf(up, "postgres").entries()) {
+      const { verb, view, clause, options = "" } = VIEW_STATEMENT.exec(statement)?.groups ?? {};
+      if (view === undefined) continue;
+
+      const key = keyOfView(view);
+      const keeps = verb!.toUpperCase() === "ALTER" || recreating.includes(at);
+      const names = new Set(keeps ? intended.get(key) : []);
+      for (const { groups } of options.matchAll(OPTION)) {
+        const name = groups!.name!.toLowerCase();
+        if (groups!.isOff || clause!.toUpperCase() === "RESET") names.delete(name);
+        else names.add(name);
+      }
+
+      const isKept = (name: string) => !losses.includes(`guard ${key}: ${name}`);
+      intended.set(key, new Set([...names].filter(isKept)));
+    }
+  }
+  return intended;
+}

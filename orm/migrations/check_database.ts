@@ -1,0 +1,134 @@
+/** The comparisons of `migrate check`: a database with its models, and with its migrations. */
+import { diffManaged } from "./_diff_guards.ts";
+import { migrationTo } from "./_generate.ts";
+import { type Guard, guardKey, guardsOf } from "./_guards.ts";
+import { withKeptPolicies } from "./_kept_policies.ts";
+import { intendedOptions } from "./_lost_options.ts";
+import { printedForm, withoutCasts } from "./_printed_text.ts";
+import { describeHistory, describeTables, onConnection } from "./_trial.ts";
+import { type TrialSite, withModelSite, withTrialSite } from "./_trial_site.ts";
+import { schemasOf } from "./schema_diff.ts";
+import { viewKeys } from "./views.ts";
+import { withKeyCollations } from "../adoption/key_collations.ts";
+import { partlyModelled } from "./_underscore_tables.ts";
+import { within, withoutTables } from "../adoption/unmanaged_tables.ts";
+import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { DatabaseError } from "../errors.ts";
+import { withHeldSizes } from "../sqlite/held_kinds.ts";
+import type { Database } from "../database.ts";
+import type { TableBase } from "../table.ts";
+import type { Migration, TrialOptions } from "./migrate.ts";
+import type { SchemaDescription, SchemaDiff } from "./schema_description.ts";
+
+const MAY_GUARD = /\b(?:POLICY|SECURITY|security_\w+|check_option|CHECK\s+OPTION)\b/i;
+
+function describeLive(db: Database, schemas: readonly string[]): Promise<SchemaDescription> {
+  return onConnection(
+    db,
+    (connection, dialect) => schemaDialectOf(dialect).introspect(connection, schemas),
+  );
+}
+
+/** Finds what of the models a database lacks. With `migrations`, it skips what they leave alone. */
+export async function compareWithModels(
+  db: Database,
+  models: readonly TableBase[],
+  options: TrialOptions,
+  migrations?: readonly Migration[],
+): Promise<SchemaDiff> {
+  const all = await withModelSite(db, options, (site) => describeTables(models, site));
+  const live = within(all, await describeLive(db, schemasOf(all)));
+  const skipped = migrations === undefined ? [] : partlyModelled(live, all, migrations);
+  const [found, target] = [withoutTables(live, skipped), withoutTables(all, skipped)];
+
+  const present = db.dialect.name === "sqlite"
+    ? await db.exclusive((connection) => withHeldSizes(connection, found, target))
+    : found;
+  const managed = { views: viewKeys(target), guards: target.guards ?? new Set<string>() };
+  return await diffManaged(present, withKeyCollations(present, target), managed, {}, db);
+}
+
+/** How a database's guards differ from those that its migrations make, in sentences. */
+export interface GuardDifferences {
+  /** The guards that are missing or changed. */
+  readonly faults: readonly string[];
+  /** The policies that only the database has. */
+  readonly notes: readonly string[];
+}
+
+const nameOf = ({ name, relation }: Guard) => `${name} of ${relation}`;
+const meaningOf = ({ value }: Guard) => printedForm(withoutCasts(value));
+
+async function guardDifferences(
+  db: Database,
+  migrations: readonly Migration[],
+  site: TrialSite,
+): Promise<GuardDifferences> {
+  const made = await describeHistory(migrations, site);
+  const schemas = [...made.others.values()].flatMap(({ schema }) => schema ?? []);
+  const wanted = await withKeptPolicies(guardsOf(made), migrations, site);
+  const present = guardsOf(await describeLive(db, schemas));
+
+  const faults = [...wanted].flatMap(([key, guard]) => {
+    const found = present.get(key);
+    if (found === undefined) return `The database lacks the ${nameOf(guard)}`;
+    if (meaningOf(found) === meaningOf(guard)) return [];
+    return `The ${nameOf(guard)} is not as the migrations make it: ${found.create}`;
+  });
+  const views = viewKeys(made);
+  for (const [view, names] of intendedOptions(migrations)) {
+    for (const name of views.includes(view) ? names : []) {
+      const key = guardKey(view, name);
+      if (wanted.has(key) || present.has(key)) continue;
+      faults.push(
+        `The database lacks the ${name} of ${view}, which a generated migration took off`,
+      );
+    }
+  }
+
+  const notes = [...present]
+    .filter(([key, { policy, relation }]) =>
+      policy && !wanted.has(key) && made.tables.has(relation)
+    )
+    .map(([, guard]) => `No migration makes the ${nameOf(guard)}`);
+  return { faults, notes };
+}
+
+/** Runs a comparison that replays the migrations. Returns the error if they cannot be replayed. */
+async function unlessFailing<T>(run: () => Promise<T>): Promise<T | DatabaseError> {
+  try {
+    return await run();
+  } catch (error) {
+    if (!(error instanceof DatabaseError) || error.code === "connection") throw error;
+    return error;
+  }
+}
+
+/** Compares row-level security, policies and the options of views with those of the migrations. */
+export async function compareGuards(
+  db: Database,
+  migrations: readonly Migration[],
+  options: TrialOptions,
+): Promise<GuardDifferences> {
+  const mayHaveGuards = db.dialect.name === "postgres" &&
+    migrations.some(({ up }) => MAY_GUARD.test(up));
+  if (!mayHaveGuards) return { faults: [], notes: [] };
+
+  const found = await unlessFailing(() =>
+    withTrialSite(db, migrations, options, (site) => guardDifferences(db, migrations, site))
+  );
+  if (!(found instanceof DatabaseError)) return found;
+  return { faults: [], notes: [`The guards were not compared: ${found.message}`] };
+}
+
+/** Whether the migrations are known to make all that the models say. */
+export async function makesModels(
+  db: Database,
+  migrations: readonly Migration[],
+  models: readonly TableBase[],
+  options: TrialOptions,
+): Promise<boolean> {
+  const generate = async (site: TrialSite) =>
+    migrationTo(migrations, await describeTables(models, site), "check", {}, site);
+  return await unlessFailing(() => withTrialSite(db, migrations, options, generate)) === undefined;
+}

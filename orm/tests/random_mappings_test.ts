@@ -1,0 +1,85 @@
+// @ts-nocheck Tables and expressions are made at run time.
+/** A column's type holds in every feature, whatever its mapping and its collation. */
+import { assertEquals } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import * as columns from "../column.ts";
+import * as expressions from "../expressions.ts";
+import * as orm from "../mod.ts";
+import * as relations from "../schema.ts";
+import { Choices, NUMBER_MAPPINGS, WRAPPERS } from "../testdata/column_mappings.ts";
+import { databaseTest } from "../testdata/databases.ts";
+import { ARITHMETIC_SEEDS, checkArithmetic } from "../testdata/random_arithmetic.ts";
+import {
+  addCollations,
+  checkRelations,
+  COLLATIONS,
+  RELATION_SEEDS,
+} from "../testdata/random_relations.ts";
+import { checkWrappedValues } from "../testdata/random_wrapped_values.ts";
+import * as arithmetic from "../values/arithmetic.ts";
+import * as dates from "../values/dates.ts";
+
+/** These take conditions, orders, a plain text or nothing, or only prepare another's operand. */
+const WITHOUT_COLUMN = [
+  "and",
+  "or",
+  "optionalOr",
+  "not",
+  "now",
+  "escapeLike",
+  "orderList",
+  "comparable",
+];
+
+/** The functions, other than classes, that some modules export. */
+const functionsOf = (...modules) =>
+  modules.flatMap(Object.keys).filter((name) => /^[a-z]/.test(name));
+
+const typesOn = ({ dialect }) =>
+  functionsOf(columns).filter((name) => name !== "dynamic" || dialect.name === "sqlite");
+
+function assertCovered(covered, names) {
+  if (IS_SHORT_FORM) assertEquals(names.filter((name) => !covered.has(name)), [], "Never drawn");
+}
+
+databaseTest("A relation gives the rows that a join finds (seeded)", async (db) => {
+  await addCollations(db);
+  const covered = new Set();
+  for (const seed of drawSeeds(RELATION_SEEDS[db.dialect.name])) {
+    const [fault] = await checkRelations(orm, db, new Choices(seed, covered));
+    assertEquals(fault?.actual, fault?.expected, `seed ${seed}: ${fault?.text}`);
+  }
+
+  const methods = Object.getOwnPropertyNames(orm.Schema.prototype);
+  assertCovered(covered, [
+    ...functionsOf(relations),
+    ...methods.filter((name) => name !== "constructor"),
+    ...typesOn(db),
+    ...Object.keys(WRAPPERS),
+    ...COLLATIONS[db.dialect.name],
+  ]);
+}, { onEngine: false });
+
+databaseTest("An expression on a mapped column gives the program's values (seeded)", async (db) => {
+  const covered = new Set();
+  for (const seed of drawSeeds(ARITHMETIC_SEEDS)) {
+    const [fault] = await checkWrappedValues(orm, db, new Choices(seed, covered));
+    assertEquals(fault?.actual, fault?.expected, `seed ${seed}: ${fault?.text}`);
+
+    for (const result of await checkArithmetic(orm, db, new Choices(seed, covered))) {
+      const { outcome, mayRefuse, actual, expected, text } = result;
+      if (outcome === "right" || (outcome === "refused" && mayRefuse)) continue;
+      assertEquals(
+        { outcome, actual },
+        { outcome: "right", actual: expected },
+        `seed ${seed}: ${text}`,
+      );
+    }
+  }
+
+  assertCovered(covered, [
+    ...functionsOf(expressions, arithmetic, dates).filter((name) => !WITHOUT_COLUMN.includes(name)),
+    ...typesOn(db),
+    ...Object.keys({ ...WRAPPERS, ...NUMBER_MAPPINGS }),
+  ]);
+}, { onEngine: false });

@@ -1,0 +1,196 @@
+/** Arithmetic on mapped numbers: the database computes with stored values, and the unit is kept. */
+import type { ArithmeticOperator } from "./arithmetic.ts";
+import { DECIMAL_FRACTIONS, isFractionFor, isInteger, markFraction } from "./integer_sums.ts";
+import {
+  codecAs,
+  IDENTITY,
+  isProgramValue,
+  type Mapping,
+  mappingOf,
+  numberIn,
+  scaledCodec,
+  tidyRatio,
+  type Unit,
+  withMapping,
+} from "./mappings.ts";
+import {
+  additiveMapping,
+  constantFor,
+  inUnitOf,
+  isPlainNumber,
+  leftInUnitOf,
+  markPlain,
+  refuseMapped,
+  rescaled,
+  scaledMapping,
+} from "./units.ts";
+import { cast } from "../expressions.ts";
+import { Sql, value, valueFor } from "../sql.ts";
+
+/** The arithmetic of stored values. */
+type Calculate = (left: Sql, operator: ArithmeticOperator, right: unknown) => Sql;
+
+const ACTION = "calculate with";
+
+/** An operand as the database has it. */
+function stored<T>(operand: T): T | Sql {
+  return operand instanceof Sql && operand.codec ? new Sql(operand.chunks, operand.kind) : operand;
+}
+
+const unitOf = (mapping: Mapping | undefined) => mapping?.perUnit ?? 1;
+
+/** Gives a result whose stored values are in `unit` the type of `model`. */
+export function readLike(model: Sql, result: Sql, unit: Unit): Sql {
+  const mapping = mappingOf(model);
+  const { perUnit } = unit;
+  const { chunks, kind = "real" } = result;
+  if (mapping?.perUnit === perUnit && kind === model.kind) {
+    return new Sql(chunks, kind, model.codec);
+  }
+  if (mapping?.isNumber ?? (model.kind !== "numeric" && model.kind !== "bigint")) {
+    return markFraction(new Sql(chunks, kind, scaledCodec(unit, kind)), [result]);
+  }
+
+  // Another type can be made only of a value that the column could hold.
+  const to = model.kind!;
+  const converted = rescaled(new Sql(chunks, kind), unitOf(mapping) / perUnit, kind !== "real");
+  const fitted = converted.kind === to ? converted : cast(rounding(converted, to), to);
+  return new Sql(fitted.chunks, to, model.codec);
+}
+
+/** PostgreSQL rounds a decimal half away from zero, but a double to even. */
+function rounding(number: Sql, to: string): Sql {
+  return number.kind === "real" && to !== "numeric" ? cast(number, "numeric") : number;
+}
+
+function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Calculate): Sql {
+  const other = right instanceof Sql ? right : undefined;
+  const distance = constantFor(left, right) ?? right;
+  if (mappingOf(left)?.shift !== undefined && typeof distance === "number") {
+    const { chunks, kind } = calculate(stored(left), operator, distance);
+    return new Sql(chunks, kind, codecAs(left, kind!));
+  }
+
+  // A distance can be added to a shifted number, and plain SQL to any.
+  const isDistance = other !== undefined && other.codec === undefined &&
+    constantFor(left, other) === undefined && !isPlaceholder(other) &&
+    (!isPlainNumber(other) || mappingOf(left)?.shift !== undefined);
+  if (isDistance && mappingOf(left)?.shape !== "scaled") return calculate(left, operator, other);
+
+  const [first, second] = [additiveMapping(ACTION, left), other && additiveMapping(ACTION, other)];
+  const result = calculate(stored(left), operator, stored(termFor(left, right)));
+  if (first !== undefined) return readLike(left, result, first);
+  // A column without a mapping counts in the stored unit.
+  if (isPlainNumber(left) && second?.perUnit !== 1) return markPlain(result);
+  return readLike(
+    second?.isNumber || left.kind === "numeric" ? left : other!,
+    result,
+    second ?? IDENTITY,
+  );
+}
+
+function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
+  return typeof only === "object" && only.type === "placeholder" && more === undefined;
+}
+
+/** The right side of a sum, in the unit of the left. */
+function termFor(left: Sql, right: unknown): unknown {
+  if (isFractionFor(left, right)) return right;
+  const isValue = !(right instanceof Sql) || isPlaceholder(right);
+  return isValue ? valueFor(left, right) : inUnitOf(left, right);
+}
+
+/** The right side of a product. A constant is a number of times, which has no unit. */
+function factorFor(left: Sql, right: unknown): unknown {
+  const mapping = mappingOf(left);
+  if (mapping === undefined) return right;
+  const isOwnUnit = mapping.shape === "scaled" && mapping.perUnit === 1;
+  if (right instanceof Sql && isPlaceholder(right)) {
+    return isOwnUnit ? valueFor(left, right) : value(right, mapping.isNumber ? "real" : left.kind);
+  }
+
+  const given = constantFor(left, right) ?? right;
+  if (given instanceof Sql || typeof given === "number" || typeof given === "bigint") return given;
+  if (isOwnUnit) return valueFor(left, given);
+  const number = numberIn(given);
+  if (!Number.isNaN(number)) return typeof given === "string" ? given : number;
+  refuseMapped(ACTION, left, "its factor must be a number");
+}
+
+/** The unit of a product or a quotient. */
+function combinedUnit(first: Unit, operator: "*" | "/", second: Unit): Unit {
+  const combined = (a: number, b: number) => tidyRatio(operator === "*" ? a * b : a / b);
+  return {
+    perUnit: combined(first.perUnit, second.perUnit),
+    isConvertible: first.isConvertible || second.isConvertible,
+    rescaledBy: combined(first.rescaledBy, second.rescaledBy),
+  };
+}
+
+/** Whether a factor is plain SQL in which a number has digits after the point. */
+function showsFraction(factor: unknown): factor is Sql {
+  return factor instanceof Sql && factor.kind === undefined &&
+    factor.unqualified().chunks.some((chunk) => typeof chunk === "string" && /\.\d/.test(chunk));
+}
+
+/** A program that multiplies a moment changes its unit itself, so it is not converted again. */
+function withoutTick(product: Sql): Sql {
+  const mapping = mappingOf(product);
+  if (mapping?.tickMs === undefined) return product;
+  const codec = withMapping(product.codec!, { ...mapping, tickMs: undefined });
+  return new Sql(product.chunks, product.kind, codec);
+}
+
+function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculate: Calculate): Sql {
+  const right = factorFor(left, given);
+  const other = right instanceof Sql && right.codec ? right : undefined;
+  // Two units are multiplied, and one below the line is inverted: both need their size.
+  const examine = other && (left.codec || operator === "/") ? scaledMapping : additiveMapping;
+  const [first, second] = [examine(ACTION, left), other && examine(ACTION, other)];
+  if (
+    first?.shape === "opaque" && typeof right === "number" && isProgramValue(left.codec!, right)
+  ) {
+    scaledMapping(ACTION, left);
+  }
+
+  const unit = combinedUnit(first ?? IDENTITY, operator, second ?? IDENTITY);
+  // The program's numbers have fractions, so a division must not drop the remainder.
+  const hasFractions = [first, second].some((mapping) => Math.abs(unitOf(mapping)) > 1) &&
+    (first?.isNumber ?? true);
+  const isExact = operator === "/" &&
+    (hasFractions || first?.isNumber && Math.abs(unit.perUnit) < 1);
+  const dividend = isExact && left.kind !== "numeric" && left.kind !== "real"
+    ? cast(stored(left), "real")
+    : stored(left);
+  let result = calculate(dividend, operator, stored(right));
+  if (isInteger(result) && showsFraction(right)) {
+    result = new Sql(result.chunks, "real");
+    DECIMAL_FRACTIONS.set(result, undefined);
+  }
+
+  if (
+    first === undefined && second?.isNumber === false && operator === "*" && left.kind !== "numeric"
+  ) {
+    // A quantity times an amount is an amount.
+    return readLike(other!, result, unit);
+  }
+  return readLike(left, result, unit);
+}
+
+/** Whether one of two operands is a mapped number. */
+export function hasMapping(left: Sql, right: unknown): boolean {
+  return mappingOf(left) !== undefined || (right instanceof Sql && mappingOf(right) !== undefined);
+}
+
+/** Calculates with two operands of which at least one is a mapped number. */
+export function calculateMapped(
+  left: Sql,
+  operator: ArithmeticOperator,
+  right: unknown,
+  calculate: Calculate,
+): Sql {
+  if (operator === "*" || operator === "/") {
+    return withoutTick(multiplyMapped(left, operator, right, calculate));
+  }
+  return addMapped(leftInUnitOf(left, right), operator, right, calculate);
+}

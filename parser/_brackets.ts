@@ -1,0 +1,42 @@
+/** The pairs of brackets in a text that may be half typed. */
+export class Brackets {
+  /** The index of the token that closes each opening bracket, or 0. */
+  readonly #closerOf: Uint32Array;
+
+  /** Pairs the tokens. `closers` has the closing kind for each opening kind. O(tokens). */
+  constructor(kinds: Uint16Array, closers: ReadonlyMap<number, number>) {
+    this.#closerOf = new Uint32Array(kinds.length);
+
+    // Arrays by kind, since look-ups in the map made a parse with errors a fifth slower.
+    const closingKinds: number[] = [];
+    const openByCloser: number[][] = [];
+    for (const [opener, closer] of closers) {
+      closingKinds[opener] = closer;
+      openByCloser[closer] = [];
+    }
+
+    const open: number[] = [];
+    for (let index = 0; index < kinds.length; index++) {
+      const kind = kinds[index]!;
+
+      // A bracket first pairs with its own kind, so that the `(` in `{ ( }` does not keep the `{`
+      // open. A pair with only whole groups inside takes precedence.
+      const ofKind = openByCloser[kind]?.pop();
+      if (ofKind !== undefined) this.#closerOf[ofKind] ||= index;
+      if (open.length > 0 && closingKinds[kinds[open[open.length - 1]!]!] === kind) {
+        this.#closerOf[open.pop()!] = index;
+        continue;
+      }
+
+      const closer = closingKinds[kind];
+      if (closer === undefined) continue;
+      open.push(index);
+      openByCloser[closer]!.push(index);
+    }
+  }
+
+  /** Returns the index of the token that closes a bracket, or `undefined` if it never closes. */
+  closerOf(index: number): number | undefined {
+    return this.#closerOf[index] || undefined;
+  }
+}

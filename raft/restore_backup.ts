@@ -1,0 +1,154 @@
+import * as fs from "node:fs";
+import { promisify } from "node:util";
+import { checkOptions, checkValue, type OptionRules } from "../_internal/options.ts";
+import { absolutePath, syncFolder } from "../_internal/platform.ts";
+import { INT64, MEMBER_ID, MEMBERS, PATH, POLICY, requiring } from "./_options.ts";
+import { RealDisk } from "./disk.ts";
+import { RaftError } from "./errors.ts";
+import { originOf } from "./replica/identity.ts";
+import { isDurable, lackOf } from "./replica/machine_checks.ts";
+import { Roster, UNKNOWN } from "./replica/roster.ts";
+import { importState, joinChunks } from "./replica/snapshot_stream.ts";
+import type { DurableStateMachine, SnapshotPosition, StateMachine } from "./state_machine.ts";
+import { type BackupSource, stateOf, verifyBackup } from "./storage/backup_file.ts";
+import { IdentityFile } from "./storage/identity_file.ts";
+import { replaceLog } from "./storage/replace_log.ts";
+import { EMPTY_CONF_STATE, type MemberId } from "./types.ts";
+
+/**
+ * Options of {@linkcode restoreBackup}. Start the member with the same values.
+ *
+ * @category Disk and repair
+ */
+export interface RestoreBackupOptions {
+  /** The member's folder, which must not have a member's data yet. */
+  dataDir: string;
+  /** The member's id. */
+  id: MemberId;
+  /** All members of the new cluster. They need not be those of the old one. */
+  members: ReadonlyMap<MemberId, string>;
+  /** The id of the new cluster. Default: 1. */
+  clusterId?: bigint;
+  /**
+   * For the backup of a `DurableStateMachine`: one with empty storage. It is opened, given the state
+   * and closed. An ordinary `StateMachine` is not called.
+   *
+   * @default {none}
+   */
+  stateMachine?: StateMachine | DurableStateMachine;
+}
+
+const OWNER = "restoreBackup()";
+const RULES: OptionRules<RestoreBackupOptions> = {
+  dataDir: PATH,
+  id: MEMBER_ID,
+  members: MEMBERS,
+  clusterId: INT64,
+  stateMachine: "object",
+};
+
+/**
+ * Makes the folder of a new cluster's member from the result of {@linkcode RaftNode.backup}. Restore
+ * the same backup with the same `members` for each member, and then start them. They ignore the
+ * members of the old cluster, and have another {@linkcode RaftNode.epoch}.
+ *
+ * Rejects with a `RaftError`: `corrupted` if the backup is damaged or has bytes after its end, and
+ * `invalid_argument` if the folder has a member's data, or the backup is of the other kind of state
+ * machine.
+ *
+ * @example
+ * ```ts
+ * import { RaftNode, restoreBackup } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const folder = await Deno.makeTempDir();
+ * const member = { id: 1n, members: new Map([[1n, "127.0.0.1:0"]]) };
+ * const stateMachine = { apply: () => [], snapshot: () => Uint8Array.of(42), restore() {} };
+ * await using node = await RaftNode.start({ ...member, stateMachine });
+ * const path = `${folder}/state.backup`;
+ * await Deno.writeFile(path, await node.backup());
+ *
+ * const { index } = await restoreBackup({ path }, { ...member, dataDir: `${folder}/1` });
+ * assertEquals(index, node.status().applied);
+ * await Deno.remove(folder, { recursive: true });
+ * ```
+ *
+ * @category Disk and repair
+ */
+export async function restoreBackup(
+  backup: Uint8Array | { path: string },
+  options: RestoreBackupOptions,
+): Promise<SnapshotPosition> {
+  options = checkOptions(OWNER, options, RULES, requiring("dataDir", "id", "members"));
+  const lack = options.stateMachine && lackOf(options.stateMachine);
+  if (lack !== undefined) refuse(lack);
+  if (!options.members.has(options.id)) refuse(`member ${options.id} is not among the members`);
+
+  if (backup instanceof Uint8Array) {
+    const read: BackupSource = (at, sizeBytes) => backup.subarray(at, at + sizeBytes);
+    return await restore(read, options);
+  }
+
+  checkValue(OWNER, "backup", backup, "object", POLICY);
+  const { path } = checkOptions(OWNER, backup, { path: PATH }, requiring("path"));
+  const fd = fs.openSync(path, "r");
+  try {
+    const { size } = fs.fstatSync(fd);
+    return await restore((at, sizeBytes) => {
+      const bytes = new Uint8Array(Math.min(sizeBytes, size - at));
+      return bytes.subarray(0, fs.readSync(fd, bytes, 0, bytes.length, at));
+    }, options);
+  } finally {
+    fs.closeSync(fd);
+  }
+}
+
+function refuse(reason: string): never {
+  throw new RaftError("invalid_argument", `Cannot restore the backup: ${reason}`);
+}
+
+async function restore(
+  read: BackupSource,
+  { dataDir, id, members, clusterId = 1n, stateMachine }: RestoreBackupOptions,
+): Promise<SnapshotPosition> {
+  const { index, term, crc, isDurable: wasDurable } = await verifyBackup(read);
+  const durable = stateMachine && isDurable(stateMachine) ? stateMachine : undefined;
+  if (wasDurable && !durable) refuse("it needs a DurableStateMachine as stateMachine");
+  if (durable && !wasDurable) refuse("it is not of a DurableStateMachine");
+
+  const directory = absolutePath(dataDir);
+  const disk = new RealDisk();
+  disk.makeDirectory(directory);
+  using _lock = { [Symbol.dispose]: disk.lock(`${directory}/LOCK`) };
+  if (disk.list(directory).includes("member")) refuse(`${directory} has the data of a member`);
+
+  // The files are built aside, so that a restore which is cut short leaves no empty log to start on.
+  const newDir = `${directory}/restoring`;
+  fs.rmSync(newDir, { recursive: true, force: true });
+  const voters = [...members.keys()].sort((a, b) => a < b ? -1 : 1);
+  const position = { index, term, confState: { ...EMPTY_CONF_STATE, voters } };
+  const data = await (durable ? fill(durable, read) : joinChunks(stateOf(read)));
+  const metadata = { memberId: id, clusterId };
+  await replaceLog(newDir, metadata, () => Promise.resolve({ ...position, data }));
+
+  const roster = new Roster();
+  roster.origin = originOf(voters, `backup ${index} ${crc}`);
+  roster.isRestored = true;
+  const file = new IdentityFile(disk, newDir);
+  await promisify(file.write.bind(file))({ directory: UNKNOWN, roster });
+
+  fs.renameSync(`${newDir}/member`, `${directory}/member`);
+  syncFolder(directory);
+  fs.rmSync(newDir, { recursive: true });
+  return position;
+}
+
+/** Gives a durable machine the state, and returns the data of its snapshot. */
+async function fill(machine: DurableStateMachine, read: BackupSource): Promise<Uint8Array> {
+  try {
+    await machine.open({ snapshot: undefined, isNew: true });
+    return await importState(machine, stateOf(read));
+  } finally {
+    await machine.close();
+  }
+}

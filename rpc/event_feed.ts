@@ -1,0 +1,258 @@
+import { checkOptions, checkValue, numeric } from "../_internal/options.ts";
+import { partitionPoint } from "../_internal/partition_point.ts";
+import { Waiters } from "../_internal/sync/waiters.ts";
+import { runningCall } from "./context.ts";
+import { RpcError } from "./rpc_error.ts";
+import { shutdownSignal } from "./shutdown_signal.ts";
+
+/**
+ * An event of an {@linkcode EventFeed}.
+ *
+ * @category Server
+ */
+export interface FeedEvent<Data, Id = number> {
+  /** Its position, from which a subscriber can resume. */
+  readonly id: Id;
+  /** The published value. */
+  readonly data: Data;
+}
+
+/**
+ * Options of an {@linkcode EventFeed}.
+ *
+ * @category Server
+ */
+export interface EventFeedOptions<Data> {
+  /** How many of the latest events are kept for subscribers that resume or are slow. @default {1000} */
+  maxEvents?: number;
+  /** The id of the last event before this feed was made, as after a restart. @default {0} */
+  lastId?: number;
+  /**
+   * Returns the whole state after the last event. It is the first event of a new subscriber, and
+   * replaces the events that are no longer kept.
+   *
+   * @default {a new subscriber begins with the next event, and one that has missed events fails}
+   */
+  snapshot?: () => Data;
+}
+
+const RULES = {
+  maxEvents: numeric("positive"),
+  lastId: numeric("nonNegative"),
+  snapshot: "function",
+} as const;
+const ID_IN_EPOCH = /^(?<epoch>.*):(?<id>\d+)$/s;
+
+/**
+ * Turns events into streams that can resume. All subscribers read one bounded history, so a slow
+ * subscriber costs no memory. Take the ids from something that all servers share and that survives
+ * a restart, such as a row's sequence number or the index of a Raft entry. If a restored backup can
+ * use ids again, stream with {@linkcode EventFeed.afterInEpoch}.
+ *
+ * @example
+ * ```ts
+ * import { EventFeed, RpcClient, RpcServer, subscribe } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const feed = new EventFeed<string>();
+ * const Chat = { messages: (lastId?: number) => feed.after(lastId) };
+ * await using server = new RpcServer({ services: { Chat } });
+ * await using client = await RpcClient.connect(server);
+ * const chat = client.service<typeof Chat>("Chat");
+ *
+ * feed.publish(1, "Hello");
+ * feed.publish(2, "Anyone?");
+ * for await (const event of subscribe(chat.messages, { lastId: 1 })) {
+ *   assertEquals(event, { id: 2, data: "Anyone?" });
+ *   break;
+ * }
+ * ```
+ *
+ * @category Server
+ */
+export class EventFeed<Data> {
+  readonly #maxEvents: number;
+  readonly #snapshot: (() => Data) | undefined;
+  readonly #waiters = new Waiters();
+  /** A ring, whose oldest event is at `#oldest`. */
+  #events: FeedEvent<Data>[] = [];
+  #oldest = 0;
+  /** Every event after this id is kept. */
+  #keptAfterId: number;
+  #lastId: number;
+  #closeReason: RpcError | undefined;
+
+  /** Makes a feed without events. */
+  constructor(options: EventFeedOptions<Data> = {}) {
+    const { maxEvents = 1_000, lastId = 0, snapshot } = checkOptions("EventFeed", options, RULES);
+    this.#maxEvents = maxEvents;
+    this.#snapshot = snapshot;
+    this.#keptAfterId = this.#lastId = lastId;
+  }
+
+  /**
+   * Sends an event to all subscribers. Ids may have gaps.
+   *
+   * @throws {RangeError} If `id` is not an integer above the last id.
+   *
+   * @example
+   * ```ts
+   * import { EventFeed } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const feed = new EventFeed<string>();
+   * const next = feed.after().next();
+   * feed.publish(7, "Hello");
+   * assertEquals((await next).value, { id: 7, data: "Hello" });
+   * ```
+   */
+  publish(id: number, data: Data): void {
+    if (!Number.isSafeInteger(id) || id <= this.#lastId) {
+      throw new RangeError(`Cannot publish event ${id}: expected an integer above ${this.#lastId}`);
+    }
+
+    if (this.#events.length < this.#maxEvents) this.#events.push({ id, data });
+    else {
+      this.#keptAfterId = this.#at(0).id;
+      this.#events[this.#oldest] = { id, data };
+      this.#oldest = (this.#oldest + 1) % this.#events.length;
+    }
+    this.#lastId = id;
+    this.#waiters.wake();
+  }
+
+  /**
+   * Forgets all events, and goes on after `lastId`. Call it when the state was replaced as a whole.
+   *
+   * @throws {RangeError} If `lastId` is not an integer, or is below the last id.
+   */
+  reset(lastId: number): void {
+    if (!Number.isSafeInteger(lastId) || lastId < this.#lastId) {
+      throw new RangeError(
+        `Cannot reset to ${lastId}: expected an integer from ${this.#lastId} on`,
+      );
+    }
+
+    this.#events = [];
+    this.#oldest = 0;
+    this.#keptAfterId = this.#lastId = lastId;
+    this.#waiters.wake();
+  }
+
+  /**
+   * Yields the events after `lastId`, and then each new event. If `lastId` comes from a server that
+   * is further ahead, it waits for the events beyond that id.
+   *
+   * As a method's result, the stream ends with its call, and throws `unavailable` as soon as the
+   * server begins to shut down. Elsewhere, and in a generator that has already awaited something,
+   * pass a `signal`, such as `shutdownSignal()`.
+   *
+   * @throws {RpcError} With the code `not_found` if some of the events are no longer kept and the
+   * feed has no `snapshot`, or `invalid_argument` if `lastId` is not an id.
+   *
+   * @example
+   * ```ts
+   * import { EventFeed } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const feed = new EventFeed<string>();
+   * feed.publish(1, "Hello");
+   * feed.publish(2, "Anyone?");
+   * assertEquals((await feed.after(1).next()).value.data, "Anyone?");
+   * ```
+   */
+  after(lastId?: number, options: {
+    /** Ends the stream, which throws the signal's reason. @default {the call's `shutdownSignal()`} */
+    signal?: AbortSignal;
+  } = {}): AsyncGenerator<FeedEvent<Data>, never, undefined> {
+    const { signal } = checkOptions("after()", options, { signal: "signal" });
+    if (lastId !== undefined && !(Number.isSafeInteger(lastId) && lastId >= 0)) {
+      throw new RpcError("invalid_argument", "The last id must be an integer from 0 on");
+    }
+
+    const firstId = this.#snapshot === undefined ? this.#lastId : -1;
+    return this.#follow(lastId ?? firstId, signal);
+  }
+
+  /**
+   * Like {@linkcode after}, for ids that are used again after a backup is restored. `epoch` names
+   * the present history, as `RaftNode.epoch` does, and the ids are texts that include it. A
+   * subscriber with an id of another epoch counts as one that has missed events.
+   *
+   * @throws {RpcError} As {@linkcode after} does.
+   *
+   * @example
+   * ```ts
+   * import { EventFeed } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const feed = new EventFeed({ lastId: 7, snapshot: () => "everything" });
+   * const { value } = await feed.afterInEpoch("b", "a:9").next();
+   * assertEquals(value, { id: "b:7", data: "everything" });
+   * ```
+   */
+  afterInEpoch(epoch: string, lastId?: string, options: {
+    /** Ends the stream, which throws the signal's reason. @default {the call's `shutdownSignal()`} */
+    signal?: AbortSignal;
+  } = {}): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
+    checkValue("afterInEpoch()", "epoch", epoch, "string");
+    if (lastId === undefined) return inEpoch(epoch, this.after(undefined, options));
+
+    const parts = typeof lastId === "string" ? ID_IN_EPOCH.exec(lastId)?.groups : undefined;
+    if (parts === undefined) {
+      throw new RpcError(
+        "invalid_argument",
+        "The last id must be an epoch, a colon and an integer",
+      );
+    }
+    if (parts.epoch === epoch) return inEpoch(epoch, this.after(Number(parts.id), options));
+    if (this.#snapshot !== undefined) return inEpoch(epoch, this.after(undefined, options));
+    throw new RpcError("not_found", `The event ${lastId} is of another epoch`);
+  }
+
+  /** Ends all streams, present and future, with `unavailable`, so that their clients resume elsewhere. */
+  close(): void {
+    this.#closeReason ??= new RpcError("unavailable", "The feed is closed");
+    this.#waiters.wake();
+  }
+
+  async *#follow(
+    seenId: number,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<FeedEvent<Data>, never, undefined> {
+    if (signal === undefined && runningCall() !== undefined) signal = shutdownSignal();
+
+    while (true) {
+      signal?.throwIfAborted();
+      if (this.#closeReason !== undefined) throw this.#closeReason;
+      if (seenId >= this.#lastId) {
+        await this.#waiters.wait(signal);
+        continue;
+      }
+
+      const event = seenId < this.#keptAfterId ? this.#wholeState(seenId) : this.#next(seenId);
+      seenId = event.id;
+      yield event;
+    }
+  }
+
+  #wholeState(seenId: number): FeedEvent<Data> {
+    if (this.#snapshot !== undefined) return { id: this.#lastId, data: this.#snapshot() };
+    throw new RpcError("not_found", `The events after ${seenId} are no longer kept`);
+  }
+
+  #next(seenId: number): FeedEvent<Data> {
+    return this.#at(partitionPoint(0, this.#events.length, (at) => this.#at(at).id <= seenId));
+  }
+
+  #at(position: number): FeedEvent<Data> {
+    return this.#events[(this.#oldest + position) % this.#events.length]!;
+  }
+}
+
+async function* inEpoch<Data>(
+  epoch: string,
+  events: AsyncIterable<FeedEvent<Data>>,
+): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
+  for await (const { id, data } of events) yield { id: `${epoch}:${id}`, data };
+}

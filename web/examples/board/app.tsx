@@ -1,0 +1,78 @@
+/** The routes. The stores are passed in, so that each test can have its own. */
+import type { Database } from "@groundwork/orm/core";
+import { App, type Context } from "@groundwork/web/app";
+import { bodyLimit, csrf, session } from "@groundwork/web/middleware";
+import { rateLimit, SlidingLog } from "@groundwork/web/rate-limit";
+import { WebSocketRooms } from "@groundwork/web/websocket";
+import { logIn, signUp } from "./accounts.ts";
+import { addMessage, MAX_MESSAGE_LENGTH } from "./messages.ts";
+import { BoardPage, LoginPage, MessageItem } from "./pages.tsx";
+
+interface Login {
+  user: string;
+  /** Names the room of this login's sockets, which a logout closes. */
+  room: string;
+}
+
+const EVERYONE = "everyone";
+
+async function field(c: Pick<Context, "req">, name: string): Promise<string> {
+  const value = (await c.req.parseBody())[name];
+  return typeof value === "string" ? value : "";
+}
+
+export function createApp(kv: Deno.Kv, db: Database) {
+  const rooms = new WebSocketRooms();
+  const attempts = rateLimit(new SlidingLog({ limit: 10, windowMs: 60_000 }));
+  const app = new App()
+    .use(csrf())
+    .use(bodyLimit({ maxBytes: 16_384 }))
+    .use(session<Login>({ store: kv }));
+
+  app.get("/favicon.ico", (c) => c.body(null, 204));
+  app.get("/login", (c) => c.html(<LoginPage />));
+
+  for (const [path, check] of [["/login", logIn], ["/signup", signUp]] as const) {
+    app.post(path, attempts, async (c) => {
+      const name = await field(c, "name");
+      const problem = await check(kv, name, await field(c, "password"));
+      if (problem !== undefined) return c.html(<LoginPage name={name} problem={problem} />, 400);
+
+      const login = c.get("session");
+      login.rotate();
+      login.set("user", name);
+      login.set("room", login.get("room") ?? crypto.randomUUID());
+      return c.redirect("/", 303);
+    });
+  }
+
+  // The routes below need a login.
+  app.use((c, next) => c.get("session").get("user") ? next() : c.redirect("/login", 303));
+
+  app.get("/", (c) => c.html(<BoardPage db={db} user={c.get("session").get("user")!} />));
+
+  app.post("/messages", async (c) => {
+    const body = (await field(c, "body")).trim();
+    if (body === "" || body.length > MAX_MESSAGE_LENGTH) {
+      return c.text(`A message has 1 to ${MAX_MESSAGE_LENGTH} characters.`, 400);
+    }
+
+    const message = await addMessage(db, c.get("session").get("user")!, body);
+    rooms.broadcast(EVERYONE, await (<MessageItem message={message} />).toHtml());
+    return c.redirect("/", 303);
+  });
+
+  app.ws("/live", (socket, c) => {
+    rooms.join(EVERYONE, socket);
+    rooms.join(c.get("session").get("room")!, socket);
+  });
+
+  app.post("/logout", (c) => {
+    const login = c.get("session");
+    for (const socket of rooms.members(login.get("room")!)) socket.close(1000, "Logged out");
+    login.destroy();
+    return c.redirect("/login", 303);
+  });
+
+  return app;
+}

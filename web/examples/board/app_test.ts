@@ -1,0 +1,99 @@
+import { open } from "@groundwork/orm/core";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { createApp } from "./app.tsx";
+import { prepare } from "./messages.ts";
+
+const PASSWORD = "correct horse";
+
+/** Starts the board on a free port, with empty stores in memory. */
+async function startBoard() {
+  const stack = new AsyncDisposableStack();
+  const kv = stack.use(await Deno.openKv(":memory:"));
+  const db = stack.use(open("sqlite::memory:"));
+  await prepare(db);
+
+  const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
+  const server = stack.use(Deno.serve(options, createApp(kv, db).fetch));
+  return Object.assign(stack, { url: `http://127.0.0.1:${server.addr.port}` });
+}
+
+/** A browser with one cookie. */
+class Visitor {
+  readonly #url: string;
+  cookie = "";
+
+  constructor(board: { url: string }) {
+    this.#url = board.url;
+  }
+
+  /** Gets a page, or posts a form. */
+  async send(path: string, form?: Record<string, string>) {
+    const response = await fetch(this.#url + path, {
+      method: form ? "POST" : "GET",
+      body: form ? new URLSearchParams(form) : null,
+      headers: { cookie: this.cookie, origin: this.#url },
+      redirect: "manual",
+    });
+    this.cookie = response.headers.getSetCookie()[0]?.split(";")[0] ?? this.cookie;
+    const { status, headers } = response;
+    return { status, location: headers.get("location"), text: await response.text() };
+  }
+
+  async signUp(name: string): Promise<this> {
+    assertEquals((await this.send("/signup", { name, password: PASSWORD })).location, "/");
+    return this;
+  }
+
+  /** Opens the WebSocket. */
+  async listen() {
+    const socket = new WebSocket(`${this.#url}/live`, { headers: { cookie: this.cookie } });
+    const message = new Promise((resolve) => socket.onmessage = ({ data }) => resolve(data));
+    const closed = new Promise((resolve) => socket.onclose = ({ reason }) => resolve(reason));
+    const isOpen = await new Promise((resolve) => {
+      socket.onopen = () => resolve(true);
+      socket.onerror = () => resolve(false);
+    });
+    return { isOpen, message, closed };
+  }
+}
+
+Deno.test("a guest can neither read, post nor listen", async () => {
+  await using board = await startBoard();
+  const guest = new Visitor(board);
+
+  assertEquals((await guest.send("/")).location, "/login");
+  assertEquals((await guest.send("/messages", { body: "Hi" })).location, "/login");
+  assertEquals((await guest.listen()).isOpen, false);
+});
+
+Deno.test("an account belongs to the first visitor who takes its name", async () => {
+  await using board = await startBoard();
+  await new Visitor(board).signUp("ada");
+  const other = new Visitor(board);
+
+  const form = { name: "ada", password: "another password" };
+  assertStringIncludes((await other.send("/signup", form)).text, "This name is taken.");
+  assertStringIncludes((await other.send("/login", form)).text, "Wrong name or password.");
+
+  await other.send("/login", { name: "ada", password: PASSWORD });
+  assertStringIncludes((await other.send("/")).text, "<h1>Hello, ada</h1>");
+});
+
+Deno.test("a message reaches another user as text, until that user logs out", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board).signUp("ada");
+  const alan = await new Visitor(board).signUp("alan");
+  const live = await alan.listen();
+
+  await ada.send("/messages", { body: "<i>Hi</i>" });
+  const item = "<li><b>ada</b>: &lt;i&gt;Hi&lt;/i&gt;</li>";
+  assertEquals(await live.message, item);
+  assertStringIncludes((await alan.send("/")).text, item);
+
+  const { cookie } = alan;
+  await alan.send("/logout", {});
+  assertEquals(await live.closed, "Logged out");
+  alan.cookie = cookie;
+  assertEquals((await alan.send("/")).location, "/login");
+  assertEquals((await ada.send("/")).status, 200);
+});

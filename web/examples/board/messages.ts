@@ -1,0 +1,31 @@
+/** The messages, in SQLite. */
+import { type Database, desc, integer, table, text } from "@groundwork/orm/core";
+
+export const MAX_MESSAGE_LENGTH = 500;
+export const MESSAGES_PER_PAGE = 50;
+
+const messages = table("messages", {
+  id: integer().primaryKey(),
+  author: text().notNull(),
+  body: text().notNull(),
+});
+
+export interface Message {
+  id: number;
+  author: string;
+  body: string;
+}
+
+/** Creates the table on the first start. An application whose tables change uses migrations. */
+export async function prepare(db: Database): Promise<void> {
+  if (!await db.hasTable(messages)) await db.createTables(messages);
+}
+
+export function addMessage(db: Database, author: string, body: string): Promise<Message> {
+  return db.insert(messages).values({ author, body }).returning().firstOrThrow();
+}
+
+/** Returns a page of messages, the newest first. */
+export function latestMessages(db: Database): Promise<Message[]> {
+  return db.select().from(messages).orderBy(desc(messages.id)).limit(MESSAGES_PER_PAGE).find();
+}

@@ -1,0 +1,95 @@
+/** The pages. Everything in braces is escaped for its place, except `safeCss()` and `safeJs()`. */
+import type { Database } from "@groundwork/orm/core";
+import { type Child, safeCss, safeJs } from "@groundwork/web/jsx";
+import { MIN_PASSWORD_LENGTH, NAME_PATTERN } from "./accounts.ts";
+import { latestMessages, MAX_MESSAGE_LENGTH, type Message } from "./messages.ts";
+
+const STYLE = safeCss(`
+  :root { color-scheme: light dark; font: 1rem/1.5 system-ui }
+  body { max-width: 36rem; margin: 2rem auto; padding: 0 1rem }
+  label { display: block; margin-block: 0.5rem }
+  li { overflow-wrap: anywhere }
+`);
+
+/** Runs in the browser. The server sends each new message as HTML that it has escaped. */
+const LIVE_UPDATES = safeJs(`
+  const status = document.querySelector("#status");
+  const socket = new WebSocket("/live");
+  socket.onopen = () => status.textContent = "Live";
+  socket.onclose = () => status.textContent = "Offline: reload the page";
+  socket.onmessage = ({ data }) => {
+    document.querySelector("#messages").insertAdjacentHTML("afterbegin", data);
+  };
+`);
+
+function Layout({ title, children }: { title: string; children: Child }) {
+  return (
+    <html lang="en">
+      <head>
+        <meta charset="utf-8" />
+        <meta name="viewport" content="width=device-width" />
+        <title>{title}</title>
+        <style>{STYLE}</style>
+      </head>
+      <body>
+        <h1>{title}</h1>
+        {children}
+      </body>
+    </html>
+  );
+}
+
+export function LoginPage({ name, problem }: { name?: string; problem?: string }) {
+  return (
+    <Layout title="Log in">
+      {problem && <p role="alert">{problem}</p>}
+      <form method="post" action="/login">
+        <label>
+          Name <input name="name" value={name} pattern={NAME_PATTERN} required />
+        </label>
+        <label>
+          Password{" "}
+          <input name="password" type="password" minlength={MIN_PASSWORD_LENGTH} required />
+        </label>
+        <button type="submit">Log in</button>{" "}
+        <button type="submit" formaction="/signup">Sign up</button>
+      </form>
+    </Layout>
+  );
+}
+
+export function MessageItem({ message }: { message: Message }) {
+  return (
+    <li>
+      <b>{message.author}</b>: {message.body}
+    </li>
+  );
+}
+
+/** An async component, for which `c.html()` waits. */
+async function Messages({ db }: { db: Database }) {
+  const messages = await latestMessages(db);
+  return (
+    <ul id="messages" aria-live="polite">
+      {messages.map((message) => <MessageItem key={message.id} message={message} />)}
+    </ul>
+  );
+}
+
+export function BoardPage({ db, user }: { db: Database; user: string }) {
+  return (
+    <Layout title={`Hello, ${user}`}>
+      <form method="post" action="/logout">
+        <button type="submit">Log out</button> <span id="status">Connecting</span>
+      </form>
+      <form method="post" action="/messages">
+        <label>
+          Message <input name="body" maxlength={MAX_MESSAGE_LENGTH} required autofocus />
+        </label>
+        <button type="submit">Post</button>
+      </form>
+      <Messages db={db} />
+      <script type="module">{LIVE_UPDATES}</script>
+    </Layout>
+  );
+}

@@ -1,0 +1,90 @@
+import { toText } from "../template/escaping.ts";
+import { type AttributeWriter, attributeWriter } from "./_attributes.ts";
+import { attributeName, VOID_ELEMENTS } from "./_names.ts";
+
+/** The props of an element. */
+export type Props = Readonly<Record<string, unknown>>;
+
+/** The elements in which a browser reads no tags (HTML, section 13.2.6). */
+const RAW_ELEMENTS: ReadonlySet<string> = new Set([
+  "iframe",
+  "noembed",
+  "noframes",
+  "script",
+  "style",
+  "textarea",
+  "title",
+  "xmp",
+]);
+const VALID_NAME = /^[a-z][\w.:\-\u00b7-\uffff]*$/i;
+
+/** Names can come from users, so the caches start again at these sizes. */
+const MAX_CACHED_TAGS = 500;
+const MAX_CACHED_WRITERS = 200;
+const MAX_CACHED_NAME_LENGTH = 100;
+
+const tags = new Map<string, Tag>();
+
+/** How the elements of one name are written. */
+export class Tag {
+  /** The name in lower case. */
+  readonly element: string;
+  /** The start tag up to its attributes. */
+  readonly start: string;
+  readonly end: string;
+  readonly isVoid: boolean;
+  readonly isRaw: boolean;
+  readonly #writers = new Map<string, AttributeWriter>();
+
+  private constructor(name: string) {
+    this.element = name.toLowerCase();
+    // Nothing ends <plaintext>, so it would turn the rest of the page into text.
+    if (!VALID_NAME.test(name) || this.element === "plaintext") {
+      throw new TypeError(`Cannot write a tag named ${JSON.stringify(name.slice(0, 50))}`);
+    }
+
+    // JSX has no syntax for the doctype, without which browsers use quirks mode.
+    this.start = this.element === "html" ? `<!DOCTYPE html><${name}` : `<${name}`;
+    this.isVoid = VOID_ELEMENTS.has(this.element);
+    this.isRaw = RAW_ELEMENTS.has(this.element);
+    this.end = this.isVoid ? "" : `</${name}>`;
+  }
+
+  static named(name: string): Tag {
+    return tags.get(name) ?? remember(tags, MAX_CACHED_TAGS, name, new Tag(name));
+  }
+
+  writerOf(prop: string): AttributeWriter {
+    return this.#writers.get(prop) ??
+      remember(this.#writers, MAX_CACHED_WRITERS, prop, attributeWriter(this.element, prop));
+  }
+
+  /** Returns the whole start tag. */
+  open(props: Props): string {
+    const isRefresh = this.element === "meta" && mayRefresh(props);
+    let html = this.start;
+    for (const prop of Object.keys(props)) {
+      if (prop === "children") continue;
+      const writer = isRefresh ? attributeWriter(this.element, prop, true) : this.writerOf(prop);
+      html += writer.write(props[prop]);
+    }
+    return html + ">";
+  }
+}
+
+/** Returns whether a prop decides what the `content` of a `<meta>` means. */
+export function isHttpEquiv(prop: string): boolean {
+  return attributeName(prop) === "http-equiv";
+}
+
+function mayRefresh(props: Props): boolean {
+  return Object.keys(props).some((prop) =>
+    isHttpEquiv(prop) && /refresh/i.test(toText(props[prop]))
+  );
+}
+
+function remember<T>(cache: Map<string, T>, maxSize: number, name: string, value: T): T {
+  if (cache.size >= maxSize) cache.clear();
+  if (name.length <= MAX_CACHED_NAME_LENGTH) cache.set(name, value);
+  return value;
+}

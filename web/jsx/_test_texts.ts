@@ -1,0 +1,21 @@
+/** Texts that try to leave each place in a page. */
+export const HOSTILE_TEXTS: readonly string[] = [
+  "plain",
+  "/a/path?b=1#c",
+  "/a?b=1&c=\"2\" 'é' %zz",
+  "\"'`><img src=x onerror=go()>",
+  "</script></style></textarea></title></iframe><script>go()</script>",
+  "<!-- <script>",
+  "&lt;&#39;&amp;",
+  "javascript:go()",
+  " JaVa\tScRiPt:go()",
+  "data:text/html,<b>",
+  "a.png 2x, javascript:go() 1x",
+  "0; url=javascript:go()",
+  "red;position:fixed",
+  "}body{background:url(//example.com)",
+  '");go();("',
+  "${go()}\\",
+  "*/go()//\n\u2028",
+  "\0\ud800😀",
+];

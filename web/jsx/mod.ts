@@ -1,0 +1,21 @@
+/**
+ * JSX for pages that the server renders, escaped by the rules of the templates.
+ *
+ * Set `jsxImportSource` to this module, and `jsx` to `"precompile"` (Deno) or `"react-jsx"`. Then
+ * `c.html(<Page />)` sends a page.
+ *
+ * @module
+ */
+export { createElement } from "./create_element.ts";
+export { Fragment } from "./fragment.ts";
+export type { TemporalValue } from "./attribute_types.ts";
+export type { Child, Component, JSX, JsxElement } from "./types.ts";
+export {
+  SafeContent,
+  safeCss,
+  safeHtml,
+  safeJs,
+  type SafeKind,
+  safeSrcset,
+  safeUrl,
+} from "../template/safe_content.ts";

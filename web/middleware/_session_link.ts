@@ -1,0 +1,204 @@
+/** Ties one request's session to the place where it is kept, during the request and after it. */
+import { stringifyWhole } from "../../_internal/json_loss.ts";
+import { microtask } from "../../_internal/time.ts";
+import { HttpError } from "../http_error.ts";
+import type { Content, Found, Keeper } from "./_session_keepers.ts";
+
+/** The changes that a session tells its link of. */
+export type Change = "changed" | "rotated" | "destroyed";
+
+/** The part of a `Session` that a link reads. */
+interface Linked {
+  readonly state: "same" | Change;
+  toJSON(): unknown;
+}
+
+/** The request's side of a link. */
+export interface Visit {
+  setCookie(value: string): void;
+  deleteCookie(): void;
+  /** Takes work that outlasts the response, and logs its failure. */
+  waitUntil(work: Promise<unknown>): void;
+  /** Called when a change after the response is not followed by `save()`. */
+  warnOfLateChange(): void;
+}
+
+/** Throws if a value would not come back from JSON as it is. */
+export function checkStorable(name: string, value: unknown): void {
+  stringifyWhole(`keep "${name}" in the session`, value, { refusesText: true });
+}
+
+export class SessionLink {
+  readonly #keeper: Keeper;
+  readonly #visit: Visit;
+  /** The session that the request came with, until it is first saved or read again. */
+  #found: Found | undefined;
+  /** The cookie's value, if the visitor has a session. */
+  #cookie: string | undefined;
+  /** The content as it was last saved or read again, in JSON. */
+  #savedJson: string | undefined;
+  #isRotated = false;
+  #isDestroyed = false;
+  #isUnsaved = false;
+  #hasResponded = false;
+  /** The latest save or reload. They run one after another. */
+  #latest: Promise<unknown> | undefined;
+
+  /** `cookie` without `found` stands for a session that the store has failed to read. */
+  constructor(keeper: Keeper, visit: Visit, cookie: string | undefined, found: Found | undefined) {
+    this.#keeper = keeper;
+    this.#visit = visit;
+    this.#cookie = cookie;
+    this.#found = found;
+  }
+
+  /** Notes a change. After the response, a logout is carried out, and any other needs `save()`. */
+  note(session: Linked, change: Change): void {
+    if (change === "rotated") this.#isRotated = true;
+    if (change === "destroyed") {
+      this.#isDestroyed = true;
+      this.#isRotated = false;
+    }
+    this.#isUnsaved = true;
+    if (!this.#hasResponded) return;
+
+    microtask(() => {
+      if (!this.#isUnsaved) return;
+      if (change !== "destroyed" || !this.#keeper.isInStore) this.#visit.warnOfLateChange();
+      else this.#visit.waitUntil(this.#inTurn(() => this.#end(session)));
+    });
+  }
+
+  /** Saves or renews the session at the end of its request. */
+  async finish(session: Linked): Promise<void> {
+    if (this.#latest !== undefined) await this.#latest;
+    this.#isUnsaved = false;
+    try {
+      if (this.#hasChanges(session)) await this.#inTurn(() => this.#commit(session));
+      else await this.#renew(this.#found);
+    } finally {
+      this.#hasResponded = true;
+      this.#found?.noteResponse?.();
+      if (this.#isUnsaved) this.#visit.warnOfLateChange();
+    }
+  }
+
+  /** Saves the changes now, or throws. Without changes, it renews the session if that is due. */
+  save(session: Linked): Promise<void> {
+    this.#isUnsaved = false;
+    return this.#inTurn(async () => {
+      if (this.#hasChanges(session)) {
+        if (await this.#commit(session)) return;
+        throw new Error("Cannot save the session: it has expired, or another request has ended it");
+      }
+
+      // Before the response, the end of the request renews it.
+      if (!this.#hasResponded || !this.#keeper.isInStore) return;
+      using found = await this.#load();
+      await this.#renew(found);
+    });
+  }
+
+  /** Reads the session again, and hands its content to `replace`. Resolves to whether it exists. */
+  async reload(replace: (content: Content | undefined) => unknown): Promise<boolean> {
+    if (!this.#keeper.isInStore) {
+      throw new TypeError("Cannot reload a session that is kept in its cookie: use a store");
+    }
+    return await this.#inTurn(async () => {
+      using found = await this.#load();
+      this.#savedJson = JSON.stringify(replace(found?.content));
+      this.#found = undefined;
+      this.#isRotated = this.#isDestroyed = this.#isUnsaved = false;
+      await this.#renew(found);
+      return found !== undefined;
+    });
+  }
+
+  #inTurn<Result>(run: () => Promise<Result>): Promise<Result> {
+    const result = this.#latest === undefined ? run() : this.#latest.then(run);
+    this.#latest = result.catch(() => {});
+    return result;
+  }
+
+  #hasChanges(session: Linked): boolean {
+    if (this.#isRotated || this.#isDestroyed) return true;
+    if (this.#savedJson === undefined) return session.state !== "same";
+    return JSON.stringify(session) !== this.#savedJson;
+  }
+
+  async #load(): Promise<Found | undefined> {
+    const found = this.#cookie === undefined ? undefined : await this.#keeper.load(this.#cookie);
+    if (this.#hasResponded) found?.noteResponse?.();
+    return found;
+  }
+
+  async #renew(found: Found | undefined): Promise<void> {
+    if (!found?.needsRenewal()) return;
+    const cookie = await found.renew((work) => this.#visit.waitUntil(work));
+    // Without a value the session has ended, and the browser may have a newer cookie.
+    if (cookie !== undefined && !this.#hasResponded) this.#visit.setCookie(cookie);
+  }
+
+  /** Carries out `destroy()`, if that is still due. */
+  async #end(session: Linked): Promise<void> {
+    if (!this.#isDestroyed) return;
+    if (this.#hasResponded && !this.#keeper.isInStore) throw tooLate();
+
+    using loaded = this.#found === undefined ? await this.#load() : undefined;
+    const found = this.#found ?? loaded;
+    await found?.end();
+
+    const isLoggedOut = found !== undefined && session.state === "destroyed";
+    if (isLoggedOut && !this.#hasResponded) this.#visit.deleteCookie();
+    this.#found = this.#cookie = undefined;
+    this.#isDestroyed = false;
+    this.#savedJson = session.state === "destroyed" ? JSON.stringify(session) : "";
+  }
+
+  /** Writes the changes. Resolves to false if the session has ended meanwhile. */
+  async #commit(session: Linked): Promise<boolean> {
+    if (this.#isDestroyed) await this.#end(session);
+    if (session.state === "destroyed") return true;
+
+    const needsCookie = !this.#keeper.isInStore || this.#cookie === undefined || this.#isRotated;
+    if (needsCookie && this.#hasResponded) throw tooLate();
+
+    // Values may have been changed in place since they were set.
+    const { values, flashes } = session.toJSON() as Content;
+    for (const [name, value] of [...Object.entries(values), ...Object.entries(flashes)]) {
+      checkStorable(name, value);
+    }
+
+    const json = JSON.stringify(session);
+    const isRotated = this.#isRotated;
+    const cookie = await this.#write(JSON.parse(json), isRotated);
+    if (cookie === undefined) return false;
+
+    if (isRotated) this.#isRotated = false;
+    this.#found = undefined;
+    this.#cookie = cookie;
+    this.#savedJson = json;
+    if (!this.#hasResponded) this.#visit.setCookie(cookie);
+    return true;
+  }
+
+  async #write(content: Content, isNewId: boolean): Promise<string | undefined> {
+    if (this.#found !== undefined) return await this.#found.save(content, isNewId);
+    if (this.#cookie === undefined) return await this.#keeper.create(content);
+
+    // A change that was made without knowing the stored values could overwrite them.
+    if (this.#savedJson === undefined) {
+      const cause = new Error("Cannot save a session that could not be read");
+      throw new HttpError(503, undefined, { cause });
+    }
+
+    using found = await this.#load();
+    return await found?.save(content, isNewId, JSON.parse(this.#savedJson));
+  }
+}
+
+function tooLate(): Error {
+  return new Error(
+    "Cannot save the session: the change needs a new cookie, and the response has been sent",
+  );
+}

@@ -1,0 +1,120 @@
+/** The types of validation, which the typed client and OpenAPI share with `validate()`. */
+import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
+
+/**
+ * A schema, or a function that returns the value in its right form and throws an error whose message
+ * tells the client what is wrong. A failure of the network, a file or a database is a 500 instead.
+ *
+ * @category Validation
+ */
+// deno-lint-ignore no-explicit-any
+export type Validator = StandardSchema<any, any> | ((value: any) => any);
+
+/**
+ * Validators for the parts of a request.
+ *
+ * @category Validation
+ */
+export interface RequestValidators {
+  /** The body as JSON. */
+  readonly json?: Validator;
+  /**
+   * The fields of a form; one that occurs several times is a list. Files are `File`s. If a schema can do
+   * without it, a file input without a file is absent, and so is an empty text that it would refuse.
+   */
+  readonly form?: Validator;
+  /** The parameters of the query; one that occurs several times is a list. */
+  readonly query?: Validator;
+  /** The parameters of the path. */
+  readonly params?: Validator;
+  /** The headers, by their names in lower case. */
+  readonly headers?: Validator;
+}
+
+/**
+ * The schemas of JSON responses by status, or `"default"` for all others; `null` for no JSON.
+ *
+ * @internal
+ */
+export type ResponseSchemas = { readonly [Status in number | "default"]?: StandardSchema | null };
+
+/**
+ * The validators of a route, and what else its OpenAPI operation says.
+ *
+ * @category Validation
+ */
+export interface RouteDescription extends RequestValidators {
+  /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
+  readonly responses?: ResponseSchemas;
+  /**
+   * Whether a JSON response loses the properties that its schema does not declare. A response that
+   * cannot be reduced, or a successful one whose status has no schema, becomes a 500.
+   *
+   * It cannot be reduced if an object or array fits no alternative of a union, stands where the
+   * schema has another type, or is the result of a zod transform, whose shape `.pipe()` declares.
+   * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
+   * where a schema cannot be converted to JSON Schema.
+   *
+   * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
+   */
+  readonly strict?: boolean;
+  /**
+   * Whether a strict route runs the transforms of its response schemas: `"run"` if the handler
+   * returns their input, and `"skip"` if it returns their output. Set it for every schema that has a
+   * transform; see docs/reference/web.md#transforms-in-responses.
+   *
+   * @default {none: a schema with a transform causes a warning, and the route guesses}
+   */
+  readonly transforms?: "run" | "skip";
+  /**
+   * Leaves out the empty inputs of the form and the query before they are validated. A browser sends
+   * them as `""`, or as a file without a name. If this is not set, the route warns once when an empty
+   * input fails its form, or reaches the handler as a file.
+   *
+   * @default {false}
+   */
+  readonly omitEmpty?: boolean;
+  /** One line on what the route does. */
+  readonly summary?: string;
+  /** A longer text. */
+  readonly description?: string;
+  /** The name that generated clients give the route. */
+  readonly operationId?: string;
+  /** The headings that it is listed under. */
+  readonly tags?: readonly string[];
+  /** Whether clients should stop using it. */
+  readonly deprecated?: boolean;
+}
+
+/**
+ * One thing that is wrong with a request.
+ *
+ * @category Validation
+ */
+export interface ValidationIssue {
+  /** The part of the request. */
+  readonly in: keyof RequestValidators;
+  /** The place in it, such as `items.0.price`; empty for the whole part. */
+  readonly path: string;
+  /** The message for the client. */
+  readonly message: string;
+  /**
+   * The issue as the schema's library reported it, with fields such as zod's `code`. It can hold
+   * the refused value, so it is not enumerable, and is not sent.
+   */
+  readonly original?: SchemaIssue & { readonly [field: string]: unknown };
+}
+
+/**
+ * The body of the 400 response for a {@linkcode ValidationError}: a problem document (RFC 9457).
+ *
+ * @category Validation
+ */
+export interface ValidationProblem {
+  /** Always `Invalid request`. */
+  readonly title: string;
+  /** The status of the response. */
+  readonly status: number;
+  /** All that is wrong. */
+  readonly errors: Omit<ValidationIssue, "original">[];
+}

@@ -1,0 +1,11 @@
+/** The typed responses, which the typed client reads without needing a `Context`. */
+
+/**
+ * A response whose content the type checker knows; see {@linkcode client}.
+ *
+ * @category Application
+ */
+export interface JsonResponse<Value> extends Response {
+  /** Exists for the type checker only. */
+  readonly "~json": Value;
+}

@@ -1,0 +1,106 @@
+/** The options and listings of static files, for the code that names them without reading one. */
+
+/**
+ * Options of {@linkcode serveFile}.
+ *
+ * @category Files and uploads
+ */
+export interface ServeFileOptions {
+  /**
+   * How entity tags are made. `"auto"` takes size and modification time, weak while the file is
+   * younger than two seconds (it may change again within one tick of the clock), strong after.
+   * `"weak"` the same, always weak. `"strong"` hashes the content (SHA-256, the last 1,000 results
+   * are kept). `false` sends none.
+   *
+   * @default {"auto"}
+   */
+  etag?: "auto" | "strong" | "weak" | false;
+  /**
+   * A Cache-Control value, or a rule that picks one; `false` sends none.
+   *
+   * @default {defaultCacheRule}
+   */
+  cacheControl?: string | CacheRule | false;
+  /**
+   * Send `name.br` or `name.gz` beside the file where the client takes that coding and the variant
+   * is not older than the file.
+   *
+   * @default {false}
+   */
+  precompressed?: boolean;
+  /**
+   * Content types by extension (`".ts"`), before those of the media type registry.
+   *
+   * @default {none}
+   */
+  contentTypes?: Readonly<Record<string, string>>;
+  /**
+   * Headers added to every 200, 206 and 304 answer; they win over the computed ones.
+   *
+   * @default {none}
+   */
+  headers?: Readonly<Record<string, string>>;
+  /**
+   * A request for more ranges than this gets the whole file.
+   *
+   * @default {16}
+   */
+  maxRanges?: number;
+  /**
+   * Most bytes of a file in memory at once, per answer.
+   *
+   * @default {65536}
+   */
+  chunkBytes?: number;
+}
+
+/**
+ * One row of a listing.
+ *
+ * @category Files and uploads
+ */
+export interface ListingEntry {
+  /** The name, as it is on disk. */
+  name: string;
+  /** Whether it is a directory; else it is a regular file. */
+  isDirectory: boolean;
+  /** Length in bytes; of no meaning for directories. */
+  sizeBytes: number;
+  /** Last modification in epoch milliseconds, where the file system tells. */
+  mtimeMs: number | undefined;
+}
+
+/**
+ * The contents of a directory, for a page that shows it.
+ *
+ * @category Files and uploads
+ */
+export interface Listing {
+  /** The decoded names from the root to the directory; empty for the root. */
+  segments: readonly string[];
+  /** Directories first, each sorted by name. */
+  entries: readonly ListingEntry[];
+  /** Whether there are more entries than `maxListingEntries`. */
+  truncated: boolean;
+}
+
+/**
+ * The file that a Cache-Control rule decides about.
+ *
+ * @category Files and uploads
+ */
+export interface CacheRuleFile {
+  /** Path on disk, as it was asked for: of a symbolic link, not of its target. */
+  path: string;
+  /** Last segment of the path. */
+  name: string;
+  /** Length in bytes. */
+  sizeBytes: number;
+}
+
+/**
+ * Picks the Cache-Control value of a file; undefined sends no such header.
+ *
+ * @category Files and uploads
+ */
+export type CacheRule = (file: CacheRuleFile) => string | undefined;
