@@ -6,7 +6,7 @@ import { httpRoutes, type Routes } from "./_http_routes.ts";
 import { grpcService } from "./_grpc_service.ts";
 import { lead } from "./_leader.ts";
 import { restoreVolume } from "./_node_operations.ts";
-import { capacityOf, checkNodeSettings, type NodeSettings, portsOf } from "./_node_settings.ts";
+import { capacityOf, checkNodeSettings, type NodeSettings, onNodePorts } from "./_node_settings.ts";
 import { Operations } from "./_operations.ts";
 import { keepersOf } from "./_parts.ts";
 import { Registry } from "./_registry.ts";
@@ -148,19 +148,21 @@ export class PlatformNode {
     this.#discovery = new Discovery(member, network);
     // Adopted containers use its ports already.
     await this.#discovery.variables();
-    const { loosePorts, ...ports } = await portsOf(member, this.#settings);
-    const mesh = this.#mesh = await openMesh({
-      ...this.#settings,
-      member,
-      peers,
-      network,
-      isInService: () => store.state.nodes.get(member.name)?.isDraining === false,
-      appAt: (address) => host.appAt(address),
-      httpHostname,
-      ...ports,
-      log,
+    const mesh = await onNodePorts(member, this.#settings, async (ports) => {
+      const opened = this.#mesh = await openMesh({
+        ...this.#settings,
+        member,
+        peers,
+        network,
+        isInService: () => store.state.nodes.get(member.name)?.isDraining === false,
+        appAt: (address) => host.appAt(address),
+        httpHostname,
+        ...ports,
+        log,
+      });
+      member.remember(ports);
+      return opened;
     });
-    member.remember({ ...ports, loosePorts });
     const metrics = this.#metrics = openMetrics({
       folder,
       peers,

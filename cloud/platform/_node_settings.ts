@@ -1,5 +1,6 @@
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
+import { isPortTaken } from "../../_internal/net/free_port.ts";
 import { checkOptions, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { DEFAULT_PORT } from "./cluster/dial.ts";
 import { lastingPort } from "./cluster/lasting_ports.ts";
@@ -29,6 +30,7 @@ export interface NodeSettings extends Partial<Resources> {
 }
 
 const HTTP_PORT = 8_080, MESH_PORT = 8_444, DNS_PORT = 8_053;
+const MAX_CHOICES = 3;
 
 export const NODE_RULES: OptionRules<NodeSettings> = {
   driver: oneOf("process", "container"),
@@ -58,11 +60,32 @@ export function checkNodeSettings(settings: object): NodeSettings {
   return checkOptions("a node", settings as NodeSettings, NODE_RULES, POLICY);
 }
 
+type NodePorts = Required<Pick<NodeSettings, "httpPort" | "meshPort" | "dnsPort" | "loosePorts">>;
+
+/**
+ * Chooses a node's ports and opens them. A port that was free a moment ago may be taken by then, even
+ * by another of the chosen ones, so it chooses again.
+ */
+export async function onNodePorts<Opened>(
+  member: Pick<ClusterMember, "hostname" | "address">,
+  settings: NodeSettings,
+  open: (ports: NodePorts) => Promise<Opened>,
+): Promise<Opened> {
+  for (let choices = 1;; choices++) {
+    const ports = await portsOf(member, settings);
+    try {
+      return await open(ports);
+    } catch (error) {
+      if (choices === MAX_CHOICES || !isPortTaken(error)) throw error;
+    }
+  }
+}
+
 /** Returns the ports to open and to remember. The node with the API's default port gets the other defaults too. */
 export async function portsOf(
   { hostname, address }: Pick<ClusterMember, "hostname" | "address">,
   settings: NodeSettings,
-): Promise<Required<Pick<NodeSettings, "httpPort" | "meshPort" | "dnsPort" | "loosePorts">>> {
+): Promise<NodePorts> {
   const { httpHostname = hostname, httpPort = HTTP_PORT } = settings, loosePorts: number[] = [];
   const isFirst = address.endsWith(`:${DEFAULT_PORT}`);
   async function choose(at: string, known: number | undefined, usual: number): Promise<number> {

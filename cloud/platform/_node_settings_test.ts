@@ -4,9 +4,10 @@ import process from "node:process";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { listenSync } from "../../_internal/net/listen.ts";
-import { capacityOf, checkNodeSettings, portsOf } from "./_node_settings.ts";
+import { capacityOf, checkNodeSettings, onNodePorts, portsOf } from "./_node_settings.ts";
 import { replace } from "./_test_stubs.ts";
 import { identify } from "./cluster/identity.ts";
+import { lastingPort } from "./cluster/lasting_ports.ts";
 import { readNodeFile } from "./cluster/folder.ts";
 import { TestMembers } from "./cluster/_test_members.ts";
 
@@ -40,6 +41,19 @@ ifAllowed.test("A node that has joined with port 0 moves its API if the port is 
   await joined.close();
   await using _api = occupy(port);
   assertNotEquals((await members.open({ folder })).address, joined.address);
+});
+
+ifAllowed.test("A node chooses again if its new HTTP port is the mesh's old one", async () => {
+  const meshPort = await lastingPort(hostname) + 1;
+  const settings = { httpPort: 0, meshPort, loosePorts: [meshPort] };
+
+  const ports = await onNodePorts(MEMBER, settings, async (ports) => {
+    await using _http = occupy(ports.httpPort);
+    await using _mesh = occupy(ports.meshPort);
+    return ports;
+  });
+
+  assertNotEquals(ports.httpPort, ports.meshPort);
 });
 
 Deno.test("The first node has the usual ports, and others those that they had", async () => {
