@@ -1,5 +1,6 @@
 /** Let's Encrypt's test authority and its name server, both on 127.0.0.1. */
 import { retry } from "@std/async";
+import { freePort } from "./free_port.ts";
 import { makeCertificates } from "./certificates.ts";
 
 const QUIET = { stdin: "null", stdout: "null", stderr: "null" } as const;
@@ -14,13 +15,6 @@ export async function hasPebble(): Promise<boolean> {
   }
 }
 
-/** Returns ports that are free, and differ. */
-export function freePorts(count: number): number[] {
-  const all = Array.from({ length: count }, () => Deno.listen({ hostname: "127.0.0.1", port: 0 }));
-  for (const listener of all) listener.close();
-  return all.map(({ addr }) => addr.port);
-}
-
 export class Pebble implements AsyncDisposable {
   readonly directoryUrl: string;
   /** The port on which it checks names. Every name leads to 127.0.0.1. */
@@ -28,7 +22,7 @@ export class Pebble implements AsyncDisposable {
   /** The authority of its own certificate. */
   readonly ca: string;
   readonly #folder: string;
-  readonly #ports = freePorts(6);
+  readonly #ports = Array.from({ length: 6 }, freePort);
   readonly #children: Deno.ChildProcess[] = [];
 
   constructor(folder: string) {

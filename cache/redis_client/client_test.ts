@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { parseRedisUrl } from "./_settings.ts";
 import {
@@ -224,9 +225,7 @@ Deno.test({
   ignore: certificates === undefined || !HAS_REDIS,
   async fn() {
     const { ca, cert, key, dir } = certificates!;
-    const listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-    const tlsPort = listener.addr.port;
-    listener.close();
+    const tlsPort = freePort();
     await using _server = await startReal({
       args: [
         ...["--tls-port", String(tlsPort), "--tls-cert-file", `${dir}/cert.pem`],

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually, until } from "../../_internal/testing/until.ts";
@@ -282,9 +283,8 @@ interface RealCluster extends AsyncDisposable {
 function freeClusterPort(): number {
   // The bus listens 10,000 above. Both stay below the ports that outgoing connections get.
   for (;;) {
-    const port = 12_000 + Math.floor(Math.random() * 10_000);
+    const port = freePort();
     try {
-      Deno.listen({ port, hostname: "127.0.0.1" }).close();
       Deno.listen({ port: port + 10_000, hostname: "127.0.0.1" }).close();
       return port;
     } catch (error) {

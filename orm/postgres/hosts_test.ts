@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { DatabaseError } from "../errors.ts";
 import { open, sql } from "../mod.ts";
 import { cluster, postgresTest } from "./_test_cluster.ts";
@@ -7,14 +8,6 @@ import { PostgresConnection } from "./connection.ts";
 import { ConnectError, PostgresError } from "./errors.ts";
 import type { ConnectionOptions, ServerSocket, TargetSessionAttributes } from "./options.ts";
 import { PostgresPool } from "./pool.ts";
-
-/** A port of 127.0.0.1 where nobody listens. */
-function deadPort(): number {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = listener.addr as Deno.NetAddr;
-  listener.close();
-  return port;
-}
 
 function optionsFor(ports: readonly number[], more: ConnectionOptions = {}): ConnectionOptions {
   return {
@@ -40,7 +33,7 @@ async function chosen(target: string | ConnectionOptions): Promise<number> {
 postgresTest(
   "`PostgresConnection.connect()` tries hosts in order, and the next where one cannot be reached",
   async () => {
-    const dead = deadPort();
+    const dead = freePort();
     assertEquals(await chosen(optionsFor([dead, cluster.port])), cluster.port);
     assertEquals(await chosen(optionsFor([cluster.port, dead])), cluster.port);
     const url = `postgres://postgres:postgres@127.0.0.1:${dead},127.0.0.1:${cluster.port}/postgres`;
@@ -52,7 +45,7 @@ postgresTest(
     await using db = open(`${url}?sslmode=disable`);
     assertEquals(await db.query(sql`SELECT 1 AS one`), [{ one: 1 }]);
     const error = await assertRejects(
-      () => PostgresConnection.connect(optionsFor([dead, deadPort()])),
+      () => PostgresConnection.connect(optionsFor([dead, freePort()])),
       ConnectError,
     );
     assertInstanceOf(error.cause, AggregateError);
@@ -77,7 +70,7 @@ postgresTest(
 postgresTest(
   "`PostgresConnection.connect()` tries no other host where the login is refused or aborted",
   async () => {
-    const options = optionsFor([cluster.port, deadPort()], { password: "wrong" });
+    const options = optionsFor([cluster.port, freePort()], { password: "wrong" });
     const refused = await assertRejects(() => PostgresConnection.connect(options), PostgresError);
     assertEquals(refused.sqlState, "28P01");
     const aborted = await assertRejects(
@@ -130,7 +123,7 @@ postgresTest(
         await assertRejects(() => PostgresConnection.connect(writes), ConnectError);
       });
       await test.step("a cancel request goes to the server that runs the query", async () => {
-        const options = optionsFor([deadPort(), second]);
+        const options = optionsFor([freePort(), second]);
         await using connection = await PostgresConnection.connect(options);
         const sleeping = connection.query("SELECT pg_sleep(20)");
         const cancelled = assertRejects(() => sleeping, PostgresError);
@@ -209,7 +202,7 @@ postgresTest("`socket` takes the place of the driver's own, for cancel requests 
     user: cluster.user,
     password: cluster.password,
     database: "postgres",
-    port: deadPort(),
+    port: freePort(),
     socket: () => {
       opened++;
       return Deno.connect({ hostname: "127.0.0.1", port: cluster.port });
@@ -257,7 +250,7 @@ postgresTest("A Unix socket's folder is a host, in URLs and among several", asyn
     const url of [
       `postgres://postgres:postgres@${folder}:${port}/postgres`,
       `postgres://postgres:postgres@/postgres?host=${cluster.socketDirectory}&port=${port}`,
-      `postgres://postgres:postgres@127.0.0.1:${deadPort()},${folder}:${port}/postgres`,
+      `postgres://postgres:postgres@127.0.0.1:${freePort()},${folder}:${port}/postgres`,
     ]
   ) {
     await using db = open(url);

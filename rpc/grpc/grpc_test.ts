@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type Item, Items } from "./_test_service.ts";
 import {
@@ -263,9 +264,7 @@ ifAllowed.test("grpcClient() sends large messages, split over frames, many at a 
 });
 
 ifAllowed.test("grpcClient() says which server it can't reach, and waits where it is told to", async () => {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = listener.addr;
-  listener.close();
+  const port = freePort();
   await using client = grpcClient(Items, `127.0.0.1:${port}`);
   const error = await failure(client.get({ text: "" }));
   assertEquals(error.code, status.UNAVAILABLE);

@@ -1,5 +1,6 @@
 /** Files that Redis 7 and this server exchange; ignored where the programs of Redis are not installed. */
 import { assertEquals, assertMatch } from "@std/assert";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { ENGINES } from "./_engines.ts";
@@ -59,9 +60,7 @@ async function command(port: number, ...args: string[]): Promise<string> {
 
 /** Digest, and keys by database, of the file in a folder by the real server; undefined when that refuses it. */
 async function realDigest(dir: string): Promise<[string, string] | undefined> {
-  const probe = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  const { port } = probe.addr;
-  probe.close();
+  const port = freePort();
   const child = new Deno.Command("redis-server", {
     args: ["--port", String(port), "--dir", dir, "--save", "", "--enable-debug-command", "yes"],
     stdout: "null",
@@ -206,9 +205,7 @@ realTest("DUMP of redis-server is read by RESTORE here, and the other way round"
   await batch(ours.port, here);
   const keys = await batch(ours.port, [["KEYS", "*"]]) as [string[]];
   const dumped = await batch(ours.port, keys[0].map((key) => ["DUMP", key])) as string[];
-  const probe = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  const { port } = probe.addr;
-  probe.close();
+  const port = freePort();
   const child = new Deno.Command("redis-server", {
     args: ["--port", String(port), "--dir", dir, "--save", "", "--enable-debug-command", "yes"],
     stdout: "null",

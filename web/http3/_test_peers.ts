@@ -1,6 +1,7 @@
 /** Caddy and ngtcp2's example client, on this machine's loopback address only. */
 import { join } from "@std/path";
 import { delay } from "@std/async";
+import { freePort } from "../../_internal/testing/free_port.ts";
 
 /** Runs `gtlsclient`, and returns its log. */
 export async function gtlsclient(port: number, path: string, ...flags: string[]): Promise<string> {
@@ -18,9 +19,7 @@ export async function startCaddy(
   tls: { cert: string; key: string },
   directives: string,
 ): Promise<AsyncDisposable & { port: number; pid: number; ended: Promise<unknown> }> {
-  const probe = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = probe.addr;
-  probe.close();
+  const port = freePort();
   const [pem, config] = [join(folder, "caddy.pem"), join(folder, "Caddyfile")];
   await Deno.writeTextFile(pem, tls.cert + tls.key);
   const global = "{\nadmin off\nauto_https off\nocsp_stapling off\n}";

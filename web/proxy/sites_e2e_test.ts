@@ -3,9 +3,10 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { delay, retry } from "@std/async";
 import { Agent, request } from "node:https";
 import type { TLSSocket } from "node:tls";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { command } from "../tests/_test_cli.ts";
-import { freePorts, hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
+import { hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
@@ -59,7 +60,7 @@ ifAllowed.test({
     await using cleanup = new AsyncDisposableStack();
     const { path: folder } = cleanup.use(temporaryFolder());
     const pebble = cleanup.use(new Pebble(folder));
-    const [djangoPort] = freePorts(1) as [number];
+    const djangoPort = freePort();
     Deno.writeTextFileSync(`${folder}/shop.py`, DJANGO);
     cleanup.use(
       new Deno.Command(PYTHON, {

@@ -10,6 +10,7 @@
  * each other user is `USER-secret`.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
+import { freePort } from "../../../_internal/testing/free_port.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { recordedCases, type Session } from "../../../_internal/testing/recorded_cases.ts";
 import { sleep } from "../../../_internal/time.ts";
@@ -87,9 +88,7 @@ async function startOurs(): Promise<Session> {
 async function startIncumbent(): Promise<Session> {
   const stack = new AsyncDisposableStack();
   const HOME = stack.use(temporaryFolder()).path;
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const address = `127.0.0.1:${listener.addr.port}`;
-  listener.close();
+  const address = `127.0.0.1:${freePort()}`;
 
   const login = { MINIO_ROOT_USER: "root", MINIO_ROOT_PASSWORD: "root-secret" };
   stack.use(new Deno.Command("minio", {

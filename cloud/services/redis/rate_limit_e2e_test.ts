@@ -3,6 +3,7 @@ import "../../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals } from "@std/assert";
 import { Redis } from "npm:ioredis@6.0.0";
 import { createClient } from "npm:redis@6.3.1";
+import { freePort } from "../../../_internal/testing/free_port.ts";
 import { RedisClient } from "../../../cache/redis_client/mod.ts";
 import { RedisRateLimitStore, SharedRateLimiter, SlidingLog } from "../../../web/mod.ts";
 
@@ -12,9 +13,7 @@ const hasRedis = await Promise.try(() =>
   .then(() => true, () => false);
 
 async function startRedis(stack: AsyncDisposableStack, extra: string[]): Promise<number> {
-  const probe = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = probe.addr;
-  probe.close();
+  const port = freePort();
   const args = ["--bind", "127.0.0.1", "--port", `${port}`, "--save", "", ...extra];
   const child = stack.use(new Deno.Command("redis-server", { args, stdout: "piped" }).spawn());
   for await (const chunk of child.stdout) {

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Prometheus and its tools read our folders, and we read theirs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { freePort } from "../../../_internal/testing/free_port.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { eventually } from "../../../_internal/testing/until.ts";
@@ -30,9 +31,7 @@ async function testWith(programs, name, fn) {
 }
 
 async function start(program, argsFor) {
-  const probe = Deno.listen({ hostname: "127.0.0.1", port: 0 }),
-    address = `127.0.0.1:${probe.addr.port}`;
-  probe.close();
+  const address = `127.0.0.1:${freePort()}`;
   const child = new Deno.Command(program, {
     args: argsFor(address),
     stdout: "null",

@@ -1,5 +1,6 @@
 /** Random cuts, restarts and `kill -9` of a primary and its replica, each in a process of its own. */
 import { assert, assertEquals } from "@std/assert";
+import { freePort } from "../../../_internal/testing/free_port.ts";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
@@ -13,21 +14,8 @@ import { assertInSync, call, field, type Node } from "./_test_nodes.ts";
 const FAULTS = IS_SOAK ? 20 : 6;
 const CLI = import.meta.resolve("../cache_cli.ts");
 
-/** Returns a free port below those that the system gives to outgoing connections, so that it stays free. */
-function lastingPort(): number {
-  for (;;) {
-    const port = 10_000 + Math.floor(Math.random() * 10_000);
-    try {
-      Deno.listen({ hostname: "127.0.0.1", port }).close();
-      return port;
-    } catch (error) {
-      if (!(error instanceof Deno.errors.AddrInUse)) throw error;
-    }
-  }
-}
-
 class ServerProcess implements AsyncDisposable {
-  readonly port = lastingPort();
+  readonly port = freePort();
   readonly #folder = temporaryFolder();
   #child: Deno.ChildProcess | undefined;
   #ended: Promise<string> | undefined;
