@@ -1,9 +1,9 @@
 /**
  * The steps and assertions of the previous release's tests that expect a wrong result, each with the
  * result that has replaced it; those that expect a refusal of what an earlier release did; those that
- * ask an incumbent whose answer has since changed; those that list every export; and those that patch
- * a private file that has moved. Any other change of behaviour does not belong here: restore the old
- * one, and make the new one an option.
+ * ask an incumbent whose answer has since changed; those that pin the advice in a message; those
+ * that list every export; and those that patch a private file that has moved. Any other change of
+ * behaviour does not belong here: restore the old one, and make the new one an option.
  */
 import type { Correction } from "./_correct.ts";
 
@@ -14,7 +14,41 @@ const REFUSED = "0.4.0 aborted here. The work that is in the way is now saved fi
 const NEW_EXPORTS = '["allowUnguarded", "currentSetting", "matchesSetting", "policy"]';
 const UNKNOWN_EXPORTS = "The test lists the exports that it does not know. These four are new.";
 
+const STOPS = "cloud/testing/stops_e2e_test.ts";
+const NEW_ADVICE =
+  "`run` advises another command, or needs no stop. The command that it used to advise must still work.";
+
+/** The cases of `run`'s stops, each with the flags that it prints, and then the loop that runs them. */
+const STOP_CORRECTIONS: readonly Correction[] = [
+  ...[
+    { line: 54, printed: ["redis --redis-port 0 --tests-read-env"] },
+    { line: 64, printed: [] },
+    { line: 70, printed: ["redis --password PASSWORD --tests-read-env"] },
+    { line: 77, printed: ["redis --tests-read-env"] },
+    { line: 83, printed: ["redis --tests-read-env"] },
+    { line: 89, printed: ["redis --tests-read-env"] },
+  ].map(({ line, printed }) => {
+    return { line, was: "advised:", now: `printed: ${JSON.stringify(printed)}, advised:` };
+  }),
+  { line: 41, was: "advised:", now: "runs: true, printed: [], advised:" },
+  { line: 47, was: 'says: "even in a branch that never runs"', now: "runs: true, printed: []" },
+  { line: 141, was: "=> line)", now: "=> line).filter((line) => !/--own-network/.test(line))" },
+  {
+    line: 142,
+    was: "assertNotEquals(code, 0)",
+    now: "assertEquals(code === 0, stop.runs === true)",
+  },
+  {
+    line: 143,
+    was: "[fill(`${advised} -- ${command}`)]",
+    now: "(stop.printed ?? [advised]).map((flags) => fill(`${flags} -- ${command}`))",
+  },
+  { line: 145, was: "stop.needsPort === true", now: "false" },
+  { line: 148, was: "lines[0]", now: "fill(`${advised} -- ${command}`)" },
+].map((entry) => ({ file: STOPS, ...entry, reason: NEW_ADVICE }));
+
 export const CORRECTIONS: readonly Correction[] = [
+  ...STOP_CORRECTIONS,
   {
     file: "orm/tests/same_results_test.ts",
     line: 34,
