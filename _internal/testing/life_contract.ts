@@ -4,7 +4,7 @@
  *
  * - `GROUNDWORK_SEEDS`: the seeds, one for each life.
  * - `GROUNDWORK_TRACE`: how many lines of its history a failure shows.
- * - `GROUNDWORK_V0_4_0`: the source of the release whose folders this version must open.
+ * - `GROUNDWORK_V0_5_0`: the source of the release whose folders this version must open.
  * - `GROUNDWORK_LIFE_SOURCE`: the source of a release to test instead of this version.
  */
 import { assertEquals } from "@std/assert";
@@ -119,7 +119,7 @@ async function checkGrowth<Store, Model>(subject: LifeSubject<Store, Model>, wor
 }
 
 function upgradeObstacle(): string | undefined {
-  if (!setting("GROUNDWORK_V0_4_0")) return "needs GROUNDWORK_V0_4_0";
+  if (!setting("GROUNDWORK_V0_5_0")) return "needs GROUNDWORK_V0_5_0";
   return globalThis.navigator?.userAgent.startsWith("Deno") ? undefined : "needs Deno";
 }
 

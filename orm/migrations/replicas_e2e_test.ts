@@ -122,7 +122,7 @@ pooledTest("A migration leaves its URL's schema in no shared session", async (ur
   assertEquals(await other.query(sql`TABLE s.t`), []);
 }, { default_pool_size: "1" });
 
-const BESIDE_RELEASE = "A replica of the previous release is excluded, and does not fail an index";
+const BESIDE_RELEASE = "A replica of 0.4.0 is excluded, and does not fail an index";
 if (RELEASE === undefined) {
   Deno.test.ignore(`${BESIDE_RELEASE} (needs GROUNDWORK_V0_4_0)`, () => {});
 } else {

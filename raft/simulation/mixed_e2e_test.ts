@@ -13,7 +13,8 @@ import { importMutant, SOURCES } from "../testdata/plant_bug.ts";
 import { FAULT_KINDS } from "./simulate.ts";
 
 const RELEASES = [
-  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded)", kinds: FAULT_KINDS },
+  { variable: "GROUNDWORK_V0_5_0", marks: "(seeded)", kinds: FAULT_KINDS },
+  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded) (soak)", kinds: FAULT_KINDS },
   {
     variable: "GROUNDWORK_V0_1_0",
     marks: "(seeded) (soak)",

@@ -22,7 +22,8 @@ const ROUNDS = IS_SOAK ? 12 : 3;
 const CLIENTS = IS_SOAK ? 20 : 6;
 const KEYS = 5;
 const RELEASES = [
-  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded)" },
+  { variable: "GROUNDWORK_V0_5_0", marks: "(seeded)" },
+  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded) (soak)" },
   { variable: "GROUNDWORK_V0_1_0", marks: "(seeded) (soak)" },
 ];
 

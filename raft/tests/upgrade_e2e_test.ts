@@ -12,6 +12,7 @@ import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const UPGRADES = [
+  ["GROUNDWORK_V0_5_0", 20],
   ["GROUNDWORK_V0_4_0", 20],
   ["GROUNDWORK_V0_1_0", 20],
   ["GROUNDWORK_V0_1_0", 100_000],

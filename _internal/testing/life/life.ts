@@ -18,7 +18,7 @@ export class Life<Store, Model> implements Disposable {
   readonly trace: string[] = [];
   /** The contract replaces it after a crash, so an adapter keeps no reference to it. */
   model!: Model;
-  /** Whether the previous release is running, whose known faults an adapter must avoid. */
+  /** Whether the previous release is running. An adapter avoids any known fault of it. */
   isPrevious = false;
   /** The name of the steady workload, if one is running. */
   workload: string | undefined;
@@ -32,7 +32,7 @@ export class Life<Store, Model> implements Disposable {
 
   /** Returns `current`, or the same module of the release that must run. `path` is the current one. */
   async load<Module>(path: string, current: Module): Promise<Module> {
-    const root = setting(this.isPrevious ? "GROUNDWORK_V0_4_0" : "GROUNDWORK_LIFE_SOURCE");
+    const root = setting(this.isPrevious ? "GROUNDWORK_V0_5_0" : "GROUNDWORK_LIFE_SOURCE");
     return root ? await import(pathToFileURL(fileIn(root, path)).href) : current;
   }
 

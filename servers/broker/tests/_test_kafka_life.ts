@@ -45,7 +45,7 @@ function onTopic(operation, names = ["table", "table", "table", "sessions", "eve
 function drawRecords(life, topic) {
   const { random, clock } = life;
   const partition = random.below(topic.partitions.length);
-  const isReplay = topic.name !== "sessions" && !life.isPrevious && random.chance(0.3);
+  const isReplay = topic.name !== "sessions" && random.chance(0.3);
   return Array.from({ length: 1 + random.below(5) }, () => ({
     partition,
     key: topic.name === "events" ? life.text(10) : `k${random.below(random.pick([4, 40]))}`,

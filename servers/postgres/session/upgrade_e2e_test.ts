@@ -8,7 +8,7 @@ import { fileIn } from "../../../_internal/testing/moved_paths.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASES = ["GROUNDWORK_V0_4_0", "GROUNDWORK_V0_1_0_BUILD_1"];
+const RELEASES = ["GROUNDWORK_V0_5_0", "GROUNDWORK_V0_4_0", "GROUNDWORK_V0_1_0_BUILD_1"];
 
 const MAKE_VIEWS = `DO $$ DECLARE one record; BEGIN
   FOR one IN SELECT oid, relname FROM pg_class WHERE oid < 16384 AND relkind IN ('r', 'v') LOOP

@@ -137,13 +137,10 @@ lifeContract({
       return deleteRange(store, life, startMs + 1, startMs + (1 + random.below(30)) * HOUR);
     },
     "import"(store, life) {
-      // 0.4.0 erases summaries here.
-      if (life.isPrevious && life.model.options.downsampling) return;
       const samples = drawHistory(life, true);
       return importAll(store, life, samples, ({ db }) => db.import(samples));
     },
     "import while stopped"(store, life) {
-      if (life.isPrevious) return;
       return importAll(store, life, drawHistory(life, false), importOffline);
     },
   },

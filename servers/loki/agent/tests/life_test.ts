@@ -84,8 +84,6 @@ function addLine(life) {
 function rotate(life, move) {
   const { model } = life;
   if (model.isRotationPending) return;
-  // 0.4.0 itself sends a copy twice if it gets the inode of an empty rotated file.
-  if (life.isPrevious) fs.appendFileSync(logPath(life), addLine(life));
 
   // What the agent has not sent must stay on disk.
   model.isRotationPending = true;
