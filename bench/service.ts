@@ -1,19 +1,24 @@
 /**
  * The cost of a service with middleware, beside Fastify with plain SQL and Hono with Drizzle.
- * The programs of `service/` run unbundled, against PostgreSQL. Needs Linux, wrk and
- * `deno task pack`.
+ * The programs of `service/` run unbundled, against PostgreSQL, in fresh processes for each kind of
+ * request. Needs Linux, wrk and `deno task pack`.
  *
  *     deno task script bench/service.ts groundwork-std-VERSION.tgz [--rounds=3]
  */
 import { assert, assertEquals } from "@std/assert";
 import { formatTable } from "../_internal/cli/table.ts";
 import { PostgresPool } from "../orm/postgres/mod.ts";
-import { inRounds, install, Program, readArguments, userHeaders } from "./service/_harness.ts";
+import {
+  inRounds,
+  install,
+  Program,
+  readArguments,
+  userHeaders,
+  type Work,
+} from "./service/_harness.ts";
 import { startPostgres } from "./servers/postgres/servers.ts";
 
 const PROGRAMS = ["groundwork", "fastify", "hono"];
-const WARM_UP_REQUESTS = 4_000;
-const MEASURED_REQUESTS = 2_000;
 const TABLES = Deno.readTextFileSync(new URL("service/tables.sql", import.meta.url));
 const SENT_HEADERS = ["x-request-id", "access-control-allow-origin", "x-frame-options", "etag"];
 
@@ -27,6 +32,13 @@ const COSTS = [
   "The first response, ms",
   "Peak memory, MB",
 ];
+
+interface Measurement {
+  /** In the server, and in PostgreSQL. */
+  costs: number[];
+  startMs: number;
+  peakMegabytes: number;
+}
 
 /** Fails unless a program does all that the others do. */
 async function check(program: Program): Promise<void> {
@@ -43,23 +55,28 @@ async function check(program: Program): Promise<void> {
   assertEquals((await program.request({ ...ROW, headers: {} })).status, 401);
 }
 
-/** Starts a program anew, and returns its {@linkcode COSTS}. */
-async function measure(command: string[]): Promise<number[]> {
+/** Starts a program anew for one kind of request. */
+async function measureWork(command: string[], work: Work): Promise<Measurement> {
   await pool.script(TABLES);
   await using program = new Program(installed.folder, command);
   assertEquals(await (await program.request(ROW)).json(), { id: 7, title: "Post 7" });
   const startMs = program.cpuMicroseconds / 1_000;
 
   await check(program);
-  for (const work of WORKS) await program.load(work, WARM_UP_REQUESTS);
+  const costs = await program.warmCosts(work, database);
+  return { costs, startMs, peakMegabytes: program.peakMegabytes };
+}
 
-  const costs: number[] = [];
-  for (const work of WORKS) {
-    const beforeSeconds = database.cpuSeconds();
-    costs.push(await program.load(work, MEASURED_REQUESTS));
-    costs.push((database.cpuSeconds() - beforeSeconds) * 1e6 / MEASURED_REQUESTS);
-  }
-  return [...costs, startMs, program.peakMegabytes];
+/** Returns a program's {@linkcode COSTS}. */
+async function measure(command: string[]): Promise<number[]> {
+  const results: Measurement[] = [];
+  for (const work of WORKS) results.push(await measureWork(command, work));
+
+  return [
+    ...results.flatMap(({ costs }) => costs),
+    results[0]!.startMs,
+    Math.max(...results.map(({ peakMegabytes }) => peakMegabytes)),
+  ];
 }
 
 const { path, rounds } = readArguments("Name the tarball that `deno task pack` has built");

@@ -53,23 +53,29 @@ async function costOfRequest({ port, pid }: Subject, json?: string): Promise<num
   return (cpuMicroseconds(pid) - before) / requests;
 }
 
-/** Starts a program anew, and returns its costs. */
-async function measure(command: string[], pool: PostgresPool): Promise<number[]> {
+/** Starts a program anew, and returns the costs of one kind of request and of its start. */
+async function measureWork(
+  command: string[],
+  pool: PostgresPool,
+  json?: string,
+): Promise<number[]> {
   await pool.script(ROWS);
   const subject = await spawnSubject(command[0]!, command.slice(1));
   try {
     await checkList(subject);
     const startMs = cpuMicroseconds(subject.pid) / 1_000;
-    const costs: number[] = [];
-    for (const json of [undefined, NEW_NOTE]) {
-      // The first load warms it up.
-      await costOfRequest(subject, json);
-      costs.push(await costOfRequest(subject, json));
-    }
-    return [...costs, startMs];
+
+    // The first load warms it up.
+    await costOfRequest(subject, json);
+    return [await costOfRequest(subject, json), startMs];
   } finally {
     await subject.stop();
   }
+}
+
+async function measure(command: string[], pool: PostgresPool): Promise<number[]> {
+  const [list] = await measureWork(command, pool);
+  return [list!, ...await measureWork(command, pool, NEW_NOTE)];
 }
 
 function rowOf(name: string, costs: number[]): string[] {

@@ -15,6 +15,8 @@ const PACKAGES = [
   ...["@hono/zod-validator@0.9.1", "zod@4.6.7", "drizzle-orm@0.45.4", "pg@8.23.1"],
 ];
 const CONNECTIONS = 16;
+const WARM_UP_REQUESTS = 8_000;
+const MEASURED_REQUESTS = 4_000;
 const POLL_MS = 25;
 const TOKEN_SECONDS = 86_400;
 
@@ -141,6 +143,15 @@ export class Program implements AsyncDisposable {
       ...[this.#url + path, "--", String(count), ...body === undefined ? [] : [body]],
     ]);
     return (this.cpuMicroseconds - before) / count;
+  }
+
+  /** Warms up, and returns a request's microseconds of CPU time here and in the database. */
+  async warmCosts(work: Work, database: { cpuSeconds(): number }): Promise<number[]> {
+    await this.load(work, WARM_UP_REQUESTS);
+
+    const beforeSeconds = database.cpuSeconds();
+    const cost = await this.load(work, MEASURED_REQUESTS);
+    return [cost, (database.cpuSeconds() - beforeSeconds) * 1e6 / MEASURED_REQUESTS];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -28,3 +28,9 @@ export const FEED = listOf(record({
 
 /** The response of the programs without a database: just large enough to be compressed. */
 export const PAGE = Array.from({ length: 50 }, (_, id) => ({ id, title: `Post ${id}` }));
+
+export const READING = record({
+  value: { type: "number" },
+  takenAt: { type: "string", format: "date-time" },
+  details: record({ sensor: INTEGER, unit: STRING }),
+});
