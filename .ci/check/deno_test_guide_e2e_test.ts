@@ -41,6 +41,7 @@ Deno.test("steps", async (t) => {
   await using server = serve({ port: 0 }, () => new Response("Hello"));
   await using client = new HttpClient();
   const fn = async () => void await (await client.request(server.url)).text();
+  // The client's connection outlives each step. The enclosing test is still checked.
   for (const name of ["first", "second"]) {
     await t.step({ name, sanitizeOps: false, sanitizeResources: false, fn });
   }
@@ -49,20 +50,31 @@ Deno.test("steps", async (t) => {
 Deno.test("leaks", () => void setTimeout(() => {}, 600_000));
 `;
 
+async function runTests(cwd: string, flags: string[]): Promise<string> {
+  const map = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "import_map.json";
+  const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["test", `--import-map=${join(ROOT, map)}`, "--no-lock", "--no-check", ...flags],
+    cwd,
+    env: { NO_COLOR: "1" },
+  }).output();
+  return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+}
+
+ifAllowed.test("The README's test passes without permissions", async () => {
+  const readme = Deno.readTextFileSync(join(ROOT, "README.md"));
+  const { code } = /^```ts ignore\n(?<code>[^]*?)^```/m.exec(readme)!.groups!;
+  using folder = temporaryFolder();
+  Deno.writeTextFileSync(join(folder.path, "hello_test.ts"), code!);
+
+  assertMatch(await runTests(folder.path, []), /ok \| 1 passed/);
+});
+
 ifAllowed.test("The guide to `Deno.test` passes with sanitizers on", async () => {
   const page = Deno.readTextFileSync(join(ROOT, PROJECT_PAGE));
   using folder = temporaryFolder();
   writeProject(folder.path);
 
-  const map = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "import_map.json";
-  const denoTest = async (...flags: string[]) => {
-    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["test", `--import-map=${join(ROOT, map)}`, "--no-lock", "--no-check", ...flags],
-      cwd: folder.path,
-      env: { NO_COLOR: "1" },
-    }).output();
-    return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-  };
+  const denoTest = (...flags: string[]) => runTests(folder.path, flags);
 
   const flags = /^deno test (.*)$/m.exec(page)![1]!.split(" ");
   const count = page.match(/^Deno\.test\(/gm)!.length;
