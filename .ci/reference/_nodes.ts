@@ -14,25 +14,34 @@ export interface Parameter {
   kind: string;
   name?: string;
   optional?: boolean;
-  tsType?: Type;
+  tsType?: Type & { repr?: string };
   /** The parameter itself, if it has a default value. */
   left?: Parameter;
-  /** The default value. */
-  right?: string;
+  /** The default value, if it is a literal. Set by `restoreFromSource()`. */
+  literal?: string | undefined;
   /** The parameter itself, if it is a rest parameter. */
   arg?: Parameter;
 }
 
+export interface TypeParameter {
+  name: string;
+  constraint?: Type;
+  default?: Type;
+}
+
 export interface Signature {
+  typeParams?: TypeParameter[];
   params?: Parameter[];
   returnType?: Type;
   hasBody?: boolean;
 }
 
 export interface Member extends Documented, Signature {
+  /** Empty for a call signature, and `new` for a construct signature. */
   name: string;
   kind?: string;
   optional?: boolean;
+  readonly?: boolean;
   isStatic?: boolean;
   accessibility?: string;
   tsType?: Type;
@@ -40,32 +49,57 @@ export interface Member extends Documented, Signature {
 }
 
 export interface Shape {
-  constructors?: Member[];
+  constructors?: (Omit<Member, "name"> & { name?: string })[];
   properties?: Member[];
   methods?: Member[];
   callSignatures?: Omit<Member, "name">[];
   indexSignatures?: Omit<Member, "name">[];
 }
 
+export interface Literal {
+  kind: "string" | "number" | "bigInt" | "boolean" | "template";
+  string?: string;
+  /** A template's texts, with a type between each two. */
+  tsTypes?: Type[];
+}
+
+/** A mapped type's modifier, which is `true` if it has no sign. */
+export type Modifier = boolean | "+" | "-";
+
+export interface Mapped {
+  typeParam: TypeParameter;
+  /** The type after `as`. */
+  nameType?: Type;
+  tsType?: Type;
+  optional?: Modifier;
+  readonly?: Modifier;
+}
+
 export type Type =
   | { kind: "keyword" | "typeQuery"; value: string }
-  | { kind: "literal"; repr?: string; value: { kind: string; string?: string } }
+  | { kind: "literal"; repr?: string; value: Literal }
   | { kind: "typeRef"; value: { typeName: string; typeParams?: Type[] } }
-  | { kind: "union" | "intersection" | "tuple"; value: Type[] }
+  | { kind: "union" | "intersection"; value: Type[] }
+  // `restoreFromSource()` sets the labels, such as `name?` and `...rest`.
+  | { kind: "tuple"; value: Type[]; labels?: string[] | undefined }
   | { kind: "array" | "parenthesized" | "rest" | "optional"; value: Type }
   | { kind: "typeOperator"; value: { operator: string; tsType: Type } }
   | { kind: "indexedAccess"; value: { objType: Type; indexType: Type } }
-  | { kind: "fnOrConstructor"; value: Signature & { tsType: Type } }
+  | { kind: "fnOrConstructor"; value: Signature & { tsType: Type; constructor: boolean } }
   | { kind: "typeLiteral"; value: Shape }
+  | { kind: "mapped"; value: Mapped }
+  | { kind: "importType"; value: { specifier: string; qualifier?: string; typeParams?: Type[] } }
+  | { kind: "typePredicate"; value: { asserts?: boolean; param: { name?: string }; type?: Type } }
   | {
-    kind: "mapped";
-    value: { typeParam: { name: string; constraint?: Type }; tsType?: Type; optional?: boolean };
+    kind: "conditional";
+    value: { checkType: Type; extendsType: Type; trueType: Type; falseType: Type };
   }
-  | { kind: "this" | "typePredicate" | "conditional" | "infer" };
+  | { kind: "infer"; value: { typeParam: TypeParameter } }
+  | { kind: "this" };
 
 export interface Declaration extends Documented {
   kind: string;
-  def: Shape & Signature & { tsType?: Type; extends?: string | Type[] };
+  def: Shape & Signature & { tsType?: Type; extends?: string | Type[]; superTypeParams?: Type[] };
 }
 
 export interface Export {
@@ -81,11 +115,14 @@ export function tagOf(node: Documented, kind: string): string | undefined {
 /** Returns the members that a user can reach. */
 export function membersOf(shape: Shape): Member[] {
   const members: Member[] = [
-    ...shape.constructors ?? [],
+    ...(shape.constructors ?? []).map((signature) => ({ name: "new", ...signature })),
     ...shape.properties ?? [],
     ...(shape.methods ?? []).map((method) => ({ ...method, ...method.functionDef })),
     ...(shape.callSignatures ?? []).map((call) => ({ ...call, name: "" })),
-    ...(shape.indexSignatures ?? []).map(({ params: _, ...rest }) => ({ ...rest, name: "[key]" })),
+    ...(shape.indexSignatures ?? []).map(({ params: [key] = [], ...rest }) => ({
+      ...rest,
+      name: `[${key!.name}: ${key!.tsType!.repr}]`,
+    })),
   ];
   const isImplementation = ({ name, hasBody }: Member) =>
     hasBody && members.some((other) => other.name === name && !other.hasBody);

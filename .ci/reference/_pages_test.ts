@@ -67,6 +67,14 @@ Deno.test("The reference lists error codes, and reports those without a meaning"
   assertEquals(problems, ["explain KvErrorCode's codes gone"]);
 });
 
+Deno.test("The reference keeps a template literal type inside its code span", () => {
+  const text = (string) => ({ kind: "literal", value: { kind: "string", string } });
+  const value = { kind: "template", tsTypes: [text("port:"), NUMBER, text("")] };
+  const { page } = write(declare("typeAlias", "Key", { tsType: { kind: "literal", value } }));
+
+  assertStringIncludes(page, "Type: `` `port:${number}` ``");
+});
+
 Deno.test("The reference links to a result's type, and hides internal exports", () => {
   const { index, page } = write(
     declare("function", "sql", { returnType: named("Sql") }),

@@ -2,7 +2,15 @@
 import { readCodes, readOption, toOneLine } from "./_comments.ts";
 import { membersOf, partsOf, tagOf } from "./_nodes.ts";
 import type { Declaration, Documented, Export, Member, Signature, Type } from "./_nodes.ts";
-import { printMemberType, printParameters, printType, readParameter } from "./_types.ts";
+import {
+  OMITTED,
+  printMemberType,
+  printParameters,
+  printType,
+  printTypeArguments,
+  printTypeParameters,
+  readParameter,
+} from "./_types.ts";
 
 export interface Context {
   /** Returns the address of an export's section, if it has one. */
@@ -28,13 +36,18 @@ function prose(text: string, context: Context): string {
     .trim();
 }
 
+/** Formats text as code. A template literal type needs double backticks around its own. */
+function codeSpan(text: string): string {
+  return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
+}
+
 /** Formats a type as code. Code cannot hold links, so those to the types in it follow. */
 function code(text: string, context: Context): string {
   if (/^[A-Z]\w*$/.test(text)) return link(text, context);
 
   const names = [...new Set(text.match(/(?<!")\b[A-Z]\w+/g))].filter(context.linkTo);
   const links = names.map((name) => `[${name}](${context.linkTo(name)})`);
-  return links.length > 0 ? `\`${text}\` (see ${links.join(", ")})` : `\`${text}\``;
+  return links.length > 0 ? `${codeSpan(text)} (see ${links.join(", ")})` : codeSpan(text);
 }
 
 function table(head: string[], rows: string[][]): string {
@@ -115,6 +128,11 @@ function inlineOptions(name: string, { params = [] }: Signature, context: Contex
   return [`### Options of \`${name}()\``, optionTable(`${name}()`, options, context)];
 }
 
+function writeTypeParameters({ def }: Declaration, context: Context): string {
+  const text = printTypeParameters(def);
+  return text && `Type parameters: ${code(text, context)}`;
+}
+
 function writeAlias(name: string, alias: Declaration, context: Context): string[] {
   const type = alias.def.tsType;
   if (/Error(?:Code|Kind|Reason)$/.test(name)) {
@@ -122,9 +140,11 @@ function writeAlias(name: string, alias: Declaration, context: Context): string[
   }
 
   const members = inlineMembersOf(type);
+  const text = printType(type);
   return [
     describe(alias, context),
-    `Type: ${code(printType(type), context)}`,
+    writeTypeParameters(alias, context),
+    text === OMITTED ? "" : `Type: ${code(text, context)}`,
     context.isOptions(name)
       ? optionTable(name, members, context)
       : memberTable(members.filter(({ jsDoc }) => jsDoc), context),
@@ -132,11 +152,14 @@ function writeAlias(name: string, alias: Declaration, context: Context): string[
 }
 
 function writeShape(name: string, declaration: Declaration, context: Context): string[] {
-  const { extends: parent = [] } = declaration.def;
-  const parents = (typeof parent === "string" ? [parent] : parent.map(printType))
-    .map((text) => code(text, context));
+  const { extends: parent = [], superTypeParams } = declaration.def;
+  const names = typeof parent === "string"
+    ? [parent + printTypeArguments(superTypeParams)]
+    : parent.map(printType);
+  const parents = names.map((text) => code(text, context));
   const head = [
     describe(declaration, context),
+    writeTypeParameters(declaration, context),
     parents.length > 0 ? `Also has the members of ${parents.join(" and ")}.` : "",
   ];
 

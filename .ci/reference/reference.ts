@@ -10,6 +10,7 @@ import { LIBRARIES } from "../build/jsr_packages.ts";
 import { listFiles, ROOT } from "../_project.ts";
 import type { Export } from "./_nodes.ts";
 import { chapterOf, writePages } from "./_pages.ts";
+import { restoreFromSource } from "./_source.ts";
 
 const FOLDER = "docs/api/";
 const ROOT_URL = toFileUrl(join(ROOT, "/")).href;
@@ -49,6 +50,7 @@ async function readExports(files: string[]): Promise<(file: string) => Export[]>
   if (!success) throw new Error("Cannot write the reference: `deno doc` failed");
 
   const { nodes } = JSON.parse(new TextDecoder().decode(stdout));
+  restoreFromSource(nodes);
   return (file) => nodes[ROOT_URL + file].symbols;
 }
 
