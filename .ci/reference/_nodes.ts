@@ -5,9 +5,15 @@ export interface Comment {
   tags?: { kind: string; doc?: string; name?: string; value?: string; tsType?: Type }[];
 }
 
+export interface Location {
+  filename: string;
+  /** Counted from 0. */
+  line: number;
+}
+
 export interface Documented {
   jsDoc?: Comment;
-  location?: { filename: string; line: number };
+  location?: Location;
 }
 
 export interface Parameter {
@@ -42,6 +48,7 @@ export interface Member extends Documented, Signature {
   kind?: string;
   optional?: boolean;
   readonly?: boolean;
+  computed?: boolean;
   isStatic?: boolean;
   accessibility?: string;
   tsType?: Type;
@@ -75,10 +82,17 @@ export interface Mapped {
   readonly?: Modifier;
 }
 
+export interface Reference {
+  typeName: string;
+  typeParams?: Type[];
+  /** Where the name is declared. An import has the file's specifier and the name in that file. */
+  resolution?: { kind: string; specifier?: string; name?: string };
+}
+
 export type Type =
   | { kind: "keyword" | "typeQuery"; value: string }
   | { kind: "literal"; repr?: string; value: Literal }
-  | { kind: "typeRef"; value: { typeName: string; typeParams?: Type[] } }
+  | { kind: "typeRef"; value: Reference }
   | { kind: "union" | "intersection"; value: Type[] }
   // `restoreFromSource()` sets the labels, such as `name?` and `...rest`.
   | { kind: "tuple"; value: Type[]; labels?: string[] | undefined }
@@ -99,7 +113,12 @@ export type Type =
 
 export interface Declaration extends Documented {
   kind: string;
-  def: Shape & Signature & { tsType?: Type; extends?: string | Type[]; superTypeParams?: Type[] };
+  def: Shape & Signature & {
+    tsType?: Type;
+    extends?: string | Type[];
+    superTypeParams?: Type[]; /** The declaration that a re-export leads to. */
+    target?: Location;
+  };
 }
 
 export interface Export {
@@ -112,11 +131,17 @@ export function tagOf(node: Documented, kind: string): string | undefined {
   return tag && (tag.value ?? tag.doc ?? "").trim();
 }
 
+/** `deno doc` puts brackets around the computed key of a method, but not always that of a property. */
+function bracketComputedKey(member: Member): Member {
+  const { name, computed } = member;
+  return computed && !name.startsWith("[") ? { ...member, name: `[${name}]` } : member;
+}
+
 /** Returns the members that a user can reach. */
 export function membersOf(shape: Shape): Member[] {
   const members: Member[] = [
     ...(shape.constructors ?? []).map((signature) => ({ name: "new", ...signature })),
-    ...shape.properties ?? [],
+    ...(shape.properties ?? []).map(bracketComputedKey),
     ...(shape.methods ?? []).map((method) => ({ ...method, ...method.functionDef })),
     ...(shape.callSignatures ?? []).map((call) => ({ ...call, name: "" })),
     ...(shape.indexSignatures ?? []).map(({ params: [key] = [], ...rest }) => ({

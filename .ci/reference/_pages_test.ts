@@ -26,6 +26,7 @@ Deno.test("The reference moves an option's default into its own column", () => {
     ["The wait. Default: 0.5. It doubles.", "`0.5` | The wait. It doubles."],
     ["The wait;\n1,000 by default.", "1,000 | The wait."],
     ["The wait; 10 by default, and 0 for none.", "`10` | The wait; 0 for none."],
+    ["The clock. @default {Date.now}", "`Date.now` | The clock."],
     ["One | two. By default `Date.now()`.", "`Date.now()` | One \\| two."],
   ];
   for (const [doc, cells, tags] of cases) {
@@ -44,13 +45,21 @@ Deno.test("The reference reports each option without a default, but no field of 
     declare("interface", "PutOptions", { properties, extends: [named("Inherited")] }),
     declare("interface", "Result", { properties }),
     declare("interface", "Settings", { properties }),
-    declare("interface", "StoreLimits", { properties: [{ name: "size", tsType: NUMBER }] }),
+    declare("interface", "StoreLimits", {
+      properties: [{ ...option("size", "The size."), optional: false }],
+    }),
     declare("function", "open", taking(named("Settings"))),
     declare("function", "scan", taking({ kind: "typeLiteral", value: { properties } })),
   );
 
   const owners = ["Inherited", "PutOptions", "scan()", "Settings", "StoreLimits"];
   assertEquals(problems, owners.map((owner) => `give ${owner}.size a @default`));
+});
+
+Deno.test("The reference reports an option without a comment", () => {
+  const properties = [{ name: "size", tsType: NUMBER }];
+  const { problems } = write(declare("interface", "PutOptions", { properties }));
+  assertEquals(problems, ["describe PutOptions.size"]);
 });
 
 Deno.test("The reference lists error codes, and reports those without a meaning", () => {

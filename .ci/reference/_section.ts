@@ -21,8 +21,12 @@ export interface Context {
 }
 
 const LINK_TAG = /\{@link(?:code|plain)?\s+(?<target>[^\s|}]+)[^}]*\}/g;
+/** A property that exists only for the type checker. `~standard` is that of Standard Schema. */
+const TYPE_MARK = /^~(?!standard$)/;
 const CODE_BLOCK = /^```.*?^```$/gms;
-const LITERAL = /^(?:-?[\d._]+|true|false|null|Infinity|"[^"]*"|\[.*\])$/;
+const LITERAL = /^(?:-?[\d._]+|0o\d+|true|false|null|Infinity|"[^"]*"|\[.*\])$/;
+/** A name that cannot be a word of prose, such as `Date.now`, `powerOfTwo()` or `OTEL_ENDPOINT`. */
+const CODE_NAME = /^(?:fetch|[A-Za-z]+\.\w+|[a-z]+[A-Z]\w*(?:\(\))?|[A-Z]+_[A-Z_]+)$/;
 
 function link(name: string, context: Context): string {
   const address = context.linkTo(name.split(".")[0]!);
@@ -32,6 +36,7 @@ function link(name: string, context: Context): string {
 function prose(text: string, context: Context): string {
   return text.replace(CODE_BLOCK, (block) => block.replace(/^.*/, "```text"))
     .replace(/^#+ (.*)/gm, "**$1**")
+    .replaceAll("*\\/", "*/")
     .replace(LINK_TAG, (_, target) => link(target, context))
     .trim();
 }
@@ -78,11 +83,13 @@ function optionTable(owner: string, options: Member[], context: Context): string
       context.report(option, `give ${owner}.${option.name} a @default`);
     }
 
+    if (!option.jsDoc) context.report(option, `describe ${owner}.${option.name}`);
+
     const value = fallback ?? (isOptional ? "" : "required");
     return [
       `\`${option.name}\``,
       code(printMemberType(option), context),
-      LITERAL.test(value) ? `\`${value}\`` : prose(value, context),
+      LITERAL.test(value) || CODE_NAME.test(value) ? `\`${value}\`` : prose(value, context),
       describe(option, context, meaning),
     ];
   });
@@ -90,7 +97,7 @@ function optionTable(owner: string, options: Member[], context: Context): string
 }
 
 function memberTable(members: Member[], context: Context): string {
-  const rows = members.map((member) => {
+  const rows = members.filter(({ name }) => !TYPE_MARK.test(name)).map((member) => {
     const { meaning, fallback } = readOption(member);
     const hasTag = tagOf(member, "default") || member.jsDoc?.doc?.includes("@default");
     const name = `\`${member.name || "()"}${member.optional ? "?" : ""}\``;
@@ -171,7 +178,10 @@ function writeShape(name: string, declaration: Declaration, context: Context): s
     ...head,
     memberTable(members.filter((member) => member !== codes), context),
     ...codes ? codeTable(name, codes, stringsOf(codes.tsType), context) : [],
-    ...members.flatMap((member) => inlineOptions(`${name}.${member.name}`, member, context)),
+    ...members.flatMap((member) => {
+      const title = member.name === "constructor" ? `new ${name}` : `${name}.${member.name}`;
+      return inlineOptions(title, member, context);
+    }),
   ];
 }
 

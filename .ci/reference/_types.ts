@@ -131,10 +131,14 @@ export function printTypeParameters({ typeParams = [] }: Signature): string {
   return typeParams.length > 0 ? `<${typeParams.map(printTypeParameter).join(", ")}>` : "";
 }
 
-/** Returns a parameter's name and type. One that is destructured is called `options`. */
+/** Returns a parameter's name and type. One that is destructured is named after its type. */
 export function readParameter(parameter: Parameter): { name: string; type: Type | undefined } {
-  const { name = "options", tsType } = parameter.left ?? parameter.arg ?? parameter;
-  return { name, type: tsType ?? parameter.tsType };
+  const { name, tsType: type = parameter.tsType } = parameter.left ?? parameter.arg ?? parameter;
+  if (name !== undefined) return { name, type };
+
+  const typeName = type?.kind === "typeRef" ? type.value.typeName : "Options";
+  if (/(?:Options|^Omit|^Partial|^Pick)$/.test(typeName)) return { name: "options", type };
+  return { name: typeName[0]!.toLowerCase() + typeName.slice(1), type };
 }
 
 function printParameter(parameter: Parameter): string {

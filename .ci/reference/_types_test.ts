@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { toFileUrl } from "@std/path";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { restoreFromSource } from "./_source.ts";
 import { printMemberType, printParameters, printType } from "./_types.ts";
 
@@ -27,7 +28,7 @@ async function parse(types) {
   return (await parseModule(aliases)).map(({ tsType }) => tsType);
 }
 
-Deno.test("printType() prints each kind of type as the source has it", async () => {
+ifAllowed.test("printType() prints each kind of type as the source has it", async () => {
   const types = [
     '"address" | `header:${string}`',
     '`${"a" | "b"}-${number}px`',
@@ -38,6 +39,7 @@ Deno.test("printType() prints each kind of type as the source has it", async () 
     "[string]",
     "[name?: string] | [name: string, options?: { size: number; key: () => T }]",
     "[first: Map<T, T>, ...rest: T[]]",
+    "T extends string ? [value?: T] : [value: T]",
     "T[keyof T]",
     "typeof Date",
     'import("node:fs").Stats',
@@ -50,6 +52,7 @@ Deno.test("printType() prints each kind of type as the source has it", async () 
     "{}",
     '{ readonly id: number; "content-type"?: string }',
     "{ readonly [name: string]: number }",
+    "{ [KEY]: T }",
     "{ (text: string): T }",
     "{ new (text: string): T }",
     "{ [Key in keyof T]?: T[Key] }",
@@ -59,19 +62,19 @@ Deno.test("printType() prints each kind of type as the source has it", async () 
   assertEquals((await parse(types)).map(printType), types);
 });
 
-Deno.test("printType() leaves out a long conditional type", async () => {
+ifAllowed.test("printType() leaves out a long conditional type", async () => {
   const branches = ["string", "number", "boolean", "bigint"]
     .map((name) => `T extends ${name} ? "a ${name}" : `);
   const [type] = await parse([`Promise<${branches.join("")}never>`]);
   assertEquals(printType(type), "Promise<…>");
 });
 
-Deno.test("printMemberType() drops an option's `undefined`, but not that of its result", async () => {
+ifAllowed.test("printMemberType() drops an option's `undefined`, but not that of its result", async () => {
   const [type] = await parse(["{ size?: number | undefined; key?: () => string | undefined }"]);
   assertEquals(type.value.properties.map(printMemberType), ["number", "() => string | undefined"]);
 });
 
-Deno.test("printParameters() shows a default value only if it is a literal", async () => {
+ifAllowed.test("printParameters() shows a default value only if it is a literal", async () => {
   const [signature] = await parseModule([
     'export function open(name: string = "main", mode: string = main, size: number = 1_000) {}',
   ]);
@@ -79,4 +82,33 @@ Deno.test("printParameters() shows a default value only if it is a literal", asy
     printParameters(signature),
     '(name: string = "main", mode?: string, size: number = 1_000)',
   );
+});
+
+ifAllowed.test("printParameters() names a destructured parameter after its type", async () => {
+  const definitions = await parseModule([
+    "export function draw({ width }: Box, { color }: DrawOptions) {}",
+  ]);
+  assertEquals(
+    printParameters(definitions[0]),
+    "(box: Box, options: DrawOptions)",
+  );
+});
+
+ifAllowed.test("printMemberType() prints the literal type of a constant property", async () => {
+  const [{ properties }] = await parseModule([
+    "export class ClosedError {",
+    '  readonly code = "CLOSED";',
+    '  state = "open";',
+    "}",
+  ]);
+  assertEquals(properties.map(printMemberType), ['"CLOSED"', "string"]);
+});
+
+ifAllowed.test("printType() prints a type by the name under which it is exported", async () => {
+  const [{ tsType }] = await parseModule([
+    "export type Sizes = Size[];",
+    "interface Size { width: number }",
+    "export type { Size as Extent };",
+  ]);
+  assertEquals(printType(tsType), "Extent[]");
 });

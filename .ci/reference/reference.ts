@@ -50,7 +50,7 @@ async function readExports(files: string[]): Promise<(file: string) => Export[]>
   if (!success) throw new Error("Cannot write the reference: `deno doc` failed");
 
   const { nodes } = JSON.parse(new TextDecoder().decode(stdout));
-  restoreFromSource(nodes);
+  for (const file of files) restoreFromSource(nodes[ROOT_URL + file].symbols);
   return (file) => nodes[ROOT_URL + file].symbols;
 }
 
