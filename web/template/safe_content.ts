@@ -60,7 +60,7 @@ export class SafeContent {
 }
 
 /**
- * States that `text` is HTML that may stand as it is between tags.
+ * States that `text` is HTML that is safe between tags without escaping.
  *
  * @see {@linkcode SafeContent} for an example.
  *
@@ -71,7 +71,7 @@ export function safeHtml(text: string): SafeContent {
 }
 
 /**
- * States that `text` is a whole attribute, such as `lang="en"`, that may stand in a tag.
+ * States that `text` is a whole attribute, such as `lang="en"`, that is safe inside a tag.
  *
  * @see {@linkcode SafeContent} for an example.
  *
@@ -115,7 +115,7 @@ export function safeJs(text: string): SafeContent {
 }
 
 /**
- * States that `text` is CSS that may stand as it is in a declaration.
+ * States that `text` is CSS that is safe in a declaration without escaping.
  *
  * @see {@linkcode SafeContent} for an example.
  *

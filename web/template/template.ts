@@ -64,7 +64,7 @@ export interface TemplateOptions {
    */
   functions?: Readonly<Record<string, TemplateFunction>>;
   /**
-   * `"html"` escapes every action for where it stands; `"text"` escapes nothing.
+   * `"html"` escapes every action for its context; `"text"` escapes nothing.
    *
    * @default {"html"}
    */
@@ -89,7 +89,7 @@ export interface TemplateOptions {
    */
   maxDepth?: number;
   /**
-   * Most turns of all loops in one run.
+   * The maximum number of loop iterations in one run.
    *
    * @default {1000000}
    */
@@ -115,7 +115,7 @@ export interface LoadTemplatesOptions extends TemplateOptions {
    */
   extensions?: readonly string[];
   /**
-   * Look before every `render` whether files were changed, added or removed. For development: it
+   * Checks before every `render` whether files were changed, added or removed. For development: it
    * walks the folder each time.
    *
    * @default {false}
@@ -137,11 +137,11 @@ const MAX_LAYOUTS = 16;
  * `{{extends "layout.html"}}` renders that layout, with its own definitions in place of the
  * layout's blocks.
  *
- * Every action is escaped for the place it stands in: text, attribute, URL (with other schemes than
+ * Every action is escaped for the place it stands in: text, attribute, URL (with schemes other than
  * http, https, mailto and tel replaced by `about:invalid#blocked`), srcset, JavaScript and JSON
  * values and strings, CSS values, strings and URLs; values in comments are left out. Where a place
- * has no safe form (a tag's name, a script's type, a `javascript:` URL), compiling fails.
- * Text of the template itself is trusted.
+ * has no safe form (a tag's name, a script's type, a `javascript:` URL), compiling fails. Text of
+ * the template itself is trusted.
  *
  * A file is parsed when it is added and compiled on first use; rendering then only runs closures.
  * Names are looked up among the page's own definitions, its layouts', the calling file's, the file
@@ -322,7 +322,7 @@ export class TemplateSet {
     return found[0]!.definitions.get(name)!;
   }
 
-  /** Reads `folder` into this set, and looks at it again before every `render` if `reload`. */
+  /** Makes a set from the templates in `folder`, as {@linkcode loadTemplates} does. */
   static load(folder: string | URL, options: LoadTemplatesOptions = {}): TemplateSet {
     options = checkOptions("loadTemplates()", options, LOAD_RULES);
     const set = new TemplateSet(pickOptions(options, RULES));
@@ -399,7 +399,7 @@ function readVersions({ root, extensions }: Folder): Map<string, string> {
  * Reads all templates of a folder, named by their paths in it (`pages/home.html`). Names that start
  * with a dot and symbolic links to folders are left out.
  *
- * With `reload`, an error in a changed file is thrown by `render` until the file is mended.
+ * With `reload`, an error in a changed file is thrown by `render` until the file is fixed.
  *
  * @throws {TemplateError} when one of them cannot be read, or there are more than 10,000.
  * @throws {Deno.errors.NotFound} when there is no such folder.
