@@ -15,7 +15,7 @@ import { type JsonToken, tokenize } from "./tokenize.ts";
  * @category JSON
  */
 export interface EditOptions {
-  /** The grammar of the text. `jsonc` by default, which JSON is part of. */
+  /** The grammar of the text. JSONC includes plain JSON. @default {"jsonc"} */
   dialect?: JsonDialect;
   /**
    * The number of spaces, or the text, that indents one level of new values. Without it, a text on
@@ -121,8 +121,9 @@ export function edit(
 }
 
 /**
- * Makes several changes, one after the other: a later path counts in the text that the earlier ones have made.
- * A series of changes that replace values takes one pass over the text; any other change takes one of its own.
+ * Makes several changes, one after the other: each path refers to the text after the earlier
+ * changes. A series of changes that replace values takes one pass over the text; any other change
+ * takes one of its own.
  *
  * @throws The errors of `edit()`; no change is made in that case.
  *

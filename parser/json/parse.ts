@@ -22,7 +22,7 @@ export type JsonDialect = "json" | "jsonc" | "json5";
  * @category JSON
  */
 export interface ParseOptions {
-  /** The grammar. `json` by default. */
+  /** The grammar. @default {"json"} */
   dialect?: JsonDialect;
   /**
    * The handling of a repeated key: the `last` (default) or the `first` value stays, it is an

@@ -36,7 +36,7 @@ export interface JsonParseStreamOptions extends ParseOptions {
    * @default {none}
    */
   select?: string | JsonPointer | JsonPath;
-  /** Accept any number of documents, one after the other. One by default. */
+  /** Accept any number of documents, one after the other. @default {false} */
   multiple?: boolean;
   /** Longest string, number or comment in UTF-16 units; 67,108,864 by default. */
   maxTokenLength?: number;

@@ -26,8 +26,8 @@ export interface JsonPathNode {
  */
 export interface JsonPathOptions {
   /**
-   * Most nodes that one step of the query may hold; twice as many may be visited in all, filters included. 10,000,000
-   * by default.
+   * The most nodes that one step of the query may hold; twice as many may be visited in all,
+   * filters included. 10,000,000 by default.
    */
   maxNodes?: number;
 }

@@ -70,7 +70,7 @@ export interface JsonToken {
  * @category JSON streams
  */
 export interface TokenizeOptions {
-  /** The grammar. `json` by default. */
+  /** The grammar. @default {"json"} */
   dialect?: JsonDialect;
   /** Also yields comments. @default {false} */
   comments?: boolean;
@@ -92,7 +92,7 @@ export interface TokenizeOptions {
 export interface JsonTokenStreamOptions extends TokenizeOptions {
   /** Longest string, number or comment in UTF-16 units; 67,108,864 by default. */
   maxTokenLength?: number;
-  /** Accept any number of values, one after the other. One by default. */
+  /** Accept any number of values, one after the other. @default {false} */
   multiple?: boolean;
 }
 

@@ -4,7 +4,7 @@ import { quote } from "./_quote.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
 /**
- * The type of a JSON value as people call it.
+ * The name of a JSON value's type.
  *
  * @category JSON
  */
