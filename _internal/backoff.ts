@@ -2,7 +2,7 @@
 export interface Backoff {
   /** The longest wait before the first retry, in milliseconds. */
   baseMs: number;
-  /** The longest wait of all, in milliseconds. */
+  /** The longest wait before any retry, in milliseconds. */
   maxMs: number;
   /** The random share of each wait: 0 for none, 1 for anything up to the bound. Default: 1. */
   jitter?: number | undefined;

@@ -13,9 +13,9 @@ import { activeSpan } from "./trace/tracer.ts";
 export interface LogEntry {
   /** When it happened. */
   time: Date;
-  /** How much it matters. */
+  /** The severity. */
   level: "debug" | "info" | "warn" | "error";
-  /** The event: the same text each time it does. */
+  /** The event, in the same words each time that it happens. */
   message: string;
   /** The request's id, as {@linkcode requestId} gave it. */
   requestId?: string | undefined;
@@ -44,7 +44,7 @@ export interface LogEntry {
 }
 
 /**
- * Takes the entries of a log. Nobody waits for it, and an entry for which it fails is dropped.
+ * Receives log entries. It is not awaited, and an entry for which it fails is dropped.
  *
  * @category Metrics, tracing and logs
  */
@@ -56,7 +56,7 @@ export type Log = (entry: LogEntry) => void;
  * @category Metrics, tracing and logs
  */
 export interface NativeLogEntry extends Pick<LogEntry, "time" | "message"> {
-  /** How much it matters, such as `notice`. */
+  /** The severity, such as `notice`. */
   level: string;
 }
 
@@ -142,8 +142,8 @@ export function formatTextLog(entry: LogEntry): string {
 }
 
 /**
- * A log that writes lines to standard output, JSON unless told otherwise. It never waits: where nobody
- * reads the output, lines are dropped beyond 1 MiB, and their number is told later.
+ * A log that writes lines to standard output, JSON unless told otherwise. It never waits: if nobody
+ * reads the output, lines beyond 1 MiB are dropped, and their number is logged later.
  *
  * @example
  * ```ts

@@ -22,7 +22,7 @@ export interface DecodedText extends TextForm {
 }
 
 /**
- * A file that is not text, or text in an encoding that nothing in it names.
+ * A file that is not text, or whose encoding is neither UTF-8 nor marked by a byte order mark.
  *
  * @example
  * ```ts
@@ -41,7 +41,7 @@ export class TextEncodingError extends Error {
   override readonly name = "TextEncodingError";
   /** The encoding that it looks like, as `iconv` calls it; `"binary"` if it is not text. */
   readonly encoding: string;
-  /** Where the first byte is that cannot be read, from 0. */
+  /** The offset of the first byte that cannot be decoded, from 0. */
   readonly offset: number;
 
   /** Made by {@linkcode decodeText}. */
@@ -55,8 +55,9 @@ export class TextEncodingError extends Error {
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Reads a person's text file: UTF-8 with or without a byte order mark, or UTF-16 with one. Anything else is refused, since a
- * guess would put wrong characters in the place of theirs, for good once the file is written again.
+ * Decodes a text file: UTF-8 with or without a byte order mark, or UTF-16 with one. Anything
+ * else is refused, since a wrong guess would corrupt the text for good once the file is written
+ * again.
  *
  * @param bytes The whole file.
  * @param name What the message calls it, such as its path.

@@ -18,13 +18,13 @@ export interface ChannelEntry {
  * @category Streams and events
  */
 export interface ChannelSubscriber {
-  /** Takes the id at which a subscription without a `lastId` begins. */
+  /** Called with the id at which a subscription without a `lastId` begins. */
   onReady(id: string): void;
-  /** Takes the next message. */
+  /** Called with the next message. */
   onEntry(entry: ChannelEntry): void;
-  /** Learns that messages may be missing up to this id. The later ones follow. */
+  /** Called when messages may be missing up to this id. The later ones follow. */
   onGap(id: string): void;
-  /** Learns that the backend has closed. */
+  /** Called when the backend has closed. */
   onClose(): void;
 }
 
@@ -57,8 +57,8 @@ export interface ChannelBackendOptions {
    */
   ttlMs?: number;
   /**
-   * Takes the first failure of each outage, during which the backend keeps trying. It also takes an
-   * error for the messages that are lost when the backend closes.
+   * Receives the first failure of each outage, during which the backend keeps trying. It also
+   * receives an error for the messages that are lost when the backend closes.
    *
    * @default {prints the error}
    */

@@ -28,12 +28,13 @@ export interface StorageFile {
   truncate?(sizeBytes: number): void;
   /** The size in bytes. */
   size(): number;
-  /** Gives the descriptor back. */
+  /** Closes the file. */
   close(): void;
 }
 
 /**
- * The file operations of a store. Calls are synchronous: Deno's cost 2 µs, awaited ones 50.
+ * The file operations of a store. Calls are synchronous: on Deno, one costs about 2 µs, and an
+ * asynchronous one about 50 µs.
  *
  * @category File systems
  */
@@ -58,7 +59,10 @@ export interface FileSystem {
   removeDirectory(path: string): void;
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
-  /** Takes the lock file; the holder's process id, where it is known, or -1 when it is held. */
+  /**
+   * Takes the lock file. If it is already held, returns the holder's process id, or -1 if that is
+   * unknown.
+   */
   lock(path: string): StorageLock | number;
   /** Whether a worker that opens the same paths with `RealFileSystem` sees the same files. */
   readonly shared?: boolean;
@@ -114,8 +118,8 @@ class NodeFile implements StorageFile {
 
 /**
  * The machine's file system. Needs `--allow-read` and `--allow-write` for the database's directory.
- * A held database keeps LevelDB out, and LevelDB keeps ours out; the lock ends with its process.
- * New directories have mode 0700 and new files 0600.
+ * Its lock and LevelDB's exclude each other; the lock ends with its process. New directories have
+ * mode 0700 and new files 0600.
  *
  * @example
  * ```ts
@@ -186,7 +190,10 @@ export class RealFileSystem implements FileSystem {
   syncDirectory(path: string): void {
     syncFolder(path);
   }
-  /** Takes the lock file; the holder's process id, where it is known, or -1 when it is held. */
+  /**
+   * Takes the lock file. If it is already held, returns the holder's process id, or -1 if that is
+   * unknown.
+   */
   lock(path: string): StorageLock | number {
     return lockFile(path, { excludeLevelDb: true });
   }

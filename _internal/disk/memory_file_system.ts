@@ -87,7 +87,7 @@ function place(
  * @category File systems
  */
 export class MemoryFileSystem implements FileSystem {
-  /** Asked at each call whether it shall fail. */
+  /** Called for each operation, and returns the failure to inject, if any. */
   fail: ((call: FileCall) => FileFailure | undefined) | undefined;
   #inodes: Inode[] = [];
   #names = new Map<string, Inode>();
@@ -272,7 +272,7 @@ export class MemoryFileSystem implements FileSystem {
     this.#record({ type: "syncDirectory", path });
   }
 
-  /** Takes the lock file; -1 when it is held. */
+  /** Takes the lock file, or returns -1 if it is already held. */
   lock(path: string): StorageLock | number {
     this.#call("lock", path);
     if (this.#locks.has(path)) return -1;

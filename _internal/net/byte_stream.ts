@@ -5,7 +5,7 @@ import type { TLSSocket } from "node:tls";
 export { writeAll } from "./write_all.ts";
 
 /**
- * Bytes both ways: what a server needs of a connection, and no more. `Deno.Conn` fits as it is;
+ * A duplex byte stream: the part of a connection that a server needs. `Deno.Conn` has this shape;
  * {@linkcode fromNodeSocket} and {@linkcode streamPair} make others.
  *
  * @category Server
@@ -15,7 +15,7 @@ export interface ByteStream {
   readonly remoteAddr: Deno.Addr;
   /** This end's address. */
   readonly localAddr?: Deno.Addr;
-  /** Whether the bytes are encrypted on their way. */
+  /** Whether the connection is encrypted. */
   readonly secure?: boolean;
   /** The protocol that ALPN agreed on, such as `h2`; unset without TLS. */
   readonly protocol?: string;
@@ -28,7 +28,7 @@ export interface ByteStream {
   /**
    * Writes bytes.
    *
-   * @returns How many were taken; nothing if all were.
+   * @returns The number of bytes written, or nothing if all were.
    */
   write(bytes: Uint8Array): Promise<number | void>;
   /** Ends the writing half; reading goes on. */

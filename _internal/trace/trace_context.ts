@@ -1,5 +1,5 @@
 /**
- * The span in which a value was measured. A {@linkcode Span} fits.
+ * The span in which a value was measured. A {@linkcode Span} has this shape.
  *
  * @category Metrics, tracing and logs
  */
@@ -67,7 +67,7 @@ function readTraceState(field: string): string {
 }
 
 /**
- * Sets `traceparent` and `tracestate`, in place of those that are there.
+ * Sets `traceparent` and `tracestate`, replacing any existing values.
  *
  * @example
  * ```ts
