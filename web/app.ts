@@ -62,34 +62,36 @@ const POLICY = {
  */
 export interface AppOptions extends CoreAppOptions, RouterOptions {
   /**
-   * Takes each error that became a 500 or broke a stream, in place of `log`.
+   * Receives each error that became a 500 or broke a stream, instead of `log`.
    *
    * @default {errors go to `log`}
    */
   logError?: (error: unknown, context: Context) => void;
   /**
-   * Takes the same errors as entries with fields; see {@linkcode consoleLog}.
+   * Receives the errors that became a 500 or broke a stream, as structured entries; see
+   * {@linkcode consoleLog}.
    *
    * @default {standard error}
    */
   log?: Log;
   /**
-   * The largest size of a request's body that came compressed (gzip, deflate or brotli), in bytes, once
-   * it is unpacked; 413 beyond. Handlers read it as if it had been sent uncompressed.
+   * The maximum size of a compressed request body (gzip, deflate or brotli) after decompression, in
+   * bytes. A larger one gets 413. Handlers read it as if it had been sent uncompressed.
    *
    * @default {104857600}
    */
   maxInflatedBytes?: number;
   /**
-   * Keys for signed cookies, of 16 characters at least. The first signs, all of them verify: put a
-   * new one in front, and take the old one away when its cookies have ended.
+   * Keys for signed cookies, of at least 16 characters. The first signs, and all of them verify. To
+   * rotate keys, put the new one first, and remove the old one when its cookies have expired.
    *
    * @default {none: cookies cannot be signed}
    */
   cookieKeys?: readonly string[];
   /**
-   * Addresses of the proxies in front, for servers that know no such option: what they say of the
-   * client is then in `c.info` and `c.url`. See the option of `serve()`.
+   * Addresses of the proxies in front, for servers that lack this option. The client's address,
+   * scheme and host that they forward then appear in `c.info` and `c.url`. See the option of
+   * `serve()`.
    *
    * @default {no proxy is trusted}
    */
@@ -313,7 +315,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   /**
-   * Sets the handler for errors that nothing below handled.
+   * Sets the handler for uncaught errors.
    *
    * @example
    * ```ts

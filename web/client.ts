@@ -199,12 +199,12 @@ export type ClientRequest<Pattern extends string, Input> =
   & {
     /** More headers. */
     readonly headers?: HeadersInit;
-    /** Ends the request. */
+    /** Aborts the request. */
     readonly signal?: AbortSignal;
   };
 
 /**
- * Arguments that may be left out where nothing in them is needed.
+ * The request argument of a client's method, which is optional if it has no required field.
  *
  * @category Clients
  */
@@ -212,7 +212,7 @@ export type Optional<Request> = Record<never, never> extends Request ? [request?
   : [request: Request];
 
 /**
- * Sends requests of one method to the routes that there are.
+ * Sends requests with one method to an application's routes.
  *
  * @category Clients
  */
@@ -258,7 +258,11 @@ export interface Client<Routes, Shared = never> {
  * @category Clients
  */
 export interface ClientOptions {
-  /** Headers of every request, or a function that is asked for them before each. @default {none} */
+  /**
+   * Headers of every request, or a function that returns them before each request.
+   *
+   * @default {none}
+   */
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
   /** Whether a browser sends its cookies; `"include"` for another origin. @default {"same-origin"} */
   credentials?: "omit" | "same-origin" | "include";

@@ -61,11 +61,11 @@ export type ResponseHeaders = Readonly<Record<string, string | readonly string[]
  * @category Application
  */
 export interface ContextHost {
-  /** Makes the answer for an error. */
+  /** Makes the response for an error. */
   errorResponse(error: unknown, context: Context): Promise<Response>;
   /** Takes an error that can no longer become a response, as the response has begun. */
   reportError(error: unknown, context: Context): void;
-  /** Makes the response for what is not there. @default {404 as plain text} */
+  /** Makes the "not found" response. @default {404 as plain text} */
   notFoundResponse?(context: Context): Response | Promise<Response>;
   /** Signs the value of a cookie. */
   signCookie?(name: string, value: string): string;
@@ -90,8 +90,8 @@ export type MiddlewareResult = Response | void | Promise<Response | void>;
 export type Next = () => Promise<Response>;
 
 /**
- * A layer around the handlers below it. It may answer itself, or await `next()` and return the
- * answer, another one, or nothing, which stands for {@linkcode Context.res}.
+ * A layer around the handlers below it. It may respond by itself, or await `next()` and return that
+ * response, another one, or nothing, which keeps {@linkcode Context.res}.
  *
  * @category Application
  */
@@ -121,7 +121,7 @@ export type MiddlewareWith<Provided> =
   };
 
 /**
- * The end of a chain: answers a request.
+ * The function that responds to a route's requests, after any middleware.
  *
  * @category Application
  */
@@ -143,7 +143,7 @@ export type StatusResponse<Value, Status extends number> = number extends Status
   : JsonResponse<Value> & { readonly [Mark in `~${Status}`]?: true };
 
 /**
- * A response that is not JSON. Unlike `Response`, it does not absorb those in a union.
+ * A response that is not JSON. Unlike `Response`, it does not absorb the JSON responses in a union.
  *
  * @category Application
  */
@@ -153,7 +153,7 @@ export interface PlainResponse extends Response {
 }
 
 /**
- * How {@linkcode Context.header} treats a header that is there already.
+ * How {@linkcode Context.header} treats a header that is already set.
  *
  * @category Application
  */
@@ -450,7 +450,7 @@ export class Context<
   }
 
   /**
-   * The error that the response stands for, as in an error handler.
+   * The error that caused the response, as in an error handler.
    *
    * @throws {TypeError} If there is none. Unlike in Hono, `next()` rejects with an error, so code that
    * looks for it here would never see one.
@@ -501,7 +501,7 @@ export class Context<
   }
 
   /**
-   * The first value of a query parameter, decoded, or `undefined`, or the default given.
+   * The first value of a query parameter, decoded, or `undefined`.
    *
    * @example
    * ```ts
@@ -688,7 +688,7 @@ export class Context<
    * error response omits the headers that describe a body or allow caching.
    *
    * @throws {TypeError} If the name or the value is not allowed in a header, at the latest when the
-   * answer is made.
+   * response is made.
    *
    * @example
    * ```ts
@@ -834,7 +834,7 @@ export class Context<
   }
 
   /**
-   * A response of HTML. The text is sent as it is: escaping is the template's work.
+   * A response of HTML. The text is sent as it is: it is not escaped.
    *
    * @example
    * ```ts
@@ -850,7 +850,7 @@ export class Context<
    */
   html(html: string, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
   /**
-   * A response of a JSX element, ours or Hono's. It is a promise if a component is async.
+   * A response of a JSX element, groundwork's or Hono's. It is a promise if a component is async.
    *
    * @throws {TypeError} If the value would be sent as `[object Object]`, as Preact's elements would,
    * or if it is an array of elements.
@@ -860,7 +860,10 @@ export class Context<
     status?: StatusOrInit,
     headers?: ResponseHeaders,
   ): PlainResponse | Promise<PlainResponse>;
-  /** The first form again, since `Parameters` and `ReturnType` read a method's last form. */
+  /**
+   * A response of HTML. This repeats the first overload, since `Parameters` and `ReturnType` read
+   * the last.
+   */
   html(html: string, status?: StatusOrInit, headers?: ResponseHeaders): PlainResponse;
   html(
     page: unknown,
@@ -920,13 +923,13 @@ export class Context<
     return response as JsonResponse<Value>;
   }
 
-  /** The application's response for what is not there: see {@linkcode App.notFound}. */
+  /** The application's "not found" response; see {@linkcode App.notFound}. */
   async notFound(): Promise<PlainResponse> {
     return await bound(this).#host.notFoundResponse?.(this) ?? this.text("Not Found", 404);
   }
 
   /**
-   * Sends the client elsewhere, by default with 302. The location is sent as it is: one that comes
+   * Redirects the client, by default with 302. The location is sent as it is: one that comes
    * from the request must be checked, or this is an open redirect.
    *
    * @throws {RangeError} If the status is not 301, 302, 303, 307 or 308.
@@ -953,7 +956,7 @@ export class Context<
   }
 
   /**
-   * A response whose body is made bit by bit: from a stream, an async iterable, or a function that
+   * A response whose body is streamed from a stream, an async iterable, or a function that
    * writes. The source starts when the client reads, pauses while the client is slow, and stops
    * when the client disconnects. A failure breaks the connection and goes to the log.
    *

@@ -19,7 +19,7 @@ export interface CookieOptions {
    * @default {until `expires`, or else until the browser closes}
    */
   maxAgeSeconds?: number;
-  /** When it ends; `maxAgeSeconds` wins over it. @default {none} */
+  /** When the cookie expires. `maxAgeSeconds` takes precedence. @default {none} */
   expires?: Date;
   /**
    * The path below which it is sent.
@@ -30,7 +30,7 @@ export interface CookieOptions {
   /** The domain that gets the cookie, along with its subdomains. @default {this host only} */
   domain?: string;
   /**
-   * Whether scripts in the page are kept from it.
+   * Whether the cookie is hidden from the page's scripts.
    *
    * @default {true}
    */
@@ -42,7 +42,8 @@ export interface CookieOptions {
    */
   secure?: boolean;
   /**
-   * Whether requests that other sites start carry it: never, with links to here only, or always.
+   * Whether requests that other sites start carry it: never (`"strict"`), only top-level
+   * navigations (`"lax"`), or always (`"none"`).
    *
    * @default {"lax"}
    */
@@ -127,8 +128,8 @@ export function identityOf(header: string): string {
 }
 
 /**
- * Reads a `Cookie` header. Where a name occurs twice the first counts, which belongs to the longer
- * path. Values are percent-decoded where they are encoded.
+ * Reads a `Cookie` header. If a name occurs twice, the first value wins, since browsers send the
+ * cookie with the longer path first. Values are percent-decoded where they are encoded.
  *
  * @example
  * ```ts
@@ -182,7 +183,7 @@ function decode(text: string): string {
  * );
  * ```
  *
- * @throws {TypeError} If the name, the path or the domain cannot stand there, the cookie is too long for
+ * @throws {TypeError} If the name, the path or the domain is invalid, the cookie is too long for
  * browsers, or its options contradict each other, so that browsers would drop it.
  *
  * @category Cookies and logins

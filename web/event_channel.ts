@@ -104,8 +104,8 @@ class Listener implements ChannelSubscriber {
 }
 
 /**
- * Sends the same events to all who listen. Each event gets a number as its id, so that a client that
- * was away for a moment gets what it has missed, as far as it is kept.
+ * Broadcasts server-sent events to all subscribed clients. Each event gets a number as its id, so
+ * that a client that was away for a moment gets what it has missed, as far as it is kept.
  *
  * Those numbers mean nothing to another process. With a `backend`, events have one order and one id
  * in all processes. A new client then first gets an event of the type `ready`, and a client whose
@@ -138,7 +138,7 @@ export class EventChannel {
   readonly #channel: string;
   #lastId = 0;
 
-  /** Makes a channel that nobody listens to. */
+  /** Makes a channel without subscribers. */
   constructor(options: EventChannelOptions = {}) {
     options = checkOptions("EventChannel", options, RULES);
     this.#maxHistory = options.history ?? 100;
@@ -161,7 +161,7 @@ export class EventChannel {
   }
 
   /**
-   * Sends an event to all who listen, and waits for none of them. Its data is serialized at once.
+   * Sends an event to all subscribers, without waiting for them. Its data is serialized at once.
    *
    * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
    *
@@ -213,7 +213,8 @@ export class EventChannel {
   }
 
   /**
-   * Sends a client what it has missed and what comes, until it leaves or the signal aborts.
+   * Sends a client the events that it has missed and all new ones, until it disconnects or the
+   * signal aborts.
    *
    * @example
    * ```ts

@@ -2,7 +2,7 @@ import type { Clock } from "../_internal/time.ts";
 import type { ByteStream } from "../_internal/net/byte_stream.ts";
 
 /**
- * A connection that left HTTP/1: bytes both ways, from the first one after the request's head on.
+ * An upgraded HTTP/1 connection: a duplex byte stream that starts after the request's head.
  * Writes that run at the same time go out one after another.
  *
  * @category Server
@@ -55,7 +55,7 @@ export interface ConnectionInfo {
   readonly remoteAddr: Deno.Addr;
   /** The second argument of a host that passes bindings in place of a connection. */
   readonly env?: Bindings | undefined;
-  /** The third argument of such a host. */
+  /** The third argument of a host such as Cloudflare Workers. */
   readonly executionCtx?: ExecutionContext | undefined;
   /** The server's address, on this connection. */
   readonly localAddr?: Deno.Addr;
@@ -77,8 +77,8 @@ export interface ConnectionInfo {
    */
   sendTrailers?(trailers: () => HeadersInit | Promise<HeadersInit>): void;
   /**
-   * Leaves HTTP: the handler returns the response that this returns, 101 with these fields is sent
-   * (200 to `CONNECT`), and the connection is handed over.
+   * Switches the connection to another protocol. Return the result from the handler: the server
+   * sends 101 with these headers (200 to `CONNECT`), and passes the connection to `take`.
    *
    * @throws {TypeError} If the client asked for neither an upgrade nor a tunnel.
    */
@@ -114,9 +114,9 @@ export interface UpgradedRequest {
 }
 
 /**
- * Serves a connection in another protocol than HTTP/1, such as HTTP/2. Resolves when it has ended;
- * the server closes the stream then. `first` is there where the connection began with HTTP/1: it has
- * been promised a response in the new protocol.
+ * Serves a connection in a protocol other than HTTP/1, such as HTTP/2. Resolves when it has ended;
+ * the server closes the stream then. If the connection was upgraded from HTTP/1, `first` is the
+ * request that asked for it, which must be answered in the new protocol.
  *
  * @category Server
  */
@@ -135,19 +135,19 @@ export interface ProtocolHost {
   /** The application. */
   readonly handler: Handler;
   /**
-   * Aborted when a shutdown begins: refuse what is new, finish what runs, and return. What outlasts
-   * the server's time for that is cut off.
+   * Aborted when a shutdown begins. Refuse new requests, finish those in flight, and return. The
+   * connection is cut off after `shutdownTimeoutMs`.
    */
   readonly signal: AbortSignal;
   /** The server's `clock`; the real time if there is none. */
   readonly clock?: Clock | undefined;
-  /** Takes `CONNECT` requests, where there is something that does. */
+  /** The handler of `CONNECT` requests, if the server has one. */
   readonly connect?: Handler | undefined;
-  /** Makes the response for what the handler threw. */
+  /** Makes the response for an error that the handler threw. */
   onError(error: unknown, request: Request): Response | Promise<Response>;
   /** Counts a request: once for each, when it arrives. */
   requestStarted(): void;
-  /** Once for each request, when its response was sent or given up. */
+  /** Counts a request's end: call it once, when the response has been sent or abandoned. */
   requestEnded(): void;
   /** Makes a graceful shutdown wait for work that outlives its response. */
   waitUntil?(work: Promise<unknown>): void;

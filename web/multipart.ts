@@ -43,7 +43,7 @@ export interface MultipartLimits {
 }
 
 /**
- * The {@linkcode MultipartLimits} unless told otherwise.
+ * The default {@linkcode MultipartLimits}.
  *
  * @category Files and uploads
  */
@@ -214,7 +214,7 @@ export class MultipartPart {
   readonly name: string;
   /**
    * The file's name as the client has it, without folders; `undefined` for an ordinary field. Never
-   * make a path of it: two clients may send the same name.
+   * use it as a path: two clients may send the same name.
    */
   readonly filename: string | undefined;
   /** The content type, `text/plain` where none is stated. */
@@ -302,7 +302,7 @@ export class MultipartPart {
    * Writes the content to a file of your choice, chunk by chunk. A failure leaves no partial file.
    *
    * @returns The number of bytes.
-   * @throws {Deno.errors.AlreadyExists} If there is a file, unless `overwrite` is set.
+   * @throws {Deno.errors.AlreadyExists} If the file exists, unless `overwrite` is set.
    *
    * @example
    * ```ts
@@ -352,7 +352,7 @@ export class MultipartPart {
 
 /**
  * Reads a form of the type `multipart/form-data` part by part, in the order in which the client sends
- * them. Nothing is held in memory but the chunk in hand; what you leave of a part is dropped.
+ * them. Only the current chunk is held in memory, and the unread rest of a part is discarded.
  *
  * @example Files to disk
  * ```ts
@@ -531,8 +531,8 @@ class UrlencodedDecoder {
 }
 
 /**
- * Reads a form of either type into memory, without stopping the program: the values of a field are
- * texts, those of a file are `File`s.
+ * Reads a form of either type into memory, without blocking the event loop. A field's values are
+ * strings, and a file's are `File`s.
  *
  * @throws {HttpError} 415 if the body is not a form, 400 if it is malformed or ends early.
  *

@@ -173,8 +173,9 @@ export class RouteGroup<
   }
 
   /**
-   * Registers a WebSocket route; see {@linkcode upgradeWebSocket}. Middleware runs before the upgrade,
-   * so a login can refuse it. What the handler throws goes to the application's error handler.
+   * Registers a WebSocket route; see {@linkcode upgradeWebSocket}. Middleware runs before the
+   * upgrade, so a login can refuse it. An error thrown by the handler goes to the application's
+   * error handler.
    *
    * @throws {TypeError} If the handler is not a function, or an option is unknown.
    *
@@ -319,7 +320,7 @@ export class RouteGroup<
   /**
    * Adds the routes of another application below a prefix, which may be `/` or hold parameters. They
    * share this one's variables, parameters, signal and options, and run behind its middleware. An error
-   * goes to the child's `onError` first, if it has one. The child must be complete by now.
+   * goes to the child's `onError` first, if it has one. Register all of the child's routes first.
    *
    * @example
    * ```ts

@@ -18,18 +18,19 @@ export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
  * and `text*` under the name `"*"`) that takes the rest of the path, which may be empty. `/a/*` also
  * matches `/a` if nothing else does.
  *
- * At each segment a literal is tried first, then a parameter behind text (the longest text first), a
- * constrained parameter (in order of registration), a parameter, a constrained parameter over several
- * segments (as many as possible), and a wildcard. A branch that leads nowhere is given up for the next
- * one. Two patterns that match the same paths under the same method are refused.
+ * At each segment a literal is tried first, then a parameter behind text (the longest text first),
+ * a constrained parameter (in order of registration), a parameter, a constrained parameter over
+ * several segments (as many as possible), and a wildcard. If a branch does not match, the next one
+ * is tried. Two patterns that match the same paths under the same method are refused.
  *
  * The path is split while it is raw and each segment is decoded once: `a%2Fb` is one segment and
  * gives the parameter `a/b`. In a wildcard's value an encoded slash stays `%2F`.
  *
- * A constraint is an ordinary regular expression that must match the whole value, slashes included. It
- * runs on data from strangers, and JavaScript's engine backtracks: write expressions that are linear (no
- * nested quantifiers such as `(a+)+`). A value never satisfies a constraint if it has over 2,048 UTF-16
- * units, over 64 segments, or a segment of over 256 units, which bounds the damage but does not remove it.
+ * A constraint is an ordinary regular expression that must match the whole value, slashes included.
+ * It runs on untrusted input, and JavaScript's engine backtracks: write expressions that are linear
+ * (no nested quantifiers such as `(a+)+`). A value never satisfies a constraint if it has over
+ * 2,048 UTF-16 units, over 64 segments, or a segment of over 256 units, which bounds the damage but
+ * does not remove it.
  *
  * Registering costs time linear in the pattern; the first match after it builds the trees of all
  * routes. A match costs time linear in the path, and with backtracking at most in the routes too.

@@ -46,7 +46,7 @@ export interface SseOptions {
 const LINE_BREAK = /\r\n|\r|\n/;
 
 /**
- * Writes an event as the format has it.
+ * Formats an event as `text/event-stream`.
  *
  * @throws {TypeError} If the type or the id has a line break or a NUL in it, the payload has no JSON
  * form, or the retry time is not a whole number of milliseconds.
@@ -131,7 +131,7 @@ export class SseStream {
    * Sends an event; resolves when there is room for the next one.
    *
    * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
-   * @throws The reason of {@linkcode signal} if the client is gone. A producer may let it pass.
+   * @throws The reason of {@linkcode signal} if the client is gone. A producer need not catch it.
    *
    * @example
    * ```ts

@@ -42,7 +42,7 @@ import { markCopy } from "../../_internal/net/request_copies.ts";
 const RULES: OptionRules<CoreAppOptions> = APP_RULES;
 
 /**
- * Makes the response for a failure that nothing below an {@linkcode App} handled.
+ * Makes the response for an error that no handler or middleware of an {@linkcode App} caught.
  *
  * @category Application
  */
@@ -58,8 +58,7 @@ export type ErrorHandler<Variables extends object> = (
  */
 export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
   /**
-   * Takes each error that became a 500 or broke a stream; with its trace, which the client never
-   * sees.
+   * Receives each error that became a 500 or broke a stream. The client never sees its stack trace.
    *
    * @default {console.error}
    */
@@ -114,9 +113,9 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   #fallback: Chain | undefined;
 
   /**
-   * Answers a request: a handler for any server that is fetch-style. Bound to the application, so
-   * it can be handed over as it is. Never throws, unless the error handler's own response fails twice.
-   * A second argument without `remoteAddr` becomes `c.env`, and a third `c.executionCtx`.
+   * Handles a request, on any fetch-style server. It is bound to the application, so it can be
+   * passed as a callback. Never throws, unless the error handler's own response fails twice. A
+   * second argument without `remoteAddr` becomes `c.env`, and a third `c.executionCtx`.
    */
   readonly fetch: (
     request: Request,
@@ -169,14 +168,16 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     return this.#router.routes.map(({ method, pattern }) => ({ method, pattern }));
   }
 
-  /** Sets what answers where no route matches. The application's middleware runs around it. */
+  /**
+   * Sets the handler for requests that match no route. The application's middleware runs around it.
+   */
   notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     this.#notFoundHandler = handler;
     this.#fallback = undefined;
     return this;
   }
 
-  /** Sets what answers for an error that nothing below handled. It is not logged then. */
+  /** Sets the handler for uncaught errors, which are then not logged. */
   onError(handler: ErrorHandler<Variables>): this {
     checkNotJoined(this.#table, "set the error handler");
     this.#table.onError = handler;
@@ -231,7 +232,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   }
 
   /**
-   * Makes a request of the application without a server: for tests. `env` becomes `c.env`. Without
+   * Sends a request to the application without a server, for tests. `env` becomes `c.env`. Without
    * it, the client's address is 127.0.0.1. Bound to the application, like `fetch`.
    *
    * @throws {TypeError} If the path and the options make no valid request.
@@ -270,12 +271,12 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     );
   }
 
-  /** Makes the response for what is not there: by {@linkcode CoreApp.notFound}. */
+  /** Makes the "not found" response, with the handler given to {@linkcode CoreApp.notFound}. */
   notFoundResponse(context: Context): Response | Promise<Response> {
     return this.#notFoundHandler(context);
   }
 
-  /** Turns an error into a response: by the error handler, else by the defaults. */
+  /** Turns an error into a response, with the error handler if there is one. */
   async errorResponse(thrown: unknown, context: Context): Promise<Response> {
     // A thrown response is sent as it is.
     if (thrown instanceof Response) return thrown;

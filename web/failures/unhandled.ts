@@ -7,12 +7,12 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 const RULES = { log: "log" } as const;
 
 /**
- * Ends the program in order when an error was thrown that nobody can catch: a promise that a handler
- * forgot to await and that rejects, or an exception in a timer. The platform would end all requests at
- * once; this logs the error, shuts the server down, and then exits with 1. What such an error left
- * behind is not known, so the program must not go on: let a supervisor start it again.
+ * Shuts the program down gracefully after an uncaught error: a promise that a handler forgot to
+ * await and that rejects, or an exception in a timer. The platform would end all requests at once;
+ * this logs the error, shuts the server down, and then exits with 1. The program's state is unknown
+ * after such an error, so it must not continue: let a supervisor restart it.
  *
- * @returns What takes the listeners away.
+ * @returns A disposable that removes the listeners.
  *
  * @example
  * ```ts

@@ -286,7 +286,7 @@ export class Http2Client implements AsyncDisposable {
   /**
    * Asks the server for a sign of life, and resolves with the milliseconds until it came.
    *
-   * @throws {Http2Error} If the connection ends before.
+   * @throws {Http2Error} If the connection ends first.
    */
   async ping(): Promise<number> {
     this.#pings++;
@@ -312,7 +312,7 @@ export class Http2Client implements AsyncDisposable {
     await this.#ended;
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

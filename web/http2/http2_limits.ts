@@ -18,43 +18,61 @@ export interface Http2Limits {
   /** Output that waits for a slow peer before its next frames are read, in bytes. @default {262144} */
   outputBytes: number;
   /**
-   * Streams that may end in a reset before their response is complete, whether the peer sent the
-   * reset or a broken message of its provoked it.
+   * Streams that may be reset before their response is complete, whether by the peer or because of
+   * its malformed messages.
    *
    * @default {500}
    */
   resets: number;
-  /** How many of them are forgiven a second. @default {50} */
+  /** The rate at which that allowance refills, per second. @default {50} */
   resetsPerSecond: number;
   /**
-   * Frames that bring nothing: PING, SETTINGS, PRIORITY, empty DATA, tiny WINDOW_UPDATE, unknown
-   * ones. Each new stream and each frame of data forgives ten.
+   * Frames that carry no request or data: PING, SETTINGS, PRIORITY, empty DATA, tiny WINDOW_UPDATE,
+   * unknown ones. Each new stream and each frame of data forgives ten.
    *
    * @default {1000}
    */
   idleFrames: number;
-  /** How many of them are forgiven a second. @default {100} */
+  /** The rate at which that allowance refills, per second. @default {100} */
   idleFramesPerSecond: number;
   /** Time for the preface and the first SETTINGS, for the rest of a frame or header block, and for the acknowledgement of SETTINGS, in milliseconds. @default {15000} */
   headTimeoutMs: number;
-  /** Time without a stream after which a server says goodbye, in milliseconds. @default {60000} */
+  /** Time without a stream after which a server sends GOAWAY, in milliseconds. @default {60000} */
   idleTimeoutMs: number;
   /** Time without a byte while a fetch handler awaits a body, in milliseconds; 408 beyond. @default {15000} */
   bodyTimeoutMs: number;
-  /** Time that the peer may take no byte of what is sent, in milliseconds. @default {30000} */
+  /** How long the peer may go without reading any output, in milliseconds. @default {30000} */
   writeTimeoutMs: number;
-  /** Time that a client may take no byte of a fetch handler's response, in milliseconds. @default {120000} */
+  /**
+   * How long a client may go without reading any of a fetch handler's response, in milliseconds.
+   *
+   * @default {120000}
+   */
   stallTimeoutMs: number;
-  /** Time without a byte from the peer after which it is asked for a sign of life. @default {Infinity} */
+  /**
+   * Time without a byte from the peer after which it is pinged, in milliseconds.
+   *
+   * @default {Infinity}
+   */
   keepaliveMs: number;
-  /** Time for that sign, in milliseconds; the connection is lost beyond. @default {20000} */
+  /**
+   * Time for the reply to a keepalive ping, in milliseconds. After that, the connection is closed.
+   *
+   * @default {20000}
+   */
   keepaliveTimeoutMs: number;
   /**
-   * Time after which a server says goodbye to a connection, up to a tenth more or less, so that
-   * clients spread anew. @default {Infinity}
+   * The age at which a server sends GOAWAY on a connection, with 10% jitter, so that clients
+   * rebalance.
+   *
+   * @default {Infinity}
    */
   maxAgeMs: number;
-  /** Time for what runs then, in milliseconds; it is cut off beyond. @default {Infinity} */
+  /**
+   * Time for the requests in flight after `maxAgeMs`, in milliseconds. They are then cut off.
+   *
+   * @default {Infinity}
+   */
   maxAgeGraceMs: number;
 }
 

@@ -235,7 +235,7 @@ export class TlsServer implements AsyncDisposable {
     await this.finished;
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

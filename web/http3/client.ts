@@ -208,7 +208,7 @@ export class Http3Client implements AsyncDisposable {
     await Promise.all([...this.#connections].map((connection) => connection.closed));
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }

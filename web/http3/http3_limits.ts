@@ -14,11 +14,11 @@ export interface Http3Limits {
   bodyBytes: number;
   /** Requests that a client may cancel or leave incomplete. @default {500} */
   resets: number;
-  /** How many of them are forgiven a second. @default {50} */
+  /** The rate at which that allowance refills, per second. @default {50} */
   resetsPerSecond: number;
   /** Frames and streams that carry nothing. Each request and each frame of data forgives ten. @default {1000} */
   idleFrames: number;
-  /** How many of them are forgiven a second. @default {100} */
+  /** The rate at which that allowance refills, per second. @default {100} */
   idleFramesPerSecond: number;
   /** Time for a client's handshake, and for the head of a request, in milliseconds. @default {15000} */
   headTimeoutMs: number;
@@ -26,15 +26,27 @@ export interface Http3Limits {
   idleTimeoutMs: number;
   /** Time without a byte while a handler awaits a body, in milliseconds; 408 beyond. @default {15000} */
   bodyTimeoutMs: number;
-  /** Time that a client may take no byte of a response, in milliseconds. @default {120000} */
+  /**
+   * How long a client may go without reading any of a response, in milliseconds.
+   *
+   * @default {120000}
+   */
   stallTimeoutMs: number;
   /** Time without a packet after which the peer is pinged, in milliseconds. QUIC drops a silent connection. @default {10000} */
   keepaliveMs: number;
-  /** Time for its answer, in milliseconds; the connection is lost beyond. @default {20000} */
+  /**
+   * Time for the reply to a keepalive ping, in milliseconds. After that, the connection is closed.
+   *
+   * @default {20000}
+   */
   keepaliveTimeoutMs: number;
-  /** Time after which a server sends GOAWAY, in milliseconds, so that clients spread anew. @default {Infinity} */
+  /**
+   * Time after which a server sends GOAWAY, in milliseconds, so that clients rebalance.
+   *
+   * @default {Infinity}
+   */
   maxAgeMs: number;
-  /** Time for the requests that run then, in milliseconds. @default {Infinity} */
+  /** Time for the requests in flight after `maxAgeMs`, in milliseconds. @default {Infinity} */
   maxAgeGraceMs: number;
   /**
    * Time for a connection's other requests after a response has failed half-way, in milliseconds.

@@ -17,9 +17,9 @@ import { type IncomingResponse, isRepeatable, type OutgoingRequest } from "./mes
 export interface HttpClientStats {
   /** Connections that are open or being opened. */
   connections: number;
-  /** Those of them without a request. */
+  /** Connections without a request. */
   idle: number;
-  /** Requests that wait for one. */
+  /** Requests that are waiting for a connection. */
   queued: number;
 }
 

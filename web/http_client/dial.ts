@@ -23,7 +23,7 @@ export type Resolver = (hostname: string) => readonly string[] | Promise<readonl
  * @category Clients
  */
 export interface ClientTlsOptions {
-  /** Authorities to trust beside those of the system. @default {none} */
+  /** Certificate authorities to trust in addition to the system's. @default {none} */
   caCerts?: string[];
   /** The client's own certificate chain. @default {none} */
   cert?: string;
@@ -66,14 +66,19 @@ export interface DialOptions {
   resolve?: Resolver;
   /**
    * Called with each resolved address, and with an address in a URL, before any is dialed. Only
-   * those for which it returns `true` are, and the name is not resolved again in between.
+   * addresses for which it returns `true` are dialed, and the name is not resolved again in
+   * between.
    *
    * @default {every address is allowed}
    */
   checkAddress?: (address: string, hostname: string, port: number) => boolean | Promise<boolean>;
   /** Opens the connections. @default {sockets of the system} */
   dial?: Dialer;
-  /** Certificates. @default {the system's authorities, and no client certificate} */
+  /**
+   * The certificates for TLS connections.
+   *
+   * @default {the system's authorities, and no client certificate}
+   */
   tls?: ClientTlsOptions;
   /** A Unix socket to connect to, whatever the URL's host. @default {none} */
   socketPath?: string;

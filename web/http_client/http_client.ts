@@ -67,7 +67,7 @@ export interface HttpClientRequestInit {
   headers?: HeadersInit;
   /** The body. A stream is sent in chunks unless `Content-Length` is given. @default {none} */
   body?: string | Uint8Array | ReadableStream<Uint8Array> | null;
-  /** Called for the fields behind a body that is sent in chunks, at its end. @default {none} */
+  /** Returns the trailer fields. It is called at the end of a chunked body. @default {none} */
   trailers?: () => HeadersInit | Promise<HeadersInit>;
   /** Cancels the request and the reading of its response. @default {none} */
   signal?: AbortSignal | undefined;
@@ -181,14 +181,14 @@ export class HttpClient implements AsyncDisposable {
     return { connections: sum("connections"), idle: sum("idle"), queued: sum("queued") };
   }
 
-  /** Closes all connections but those that left HTTP/1.1. Requests that still run fail. */
+  /** Closes all connections except upgraded ones. Requests in flight fail. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([...this.#pools.values()].map((pool) => pool.close()));
     this.#pools.clear();
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

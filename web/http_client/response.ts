@@ -18,7 +18,7 @@ export interface HttpClientResponse extends Disposable {
   readonly statusText: string;
   /** The header fields. */
   readonly headers: Headers;
-  /** The fields behind the body, once that has been read. */
+  /** The trailer fields, once the body has been read. */
   readonly trailers: Headers;
   /** The body as a stream. */
   readonly body: ReadableStream<Uint8Array>;

@@ -1,7 +1,7 @@
 /** The limits of the HTTP client, for the code that names them without sending a request. */
 
 /**
- * Bounds on what servers may make a client hold or wait for. `Infinity` takes one off.
+ * Bounds on what servers may make a client hold or wait for. `Infinity` disables a limit.
  *
  * @category Clients
  */
@@ -20,11 +20,11 @@ export interface HttpClientLimits {
   queueTimeoutMs: number;
   /** Time to resolve the name, connect and finish the TLS handshake. @default {10000} */
   connectTimeoutMs: number;
-  /** Time that a server may take no byte of a request. @default {60000} */
+  /** How long a server may go without reading any of a request. @default {60000} */
   writeTimeoutMs: number;
   /** Time from the end of the request to the end of the response's head. @default {60000} */
   headTimeoutMs: number;
-  /** Time without a byte while a body is awaited. @default {60000} */
+  /** How long the response's body may stall. @default {60000} */
   bodyTimeoutMs: number;
   /**
    * Time that an unused connection is kept: below the 5 s of Node.js and Apache, or both ends would

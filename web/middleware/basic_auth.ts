@@ -27,7 +27,7 @@ const POLICY = {
 };
 
 /**
- * Options of {@linkcode basicAuth}: one of `users` and `verify` must be there.
+ * Options of {@linkcode basicAuth}: either `users` or `verify` is required.
  *
  * @category Cookies and logins
  */

@@ -30,7 +30,7 @@ const POLICY = {
 };
 
 /**
- * Options of {@linkcode bearerAuth}: one of `token` and `verify` must be there.
+ * Options of {@linkcode bearerAuth}: either `token` or `verify` is required.
  *
  * @category Cookies and logins
  */
@@ -55,9 +55,9 @@ export interface BearerAuthOptions {
 const MAX_CREDENTIALS_LENGTH = 8192;
 
 /**
- * Asks for a bearer token (RFC 6750); it is then the variable `token`. No token is 401, one that is
- * not right 401 with `invalid_token`, a malformed header 400 with `invalid_request`. The time of
- * the check does not depend on the tokens: each side is hashed, and every token is compared.
+ * Asks for a bearer token (RFC 6750); it is then the variable `token`. A missing token gets 401, a
+ * wrong one 401 with `invalid_token`, and a malformed header 400 with `invalid_request`. The time
+ * of the check does not depend on the tokens: each side is hashed, and every token is compared.
  *
  * @example Usage
  * ```ts

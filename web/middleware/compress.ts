@@ -53,7 +53,7 @@ export type CompressEncoding = "br" | "gzip" | "deflate";
  */
 export interface CompressOptions {
   /**
-   * The codings, the preferred one first where the client prefers none.
+   * The encodings, in the order that applies if the client has no preference.
    *
    * @default {["br", "gzip", "deflate"]}
    */
@@ -86,8 +86,8 @@ const COMPRESSIBLE =
  * weights, RFC 9110 section 12.5.3). It skips small bodies, types that are not known to be text,
  * bodies that are already compressed, partial responses (206), `no-transform` responses and event
  * streams. It makes a strong `ETag` weak, and sets `Vary`. A slow stream is flushed chunk by chunk,
- * once `thresholdBytes` of it are there or the grace period of {@linkcode etag} has passed. The body
- * of `c.stream()` is never waited for.
+ * once `thresholdBytes` of it have arrived or the grace period of {@linkcode etag} has passed. The
+ * body of `c.stream()` is never waited for.
  *
  * Do not compress responses that mix a secret with untrusted input (the BREACH attack).
  *

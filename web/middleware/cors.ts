@@ -52,7 +52,7 @@ export interface CorsOptions {
   /** The headers a preflight allows; by default those that it asks for. */
   allowHeaders?: readonly string[];
   /**
-   * The headers of the response that scripts may read, beyond the ones they always may.
+   * The headers of the response that scripts may read, in addition to the CORS-safelisted ones.
    *
    * @default {none}
    */

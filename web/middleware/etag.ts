@@ -42,7 +42,8 @@ const POLICY = {
  */
 export interface EtagOptions {
   /**
-   * Whether tags are weak: two answers with one tag are equivalent, not the same byte for byte.
+   * Whether tags are weak: two responses with the same tag are equivalent, but need not be
+   * identical.
    *
    * @default {false}
    */
@@ -57,7 +58,7 @@ export interface EtagOptions {
    * How long a stream without a `Content-Length` is held back to see whether it ends, in milliseconds.
    * With `Infinity`, an endless stream is held back until it exceeds `maxBytes`.
    *
-   * @default {100 to 250, and more on a busy machine}
+   * @default {100 to 250, and more under load}
    */
   waitMs?: number;
 }

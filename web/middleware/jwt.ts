@@ -149,7 +149,7 @@ export interface JwtKeySet {
 export interface VerifyJwtOptions {
   /** The accepted algorithm, or several. The token's header never decides. */
   algorithm: JwtAlgorithm | readonly JwtAlgorithm[];
-  /** The key that the signature has to fit, or a set of them. */
+  /** The key that verifies the signature, or a set of keys. */
   key: JwtKey | JwtKeySet;
   /** The required issuer, or a list of accepted ones. @default {not checked} */
   issuer?: string | readonly string[];
@@ -166,7 +166,7 @@ export interface VerifyJwtOptions {
    */
   clockSkewSeconds?: number;
   /**
-   * Claims that must be there.
+   * The claims that a token must have.
    *
    * @default {["exp"]}
    */
@@ -236,7 +236,9 @@ function encodeJson(value: unknown): string {
 export async function signJwt(
   claims: JwtClaims,
   options: {
+    /** The algorithm of the signature. */
     algorithm: JwtAlgorithm;
+    /** The secret or the private key to sign with. */
     key: JwtKey;
     /** The `kid` in the token's header. @default {none} */
     keyId?: string;

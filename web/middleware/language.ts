@@ -20,7 +20,7 @@ const POLICY = {
  * @category Middleware
  */
 export interface LanguageOptions {
-  /** The languages that there are, such as `en` or `de-CH`, the default first. */
+  /** The supported languages, such as `en` or `de-CH`, the default first. */
   supported: readonly string[];
   /** A query parameter that overrides the cookie and `Accept-Language`. @default {none} */
   query?: string;

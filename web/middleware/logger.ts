@@ -48,7 +48,7 @@ export interface AccessLogEntry {
   path: string;
   /** The status of the response. */
   status: number;
-  /** How long the answer took to begin, in milliseconds. */
+  /** How long the response took to begin, in milliseconds. */
   durationMs: number;
   /** The request's id, as {@linkcode requestId} gave it. */
   requestId?: string | undefined;

@@ -38,7 +38,7 @@ const SHORT_FIELD =
   /^\r\ncontent-disposition: form-data; name="(?<name>[^"]*)"\r\n\r\n(?<value>\w+)\r\n$/i;
 
 /**
- * Lets HTML forms, which know `GET` and `POST` only, send other methods: a `POST` with a field
+ * Lets HTML forms, which support only `GET` and `POST`, send other methods: a `POST` with a field
  * `_method=DELETE` becomes a `DELETE`. It wraps the whole application, because the method must
  * change before routing. Only `POST` is changed, into `PUT`, `PATCH` or `DELETE`. In a form with
  * files, put the field before them.

@@ -20,8 +20,8 @@ export interface RedirectToHttpsOptions {
 }
 
 /**
- * A handler for the server on port 80 that sends everybody on to the same address under HTTPS, with 308,
- * which keeps method and body.
+ * A handler for the server on port 80 that redirects every request to the same URL with HTTPS, with
+ * 308, which keeps method and body.
  *
  * @example
  * ```ts ignore

@@ -41,7 +41,7 @@ export const DEFAULT_SECURE_HEADERS: Readonly<Record<string, string>> = Object.f
  * set. On plain HTTP under a host name, a request that also passes {@linkcode csrf} gets
  * `referrer-policy: same-origin` by default, without which the site's own forms would be refused.
  *
- * @param headers Values in place of the defaults, more headers, or `false` to leave one out.
+ * @param headers Replacements for the default values, more headers, or `false` to leave one out.
  *
  * @example Usage
  * ```ts

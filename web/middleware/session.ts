@@ -35,7 +35,7 @@ const RULES: OptionRules<SessionOptions> = {
 const POLICY = { guards: ["keys", "store"] };
 
 /**
- * A place of your own for sessions: anything that keeps text by id, with a TTL.
+ * A custom session store: anything that keeps text by id, with a TTL.
  *
  * @category Cookies and logins
  */
@@ -56,7 +56,7 @@ export interface SessionStore {
 export interface SessionOptions {
   /**
    * Keeps sessions in a cookie that is signed with the first of these keys, and read with all:
-   * nothing is stored on the server. The client can read it, and it holds some 3 KB.
+   * nothing is stored on the server. The client can read it, and it holds about 3 KB.
    *
    * @default {sessions are kept in `store`}
    */
@@ -393,7 +393,7 @@ export class Session<Values extends object = Record<string, unknown>> {
 }
 
 /**
- * Keeps sessions in this process: for tests, and programs that run once.
+ * Keeps sessions in this process: for tests, and for programs that run as a single process.
  *
  * @example
  * ```ts
@@ -411,7 +411,7 @@ export class MemorySessionStore implements SessionStore {
   readonly #entries = new Map<string, { data: string; expiresAtMs: number }>();
   readonly #maxSessions: number;
 
-  /** Holds at most `maxSessions`; the one that was written longest ago goes first. */
+  /** Holds at most `maxSessions`; the least recently written is evicted first. */
   constructor(maxSessions = 100_000) {
     this.#maxSessions = checkValue(
       "MemorySessionStore",

@@ -48,8 +48,8 @@ export class Timing {
 }
 
 /**
- * Sends a `Server-Timing` header with the whole time, and what handlers measure with the variable
- * `timing`. Everybody can read it: leave it out where durations are a secret.
+ * Sends a `Server-Timing` header with the total time, and the durations that handlers measure with
+ * the variable `timing`. Any client can read it: leave it out where durations are a secret.
  *
  * @example
  * ```ts

@@ -155,10 +155,10 @@ export type ClientInput<Validators> = {
 export class ValidationError extends HttpError {
   /** Always `ValidationError`. */
   override name = "ValidationError";
-  /** All that is wrong. */
+  /** All issues that were found. */
   readonly issues: readonly ValidationIssue[];
 
-  /** Makes an error of what is wrong. */
+  /** Makes an error from the issues. */
   constructor(issues: readonly ValidationIssue[]) {
     const [first] = issues;
     const where = first === undefined
@@ -314,9 +314,9 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
 }
 
 /**
- * Makes a handler that runs for valid requests only, and has their parts checked and typed. Everything
- * that is wrong goes back at once, as a {@linkcode ValidationError}. `openApi()` describes the route by
- * the same schemas.
+ * Makes a handler that runs for valid requests only, and has their parts checked and typed. All
+ * issues are reported together, as a {@linkcode ValidationError}. `openApi()` describes the route
+ * by the same schemas.
  *
  * Up to 100 issues are reported for each part. If a validating function throws, the client sees the
  * error's message, unless the error is a failure of the network, a file or a database. To hide any

@@ -115,6 +115,6 @@ export interface ValidationProblem {
   readonly title: string;
   /** The status of the response. */
   readonly status: number;
-  /** All that is wrong. */
+  /** All issues that were found. */
   readonly errors: Omit<ValidationIssue, "original">[];
 }

@@ -36,7 +36,7 @@ export interface UpstreamOptions {
   url: string;
   /** Its share of the requests. @default {1} */
   weight?: number;
-  /** Gets requests only while no other can. @default {false} */
+  /** Gets requests only while no other upstream is available. @default {false} */
   backup?: boolean;
 }
 
@@ -56,7 +56,7 @@ export interface HealthCheckOptions {
   timeoutMs?: number;
   /** Passes in a row that bring an upstream back. @default {2} */
   rise?: number;
-  /** Failures in a row that take it out. @default {3} */
+  /** Failures in a row that mark an upstream as down. @default {3} */
   fall?: number;
 }
 
@@ -130,11 +130,16 @@ export interface ProxyCacheRules {
  * @category Reverse proxy
  */
 export interface ForwardOptions {
-  /** The servers. @default {none} */
+  /** The upstream servers. @default {none} */
   upstreams?: readonly (string | UpstreamOptions)[];
-  /** How one of them is chosen. @default {"round-robin"} */
+  /** How an upstream is chosen. @default {"round-robin"} */
   balance?: BalanceStrategy;
-  /** The key of `consistent-hash`. Requests without it go round robin. @default {"address"} */
+  /**
+   * The key of `consistent-hash`: `"address"`, `"path"`, `"header:NAME"`, `"cookie:NAME"` or
+   * `"query:NAME"`. Requests without it are balanced round robin.
+   *
+   * @default {"address"}
+   */
   hashKey?: "address" | "path" | `${"header" | "cookie" | "query"}:${string}`;
   /** The cookie of `sticky`. @default {"upstream"} */
   stickyCookie?: string;
@@ -166,7 +171,12 @@ export interface ForwardOptions {
    * @default {none}
    */
   requestHeaders?: Readonly<Record<string, string | null>>;
-  /** The same for responses, the proxy's own included. @default {none} */
+  /**
+   * Fields to set on responses or to remove, as in `requestHeaders`. It also applies to the proxy's
+   * own responses.
+   *
+   * @default {none}
+   */
   responseHeaders?: Readonly<Record<string, string | null>>;
   /** Timeouts and connections, for each upstream. @default {each limit's own default} */
   limits?: Partial<HttpClientLimits>;
@@ -194,7 +204,12 @@ export interface ProxyRoute extends ForwardOptions {
   host?: string | readonly string[];
   /** A prefix of whole segments: `/api` takes `/api` and `/api/users`. @default {"/"} */
   path?: string;
-  /** The prefix that replaces {@linkcode path}, undone in `Location`; or a function of the whole path. */
+  /**
+   * The prefix that replaces {@linkcode path}, or a function that rewrites the whole path. A
+   * prefix's replacement is reversed in `Location`.
+   *
+   * @default {the path is kept}
+   */
   rewrite?: string | ((path: string) => string);
   /** Whether and how the route uses the proxy's cache. @default {true if the proxy has one} */
   cache?: boolean | ProxyCacheRules;
@@ -212,13 +227,22 @@ export interface ProxyRoute extends ForwardOptions {
  * @category Reverse proxy
  */
 export interface ProxyCacheOptions {
-  /** All stored responses; the least recently used go first. @default {67108864} */
+  /**
+   * The total size of the stored responses. The least recently used are evicted first.
+   *
+   * @default {67108864}
+   */
   maxBytes?: number;
-  /** One body; larger ones pass through. @default {8388608} */
+  /** The largest body that is stored. Larger ones pass through. @default {8388608} */
   maxEntryBytes?: number;
   /** Time that a request waits for another that fetches the same URL. @default {5000} */
   lockTimeoutMs?: number;
-  /** How stale a response that does not forbid it may be while upstreams are unreachable. @default {60000} */
+  /**
+   * How long an expired response may be served while the upstreams are unreachable, unless it
+   * forbids that.
+   *
+   * @default {60000}
+   */
   maxStaleMs?: number;
   /** Stores responses with `Set-Cookie`, so that all clients get that cookie. @default {false} */
   storeCookies?: boolean;
@@ -246,11 +270,11 @@ export interface ReverseProxyOptions extends ForwardOptions {
   trustedProxies?: readonly string[];
   /** Caches responses. @default {false} */
   cache?: boolean | ProxyCacheOptions;
-  /** Takes failed requests and changes of health. @default {none} */
+  /** Receives an entry for each failed request and each change of health. @default {none} */
   log?: Log;
   /**
-   * Takes the durations of requests by route, and the counts of upstreams and cache. A reload keeps
-   * it.
+   * Records the durations of requests by route, and the counts of upstreams and cache. A reload
+   * keeps it.
    *
    * @default {none}
    */

@@ -23,8 +23,9 @@ export * from "./options.ts";
 export * from "./stats.ts";
 
 /**
- * A reverse proxy and load balancer, as a handler: middleware and other routes stand beside it. Bodies,
- * trailers and WebSockets stream both ways, to upstreams that speak HTTP/1.1 or HTTP/2.
+ * A reverse proxy and load balancer, as a handler: it can be combined with middleware and other
+ * routes. Bodies, trailers and WebSockets stream both ways, to upstreams that speak HTTP/1.1 or
+ * HTTP/2.
  *
  * Its own responses are 404 where no route matches, 502 for an upstream that fails, 503 where none is
  * available and 504 for one that takes too long.
@@ -82,7 +83,7 @@ export class ReverseProxy implements AsyncDisposable {
     return proxy;
   }
 
-  /** Forwards a request. Bound to the proxy, so it can be handed over as it is. */
+  /** Forwards a request. It is bound to the proxy, so it can be passed as a callback. */
   readonly fetch = async (request: Request, info: ConnectionInfo): Promise<Response> => {
     this.#environment.counts.requests++;
     const startMs = this.#metrics === undefined ? 0 : systemClock.monotonic();
@@ -162,11 +163,12 @@ export class ReverseProxy implements AsyncDisposable {
   }
 
   /**
-   * Replaces the options, but for `log`, `metrics`, `resolve`, `dial` and `onActive`. Requests and tunnels that
-   * run go on, and their retries go to the new upstreams. Those that stay keep their health and connections. The
-   * cache and rate limits stay unless their options change.
+   * Replaces the options, except `log`, `metrics`, `resolve`, `dial` and `onActive`. Requests and
+   * tunnels in flight continue, and their retries go to the new upstreams. Upstreams that remain
+   * keep their health and connections. The cache and rate limits stay unless their options change.
    *
-   * @throws {TypeError | RangeError} As {@linkcode start} does; the options in use stay then.
+   * @throws {TypeError | RangeError} As {@linkcode start} does; the current options then remain in
+   * effect.
    */
   reload(options: ReverseProxyOptions): Promise<void> {
     return this.#reloads.run(() => this.#apply(options));
@@ -236,7 +238,10 @@ export class ReverseProxy implements AsyncDisposable {
     return { ...this.#environment.counts, routes, cache: this.#cache?.stats() };
   }
 
-  /** Ends health checks and pooled connections. Requests that run fail, so shut the server down first. */
+  /**
+   * Ends health checks and pooled connections. Requests in flight fail, so shut the server down
+   * first.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#reloads.run(() => {});
@@ -245,7 +250,7 @@ export class ReverseProxy implements AsyncDisposable {
     await this.#environment.close();
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

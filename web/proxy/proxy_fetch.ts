@@ -57,12 +57,12 @@ function withoutHopByHop(from: Headers): Headers {
 
 /**
  * Answers a request with the response of another server. Both bodies stream, uncompressed: put
- * {@linkcode compress} in front. Redirects and errors of the upstream go to the client. What concerns the connection is left out,
- * and the upstream learns of the client by `X-Forwarded-For`, `-Proto` and `-Host`, in place of what the
- * client itself said there. When the client leaves, the request to the upstream ends.
+ * {@linkcode compress} in front. Redirects and errors of the upstream go to the client. Hop-by-hop
+ * headers are removed. `X-Forwarded-For`, `-Proto` and `-Host` describe the client, and replace any
+ * values that it sent. When the client leaves, the request to the upstream ends.
  *
- * Nothing is tried again. An upstream that cannot be reached is a 502, one that takes too long a 504.
- * It stands on `fetch()`; {@linkcode ReverseProxy} has balancing, WebSocket, gRPC and a cache.
+ * Nothing is retried. An upstream that cannot be reached is a 502, one that takes too long a 504.
+ * It is built on `fetch()`; {@linkcode ReverseProxy} has balancing, WebSocket, gRPC and a cache.
  *
  * @example
  * ```ts

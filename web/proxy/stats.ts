@@ -12,9 +12,9 @@ export interface UpstreamStats {
   state: "up" | "down" | "ejected" | "recovering";
   /** Its weight. */
   weight: number;
-  /** Requests and tunnels that run. */
+  /** Requests and tunnels in flight. */
   active: number;
-  /** Attempts so far, health checks left out. */
+  /** Attempts so far, excluding health checks. */
   requests: number;
   /** Those that failed. */
   failures: number;

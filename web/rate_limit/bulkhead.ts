@@ -22,14 +22,14 @@ const RULES: OptionRules<BulkheadOptions> = {
 export interface BulkheadOptions {
   /** The most tasks that run at once. */
   maxConcurrent: number;
-  /** The most tasks that wait for a place; 0 by default. */
+  /** The most tasks that may wait for a slot; 0 by default. */
   maxQueued?: number;
-  /** The longest wait for a place; 10,000 by default. */
+  /** The longest wait for a slot; 10,000 by default. */
   queueTimeoutMs?: number;
 }
 
 /**
- * A fixed number of places with a bounded queue, so that one slow dependency cannot occupy the whole
+ * A fixed number of slots with a bounded queue, so that one slow dependency cannot occupy the whole
  * server.
  *
  * @example
@@ -66,7 +66,7 @@ export class Bulkhead {
   }
 
   /**
-   * Runs a task once there is a place, in order of arrival. The signal ends the wait, not the task.
+   * Runs a task once a slot is free, in order of arrival. The signal ends the wait, not the task.
    *
    * @throws {OverloadError} If the queue is full, or the wait too long.
    */
@@ -91,7 +91,7 @@ export class Bulkhead {
     }
   }
 
-  /** Middleware that holds a place until the response begins, and responds 503 if there is none. */
+  /** Middleware that holds a slot until the response begins, and responds 503 if there is none. */
   middleware(): Middleware {
     const guard: Middleware = (c, next): Promise<Response> =>
       keepRunning(c, this.run(next, { signal: c.signal }))
@@ -99,7 +99,7 @@ export class Bulkhead {
     return withEffects({ statuses: [503] }, guard);
   }
 
-  /** Returns the tasks that run and wait now, and those refused so far. */
+  /** Returns the numbers of running and queued tasks, and of those refused so far. */
   stats(): { running: number; queued: number; refused: number } {
     return { running: this.#running, queued: this.#queue.size, refused: this.#refused };
   }

@@ -30,7 +30,7 @@ export type OverloadErrorCode = "queue_full" | "queue_timeout";
 export class OverloadError extends Error {
   /** The stable name of the class. */
   override readonly name = "OverloadError";
-  /** The limit that was met. */
+  /** The limit that was reached. */
   readonly code: OverloadErrorCode;
 
   /** Makes the error for a code. */

@@ -17,6 +17,6 @@ export interface RateAlgorithm {
   advance(state: number[], nowUs: number): number;
   /** Takes units that are available. */
   take(state: number[], cost: number): void;
-  /** Returns the time until `cost` units are available, given that they are not now. */
+  /** Returns the time until `cost` units are available, if they are not available now. */
   waitUs(state: readonly number[], cost: number): number;
 }

@@ -79,6 +79,7 @@ export class LeakyBucket extends MemoryRateLimiter {
   /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
   constructor(
     options: SteadyRateOptions & {
+      /** The number of units that leak in each period. */
       rate: number;
       /** The number of units that a bucket holds. @default {1} */
       capacity?: number;

@@ -38,8 +38,8 @@ export interface RateLimitWaitOptions {
 
 /**
  * A rate limit for each key. Limiters in memory respond synchronously, a
- * {@linkcode SharedRateLimiter} with promises. A key that is not a string is a `TypeError`, a cost
- * that is not an integer from 1 to the limit a `RangeError`.
+ * {@linkcode SharedRateLimiter} with promises. A key that is not a string causes a `TypeError`, and
+ * a cost that is not an integer from 1 to the limit causes a `RangeError`.
  *
  * @category Rate limits
  */

@@ -100,7 +100,7 @@ export class RedisRateLimitStore implements RateLimitStore {
   }
 
   /**
-   * Applies a change, again with backoff if another machine came between.
+   * Applies a change, and retries with backoff if another machine changed the state first.
    *
    * @throws {Error} The client's errors, and one after 50 conflicts in a row.
    */

@@ -43,7 +43,7 @@ export interface RateLimitStore {
  * @category Rate limits
  */
 export interface SharedRateLimiterOptions {
-  /** Starts every key in the store, and keeps equal limits apart; `"rate:"` by default. */
+  /** The prefix of every key in the store, which keeps equal limits apart; `"rate:"` by default. */
   prefix?: string;
   /** The most pending calls of `wait()`; 10,000 by default. */
   maxWaiting?: number;

@@ -14,7 +14,7 @@ export interface ParseBodyOptions {
   all?: boolean;
   /** Makes nested objects of names with dots, such as `address.city`. @default {false} */
   dot?: boolean;
-  /** Leaves out empty texts, and file inputs without a file. @default {false} */
+  /** Leaves out empty strings, and file inputs without a file. @default {false} */
   omitEmpty?: boolean;
 }
 

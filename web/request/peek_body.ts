@@ -3,7 +3,7 @@ import { systemClock, type Timer } from "../../_internal/time.ts";
 import { markStreaming } from "./headers.ts";
 import { settlesSoon } from "../server/turn.ts";
 
-/** At least 100 ms. On Deno, whose timers are coarser, they were measured at 230 ms. */
+/** The grace period is at least 100 ms, and about 220 ms on Deno, whose timers are coarser. */
 const GRACE_TICKS = 100;
 const GRACE_TICK_MS = 1;
 

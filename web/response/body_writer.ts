@@ -34,8 +34,8 @@ interface Pipe {
 
 /**
  * The writing end of a streamed response; see {@linkcode Context.stream}. `write()` resolves when
- * there is room for more, so a slow client slows its producer down: at most 64 KiB and the chunk
- * in hand wait in memory.
+ * there is room for more, so a slow client slows its producer down: at most 64 KiB and the current
+ * chunk wait in memory.
  *
  * @example
  * ```ts
@@ -57,7 +57,7 @@ export class BodyWriter {
   #chunks = 0;
   #writtenAtMs = 0;
 
-  /** Made by {@linkcode bodyFrom}. */
+  /** Made by {@linkcode Context.stream}. */
   constructor(abort: AbortController, pipe: Pipe) {
     this.#abort = abort;
     this.#pipe = pipe;
@@ -72,7 +72,7 @@ export class BodyWriter {
    * Sends a chunk; text goes as UTF-8. Resolves when the next one may be written. The bytes are
    * copied, so their buffer can be filled again.
    *
-   * @throws The reason of {@linkcode signal} if the client is gone. A producer may let it pass.
+   * @throws The reason of {@linkcode signal} if the client is gone. A producer need not catch it.
    *
    * @example
    * ```ts

@@ -1,7 +1,7 @@
 /**
- * Writes a `Content-Disposition` header (RFC 6266): whether a browser saves or shows the response, and
- * under which name. A name beyond ASCII goes as `filename*`, with a plain one beside it for clients that
- * do not know that.
+ * Writes a `Content-Disposition` header (RFC 6266): whether a browser saves or shows the response,
+ * and under which name. A non-ASCII name is sent as `filename*`, with an ASCII fallback for older
+ * clients.
  *
  * @example
  * ```ts

@@ -1,7 +1,7 @@
 import { STATUS_TEXT } from "@std/http/status";
 
 /**
- * The usual text of a status, e.g. `Not Found`.
+ * Returns the reason phrase of a status, such as `Not Found`.
  *
  * @example
  * ```ts

@@ -34,7 +34,7 @@ type Find<T> = (method: string, path: string) => RouteMatch<T> | undefined;
 
 /**
  * Trees with more nodes are walked: the engine does not optimise a function of more than 60 KiB of
- * bytecode, and from about here on the walk was measured to be as fast.
+ * bytecode, and from about here on the walk is as fast.
  */
 export const MAX_COMPILED_NODES = 1_000;
 

@@ -248,16 +248,16 @@ function toggleTrailingSlash(
 export interface RouterOptions {
   /**
    * The meaning of a trailing slash. `"strict"`: `/a` and `/a/` are two paths. `"redirect"`: a path
-   * that differs from a pattern in it only matches with {@linkcode RouteMatch.redirect} set.
-   * `"ignore"`: both match, and `/a/*rest` also matches `/a`.
+   * that differs from a pattern only in its trailing slash matches, with
+   * {@linkcode RouteMatch.redirect} set. `"ignore"`: both match, and `/a/*rest` also matches `/a`.
    *
    * @default {"strict"}
    */
   trailingSlash?: "strict" | "redirect" | "ignore";
   /**
-   * How routes are found. `"compiled"` generates one function a method on the first match, four to
-   * nine times as fast as `"tree"`, which walks the tree. `"auto"` compiles where code generation is
-   * allowed, and walks where it is not.
+   * How routes are found. `"compiled"` generates one function per method on the first match, four
+   * to nine times as fast as `"tree"`, which walks the tree. `"auto"` compiles where code
+   * generation is allowed, and walks where it is not.
    *
    * @default {"auto"}
    */

@@ -249,8 +249,8 @@ export interface RouteMethod<
 }
 
 /**
- * A middleware of ours or of Hono. No type of ours can be assigned to Hono's context, which has private
- * members. A method's parameters are compared in both directions, so one member is enough to recognize it.
+ * A middleware written for groundwork or for Hono. Hono's context has private members, so it is
+ * recognized by one member of a method's parameter, which TypeScript compares in both directions.
  *
  * @category Routing
  */

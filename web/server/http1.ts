@@ -65,8 +65,8 @@ export interface ServeOptions {
    */
   handlerGraceMs?: number;
   /**
-   * Makes the response when the handler threw. It is called too, and its response dropped, when a
-   * response broke off that had begun.
+   * Makes the response when the handler threw. It is also called when a response fails after it has
+   * begun, and its result is then ignored.
    *
    * @default {logs the error and answers 500; an HttpError answers for itself}
    */
@@ -84,9 +84,9 @@ export interface ServeOptions {
   tracer?: Tracer;
   /**
    * Addresses of the proxies in front of the server, as `10.0.0.7`, `10.0.0.0/8`, `loopback` or
-   * `private`. What they say of the client (`X-Forwarded-For`, `-Proto` and `-Host`, or
-   * `Forwarded`) is then in `info.remoteAddr`, `info.secure` and `request.url`. From anybody else
-   * it is ignored.
+   * `private`. The values of their `X-Forwarded-For`, `-Proto` and `-Host`, or `Forwarded`, then
+   * appear in `info.remoteAddr`, `info.secure` and `request.url`. From any other peer, these
+   * headers are ignored.
    *
    * @default {no proxy is trusted}
    */
@@ -157,9 +157,9 @@ export interface ServeOptions {
   /** Called once the port is bound. @default {none} */
   onListen?: (address: Deno.NetAddr) => void;
   /**
-   * Shuts down in order on `SIGINT` and `SIGTERM` (Ctrl-C and Ctrl-Break on Windows), listening for
-   * them before the port is bound; `SIGHUP` reads the files of `tls` again. Await `server.finished` to
-   * go on after it.
+   * Shuts down gracefully on `SIGINT` and `SIGTERM` (Ctrl-C and Ctrl-Break on Windows), listening
+   * for them before the port is bound; `SIGHUP` reads the files of `tls` again. Await
+   * `server.finished` to go on after it.
    *
    * @default {false}
    */
@@ -196,7 +196,7 @@ export type ServeConnectionOptions = Pick<
 export interface ServeUnixOptions extends ServeConnectionOptions, Pick<ServeOptions, "signals"> {
   /** The path of the socket. A stale socket is replaced, and it is removed at the end. */
   path: string;
-  /** Called once the socket is there. @default {none} */
+  /** Called once the socket is bound. @default {none} */
   onListen?: (address: Deno.UnixAddr) => void;
 }
 
@@ -210,7 +210,7 @@ export interface HttpServerStats {
   connections: number;
   /** Requests that are being handled or answered. */
   active: number;
-  /** Requests since the start, refused ones left out. */
+  /** Requests since the start, excluding refused ones. */
   requests: number;
   /** Connections refused because there were too many. */
   refused: number;
@@ -494,7 +494,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     return this.finished;
   }
 
-  /** Shuts down, without the tenth of a second that a proxy's next request would get: for tests. */
+  /** Shuts down like `close()`, but closes idle connections at once. Meant for tests. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.#shutdown(false);
   }

@@ -10,19 +10,19 @@ export interface Http1Limits {
   headerBytes: number;
   /** The number of header fields; 431 beyond. @default {100} */
   headerCount: number;
-  /** A body in bytes, after chunks are taken apart; 413 beyond. @default {104857600} */
+  /** A body in bytes, after chunked decoding; 413 beyond. @default {104857600} */
   bodyBytes: number;
   /** Trailer fields in bytes; 431 beyond. @default {8192} */
   trailerBytes: number;
   /** The number of trailer fields; 431 beyond. @default {32} */
   trailerCount: number;
-  /** Bytes that are read ahead of what is being answered. @default {32768} */
+  /** Bytes that are read ahead of the current request. @default {32768} */
   readAheadBytes: number;
   /** Pipelined requests answered in a row before other connections get their turn. @default {64} */
   pipelinedRequests: number;
   /** Bytes of a body that are read and dropped when the handler left them; more ends the connection. @default {262144} */
   drainBytes: number;
-  /** Connections in all; 503 beyond. @default {16384} */
+  /** The total number of connections; 503 beyond. @default {16384} */
   connections: number;
   /**
    * Connections from one address; 503 beyond. Off by default: behind a proxy all clients have its
@@ -38,11 +38,19 @@ export interface Http1Limits {
    * load balancers, or both ends would close it at once. @default {75000}
    */
   idleTimeoutMs: number;
-  /** Time without a byte while a body is awaited, in milliseconds; 408 beyond. @default {15000} */
+  /** How long a request's body may stall, in milliseconds; 408 beyond. @default {15000} */
   bodyTimeoutMs: number;
-  /** The least rate of a body while it is awaited, in bytes per second, after five seconds; 408 below. @default {256} */
+  /**
+   * The minimum rate of a request's body, in bytes per second, after five seconds; 408 below.
+   *
+   * @default {256}
+   */
   bodyBytesPerSecond: number;
-  /** Time that a client may take no byte of a response, in milliseconds. @default {30000} */
+  /**
+   * How long a client may go without reading any of a response, in milliseconds.
+   *
+   * @default {30000}
+   */
   writeTimeoutMs: number;
 }
 

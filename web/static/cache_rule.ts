@@ -9,8 +9,8 @@ const DATE = /^\d{0,4}(?:dec|feb)\d{0,6}$/;
 /**
  * Whether a file name carries a content hash, as bundlers write them: a part between `.` or `-` and
  * the extension of 8 to 64 characters in which digits and letters are mixed, hexadecimal or
- * base64url. A word with a year (`menu-Summer2025.pdf`) or a date is none; a hash that looks like one
- * by chance costs a revalidation, no more.
+ * base64url. A word with a year (`menu-Summer2025.pdf`) or a date is not a hash. A hash that
+ * happens to look like one only costs a revalidation.
  *
  * @example
  * ```ts

@@ -54,7 +54,10 @@ export type { Listing, ListingEntry };
  * @category Files and uploads
  */
 export interface StaticFilesOptions extends ServeFileOptions {
-  /** The folder that is served. Nothing outside its real path is, through symbolic links either. */
+  /**
+   * The folder that is served. Nothing outside its real path is served, not even through symbolic
+   * links.
+   */
   root: string | URL;
   /**
    * Path the folder is mounted at, such as `/assets`; a request outside it is a 404. Not needed in
@@ -74,14 +77,15 @@ export interface StaticFilesOptions extends ServeFileOptions {
   index?: string | false;
   /**
    * List directories that have no index file: `true` for a plain page, or a function that makes the
-   * answer.
+   * response.
    *
    * @default {false}
    */
   listing?: boolean | ((listing: Listing, request: Request) => Response | Promise<Response>);
   /**
-   * Serve and list names that start with a dot, other than `.well-known`, which always is. `true`
-   * leaves out the folders of version control (`.git` and the like); a function decides by the name.
+   * Serve and list names that start with a dot, apart from `.well-known`, which is always served.
+   * `true` leaves out the folders of version control (`.git` and the like); a function decides by
+   * the name.
    *
    * @default {false}
    */
@@ -95,7 +99,7 @@ export interface StaticFilesOptions extends ServeFileOptions {
    */
   fallback?: string;
   /**
-   * Most rows of a listing.
+   * The maximum number of rows in a listing.
    *
    * @default {10000}
    */
@@ -130,11 +134,12 @@ export interface StaticHandler {
  * Below `group("/admin")` or `route("/admin", …)`, set `prefix: "./"` to serve `ROOT/app.js` as
  * `/admin/app.js`. Otherwise the whole path is looked up, unless a wildcard has matched its end.
  *
- * Names that start with a dot are 404 unless `dotfiles` is set, and so is a file that is asked for by
- * another spelling than its own where the file system takes any. A path is split before it is
- * decoded, so `%2F` never becomes a separator; segments that decode to something that is not a file
- * name are 404, and malformed percent escapes 400. The look-up is not atomic: somebody who can
- * write into the folder and wins a race between the check and the opening can still get out.
+ * Names that start with a dot are 404 unless `dotfiles` is set, and so is a file that is requested
+ * by a different spelling, as a case-insensitive file system would allow. A path is split before it
+ * is decoded, so `%2F` never becomes a separator; segments that decode to something that is not a
+ * file name are 404, and malformed percent escapes 400. The look-up is not atomic: somebody who can
+ * write into the folder and wins a race between the check and the opening can still reach files
+ * outside it.
  *
  * Ranges and conditional requests work as in nginx. Files with a content hash in their name, such
  * as `app.3f2a9c1b.js`, may be cached for a year, and all others get `no-cache`, unless

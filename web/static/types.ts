@@ -9,8 +9,8 @@ export interface ServeFileOptions {
   /**
    * How entity tags are made. `"auto"` takes size and modification time, weak while the file is
    * younger than two seconds (it may change again within one tick of the clock), strong after.
-   * `"weak"` the same, always weak. `"strong"` hashes the content (SHA-256, the last 1,000 results
-   * are kept). `false` sends none.
+   * `"weak"` does the same, but is always weak. `"strong"` hashes the content (SHA-256, the last
+   * 1,000 results are kept). `false` sends none.
    *
    * @default {"auto"}
    */
@@ -22,8 +22,8 @@ export interface ServeFileOptions {
    */
   cacheControl?: string | CacheRule | false;
   /**
-   * Send `name.br` or `name.gz` beside the file where the client takes that coding and the variant
-   * is not older than the file.
+   * Sends `name.br` or `name.gz` from the same folder if the client accepts that encoding and the
+   * variant is not older than the file.
    *
    * @default {false}
    */
@@ -35,7 +35,7 @@ export interface ServeFileOptions {
    */
   contentTypes?: Readonly<Record<string, string>>;
   /**
-   * Headers added to every 200, 206 and 304 answer; they win over the computed ones.
+   * Headers added to every 200, 206 and 304 response. They override the computed ones.
    *
    * @default {none}
    */
@@ -47,7 +47,7 @@ export interface ServeFileOptions {
    */
   maxRanges?: number;
   /**
-   * Most bytes of a file in memory at once, per answer.
+   * The most bytes of a file that each response holds in memory.
    *
    * @default {65536}
    */
@@ -64,9 +64,9 @@ export interface ListingEntry {
   name: string;
   /** Whether it is a directory; else it is a regular file. */
   isDirectory: boolean;
-  /** Length in bytes; of no meaning for directories. */
+  /** Length in bytes; meaningless for directories. */
   sizeBytes: number;
-  /** Last modification in epoch milliseconds, where the file system tells. */
+  /** Last modification in epoch milliseconds, if the file system records it. */
   mtimeMs: number | undefined;
 }
 

@@ -1,7 +1,7 @@
 import type { WebSocketLimits } from "./types.ts";
 
 /**
- * The {@linkcode WebSocketLimits} unless others are given.
+ * The default {@linkcode WebSocketLimits}.
  *
  * @category WebSockets
  */

@@ -1,7 +1,8 @@
 /** The options and messages of WebSockets, for the code that names them without opening one. */
 
 /**
- * Parameters of permessage-deflate (RFC 7692). Where both ends set one, the thriftier counts.
+ * Parameters of permessage-deflate (RFC 7692). Where both ends set one, the one that needs less
+ * memory applies.
  *
  * @category WebSockets
  */
@@ -19,12 +20,16 @@ export interface WebSocketCompression {
 }
 
 /**
- * Bounds on what the other end of a WebSocket may cost. `Infinity` takes one off.
+ * Bounds on what the other end of a WebSocket may cost. `Infinity` disables a limit.
  *
  * @category WebSockets
  */
 export interface WebSocketLimits {
-  /** A message that comes, before and after it is inflated; close code 1009 beyond. @default {16777216} */
+  /**
+   * The size of an incoming message, before and after it is inflated; close code 1009 beyond.
+   *
+   * @default {16777216}
+   */
   maxPayloadBytes: number;
   /** The frames of one message; 1009 beyond. @default {131072} */
   maxFragments: number;
@@ -51,7 +56,11 @@ export interface WebSocketServerOptions {
   origins?: "*" | readonly string[] | ((origin: string) => boolean);
   /** The subprotocols that the server speaks, the preferred one first. @default {none} */
   protocols?: readonly string[];
-  /** Takes permessage-deflate where it is offered, at some 300 KB a connection. @default {false} */
+  /**
+   * Accepts permessage-deflate if the client offers it, at a cost of about 300 KB per connection.
+   *
+   * @default {false}
+   */
   compression?: boolean | WebSocketCompression;
   /**
    * Those not given are {@linkcode DEFAULT_WEBSOCKET_LIMITS}.
@@ -59,7 +68,11 @@ export interface WebSocketServerOptions {
    * @default {each limit's own default}
    */
   limits?: Partial<WebSocketLimits>;
-  /** Takes what the handler or its listener throws. @default {the App's log, else standard error} */
+  /**
+   * Receives the errors that the handler or its listener throws.
+   *
+   * @default {the App's log, else standard error}
+   */
   onError?: (error: unknown) => void;
 }
 

@@ -34,7 +34,7 @@ export interface WebSocketClientOptions extends DialOptions {
   limits?: Partial<WebSocketLimits>;
   /** Gives up the handshake when it aborts. @default {none} */
   signal?: AbortSignal;
-  /** Takes what a listener throws. @default {standard error} */
+  /** Receives the errors that a listener throws. @default {standard error} */
   onError?: (error: unknown) => void;
 }
 

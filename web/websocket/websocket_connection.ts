@@ -18,7 +18,8 @@ export interface WebSocketClosed {
  * An open WebSocket, the same at a server and at a client.
  *
  * Messages are taken by `for await`, {@linkcode receive}, {@linkcode readable} or
- * {@linkcode onMessage}. They wait until then, and once a few wait the peer is held back.
+ * {@linkcode onMessage}. They are queued until then, and once a few are queued, backpressure pauses
+ * the peer.
  *
  * @category WebSockets
  */
@@ -33,7 +34,9 @@ export interface WebSocketConnection extends AsyncIterable<WebSocketMessage>, As
   readonly bufferedAmount: number;
   /** Resolves when the connection has ended, in whatever way. */
   readonly closed: Promise<WebSocketClosed>;
-  /** The messages that come. It fails if the connection does not end cleanly; cancelling it closes. */
+  /**
+   * The incoming messages. It fails if the connection does not end cleanly; cancelling it closes.
+   */
   readonly readable: ReadableStream<WebSocketMessage>;
   /** Sends messages with backpressure. Closing it closes the connection. */
   readonly writable: WritableStream<WebSocketMessage>;
@@ -88,7 +91,7 @@ export interface WebSocketConnection extends AsyncIterable<WebSocketMessage>, As
   /**
    * Sends a ping, and resolves with the milliseconds until its pong.
    *
-   * @throws {WebSocketError} If the connection ends before.
+   * @throws {WebSocketError} If the connection ends first.
    */
   ping(): Promise<number>;
   /**

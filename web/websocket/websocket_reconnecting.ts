@@ -74,7 +74,7 @@ const MESSAGE_OVERHEAD_BYTES = 16;
 export class ReconnectingWebSocket implements AsyncDisposable {
   /**
    * Resolves after {@linkcode close}, or when `shouldReconnect` says no. Rejects when the retries are used
-   * up, or with a failure that waiting does not mend: an invalid option, a status such as 401.
+   * up, or with a failure that a retry cannot fix: an invalid option, a status such as 401.
    */
   readonly finished: Promise<void>;
   readonly #options: ReconnectingWebSocketOptions;
@@ -92,7 +92,7 @@ export class ReconnectingWebSocket implements AsyncDisposable {
     this.finished = outsideTrace(() => this.#run(url)).finally(() => this.#closing.abort());
   }
 
-  /** Whether there is a connection just now. */
+  /** Whether it is currently connected. */
   get isOpen(): boolean {
     return this.#socket?.isOpen ?? false;
   }
@@ -113,13 +113,13 @@ export class ReconnectingWebSocket implements AsyncDisposable {
     return true;
   }
 
-  /** Closes the connection for good. */
+  /** Closes the connection and stops reconnecting. */
   async close(): Promise<void> {
     this.#closing.abort();
     await this.finished.catch(() => {});
   }
 
-  /** Closes. */
+  /** The same as `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

@@ -15,7 +15,7 @@ const RULES: OptionRules<WebSocketRoomsOptions> = {
 };
 
 /**
- * Options of {@linkcode WebSocketRooms}. The others matter only with a `backend`.
+ * Options of {@linkcode WebSocketRooms}. Without a `backend`, the other options do not apply.
  *
  * @category WebSockets
  */
