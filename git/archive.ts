@@ -35,7 +35,7 @@ export interface ArchiveOptions {
   readonly time: number;
   /** The commit, recorded as a comment. @default {none} */
   readonly commit?: ObjectId | undefined;
-  /** Bits taken from modes (`tar.umask`). Default 0o002. */
+  /** The permission bits to clear (`tar.umask`). Default 0o002. */
   readonly umask?: number;
   /** Level of compression, 0 to 9. @default {zlib's default, 6} */
   readonly level?: number | undefined;
@@ -288,7 +288,7 @@ function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): Z
 }
 
 /**
- * Writes a zip archive piece by piece. Entries of 4 GiB and more are not possible.
+ * Writes a zip archive piece by piece. Entries of 4 GiB or more are not supported.
  *
  * @see {@linkcode writeTar} for an example.
  *

@@ -64,7 +64,7 @@ export interface BlameResult {
  * @category History
  */
 export interface BlameOptions {
-  /** Content of the file that is not committed yet. @default {none} */
+  /** The file's uncommitted content. @default {none} */
   content?: Uint8Array | undefined;
   /**
    * Turns a version of a file into the text that is compared and shown, or leaves it alone.
@@ -100,7 +100,11 @@ export interface BlameOptions {
   copies?: { score: number; effort: number } | undefined;
   /** First commits of the history do not count as boundaries. @default {false} */
   rootIsNoBoundary?: boolean;
-  /** After so many versions of the file the search ends as at a boundary. No limit by default. */
+  /**
+   * The number of versions of the file after which the search ends, as at a boundary.
+   *
+   * @default {no limit}
+   */
   maxVersions?: number;
   /** Stops the search. @default {none} */
   signal?: AbortSignal;

@@ -47,11 +47,11 @@ function exchangeOf(options: ExchangeOptions): Exchange {
 }
 
 /**
- * Fetches what the settings of a remote name and moves the remote-tracking refs. Returns the refs that
- * changed with their new ids.
+ * Fetches a remote's configured refspecs and updates the remote-tracking refs. Returns the refs
+ * that changed with their new ids.
  *
- * Throws `GitError`: "not_found" for an unknown remote, what {@linkcode openTransport} throws, and
- * "protocol", "refused" and "io" for what goes wrong on the way; and the reason of an aborted signal.
+ * Throws `GitError`: "not_found" for an unknown remote, the errors of {@linkcode openTransport},
+ * and "protocol", "refused" or "io" if the transfer fails; and the reason of an aborted signal.
  *
  * @see {@linkcode pushBranches} for an example.
  *
@@ -82,8 +82,8 @@ export async function fetchRemote(
 }
 
 /**
- * Pushes local branches (their short names) to branches of the same name. Returns what the other side
- * answered; a branch whose history does not contain what is there is refused unless `force`.
+ * Pushes local branches (their short names) to branches of the same name. Returns the remote's
+ * report. An update that is not a fast-forward is refused unless `force` is set.
  *
  * Throws as {@linkcode fetchRemote} does, and `GitError` ("not_found") for an unknown branch, ("refused")
  * for one that would lose history.
@@ -175,7 +175,11 @@ export interface CloneOptions extends TransportOptions {
   bare?: boolean;
   /** The branch or tag to check out. Default what the other side's `HEAD` names. */
   branch?: string;
-  /** Only so many commits of each branch. @default {the whole history} */
+  /**
+   * The number of commits to fetch of each branch, for a shallow clone.
+   *
+   * @default {the whole history}
+   */
   depth?: number;
   /** Partial clone filter, such as `blob:none`; such a clone is made bare. @default {none} */
   filter?: string;
@@ -191,8 +195,9 @@ export interface CloneOptions extends TransportOptions {
  * Clones a repository into a directory that does not exist or is empty. The caller closes what is
  * returned.
  *
- * Throws `GitError`: "exists" when something is in the way, what {@linkcode openTransport} throws,
- * "protocol", "refused" and "io" for what goes wrong on the way, "not_found" for an unknown branch.
+ * Throws `GitError`: "exists" if the directory is not empty, the errors of
+ * {@linkcode openTransport}, "protocol", "refused" or "io" if the transfer fails, and "not_found"
+ * for an unknown branch.
  *
  * @example
  * ```ts

@@ -101,14 +101,16 @@ export interface GitOptions {
    * @default {none}
    */
   config?: Readonly<Record<string, ConfigValue>>;
-  /** The environment of verbs and hooks. Default: this process's, without `GIT_DIR` and the like. */
+  /**
+   * The environment of commands and hooks. Default: this process's, without `GIT_DIR` and the like.
+   */
   env?: Readonly<Record<string, string>>;
   /** Whether hooks run. Default true. */
   hooks?: boolean;
 }
 
 /**
- * The result of a verb that can stop at conflicts.
+ * The result of an operation that can stop at conflicts, such as a merge.
  *
  * @category The class Git
  */
@@ -559,7 +561,7 @@ export class Git {
   }
 
   /**
-   * Stages new, changed and deleted files at or below paths; `force` takes ignored ones too.
+   * Stages new, changed and deleted files at or below paths; `force` includes ignored ones.
    *
    * @example
    * ```ts
@@ -780,7 +782,7 @@ export class Git {
     files: Readonly<Record<string, string | Uint8Array | FileUpdate | null>>,
     options?: CommitFilesOptions,
   ): Promise<ObjectId>;
-  /** Commits contents and deletions. `Parameters<Git["commitFiles"]>` has this signature's types. */
+  /** Commits contents and deletions only. This is the overload that `Parameters` reads. */
   commitFiles(
     message: string,
     files: Readonly<Record<string, string | Uint8Array | null>>,

@@ -123,7 +123,7 @@ export interface MemoryCommitOptions {
   committer?: string;
   /** The message. */
   message: string;
-  /** Further parents: what is merged. @default {none} */
+  /** The other parents of a merge commit. @default {none} */
   merges?: readonly ObjectId[];
 }
 

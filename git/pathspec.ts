@@ -40,7 +40,7 @@ export interface PathspecSettings {
   noglob?: boolean;
   /** `GIT_ICASE_PATHSPECS`: ignore case. */
   icase?: boolean;
-  /** Whether a file has a path. A pathspec that is such a path is not read as a pattern. */
+  /** Whether a file exists at a path. A pathspec that is such a path is not read as a pattern. */
   isFile?: (path: ByteString) => boolean;
   /** The attributes of a path. Without it, the magic `attr:` is refused. */
   attributes?: (path: ByteString) => ReadonlyMap<ByteString, boolean | ByteString>;
@@ -112,7 +112,7 @@ export class Pathspec {
     return arePlain ? this.#positive.map(({ rooted }) => rooted) : undefined;
   }
 
-  /** Whether a path is meant. `directory`: the path is a directory. */
+  /** Whether a path matches. Set `directory` if it is a directory. */
   matches(path: ByteString, directory = false): boolean {
     if (this.#positive.length === 0) return true;
     let any = false;
@@ -125,7 +125,7 @@ export class Pathspec {
     return any && !this.#negative.some((selector) => selector.has(path, directory));
   }
 
-  /** Whether a directory can hold something that is meant (or is itself). */
+  /** Whether a directory matches, or may hold a path that does. */
   mayMatchInside(path: ByteString): boolean {
     return this.#positive.length === 0 || this.#positive.some((selector) => selector.reaches(path));
   }

@@ -211,8 +211,8 @@ export interface CommitOptions {
 /**
  * Commits the index on the current branch, and ends a merge that was under way. No hooks run.
  *
- * Throws `GitError`: "invalid" when nothing changed or nobody is named, "conflict" when paths are
- * left to be resolved or another process moved the branch.
+ * Throws `GitError`: "invalid" when nothing changed or no author is configured, "conflict" when
+ * paths are left to be resolved or another process moved the branch.
  *
  * @example
  * ```ts
@@ -269,7 +269,7 @@ export function commit(repository: Repository, options: CommitOptions): ObjectId
 export interface CheckoutOptions {
   /** Make the branch, at `HEAD`. Default false. */
   create?: boolean;
-  /** Give up changes that are in the way. Default false. */
+  /** Discards local changes that are in the way. Default false. */
   force?: boolean;
   /** Called with how many files are written. @default {none} */
   progress?: (done: number, total: number) => void;
@@ -282,12 +282,12 @@ export interface CheckoutOptions {
 }
 
 /**
- * Switches to a branch, or to any commit without one. Files that do not differ keep their changes.
- * A branch that only one remote has is created from there.
+ * Switches to a branch, or detaches `HEAD` at a commit. Files that do not differ keep their
+ * changes. A branch that only one remote has is created from there.
  *
  * Throws `GitError`: "not_found" for an unknown name, "invalid" for a bad one, "exists" when the
- * branch to make is there; `SwitchError` ("conflict") when changes would be lost, before anything is
- * touched; and the reason of an aborted signal.
+ * branch to create exists; `SwitchError` ("conflict") when changes would be lost, before anything
+ * is touched; and the reason of an aborted signal.
  *
  * @see {@linkcode commit} for an example.
  *

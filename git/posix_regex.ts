@@ -12,7 +12,7 @@ import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 
 /**
- * Options of a {@linkcode PosixRegex}.
+ * Options of a POSIX regular expression.
  *
  * @category Text and patterns
  */

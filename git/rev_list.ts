@@ -19,13 +19,13 @@ import type { Pathspec } from "./pathspec.ts";
  * @category History
  */
 export interface RevListOptions {
-  /** Start here. */
+  /** The commits to start from. */
   include: readonly ObjectId[];
   /** Leave out these and everything they reach. @default {none} */
   exclude?: readonly ObjectId[];
   /** Whether `exclude` holds the merge bases of `include`, as for `A...B`. @default {false} */
   symmetric?: boolean;
-  /** Order. Default by time. */
+  /** The order of the commits. Default by time. */
   order?: "time" | "topo" | "date" | "author-date";
   /** Oldest first. @default {false} */
   reverse?: boolean;
@@ -434,13 +434,13 @@ export interface WalkedObject {
 export interface ObjectWalkOptions {
   /** Commits, tags, trees or blobs, with the paths of trees and blobs where they have one. */
   include: readonly { id: ObjectId; name?: ByteString }[];
-  /** Left out with all they reach. @default {none} */
+  /** Excludes these objects, and all that are reachable from them. @default {none} */
   exclude?: readonly ObjectId[];
   /** Only these paths. @default {all paths} */
   pathspec?: Pathspec | undefined;
   /** Skip objects: `blob:none`, `blob:limit=n`, `tree:n`. @default {none} */
   filter?: ObjectFilter | undefined;
-  /** Take only so many commits, and the objects of those. No limit by default. */
+  /** The maximum number of commits whose objects are listed. @default {no limit} */
   maxCommits?: number | undefined;
   /** Further options of the commit walk. @default {none} */
   commits?: Partial<RevListOptions>;
@@ -454,11 +454,11 @@ export interface ObjectWalkOptions {
  * @category History
  */
 export interface ObjectFilter {
-  /** Largest blob kept (bytes, exclusive); 0 keeps none. */
+  /** Keeps only the blobs that are smaller than this, in bytes; 0 keeps none. */
   blobLimit?: number;
   /** Depth below root trees from which trees and blobs are left out. */
   treeDepth?: number;
-  /** Only this kind. */
+  /** Keeps only objects of this type. */
   only?: string;
 }
 

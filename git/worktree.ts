@@ -236,7 +236,7 @@ export interface SwitchConflicts {
 }
 
 /**
- * Thrown by {@linkcode switchTree}.
+ * The error for a checkout or merge that would overwrite local changes.
  *
  * @example
  * ```ts
@@ -262,7 +262,7 @@ export interface SwitchConflicts {
 export class SwitchError extends GitError {
   /** The paths that are in the way. */
   readonly conflicts: SwitchConflicts;
-  /** Reports what is in the way. */
+  /** Makes the error for the paths that are in the way. */
   constructor(conflicts: SwitchConflicts) {
     super("conflict", "Uncommitted changes are in the way");
     this.conflicts = conflicts;

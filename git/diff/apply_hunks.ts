@@ -17,7 +17,7 @@ import { withoutIgnoredSpace } from "./line_diff.ts";
  * @category Diffs and merges
  */
 export interface ApplyOptions {
-  /** Fewest lines of context that must match (`-C`). Default all. */
+  /** The minimum number of context lines that must match (`-C`). Default all. */
   context?: number;
   /** White space does not count in context. @default {false} */
   ignoreSpace?: boolean;
@@ -26,17 +26,17 @@ export interface ApplyOptions {
   /** A hunk from the start or end of a file applies only there, like `git apply`. Default false. */
   anchored?: boolean;
   /**
-   * Leave out hunks that do not apply, and name them here (`--reject`).
+   * Skips the hunks that do not apply, and adds them to this array (`--reject`).
    *
    * @default {such a hunk throws a `PatchConflict`}
    */
   rejected?: PatchHunk[];
-  /** Called where a hunk was found off its place. @default {none} */
+  /** Called when a hunk applies at a different line than its header states. @default {none} */
   offset?: (hunk: PatchHunk, found: number, by: number) => void;
 }
 
 /**
- * A hunk that does not apply: the line at which it should have. Its code is "conflict".
+ * The error for a hunk that does not apply. Its code is "conflict".
  *
  * @see {@linkcode applyHunks} for an example.
  *
@@ -48,7 +48,7 @@ export class PatchConflict extends GitError {
   /** The hunk. */
   readonly hunk: PatchHunk;
 
-  /** Names the hunk. */
+  /** Makes the error for a hunk and its expected line. */
   constructor(line: number, hunk: PatchHunk) {
     super("conflict", `The hunk for line ${line} does not match the file`);
     this.line = line;

@@ -42,7 +42,7 @@ export interface PatchHunk {
 export interface BinaryHunk {
   /** The content itself, or a delta against what is there. */
   readonly kind: "literal" | "delta";
-  /** Inflated. */
+  /** The content or the delta, decompressed. */
   readonly data: Uint8Array;
 }
 
@@ -56,11 +56,11 @@ export interface FilePatch {
   oldName: ByteString | undefined;
   /** Path after; `undefined` for a deleted file. */
   newName: ByteString | undefined;
-  /** Mode before, where it is told. */
+  /** The old mode, if the patch states it. */
   oldMode: number | undefined;
-  /** Mode after, where it is told. */
+  /** The new mode, if the patch states it. */
   newMode: number | undefined;
-  /** The file is made. */
+  /** The file is created. */
   isNew: boolean;
   /** The file is removed. */
   isDelete: boolean;
@@ -70,7 +70,7 @@ export interface FilePatch {
   isCopy: boolean;
   /** Similarity in percent. */
   score: number;
-  /** Id of the blob before, perhaps short; empty when it is not told. */
+  /** Id of the blob before, possibly abbreviated; empty if the patch omits it. */
   oldId: ByteString;
   /** Id of the blob after. */
   newId: ByteString;

@@ -49,11 +49,11 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   abbrev: (id: ObjectId) => string;
   /** Whole ids in `index` lines. @default {false} */
   fullIndex?: boolean;
-  /** Quotes a path; `prefix` is part of what is quoted. */
+  /** Quotes a path, which already has its prefix. */
   quote: (path: ByteString) => ByteString;
   /** The prefix of old paths. @default {"a/"} */
   oldPrefix?: ByteString;
-  /** Prefix of new paths. Default `b/`. */
+  /** Prefix of new paths. @default {"b/"} */
   newPrefix?: ByteString;
   /** Show binary files as patches. @default {false} */
   binary?: boolean;
@@ -61,17 +61,17 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   text?: boolean;
   /** Exchange the sides. @default {false} */
   reverse?: boolean;
-  /** No lines of deleted files. @default {false} */
+  /** Omits the lines of deleted files. @default {false} */
   irreversibleDelete?: boolean;
-  /** Width of statistics. @default {80} */
+  /** The width of the diffstat in columns. @default {80} */
   statWidth?: number;
-  /** Most columns of names in statistics. @default {as many as fit} */
+  /** The maximum width of a name in the diffstat. @default {as many as fit} */
   statNameWidth?: number;
-  /** Most columns of bars in statistics. @default {as many as fit} */
+  /** The maximum width of a bar in the diffstat. @default {as many as fit} */
   statGraphWidth?: number;
-  /** Most files in statistics. @default {no limit} */
+  /** The maximum number of files in the diffstat. @default {no limit} */
   statCount?: number;
-  /** Paths are shown from here. @default {the repository's root} */
+  /** The directory that paths are shown relative to. @default {the repository's root} */
   relative?: ByteString;
   /** Ends records with a NUL byte instead of a line feed. @default {false} */
   nul?: boolean;
@@ -79,7 +79,7 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   driver?: ((path: ByteString) => DiffDriver | undefined) | undefined;
   /** Characters in front of lines: new, old, context. @default {["+", "-", " "]} */
   indicators?: [string, string, string];
-  /** Names of new, deleted and mode-changed files in statistics say so. @default {false} */
+  /** Marks new and deleted files and changed modes in the diffstat. @default {false} */
   compactSummary?: boolean;
   /** Changes whose lines all match one of these are left out. @default {none} */
   ignoreLines?: readonly ((line: ByteString) => boolean)[];
@@ -89,7 +89,7 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
   whitespace?: ((path: ByteString) => WhitespaceRule) | undefined;
   /** In which lines whitespace errors are shown. Default: new ones. */
   highlight?: WhitespaceHighlight | undefined;
-  /** Lines that moved. @default {none} */
+  /** Highlights lines that have moved. @default {none} */
   moved?: MovedOptions | undefined;
   /** Show words rather than lines. @default {none} */
   wordDiff?: WordDiffStyle | undefined;
@@ -113,15 +113,15 @@ export interface DiffFormatOptions extends LineDiffOptions, HunkOptions {
  * @category Diffs and merges
  */
 export interface DiffDriver {
-  /** Whether files are binary, text, or what their content says. */
+  /** Whether files are binary. If it is not set, their content decides. */
   binary?: boolean | undefined;
-  /** Finds the heading that a line gives, or `undefined`. */
+  /** Returns the hunk heading for a line that can be one, such as a function's first line. */
   heading?: HunkOptions["heading"];
   /** The extended regular expression for a word. */
   wordRegex?: ByteString | undefined;
-  /** Makes text of a file's content. */
+  /** Converts a file's content to text. */
   textconv?: ((file: DiffFile, data: Uint8Array) => Uint8Array) | undefined;
-  /** Shows the pair itself; returns the output. */
+  /** Formats the pair in place of the built-in diff, and returns the output. */
   external?: ((pair: DiffPair, header: ByteString) => Uint8Array) | undefined;
 }
 
@@ -563,7 +563,7 @@ function binaryPatch(before: Uint8Array, after: Uint8Array, level: number): Byte
 }
 
 /**
- * Lines added and removed; `undefined` counts for binary files.
+ * The lines added to a file and removed from it, or the sizes of a binary file.
  *
  * @category Diffs and merges
  */

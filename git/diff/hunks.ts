@@ -15,12 +15,12 @@ import { isBlankLine, type Lines } from "./lines.ts";
 export interface HunkOptions {
   /** Lines of context. Default 3. */
   context?: number;
-  /** Show what lies between hunks that are this close. Default 0. */
+  /** Joins hunks that are at most this many lines apart. Default 0. */
   interHunk?: number;
   /** Extend to whole functions. @default {false} */
   functionContext?: boolean;
   /**
-   * Finds the heading that a line gives, or `undefined`.
+   * Returns the hunk heading for a line that can be one, such as a function's first line.
    *
    * @default {a line that starts with a letter, `_` or `$`}
    */

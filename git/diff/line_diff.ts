@@ -28,7 +28,7 @@ export interface LineDiffOptions {
   ignoreCrAtEol?: boolean;
   /** Ignores changes whose lines are all blank. @default {false} */
   ignoreBlankLines?: boolean;
-  /** Spend any amount of time on the smallest script. @default {false} */
+  /** Finds the smallest diff, however long that takes. @default {false} */
   minimal?: boolean;
   /** Place a block that could sit at several lines by its indentation. Default true. */
   indentHeuristic?: boolean;
@@ -36,7 +36,7 @@ export interface LineDiffOptions {
   trimTail?: boolean;
   /**
    * `myers`, the default, looks for the fewest changed lines. `patience` first pairs the lines that
-   * each text has once, and `histogram` also those that both have equally seldom.
+   * are unique in each text, and `histogram` also pairs rare ones.
    *
    * @default {`"myers"`, or `"patience"` with `anchors`}
    */

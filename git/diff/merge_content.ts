@@ -39,7 +39,7 @@ export type MergeDriver = (input: MergeDriverInput) => { data: Uint8Array; clean
  * @category Diffs and merges
  */
 export interface MergeAttributes {
-  /** The `merge` attribute. Default `text`. */
+  /** The `merge` attribute. Default `"text"`. */
   driver?: "text" | "binary" | "union" | MergeDriver;
   /** The `conflict-marker-size` attribute. Default 7. */
   markerSize?: number;

@@ -29,7 +29,7 @@ import { bytesOfLines, Lines } from "./lines.ts";
  * @category Diffs and merges
  */
 export interface MergeFileOptions extends LineDiffOptions {
-  /** Labels behind the markers: ours, base, theirs. @default {none} */
+  /** The labels that follow the conflict markers. @default {none} */
   labels?: { ours?: ByteString; base?: ByteString; theirs?: ByteString };
   /**
    * Whether the labels are text, such as people's names, to be written as UTF-8. Otherwise they are
@@ -38,7 +38,7 @@ export interface MergeFileOptions extends LineDiffOptions {
    * @default {true only if a label has a character that a byte string cannot have}
    */
   textLabels?: boolean;
-  /** Markers. Default `merge`. */
+  /** The style of conflict markers. @default {"merge"} */
   style?: "merge" | "diff3" | "zdiff3";
   /** Resolve conflicts by taking one side or both. @default {conflicts are marked} */
   favor?: "ours" | "theirs" | "union" | undefined;

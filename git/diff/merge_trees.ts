@@ -27,8 +27,8 @@ export type {
 } from "./merge_types.ts";
 
 /**
- * Merges two trees that come from a base (`undefined`: from nothing). What is equal is not looked
- * into, so the cost is that of what differs. Writes the trees and blobs of the result.
+ * Merges two trees that come from a base (`undefined`: from nothing). Equal subtrees are skipped,
+ * so the cost depends on the size of the changes. Writes the trees and blobs of the result.
  *
  * @throws {GitError} "not_found" or "corrupt" when an object is not there or is damaged, "limit"
  * when trees nest deeper than 1,024.

@@ -34,7 +34,7 @@ export interface MergeConflict {
 }
 
 /**
- * Something to tell about a merge.
+ * A message about a merge, such as a conflict's description.
  *
  * @category Diffs and merges
  */
@@ -77,7 +77,9 @@ export interface MergeMessage {
 export interface MergeSubmodule {
   /** Its path. */
   readonly path: ByteString;
-  /** The commit to merge in it, short; `undefined` when it is not there to be merged. */
+  /**
+   * The abbreviated id of the commit to merge in it; `undefined` if that commit is not available.
+   */
   readonly commit: ByteString | undefined;
 }
 
@@ -101,9 +103,9 @@ export interface SubmoduleRepository {
  * @category Diffs and merges
  */
 export interface MergeTreesOptions {
-  /** Label of our side in markers and messages. Default `ours`. */
+  /** Label of our side in markers and messages. @default {"ours"} */
   ours?: ByteString;
-  /** Label of their side. Default `theirs`. */
+  /** Label of their side. @default {"theirs"} */
   theirs?: ByteString;
   /**
    * Label of the base.
@@ -119,7 +121,7 @@ export interface MergeTreesOptions {
   whitespace?: LineDiffOptions;
   /** Look for renames. Default true. */
   renames?: boolean;
-  /** Least similarity of a rename, 0 to 60000. Default half. */
+  /** The minimum similarity of a rename, 0 to 60000. Default half. */
   renameScore?: number;
   /** See `RenameOptions.limit`. Default 7000. */
   renameLimit?: number;
@@ -130,10 +132,15 @@ export interface MergeTreesOptions {
    * @default {"conflict"}
    */
   directoryRenames?: boolean | "conflict";
-  /** Their tree is a part of ours: in this directory, or "" to find out where. @default {none} */
+  /**
+   * Merges their tree into this directory of ours. With `""`, the directory is detected.
+   *
+   * @default {none}
+   */
   subtree?: ByteString;
   /**
-   * How contents of a path are merged; `virtual` for those of a base of several bases.
+   * How contents of a path are merged; `virtual` is true while several merge bases are merged into
+   * one.
    *
    * @default {none}
    */
@@ -158,7 +165,10 @@ export interface MergeTreesOptions {
 export interface MergeTreesResult {
   /** The tree, conflicts with markers included. */
   readonly tree: ObjectId;
-  /** Nothing conflicts. (Unclear renames of directories conflict without a path that does.) */
+  /**
+   * Whether the merge has no conflicts. An ambiguous directory rename makes it false, even if
+   * `conflicts` is empty.
+   */
   readonly clean: boolean;
   /** The conflicts, in the order of the paths. */
   readonly conflicts: readonly MergeConflict[];

@@ -12,7 +12,7 @@ import { type LineDiffOptions, withoutIgnoredSpace } from "./line_diff.ts";
  * @category Diffs and merges
  */
 export interface MovedOptions {
-  /** `plain` shows every one; `blocks` and `zebra` only blocks that say something. */
+  /** `plain` marks every moved line, and the other modes only blocks with enough text. */
   mode: "plain" | "blocks" | "zebra" | "dimmed-zebra";
   /** The rule for comparing lines. */
   whitespace: LineDiffOptions;

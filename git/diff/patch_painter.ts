@@ -21,7 +21,7 @@ import { paintWhitespace, type WhitespaceRule } from "./whitespace.ts";
 export interface DiffColors {
   /** Headers. */
   meta: string;
-  /** `@@ … @@` */
+  /** The line numbers of a hunk: `@@ … @@`. */
   frag: string;
   /** The heading of a hunk. */
   func: string;
@@ -35,7 +35,10 @@ export interface DiffColors {
   whitespace: string;
   /** Ends a colour. */
   reset: string;
-  /** Removed lines that were moved; then every other block of them, and both of these dimmed. */
+  /**
+   * Four colours for removed lines that have moved: the normal one, the one for alternate blocks,
+   * and a dimmed form of each.
+   */
   oldMoved?: readonly string[];
   /** The same for added lines. */
   newMoved?: readonly string[];

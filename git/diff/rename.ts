@@ -26,7 +26,7 @@ import {
  * @category Diffs and merges
  */
 export interface RenameOptions {
-  /** Least similarity, 0 to 60000. Default half. */
+  /** The minimum similarity, 0 to 60000. Default half. */
   minimumScore?: number;
   /** Also find copies: from changed files, or from all (`harder`). @default {false} */
   copies?: boolean | "harder";

@@ -25,7 +25,7 @@ interface RawStore {
 export interface TreeWalkOptions {
   /** Only these paths. */
   pathspec?: Pathspec | undefined;
-  /** Largest blob kept (bytes, exclusive); 0 keeps none. */
+  /** Keeps only the blobs that are smaller than this, in bytes; 0 keeps none. */
   blobLimit?: number | undefined;
   /** Depth below root trees from which trees and blobs are left out. */
   treeDepth?: number | undefined;

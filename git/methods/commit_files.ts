@@ -15,7 +15,7 @@ import { misuse } from "./signatures.ts";
 import { peeledId } from "./trees.ts";
 
 /**
- * A file of {@linkcode Git.commitFiles} with more to say than its content.
+ * A file of {@linkcode Git.commitFiles} with a type or an earlier path.
  *
  * @category The class Git
  */

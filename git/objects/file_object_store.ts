@@ -167,7 +167,7 @@ export interface FileObjectStoreOptions {
   bigFileThreshold?: number | undefined;
   /** More object directories to read from. @default {none} */
   alternates?: readonly ByteString[];
-  /** Called with the id of an object that is nowhere; true means "look again". @default {none} */
+  /** Called with the id of a missing object. Return `true` to look for it again. @default {none} */
   onMissing?: (id: ObjectId) => boolean;
 }
 
@@ -265,7 +265,7 @@ export class FileObjectStore implements ObjectStore {
     this.#options = options;
   }
 
-  /** The option of that name. */
+  /** The option `bigFileThreshold`, in bytes. */
   get bigFileThreshold(): number | undefined {
     return this.#options.bigFileThreshold;
   }
@@ -311,7 +311,7 @@ export class FileObjectStore implements ObjectStore {
 
   #graph: CommitGraph | undefined | null = null;
 
-  /** The commit-graph, unless replaced objects could make it wrong; a damaged one is as good as none. */
+  /** The commit-graph, unless replaced objects could make it wrong; a damaged one is ignored. */
   commitGraph(): CommitGraph | undefined {
     if (this.#graph !== null) return this.#graph;
     this.#graph = undefined;
@@ -386,7 +386,7 @@ export class FileObjectStore implements ObjectStore {
     return this.#packs = packs;
   }
 
-  /** Looks for packs that came since. Returns whether anything changed. */
+  /** Looks for new packs. Returns whether anything changed. */
   refresh(): boolean {
     this.#directories = undefined;
     if (this.#isCurrent()) return false;
@@ -554,7 +554,7 @@ export class FileObjectStore implements ObjectStore {
 
   #replacements: (() => ReadonlyMap<ObjectId, ObjectId>) | undefined;
 
-  /** Says which objects stand for others when they are read; `undefined` for none. */
+  /** Sets the source of replacement objects, as in `refs/replace/`; `undefined` for none. */
   setReplacements(source: (() => ReadonlyMap<ObjectId, ObjectId>) | undefined): void {
     this.#replacements = source && (() => {
       // Looking the replacements up must not look for replacements.
@@ -609,12 +609,15 @@ export class FileObjectStore implements ObjectStore {
     return this.#lookUpOrFail(read);
   }
 
-  /** Says where objects that are nowhere can be had; `ask` returns whether it brought any. */
+  /**
+   * Sets the function that fetches the missing objects of a partial clone. It returns whether it
+   * fetched any.
+   */
   setPromisor(ask: (ids: readonly ObjectId[]) => boolean): void {
     this.#promisor = ask;
   }
 
-  /** Fetches what is missing of some objects in one go, where somebody promised them. */
+  /** In a partial clone, fetches the missing ones among these objects in a single request. */
   prefetch(ids: Iterable<ObjectId>): void {
     if (this.#promisor === undefined) return;
     const missing = new Set<ObjectId>();
@@ -705,7 +708,7 @@ export class FileObjectStore implements ObjectStore {
 
   /**
    * Stores an object of a known size from its pieces, as a loose one, without having the whole of it
-   * in memory. Throws `GitError` ("invalid") when the pieces have another size together.
+   * in memory. Throws `GitError` ("invalid") when the pieces do not add up to `size`.
    */
   async writeStream(
     type: ObjectType,
@@ -821,12 +824,12 @@ export class FileObjectStore implements ObjectStore {
     return this.#findPacked(id);
   }
 
-  /** Whether it is there. */
+  /** Whether the object exists. */
   has(id: ObjectId): boolean {
     return this.#lookUp(() => this.hasLocally(id) || undefined) ?? false;
   }
 
-  /** Whether it is in what was seen so far, without looking for new packs. */
+  /** Whether the object exists, without looking for new packs. */
   hasLocally(id: ObjectId): boolean {
     return this.#findPacked(id) !== undefined || this.loosePath(id) !== undefined;
   }

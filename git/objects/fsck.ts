@@ -67,7 +67,7 @@ interface NameVerdict {
 }
 
 /**
- * Problems whose severity nobody set go by these; the rest by what they are found with.
+ * The severity of a problem in an object, as in the settings `fsck.<name>`.
  *
  * @category Objects and packs
  */
@@ -83,7 +83,7 @@ export interface ObjectCheckerOptions {
   strict?: boolean;
   /** Severities by the lower-case name of a problem (`fsck.<name>`). @default {none} */
   severities?: ReadonlyMap<string, FsckSeverity>;
-  /** Objects that nothing is said about (`fsck.skipList`). @default {none} */
+  /** Objects whose problems are not reported (`fsck.skipList`). @default {none} */
   skip?: ReadonlySet<ObjectId>;
 }
 

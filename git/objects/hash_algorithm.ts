@@ -118,8 +118,8 @@ export function hashAlgorithm(name: string): HashAlgorithm | undefined {
 }
 
 /**
- * The id of an object: the hash over `<type> <size>\0` and its content. What comes from outside to be kept is hashed
- * with `detectsCollisions`.
+ * The id of an object: the hash over `<type> <size>\0` and its content. Set `detectsCollisions` for
+ * untrusted data that will be stored.
  *
  * @example
  * ```ts
@@ -130,7 +130,8 @@ export function hashAlgorithm(name: string): HashAlgorithm | undefined {
  * assertEquals(id, "8ab686eafeb1f44702738c8b0f24f2567c36da6d");
  * ```
  *
- * @throws {GitError} Of code `unsafe`, where asked to detect them, for one side of a SHA-1 collision.
+ * @throws {GitError} With the code `unsafe` if `detectsCollisions` is set and the data is part of a
+ * SHA-1 collision.
  *
  * @category Objects and packs
  */

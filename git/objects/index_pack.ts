@@ -38,7 +38,7 @@ import { formatPackIndexColumns, type PackIndexEntry } from "./pack_index.ts";
  * @category Objects and packs
  */
 export interface IndexPackOptions {
-  /** Where bases of a thin pack are. @default {none} */
+  /** The store that holds the delta bases of a thin pack. @default {none} */
   store?: ObjectStore;
   /** Refuse objects that `fsck` would report as errors. @default {false} */
   strict?: boolean;
@@ -52,7 +52,7 @@ export interface IndexPackOptions {
   inspect?: (id: ObjectId, type: ObjectType, data: Uint8Array, number: number) => void;
   /** Look for SHA-1 collisions, which takes three times as long. Default true. */
   detectCollisions?: boolean;
-  /** Called now and then with how many objects are done. @default {none} */
+  /** Called periodically with the number of objects done. @default {none} */
   progress?: (done: number, total: number) => void;
   /** Stops the work. @default {none} */
   signal?: AbortSignal;
@@ -524,8 +524,8 @@ class PackIndexer {
  *
  * Memory: about 60 bytes an object, plus twice `cacheSize`.
  *
- * @throws {GitError} Of code "corrupt" for damage of any kind, "not_found" for missing delta bases, "limit" for an
- * object that is too large, "unsafe" for one side of a SHA-1 collision.
+ * @throws {GitError} With the code "corrupt" for damage of any kind, "not_found" for missing delta
+ * bases, "limit" for an object that is too large, "unsafe" for one side of a SHA-1 collision.
  *
  * @example
  * ```ts

@@ -23,7 +23,7 @@ import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, WindowedFile } from "./pack_file.ts";
 
 /**
- * An object for {@linkcode formatMultiPackIndex}.
+ * An object of a multi-pack index.
  *
  * @category Objects and packs
  */

@@ -36,7 +36,7 @@ export interface ObjectStore {
   read(id: ObjectId): GitObject | undefined;
   /** Type and size (bytes) without making the object, or `undefined`. */
   describe(id: ObjectId): { type: ObjectType; size: number } | undefined;
-  /** Whether it is there. */
+  /** Whether the object exists. */
   has(id: ObjectId): boolean;
   /** Stores an object and returns its id; storing it again does nothing. */
   write(type: ObjectType, data: Uint8Array): ObjectId;
@@ -82,7 +82,7 @@ export class MemoryObjectStore implements ObjectStore {
     return object && { type: object.type, size: object.data.length };
   }
 
-  /** Whether it is there. */
+  /** Whether the object exists. */
   has(id: ObjectId): boolean {
     return this.#objects.has(id);
   }
@@ -172,14 +172,15 @@ export function readTree(store: ObjectStore, id: ObjectId): TreeEntry[] {
 }
 
 /**
- * The deepest directory that is walked into (Git calls it `core.maxTreeDepth`): some walks recurse, and
- * the stack must do for them.
+ * The maximum depth of directories in a tree (Git's `core.maxTreeDepth`). It keeps recursive walks
+ * within the stack.
  *
  * @category Objects and packs
  */
 export const MAX_TREE_DEPTH = 1024;
 /**
- * The most files of one tree: directories that hold each other many times over make more.
+ * The maximum number of files in a tree. It stops a small tree that repeats its subtrees from
+ * expanding without bound.
  *
  * @category Objects and packs
  */

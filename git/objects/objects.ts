@@ -30,31 +30,31 @@ export interface GitObject {
 }
 
 /**
- * File mode of a directory entry.
+ * File mode of a directory entry: `0o040000`.
  *
  * @category Objects and packs
  */
 export const MODE_TREE = 0o40000;
 /**
- * File mode of a plain file.
+ * File mode of a plain file: `0o100644`.
  *
  * @category Objects and packs
  */
 export const MODE_FILE = 0o100644;
 /**
- * File mode of an executable file.
+ * File mode of an executable file: `0o100755`.
  *
  * @category Objects and packs
  */
 export const MODE_EXECUTABLE = 0o100755;
 /**
- * File mode of a symbolic link.
+ * File mode of a symbolic link: `0o120000`.
  *
  * @category Objects and packs
  */
 export const MODE_SYMLINK = 0o120000;
 /**
- * File mode of a submodule's commit.
+ * File mode of a submodule's commit: `0o160000`.
  *
  * @category Objects and packs
  */

@@ -68,7 +68,7 @@ export class WindowedFile implements ByteSource {
   #lastIndex = -1;
   #last: Uint8Array = new Uint8Array(0);
 
-  /** Opens it. */
+  /** Opens a pack from a source of bytes. */
   constructor(path: ByteString) {
     this.#file = Deno.openSync(nativePath(path), { read: true });
     this.size = this.#file.statSync().size;
@@ -132,7 +132,7 @@ export class WindowedFile implements ByteSource {
 export class MemorySource implements ByteSource {
   readonly size: number;
   readonly #data: Uint8Array;
-  /** Opens it. */
+  /** Opens a pack from a source of bytes. */
   constructor(data: Uint8Array) {
     this.#data = data;
     this.size = data.length;
@@ -268,7 +268,7 @@ export class PackFile {
   /** Slots of the cache of bases by offset. */
   readonly #cached = new Map<number, number>();
 
-  /** Opens it. */
+  /** Opens a pack from a source of bytes. */
   constructor(source: ByteSource, algorithm: HashAlgorithm) {
     this.#source = source;
     this.#algorithm = algorithm;

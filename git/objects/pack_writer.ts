@@ -55,14 +55,14 @@ export interface PackCandidate {
 }
 
 /**
- * Options of {@linkcode packChunks}, {@linkcode packStream}, and {@linkcode writePack}.
+ * Options of {@linkcode packStream} and {@linkcode writePack}.
  *
  * @category Objects and packs
  */
 export interface PackWriterOptions {
   /** How many earlier objects each one is tried against; 0 for no new deltas. Default 10. */
   window?: number;
-  /** Most memory (bytes) that the objects of the window take. Default 256 MiB. */
+  /** The memory limit for the objects in the window, in bytes. Default 256 MiB. */
   windowMemory?: number;
   /** Larger objects (bytes) are not made into deltas. Default: the store's setting, or 512 MiB. */
   bigFileThreshold?: number;
@@ -70,7 +70,7 @@ export interface PackWriterOptions {
   depth?: number;
   /** Name delta bases by offset. Default true. */
   offsetDeltas?: boolean;
-  /** Zlib level of what is compressed anew. Default -1. */
+  /** The zlib level for objects whose compressed bytes are not reused. Default -1. */
   compression?: number;
   /** Copy deltas that are stored already. Default true. */
   reuseDeltas?: boolean;
@@ -83,8 +83,8 @@ export interface PackWriterOptions {
    */
   receiverHas?: (id: ObjectId) => boolean;
   /**
-   * Makes a thin pack: commits that the receiver has. What their trees have at the paths of the
-   * objects serves as bases; as many commits as the window has places are looked at.
+   * Makes a thin pack: commits that the receiver has. Their versions of the packed paths serve as
+   * delta bases. At most `window` commits are used.
    *
    * @default {none}
    */
@@ -92,8 +92,8 @@ export interface PackWriterOptions {
   /** Stops the work. @default {none} */
   signal?: AbortSignal;
   /**
-   * Called now and then with how many objects are done in a phase: deltas are looked for, the pack
-   * is written.
+   * Called periodically with the number of objects done in the current phase: the search for
+   * deltas, or writing.
    *
    * @default {none}
    */
@@ -914,8 +914,8 @@ export function packChunks(
 }
 
 /**
- * {@linkcode packChunks} as a stream: work is done as it is read, with pauses for others, and ends when the stream is
- * cancelled.
+ * Writes a pack as a stream. The work is done as the stream is read, yields to the event loop, and
+ * ends when the stream is cancelled.
  *
  * @see {@linkcode indexPack} for an example.
  *
@@ -947,7 +947,7 @@ export function packStream(
 }
 
 /**
- * Writes a pack piece by piece to `write`; returns what {@linkcode packChunks} does, and the entries of its index.
+ * Writes a pack piece by piece to `write`; returns its summary and the entries of its index.
  *
  * Throws `GitError` ("not_found") for an object that is missing.
  *

@@ -105,7 +105,8 @@ export interface RefUpdate {
  */
 export interface RefStoreOptions {
   /**
-   * When reflogs are written by default: never, for branches and such, for all.
+   * Which refs get a reflog: none (`"false"`), `HEAD`, branches, remote-tracking refs and notes
+   * (`"true"`), or all (`"always"`).
    *
    * @default {"true"}
    */
@@ -121,7 +122,8 @@ export interface RefStoreOptions {
   /** Whether an object is a commit; branches accept nothing else. @default {not checked} */
   isCommit?: (id: ObjectId) => boolean;
   /**
-   * Called with ("prepared" | "committed" | "aborted", lines); throwing in "prepared" aborts.
+   * Called at each stage of a transaction, like the hook `reference-transaction`. Throwing at
+   * `"prepared"` aborts the transaction.
    *
    * @default {none}
    */
@@ -169,7 +171,7 @@ export class FileRefStore {
   readonly commonDir: ByteString;
   /** The hash of the repository. */
   readonly algorithm: HashAlgorithm;
-  /** Behaviour. */
+  /** The options that it was opened with. */
   readonly options: RefStoreOptions;
   #packed: Packed | undefined;
 

@@ -17,9 +17,9 @@ export interface ReflogEntry {
   readonly oldId: ObjectId;
   /** After. */
   readonly newId: ObjectId;
-  /** Who, as `Name <mail> seconds zone`. */
+  /** The committer, as `Name <mail> seconds zone`. */
   readonly who: ByteString;
-  /** Why, without a line feed. */
+  /** The reason for the update, without a line feed. */
   readonly message: ByteString;
 }
 

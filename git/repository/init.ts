@@ -42,7 +42,7 @@ export interface InitOptions extends OpenOptions {
   bare?: boolean;
   /** Name of the first branch. Default `init.defaultBranch`, else `master`. */
   initialBranch?: ByteString | undefined;
-  /** Hash. Default SHA-1. */
+  /** The hash function of object ids. Default SHA-1. */
   algorithm?: HashAlgorithm | undefined;
   /** The storage format of refs. Git reads `reftable` from version 2.45 on. @default {"files"} */
   refFormat?: "files" | "reftable" | undefined;
@@ -54,7 +54,11 @@ export interface InitOptions extends OpenOptions {
    * @default {the built-in template}
    */
   template?: ByteString | undefined;
-  /** `core.sharedRepository` as an octal word, `group`, `all`. @default {the setting} */
+  /**
+   * The value of `core.sharedRepository`: an octal mode, `group` or `all`.
+   *
+   * @default {the setting}
+   */
   shared?: ByteString | undefined;
 }
 

@@ -50,7 +50,7 @@ export interface FetchRequest {
   wants: readonly ObjectId[];
   /** History to this many commits from each tip. */
   depth?: number | undefined;
-  /** The depth counts from where history ends now. */
+  /** Counts `depth` from the current shallow boundary. */
   relative?: boolean;
   /** Only commits since this time (seconds). */
   since?: number | undefined;
@@ -64,13 +64,13 @@ export interface FetchRequest {
   cloning?: boolean;
   /** Ids of our own refs that start the comparison; default all refs. */
   haveTips?: readonly ObjectId[] | undefined;
-  /** Refs of the other side; what of them is here needs no asking. */
+  /** The remote's refs. Those that exist locally count as common without negotiation. */
   remoteRefs?: readonly RemoteRef[];
   /** Do not compare histories at all. */
   noNegotiation?: boolean;
   /** How the commits to compare are chosen. Default "consecutive". */
   negotiation?: NegotiationAlgorithm;
-  /** Take the shallow ends of the other side. */
+  /** Accepts the remote's shallow boundary. */
   updateShallow?: boolean;
   /** Refuse malformed objects. */
   strict?: boolean;
@@ -78,7 +78,7 @@ export interface FetchRequest {
   unpackLimit?: number;
   /** Ask the other side not to report progress. */
   quiet?: boolean;
-  /** Called with what the other side says to the user. */
+  /** Receives the remote's messages for the user. */
   remoteMessage?: (text: ByteString) => void;
   /** Called with how many objects of the pack are indexed. */
   progress?: (done: number, total: number) => void;
@@ -94,11 +94,11 @@ export interface FetchRequest {
 export interface FetchResult {
   /** The pack, or `undefined` when nothing came. */
   readonly pack: ReceivedPack | undefined;
-  /** Whether the other side left out what the filter says. */
+  /** Whether the remote applied the filter. */
   readonly filtered: boolean;
-  /** Whether ends of history moved. */
+  /** Whether the shallow boundary moved. */
   readonly shallowChanged: boolean;
-  /** The ends of the other side's history, where it is shallow and no depth was asked for. */
+  /** The remote's shallow boundary, if it is shallow and no depth was requested. */
   readonly offeredRoots: readonly ObjectId[];
 }
 
@@ -112,7 +112,7 @@ export interface SessionOptions {
   version?: number;
   /** Options for the server (version 2). @default {none} */
   serverOptions?: readonly ByteString[];
-  /** Most refs that the other side may show. Default 5,000,000. */
+  /** The maximum number of refs that the remote may advertise. Default 5,000,000. */
   maxRefs?: number;
 }
 
@@ -469,7 +469,7 @@ export class FetchSession {
     return pack;
   }
 
-  /** Ends of the other side's history that are not ends here, where it told. */
+  /** The shallow commits that the remote has announced and that are not shallow locally. */
   get remoteShallow(): readonly ObjectId[] {
     return this.#remoteShallow;
   }

@@ -42,11 +42,11 @@ export interface Credential {
  * @category Remotes
  */
 export interface CredentialSource {
-  /** Asks for them; `undefined` when there are none. */
+  /** Returns the credentials for a URL, or `undefined` if there are none. */
   fill(url: URL, username: string | undefined): Promise<Credential | undefined>;
-  /** They worked. */
+  /** Called when the server has accepted the credentials. */
   approve(url: URL, credential: Credential): Promise<void>;
-  /** They did not. */
+  /** Called when the server has refused the credentials. */
   reject(url: URL, credential: Credential): Promise<void>;
 }
 
@@ -62,10 +62,10 @@ export interface HttpTransportOptions {
   environment?: Environment;
   /** Credentials. @default {none} */
   credentials?: CredentialSource | undefined;
-  /** Called for lines to show. @default {none} */
+  /** Receives warnings for the user. @default {none} */
   warn?: (text: ByteString) => void;
   /**
-   * Give up on a server that sends fewer bytes a second for so many seconds. Default the settings
+   * Aborts if the server sends less than `bytesPerSecond` for `seconds`. Default the settings
    * `http.lowSpeedLimit` and `http.lowSpeedTime`, else never.
    */
   lowSpeed?: { readonly bytesPerSecond: number; readonly seconds: number };
@@ -199,7 +199,7 @@ export class HttpTransport implements Transport {
   #client: HttpClient | undefined;
   readonly #pace: Pace | undefined;
 
-  /** Throws `GitError` ("invalid") for an address that is none. */
+  /** Makes a transport. Throws `GitError` ("invalid") if the URL is malformed. */
   constructor(url: ByteString, options: HttpTransportOptions = {}) {
     let parsed: URL;
     try {

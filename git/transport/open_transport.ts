@@ -16,7 +16,7 @@ import { DaemonTransport, LocalTransport, ProcessTransport, type Transport } fro
 export interface TransportOptions {
   /** Credentials for HTTP. @default {none} */
   credentials?: CredentialSource | undefined;
-  /** The program for `ssh://` and `host:path`. Default `ssh`. */
+  /** The program for `ssh://` and `host:path`. @default {"ssh"} */
   ssh?: string;
   /** Stops requests. @default {none} */
   signal?: AbortSignal;

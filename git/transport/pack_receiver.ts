@@ -37,7 +37,7 @@ import { formatPackIndex } from "../objects/pack_index.ts";
 export interface PackReceiverOptions {
   /** Flush to disk before the pack counts. Default true. */
   fsync?: boolean;
-  /** Where bases of a thin pack are. */
+  /** The store that holds the delta bases of a thin pack. */
   store?: ObjectStore;
   /** Refuse malformed objects. */
   strict?: boolean;

@@ -50,7 +50,7 @@ export interface PushOptions {
   common?: readonly ObjectId[];
   /** Ask the other side to be quiet. @default {false} */
   quiet?: boolean;
-  /** Called with what the other side says to the user. @default {none} */
+  /** Receives the remote's messages for the user. @default {none} */
   remoteMessage?: (text: ByteString) => void;
   /** Called with how many objects are written. @default {none} */
   progress?: (done: number, total: number) => void;
@@ -66,7 +66,7 @@ export interface PushOptions {
 export interface PushReport {
   /** `ok`, or why the objects were refused. */
   readonly unpack: ByteString;
-  /** For each ref: `undefined` when it was taken, else why not. */
+  /** For each ref: `undefined` if it was updated, or else the reason for the refusal. */
   readonly refs: ReadonlyMap<ByteString, ByteString | undefined>;
   /** Whether the other side reported at all. */
   readonly reported: boolean;

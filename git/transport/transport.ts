@@ -28,7 +28,7 @@ import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from
 export type GitService = "git-upload-pack" | "git-receive-pack";
 
 /**
- * Bytes of a request: at hand, or read from somewhere each time they are needed.
+ * The body of a request: bytes in memory, or a source that is read again for each attempt.
  *
  * @category Remotes
  */
@@ -42,9 +42,12 @@ export type RequestBody =
  * @category Remotes
  */
 export interface Transport {
-  /** Every request starts anew, and has to say again what was said before. */
+  /**
+   * Whether the server keeps no state between requests, so that each must repeat the negotiation so
+   * far.
+   */
   readonly stateless: boolean;
-  /** Asks for the first answer of a service. */
+  /** Requests a service's initial advertisement of refs or capabilities. */
   open(service: GitService, version: number): Promise<PacketStream>;
   /** Sends a request; the answer may be read up to its flush packet. */
   request(service: GitService, body: RequestBody): Promise<PacketStream>;
