@@ -2,14 +2,14 @@ import { pickByKey, pickInTurn } from "../_internal/balance/strategies.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 /**
- * A connection, or a place for one, that a policy may choose.
+ * An endpoint that a policy may choose, with its current load.
  *
  * @category Balancing and discovery
  */
 export interface Candidate {
-  /** Where it leads. */
+  /** The endpoint. */
   readonly endpoint: Endpoint;
-  /** Calls that run there now. */
+  /** The number of calls in progress there. */
   readonly active: number;
   /**
    * Whether its last five calls of this method, or more, all threw or were given up. It is false
@@ -24,13 +24,13 @@ export interface Candidate {
  * @category Balancing and discovery
  */
 export interface PickContext {
-  /** Calls with the same key go to the same endpoint, where the policy cares. */
+  /** Calls with the same key go to the same endpoint, if the policy uses keys. */
   readonly key?: string;
 }
 
 /**
- * Chooses where a call goes. The candidates are never none, and their order stays the same while the endpoints do. A policy keeps
- * state: make one for each client.
+ * Chooses where a call goes. There is always at least one candidate, and their order stays the same
+ * while the endpoints do. A policy keeps state: make one for each client.
  *
  * @category Balancing and discovery
  */
@@ -40,14 +40,14 @@ export type BalancePolicy = <C extends Candidate>(
 ) => C;
 
 /**
- * Numbers from 0 up to 1, as `Math.random` gives them.
+ * A source of random numbers from 0 up to 1, like `Math.random`.
  *
  * @category Balancing and discovery
  */
 export type Random = () => number;
 
 /**
- * Any endpoint, each as often as the others.
+ * Chooses an endpoint uniformly at random.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -58,8 +58,8 @@ export function random(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * One after another. Clients begin at different places, so that they don't all call the first one
- * first.
+ * Chooses the endpoints in turn. Each client starts at a random one, so that they do not all call
+ * the same one first.
  *
  * @example
  * ```ts
@@ -97,8 +97,8 @@ export function roundRobin(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * One after another by their weights, evenly mixed: weights of 5, 1 and 1 give a a b a c a a (as
- * nginx does it).
+ * Chooses the endpoints in turn by their weights, evenly interleaved: weights of 5, 1 and 1 give
+ * `a a b a c a a`, as in nginx.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -118,8 +118,8 @@ export function weighted(): BalancePolicy {
 }
 
 /**
- * The endpoint with the fewest calls for its weight; of equals any. Endpoints that are `failing` come
- * last.
+ * Chooses the endpoint with the fewest calls for its weight, and breaks ties at random. Endpoints
+ * that are `failing` come last.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -138,8 +138,8 @@ export function leastLoaded(next: Random = Math.random): BalancePolicy {
 }
 
 /**
- * The less loaded of two endpoints taken by chance: nearly as even as looking at all, without the
- * rush to the least loaded one. An endpoint that is `failing` loses to any other.
+ * Chooses the less loaded of two random endpoints. That is nearly as even as comparing all of them,
+ * and keeps clients from rushing to the same one. An endpoint that is `failing` loses to any other.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -168,8 +168,9 @@ function load({ active, endpoint: { weight = 1 } }: Candidate): number {
 }
 
 /**
- * The same endpoint for the same key. When one comes or goes, only the keys that are its own move (rendezvous hashing, Thaler and
- * Ravishankar 1998). Calls without a key go by chance.
+ * Chooses the same endpoint for the same key. When an endpoint is added or removed, only its own
+ * keys move (rendezvous hashing, Thaler and Ravishankar 1998). Calls without a key go to a random
+ * endpoint.
  *
  * @see {@linkcode roundRobin} for an example.
  *
@@ -191,7 +192,7 @@ const weightOf = ({ endpoint }: Candidate) => endpoint.weight ?? 1;
  *
  * @param zone The caller's zone.
  * @param policy Chooses within the zone, or among all.
- * @param least The fewest endpoints of the zone that are worth staying for.
+ * @param least The minimum number of endpoints that keeps calls within the zone.
  *
  * @see {@linkcode roundRobin} for an example.
  *

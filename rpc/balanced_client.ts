@@ -35,11 +35,15 @@ import { RpcError } from "./rpc_error.ts";
  * @category Balancing and discovery
  */
 export interface HedgingOptions {
-  /** How long to wait for the first one, in milliseconds. @default {what 95 of 100 calls stay below} */
+  /**
+   * How long to wait for the first one, in milliseconds.
+   *
+   * @default {the 95th percentile of the calls' latency}
+   */
   delayMs?: number;
   /** Calls in all, the first one included. @default {2} */
   maxCalls?: number;
-  /** How much more load this may make. @default {5 %} */
+  /** The limit on the extra load that hedging causes. @default {5 %} */
   budget?: RetryBudgetOptions;
 }
 
@@ -64,15 +68,16 @@ export interface BalancedClientOptions extends RpcClientOptions {
    * @default {2, and more while endpoints turn the call away and others are untried, up to 16 tries}
    */
   retries?: number;
-  /** Keeps retries to a part of the calls. @default {on, with its own defaults} */
+  /** Limits retries to a fraction of the calls. @default {on, with its own defaults} */
   retryBudget?: RetryBudgetOptions;
   /** How long to wait between tries. @default {on, with its own defaults} */
   backoff?: BackoffOptions;
   /** Sends a second call when the first is late. @default {off} */
   hedging?: HedgingOptions;
   /**
-   * Rests endpoints that keep failing. A call that no other endpoint takes still tries them. If you
-   * set this option, those that rest after `timeout`, `overloaded` or `protocol` are spared even then.
+   * Stops calling endpoints that keep failing. A call that no other endpoint takes still tries
+   * them. If you set this option, those whose breaker opened after `timeout`, `overloaded` or
+   * `protocol` are spared even then.
    *
    * @default {on, with its own defaults}
    */
@@ -89,7 +94,7 @@ export interface BalancedClientOptions extends RpcClientOptions {
  * @category Balancing and discovery
  */
 export interface BalancedCallOptions extends CallOptions {
-  /** For policies that send the same key to the same endpoint. @default {none} */
+  /** The routing key, for policies that send the same key to the same endpoint. @default {none} */
   key?: string;
 }
 
@@ -242,14 +247,14 @@ class Race {
 }
 
 /**
- * Calls a service that runs in several places: chooses one for each call, tries another one where that is safe, and rests those that
- * fail.
+ * Calls a service that runs on several servers. It chooses one for each call, retries on another
+ * where that is safe, and avoids those that fail.
  *
- * By default, a server rests for 10 s after five failures in a row. Timeouts count, also those of
- * `AbortSignal.timeout()`, and so does a `NotHereError`. A call that no other server takes still
- * tries the resting ones. A method's other errors put no server to rest, but the default policy
- * avoids a server where that method keeps failing. While a resolver's source is unreachable, the
- * last list stays in use.
+ * By default, a server's circuit breaker opens for 10 s after five failures in a row. Timeouts
+ * count, also those of `AbortSignal.timeout()`, and so does a `NotHereError`. A call that no other
+ * server takes still tries those whose breaker is open. A method's other errors open no breaker,
+ * but the default policy avoids a server where that method keeps failing. While a resolver's source
+ * is unreachable, the last list stays in use.
  *
  * @example
  * ```ts
@@ -333,7 +338,7 @@ export class BalancedClient implements AsyncDisposable {
     return client;
   }
 
-  /** The endpoints that calls may go to now, the rested ones left out. */
+  /** The endpoints that are currently available for calls. */
   get endpoints(): readonly Endpoint[] {
     return this.#usable().map((member) => member.endpoint);
   }
@@ -668,7 +673,7 @@ export class BalancedClient implements AsyncDisposable {
     return await Promise.any(race.calls).finally(() => race.cancelLosers());
   }
 
-  /** Ends all connections; calls that run fail with `canceled`. */
+  /** Ends all connections; calls in progress fail with `canceled`. */
   async close(): Promise<void> {
     this.#closing.abort(new RpcError("canceled", "The client was closed"));
     await Promise.all(this.#list.map((member) => member.close()));

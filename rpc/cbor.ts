@@ -334,9 +334,9 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
 /**
  * Reads a value in CBOR; the bytes hold one value and nothing else.
  *
- * Integers that a `number` can't hold exactly are `bigint`, byte strings are copied `Uint8Array`, tags 0 and 1 are `Date`, 2 and 3
- * `bigint`, 55799 says nothing; values with other tags are `CborTag`. A map whose keys are all strings is a plain object, another one a
- * `Map`.
+ * Integers that a `number` can't hold exactly are `bigint`, byte strings are copied `Uint8Array`,
+ * tags 0 and 1 are `Date`, 2 and 3 `bigint`, 55799 is ignored; values with other tags are
+ * `CborTag`. A map whose keys are all strings is a plain object, another one a `Map`.
  *
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
  *

@@ -14,13 +14,13 @@ export interface CircuitBreakerOptions {
   openMs?: number;
   /** Calls that may try at once while it is half open. @default {1} */
   halfOpenCalls?: number;
-  /** Milliseconds that never go back. @default {performance.now} */
+  /** A monotonic clock in milliseconds. @default {performance.now} */
   now?: () => number;
 }
 
 /**
- * Stops calls to a place that fails, so that neither side wastes its time, and lets a few try after a while: if one succeeds, all may
- * pass again.
+ * Stops calls to an endpoint that keeps failing. After a while it admits a few trial calls, and
+ * closes again if one succeeds.
  *
  * @example
  * ```ts
@@ -49,7 +49,7 @@ export class CircuitBreaker {
   #openedMs: number | undefined;
   #trying = 0;
 
-  /** Makes a closed one. */
+  /** Makes a breaker in the closed state. */
   constructor(options: CircuitBreakerOptions = {}) {
     options = checkOptions("CircuitBreaker", options, BREAKER_RULES, BREAKER_POLICY);
     this.#failures = options.failures ?? 5;
@@ -70,21 +70,24 @@ export class CircuitBreaker {
     return state === "closed" || (state === "half_open" && this.#trying < this.#halfOpenCalls);
   }
 
-  /** Begins a call if it may. After a yes, say how it ended: `succeeded()`, `failed()` or `abandoned()`. */
+  /**
+   * Returns whether a call may begin. If so, report its outcome with `succeeded()`, `failed()` or
+   * `abandoned()`.
+   */
   begin(): boolean {
     if (!this.ready) return false;
     if (this.#openedMs !== undefined) this.#trying++;
     return true;
   }
 
-  /** The call reached its place. */
+  /** Reports that the call reached the endpoint. */
   succeeded(): void {
     this.#inRow = 0;
     this.#openedMs = undefined;
     this.#trying = 0;
   }
 
-  /** The call did not reach its place, or got no reply. */
+  /** Reports that the call did not reach the endpoint, or got no reply. */
   failed(): void {
     this.#inRow++;
     const wasTry = this.#openedMs !== undefined && this.#trying > 0;
@@ -94,7 +97,7 @@ export class CircuitBreaker {
     }
   }
 
-  /** The call was given up: nothing is known. */
+  /** Reports that the call was cancelled, so its outcome is unknown. */
   abandoned(): void {
     if (this.#openedMs !== undefined && this.#trying > 0) this.#trying--;
   }

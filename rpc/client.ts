@@ -25,17 +25,17 @@ export interface RpcClientOptions extends BaseRpcClientOptions, DialOptions {
   codecs?: NonNullable<BaseRpcClientOptions["codecs"]>;
   /** Time for connecting, the handshake included, in milliseconds. @default {10000} */
   connectTimeoutMs?: NonNullable<BaseRpcClientOptions["connectTimeoutMs"]>;
-  /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
+  /** The default timeout of each call, in milliseconds. @default {Infinity} */
   timeoutMs?: NonNullable<BaseRpcClientOptions["timeoutMs"]>;
-  /** Goes along with every call. @default {none} */
+  /** Metadata that is sent with every call. @default {none} */
   metadata?: NonNullable<BaseRpcClientOptions["metadata"]>;
   /** Run around every call, the first one outermost. @default {none} */
   interceptors?: NonNullable<BaseRpcClientOptions["interceptors"]>;
-  /** The longest message that is taken, in bytes. @default {16777216} */
+  /** The largest message that is accepted, in bytes. @default {16777216} */
   maxMessageBytes?: NonNullable<BaseRpcClientOptions["maxMessageBytes"]>;
   /**
-   * Silence after which the server is asked whether it is there, in milliseconds; after as much
-   * again the connection ends.
+   * The idle time after which the server is pinged, in milliseconds. If it stays silent for as long
+   * again, the connection is closed.
    *
    * @default {60000}
    */
@@ -152,7 +152,7 @@ export class RpcClient extends BaseRpcClient {
   }
 
   /**
-   * Closes the connection; calls that run fail with `canceled`.
+   * Closes the connection; calls in progress fail with `canceled`.
    *
    * @example
    * ```ts

@@ -160,9 +160,6 @@ const directMessagePack: DirectCodec = {
  * MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as
  * they were sent.
  *
- * With a peer of version 0.3.0 or earlier, it refuses a `bigint` of more than 64 bits, and replaces
- * a lone surrogate.
- *
  * @category Codecs
  */
 export const messagePackCodec: StandaloneCodec = directMessagePack;
@@ -178,9 +175,6 @@ const directCbor: DirectCodec = {
 
 /**
  * CBOR, which preserves the same types as MessagePack.
- *
- * With a peer of version 0.3.0 or earlier, it turns a small `bigint` into a number, and replaces a
- * lone surrogate.
  *
  * @category Codecs
  */

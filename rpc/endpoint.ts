@@ -6,24 +6,24 @@
 export interface Endpoint {
   /** What a client connects to, such as `tcp://10.0.0.5:4000`. */
   readonly url: string;
-  /** How much it takes beside the others. @default {1} */
+  /** Its share of the calls, relative to the other endpoints. @default {1} */
   readonly weight?: number;
-  /** Where it stands: a rack, a data centre. */
+  /** Its location, such as a rack or a data centre. */
   readonly zone?: string;
   /** The version that runs there. */
   readonly version?: string;
-  /** Anything else. */
+  /** Other properties, for your own use. */
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
 /**
- * Finds out where a service runs. The registry, DNS, files and lists are behind this; others need
- * no more.
+ * Finds out where a service runs. There are resolvers for the registry, DNS, files and lists.
+ * Implement this interface for any other source.
  *
  * @category Balancing and discovery
  */
 export interface Resolver {
-  /** The endpoints of this moment. Asked again when a connection drops. */
+  /** Returns the current endpoints. It is called again when a connection drops. */
   resolve(signal: AbortSignal): Promise<readonly Endpoint[]>;
   /** Gives the endpoints each time they change, until the signal aborts. Without it, `resolve` is asked every `refreshMs`. */
   watch?(signal: AbortSignal): AsyncIterable<readonly Endpoint[]>;

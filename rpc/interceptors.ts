@@ -30,7 +30,7 @@ export interface RpcClientRequest {
   readonly method: string;
   /** The arguments. */
   args: unknown[];
-  /** What goes along with the call. */
+  /** The metadata that is sent with the call. */
   metadata: Record<string, string>;
   /** How long the call may take, in milliseconds. */
   timeoutMs: number | undefined;
@@ -52,7 +52,7 @@ export type RpcClientInterceptor = (
  * @category Server
  */
 export interface RpcCallEntry extends LogEntry {
-  /** Whose side it is. */
+  /** The side that logged the call. */
   side: "server" | "client";
   /** The service's name. */
   service: string;

@@ -10,13 +10,23 @@ export interface RpcServerLimits {
   callsPerConnection: number;
   /** Objects and results that one connection may hold; `overloaded` beyond. @default {4096} */
   objectsPerConnection: number;
-  /** Connections in all, and as many calls that come as requests of their own; more are refused. @default {16384} */
+  /**
+   * The total number of connections, and separately of calls over plain HTTP requests. Further ones
+   * are refused.
+   *
+   * @default {16384}
+   */
   connections: number;
   /** Time from the connection's start to the end of its handshake, in milliseconds. @default {10000} */
   handshakeTimeoutMs: number;
   /** Time that a call may take, in milliseconds; `Infinity` for as long as its client waits. @default {Infinity} */
   handleTimeoutMs: number;
-  /** Silence after which a client is asked whether it is there, in milliseconds; after as much again the connection ends. @default {60000} */
+  /**
+   * The idle time after which a client is pinged, in milliseconds. If it stays silent for as long
+   * again, the connection is closed.
+   *
+   * @default {60000}
+   */
   keepAliveMs: number;
   /** Time that `close()` waits for calls that run, in milliseconds. @default {10000} */
   shutdownTimeoutMs: number;

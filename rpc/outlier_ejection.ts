@@ -12,13 +12,18 @@ export interface OutlierEjectionOptions {
   intervalMs?: number;
   /** Calls that an endpoint needs within an interval to be judged. @default {20} */
   minCalls?: number;
-  /** How much worse than the mean an endpoint may be: 0.2 is 20 of 100 calls more that fail. @default {0.2} */
+  /**
+   * How much worse than the mean an endpoint may be: 0.2 means a failure rate that is 20 percentage
+   * points higher.
+   *
+   * @default {0.2}
+   */
   margin?: number;
   /** How long an endpoint is left out, in milliseconds; longer each time in a row. @default {30000} */
   ejectionMs?: number;
-  /** The largest part of the endpoints that may be left out. @default {0.3} */
+  /** The largest fraction of the endpoints that may be left out. @default {0.3} */
   maxPart?: number;
-  /** Milliseconds that never go back. @default {performance.now} */
+  /** A monotonic clock in milliseconds. @default {performance.now} */
   now?: () => number;
 }
 
@@ -53,7 +58,7 @@ export class OutlierEjection {
   readonly #records = new Map<string, Record>();
   #comparedMs: number;
 
-  /** Makes one that has seen nothing. */
+  /** Makes a detector with no recorded calls. */
   constructor(options: OutlierEjectionOptions = {}) {
     const {
       intervalMs = 10_000,
@@ -85,7 +90,7 @@ export class OutlierEjection {
     return untilMs > 0 && this.#options.now() < untilMs;
   }
 
-  /** Forgets endpoints that are not there any more. */
+  /** Forgets all endpoints other than these. */
   keep(urls: ReadonlySet<string>): void {
     for (const url of this.#records.keys()) if (!urls.has(url)) this.#records.delete(url);
   }

@@ -23,7 +23,11 @@ import { checkEndpoint, type Endpoint } from "./endpoint.ts";
  * @category Balancing and discovery
  */
 export interface RpcRegistryLimits {
-  /** Endpoints in all; 507 beyond, and also when the heap is nearly full. @default {100000} */
+  /**
+   * The total number of endpoints; 507 beyond, and also when the heap is nearly full.
+   *
+   * @default {100000}
+   */
   endpoints: number;
   /** The description of one endpoint, in bytes; 413 beyond. @default {16384} */
   endpointBytes: number;
@@ -69,7 +73,11 @@ export interface RpcRegistryOptions {
   signal?: AbortSignal;
   /** Serves HTTPS. @default {no TLS} */
   tls?: NonNullable<ServeOptions["tls"]>;
-  /** Takes an entry for each endpoint that is added or removed, and the server's errors. @default {errors go to standard error} */
+  /**
+   * Receives an entry for each endpoint that is added or removed, and the server's errors.
+   *
+   * @default {errors go to standard error}
+   */
   log?: Log;
   /** The time for leases, waits and the log. @default {the system's clock} */
   clock?: Clock;
@@ -142,8 +150,8 @@ interface Service {
 }
 
 /**
- * Knows where services run. Each endpoint has a lease that its owner renews; when that stays out, the endpoint goes. Time is that of a
- * clock which never jumps.
+ * A service registry. Each endpoint has a lease that its owner renews, and is removed when the
+ * lease expires. Leases use a monotonic clock.
  *
  * Over HTTP, `PUT /services/NAME` with `{ "url": …, "ttlMs": … }` registers or renews an endpoint, `DELETE /services/NAME?url=…` takes it
  * out, `GET /services/NAME` gives the endpoints. With `?after=REVISION` that waits for a change; as `text/event-stream` it sends each one.
@@ -230,7 +238,7 @@ export class RpcRegistry implements AsyncDisposable {
   /**
    * Starts a registry.
    *
-   * @throws {ListenError} If the port can't be had.
+   * @throws {ListenError} If the port cannot be bound.
    *
    * @example
    * ```ts
@@ -342,7 +350,10 @@ export class RpcRegistry implements AsyncDisposable {
     return Object.fromEntries(names.sort().map((name) => [name, this.endpoints(name).endpoints]));
   }
 
-  /** Waits until the endpoints of a service are others than those of a revision, at most until the signal aborts. */
+  /**
+   * Waits until the endpoints of a service differ from those of the revision `after`, or until the
+   * signal aborts.
+   */
   async changes(name: string, after: number, signal: AbortSignal): Promise<ServiceEndpoints> {
     let service = this.#services.get(name);
     if ((service?.revision ?? 0) === after && !signal.aborted) {
@@ -417,7 +428,7 @@ export class RpcRegistry implements AsyncDisposable {
     }
   }
 
-  /** Counts of this moment. */
+  /** Returns the current counts. */
   stats(): RpcRegistryStats {
     let services = 0;
     for (const { leases } of this.#services.values()) if (leases.size > 0) services++;

@@ -24,9 +24,13 @@ export interface RegistryClientOptions {
  * @category Balancing and discovery
  */
 export interface RegisterEndpointOptions extends RegistryClientOptions {
-  /** How long the endpoint stays in the registry without a sign of life, in milliseconds. @default {15000} */
+  /**
+   * How long the endpoint stays in the registry without a renewal, in milliseconds.
+   *
+   * @default {15000}
+   */
   ttlMs?: number;
-  /** Called when a renewal fails; the next one follows. @default {nothing} */
+  /** Called when a renewal fails. Renewals continue. @default {nothing} */
   onError?: (error: unknown) => void;
 }
 
@@ -99,7 +103,8 @@ function pathOf(service: string): string {
 }
 
 /**
- * Puts an endpoint into a registry and renews its lease until `close()`, also when the registry was away or has started anew.
+ * Puts an endpoint into a registry and renews its lease until `close()`, even across an outage or a
+ * restart of the registry.
  *
  * @throws {RpcError} With the code `unavailable` if the registry can't be reached or refuses.
  *
@@ -183,7 +188,7 @@ class RestartGrace {
 
 /**
  * The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is
- * away the last list stays.
+ * unreachable, the last list stays in use.
  *
  * @see {@linkcode RpcRegistry} for an example.
  *

@@ -15,7 +15,7 @@ const DNS_RULES = {
 const NAME_SERVER_RULES = { ipAddr: "string", port: "port" } as const;
 
 /**
- * Endpoints that never change, as URLs or with more about them.
+ * Makes a resolver for a fixed list of URLs or endpoints.
  *
  * @example
  * ```ts
@@ -36,8 +36,9 @@ export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resol
 }
 
 /**
- * Endpoints in a file: a JSON array of URLs and endpoints, or a URL a line, with `#` before comments. It is read every `pollMs`, so that
- * files which are replaced work as well. Needs `--allow-read`.
+ * Reads endpoints from a file: a JSON array of URLs and endpoints, or one URL per line, with `#`
+ * before comments. It is read every `pollMs`, so that files which are replaced work as well. Needs
+ * `--allow-read`.
  *
  * @example
  * ```ts
@@ -97,15 +98,15 @@ export interface DnsResolverOptions {
   port?: number;
   /** `SRV` for `_service._tcp.name`. @default {"A"} */
   type?: "A" | "AAAA" | "SRV";
-  /** Where to ask. @default {the system's name servers} */
+  /** The name server to query. @default {the system's name servers} */
   nameServer?: { ipAddr: string; port?: number };
   /** Gives `tls://` URLs for a `BalancedClient`, whose `serverName` is then the name on the certificates. @default {false} */
   tls?: boolean;
 }
 
 /**
- * Endpoints by DNS: one for each record. Of SRV records those with the lowest priority count. Needs
- * `--allow-net`.
+ * Finds endpoints by DNS, one for each record. Among SRV records, only those with the lowest
+ * priority are used. Needs `--allow-net`.
  *
  * @example
  * ```ts

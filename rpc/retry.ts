@@ -12,17 +12,17 @@ import type { Random } from "./balance.ts";
 export interface RetryBudgetOptions {
   /** Retries for each call that was made: 0.2 is one for five. @default {0.2} */
   ratio?: number;
-  /** Retries that are always there, each second. @default {10} */
+  /** The retries per second that are allowed regardless of `ratio`. @default {10} */
   minPerSecond?: number;
-  /** The most that can be saved up. @default {100} */
+  /** The most retries that can be saved up. @default {100} */
   max?: number;
-  /** Milliseconds that never go back. @default {performance.now} */
+  /** A monotonic clock in milliseconds. @default {performance.now} */
   now?: () => number;
 }
 
 /**
- * Keeps retries and hedges to a small part of the calls, so that a service in trouble does not get
- * more of it.
+ * Limits retries and hedges to a small fraction of the calls, so that they do not overload a
+ * failing service.
  *
  * @example
  * ```ts
@@ -83,15 +83,15 @@ export class RetryBudget {
 export interface BackoffOptions {
   /** The longest wait before the first retry, in milliseconds. @default {50} */
   baseMs?: number;
-  /** The longest wait of all, in milliseconds. @default {2000} */
+  /** The longest wait before any retry, in milliseconds. @default {2000} */
   maxMs?: number;
-  /** Numbers from 0 up to 1. @default {Math.random} */
+  /** Returns random numbers from 0 up to 1. @default {Math.random} */
   random?: Random;
 }
 
 /**
- * The time before the next try: any between nothing and a bound that doubles, so that clients don't
- * come back together.
+ * Returns the delay before a retry: exponential backoff with full jitter, so that clients do not
+ * retry together.
  *
  * @example
  * ```ts

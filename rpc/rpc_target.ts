@@ -1,9 +1,10 @@
 import { checkRegisterOptions, type RegisterOptions, targetOptions } from "./calls/methods.ts";
 
 /**
- * An object that stays where it is: a method that returns one gives the client a stand-in with its methods. The client releases it by
- * `using` or `[Symbol.dispose]()`; what is left is released with the connection. If the object has a `[Symbol.dispose]()` of its own, it
- * is called then. It must be the whole result: inside another value or as an item of a stream, it fails the call.
+ * An object that is passed by reference: a method that returns one gives the client a stub with its
+ * methods. The client releases it by `using` or `[Symbol.dispose]()`; what is left is released with
+ * the connection. If the object has a `[Symbol.dispose]()` of its own, it is called then. It must
+ * be the whole result: inside another value or as an item of a stream, it fails the call.
  *
  * @example
  * ```ts

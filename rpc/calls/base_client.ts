@@ -23,22 +23,27 @@ export interface BaseRpcClientOptions {
   codecs?: readonly RpcCodec[];
   /** Time for connecting, the handshake included, in milliseconds. @default {10000} */
   connectTimeoutMs?: number;
-  /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
+  /** The default timeout of each call, in milliseconds. @default {Infinity} */
   timeoutMs?: number;
-  /** Goes along with every call. @default {none} */
+  /** Metadata that is sent with every call. @default {none} */
   metadata?: Readonly<Record<string, string>>;
   /** Run around every call, the first one outermost. @default {none} */
   interceptors?: readonly RpcClientInterceptor[];
-  /** The longest message that is taken, in bytes. @default {16777216} */
+  /** The largest message that is accepted, in bytes. @default {16777216} */
   maxMessageBytes?: number;
-  /** Silence after which the server is asked whether it is there, in milliseconds; after as much again the connection ends. @default {60000} */
+  /**
+   * The idle time after which the server is pinged, in milliseconds. If it stays silent for as long
+   * again, the connection is closed.
+   *
+   * @default {60000}
+   */
   keepAliveMs?: number;
   /** Gives up connecting, and closes the client, when it aborts. @default {none} */
   signal?: AbortSignal;
 }
 
 /**
- * Figures of a client.
+ * The statistics of a client.
  *
  * @category Clients
  */
@@ -226,7 +231,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     }, this.#options.codecs);
   }
 
-  /** Figures of this moment. */
+  /** Returns the current statistics. */
   stats(): RpcClientStats {
     const connection = this.#connection;
     const connected = connection !== undefined && !connection.channel.closed;
@@ -234,7 +239,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
   }
 
   /**
-   * Ends the connection; calls that run fail with `canceled`.
+   * Ends the connection; calls in progress fail with `canceled`.
    *
    * @example
    * ```ts

@@ -17,7 +17,7 @@ import { RpcError } from "../rpc_error.ts";
  * @category Clients
  */
 export interface CallOptions {
-  /** Gives up the call when it aborts; the server is told. @default {none} */
+  /** Cancels the call when it aborts, on the server too. @default {none} */
   signal?: AbortSignal;
   /**
    * How long the call may take, streams included, in milliseconds.
@@ -26,7 +26,7 @@ export interface CallOptions {
    */
   timeoutMs?: number;
   /**
-   * Texts for the server's interceptors and `callContext()`.
+   * Strings for the server's interceptors and `callContext()`.
    *
    * @default {only the client's `metadata`}
    */

@@ -12,9 +12,9 @@ export interface MethodStats {
   active: number;
   /** The mean time of a call, in milliseconds. */
   meanMs: number;
-  /** Half of the calls took no longer, in milliseconds, within 20 %. */
+  /** The median latency, in milliseconds, within 20 %. */
   p50Ms: number;
-  /** 99 of 100 calls took no longer, in milliseconds, within 20 %. */
+  /** The 99th percentile of the latency, in milliseconds, within 20 %. */
   p99Ms: number;
 }
 

@@ -156,7 +156,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     );
   }
 
-  /** Ends the connection; calls that run fail with `reason`. */
+  /** Ends the connection; calls in progress fail with `reason`. */
   end(reason: RpcError): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;

@@ -4,7 +4,7 @@ import { RpcError } from "../rpc_error.ts";
 
 /** The protocol's name in an `Upgrade` field. */
 export const UPGRADE_NAME = "groundwork-rpc";
-/** A server that cannot hand over its connection answers 426; up to version 0.2.0, with its page. */
+/** A server that cannot hand over its connection answers 426, or 200 with its page. */
 const NO_TUNNEL = /^HTTP\/1\.1 (?:426|200)/;
 const MAX_HEAD_BYTES = 16_384;
 

@@ -14,7 +14,7 @@ import type { RpcServerLimits } from "../limits.ts";
  * @category Server
  */
 export interface RpcLogEntry extends Pick<LogEntry, "time" | "traceId" | "spanId"> {
-  /** `info` for what is usual, `error` for what a person should see. */
+  /** `info` for routine events, and `error` for those that need attention. */
   level: "info" | "error";
   /** The event. */
   message: string;
@@ -62,7 +62,11 @@ export interface RpcServerOptions {
    * @default {each limit's own default}
    */
   limits?: Partial<RpcServerLimits>;
-  /** Takes what happens to connections, and each error that a method throws. @default {nothing is logged} */
+  /**
+   * Receives the events of connections, and each error that a method throws.
+   *
+   * @default {nothing is logged}
+   */
   log?: (entry: RpcLogEntry) => void;
   /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */
   clock?: Clock;

@@ -318,7 +318,7 @@ export class GrpcServer implements AsyncDisposable {
    *
    * @returns The server itself, when it can be called.
    * @throws {TypeError} If it has been started already, or an option is not one.
-   * @throws {ListenError} If the port can't be had.
+   * @throws {ListenError} If the port cannot be bound.
    */
   async start(options: GrpcStartOptions = {}): Promise<this> {
     if (this.#listening !== undefined) throw new TypeError("This server has been started already");

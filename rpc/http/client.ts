@@ -54,9 +54,9 @@ export interface HttpRpcClientOptions {
   headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
   /** Whether a browser's requests carry cookies. Another origin needs `include`. @default {"same-origin"} */
   credentials?: "omit" | "same-origin" | "include";
-  /** Time for each call unless it is told otherwise, in milliseconds. @default {Infinity} */
+  /** The default timeout of each call, in milliseconds. @default {Infinity} */
   timeoutMs?: number;
-  /** Goes along with every call. @default {none} */
+  /** Metadata that is sent with every call. @default {none} */
   metadata?: Readonly<Record<string, string>>;
   /** Run around every call, the first one outermost. @default {none} */
   interceptors?: readonly RpcClientInterceptor[];
@@ -64,7 +64,7 @@ export interface HttpRpcClientOptions {
   retries?: number;
   /** Codecs to choose from, the preferred one first. @default {MessagePack, JSON, CBOR} */
   codecs?: readonly RpcCodec[];
-  /** The longest result that is taken, in bytes. @default {16777216} */
+  /** The largest result that is accepted, in bytes. @default {16777216} */
   maxMessageBytes?: number;
   /** Sends a request. In a test, pass `app.fetch` or `server.post`. @default {the global fetch} */
   fetch?: (request: Request) => Response | Promise<Response>;
