@@ -31,7 +31,7 @@ export interface CoreStatus extends SoftState, HardState {
   applied: number;
   /** The last entry of its log. */
   lastIndex: number;
-  /** To whom it is handing over, as leader. */
+  /** The member to which this leader is transferring leadership. */
   transferee: MemberId;
   /** The members. */
   confState: ConfState;
@@ -48,8 +48,7 @@ export interface CoreStatus extends SoftState, HardState {
 /**
  * The consensus protocol of one member, as a deterministic state machine: messages, ticks and
  * proposals go in, {@linkcode Ready} says what to store, send and apply. It has no clock, no
- * randomness and no I/O of its own, so a run can be replayed. It follows Diego Ongaro's
- * dissertation, "Consensus: Bridging Theory and Practice" (Stanford, 2014).
+ * randomness and no I/O of its own, so a run can be replayed.
  *
  * The caller repeats `ready()`, the work in it, `advance()`. With `asyncStorageWrites` the work of
  * the disk and of the state machine comes as messages to two local addresses instead; each carries
@@ -144,9 +143,9 @@ export class RaftCore {
   }
 
   /**
-   * The ticks without a word from the leader after which it campaigns. It is drawn at each change
-   * of role; a shorter one favours the member, such as one in the region where the leader should
-   * be.
+   * The ticks without a message from the leader after which it campaigns. It is drawn at each
+   * change of role; a shorter one favours the member, such as one in the region where the leader
+   * should be.
    */
   get electionTimeout(): number {
     return this.#member.electionTimeout;
@@ -160,7 +159,7 @@ export class RaftCore {
     return this.#member.log.termAt(index);
   }
 
-  /** Lets a tick of time pass. */
+  /** Advances time by one tick. */
   tick(): void {
     this.#member.role.tick();
   }
@@ -204,7 +203,7 @@ export class RaftCore {
    * Takes a message from another member, or a response of the local storage.
    *
    * Throws a `RaftError`: `local_message` for one that may not come from outside, `unknown_peer`
-   * for a response of somebody who is not a member, `proposal_dropped` for a forwarded proposal,
+   * for a response from a node that is not a member, `proposal_dropped` for a forwarded proposal,
    * and `invariant` where the message contradicts what is committed; then the member must stop.
    */
   step(message: Message): void {
@@ -257,7 +256,7 @@ export class RaftCore {
     this.#member.asLeader?.followers.get(id)?.snapshotEnded();
   }
 
-  /** Whether {@linkcode ready} has anything to say. */
+  /** Whether {@linkcode ready} has work to hand out. */
   get hasReady(): boolean {
     return this.#dispatcher.hasWork();
   }
@@ -269,7 +268,7 @@ export class RaftCore {
     return this.#dispatcher.takeWork();
   }
 
-  /** Says that the work of the last {@linkcode ready} is done. */
+  /** Reports that the work of the last {@linkcode ready} is done. */
   advance(): void {
     this.#dispatcher.confirmAll();
   }

@@ -21,11 +21,11 @@ export type Synced = (error?: Error) => void;
 export interface DiskFile {
   /** Writes all the bytes. */
   write(bytes: Uint8Array, position: number): void;
-  /** Cuts the file. */
+  /** Truncates the file to a size. */
   truncate(size: number): void;
   /** Calls back once everything written before is durable. */
   sync(done: Synced): void;
-  /** Gives the descriptor back. */
+  /** Closes the file. */
   close(): void;
 }
 
@@ -35,6 +35,7 @@ export interface DiskFile {
  * @category Disk and repair
  */
 export interface DiskLock {
+  /** Releases the lock. */
   (): void;
   /**
    * Tells whether the lock file was deleted or replaced. Only locks of the machine's file system have it, and
@@ -67,7 +68,9 @@ export interface Disk {
   remove(path: string): void;
   /** Calls back once creations, renames and removals in a directory are durable. */
   syncDirectory(path: string, done: Synced): void;
-  /** Takes a lock file, and gives a function that lets go of it. Throws a `RaftError` (`locked`). */
+  /**
+   * Takes a lock file, and returns a function that releases it. Throws a `RaftError` (`locked`).
+   */
   lock(path: string): DiskLock;
   /** Resolves when no sync is under way. */
   idle?(): Promise<void>;

@@ -1,22 +1,24 @@
 import { CodedError } from "../_internal/coded_error.ts";
 
 /**
+ * The reason for a {@linkcode RaftError}:
+ *
  * - `proposal_dropped`: the proposal is certainly not in the log, so it may be tried again.
  * - `outcome_unknown`: it may be in the log, and what became of it is not known here.
  * - `no_leader`: no leader was found in time.
- * - `timeout`: the time given was not enough.
+ * - `timeout`: the operation did not finish within its timeout.
  * - `closed`: the node is closed, or was closed meanwhile. If it had to stop, `cause` says why.
  *   A proposal with this code is certainly not in the log.
- * - `invalid_argument`: an option or argument that can't be meant.
+ * - `invalid_argument`: an option or argument is invalid.
  * - `invalid_change`: a change of membership that the configuration does not allow.
- * - `unknown_peer`: a response from somebody who is not a member.
+ * - `unknown_peer`: a response came from a node that is not a member.
  * - `local_message`: a message from the network that only the member itself may send.
  * - `invariant`: the protocol's own rules are broken: a damaged log, or a bug. The node must stop.
- * - `corrupted`: a file does not hold what its format demands.
- * - `wrong_member`, `wrong_cluster`: files or peers of somebody else.
+ * - `corrupted`: a file is damaged.
+ * - `wrong_member`, `wrong_cluster`: the files or a peer belong to another member or cluster.
  * - `locked`: another process has the data directory.
- * - `disk`: the disk refused to keep something.
- * - `protocol`: a peer sent what is not of the protocol.
+ * - `disk`: a write to the disk failed.
+ * - `protocol`: a peer does not follow the protocol.
  * - `too_large`: a message or proposal over the limit.
  * - `compacted`: the changes that a watch has not seen are gone.
  * - `not_held`: a lock or leadership was lost.

@@ -113,8 +113,9 @@ export interface ProposeOptions extends OperationOptions {
  */
 export interface ReadOptions extends OperationOptions {
   /**
-   * Accepts a state that misses writes of the last so many milliseconds, by this member's clock alone. A distant
-   * member then asks the leader once in that time, and serves the other reads itself. Default: 0.
+   * Accepts a state that is at most this many milliseconds old, by this member's own clock. A
+   * distant member then asks the leader once in that time, and serves the other reads itself.
+   * Default: 0.
    */
   maxStalenessMs?: number;
 }
@@ -997,7 +998,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /**
    * Appends data to the replicated log. Resolves when a majority has it on disk and this member's state
-   * machine has applied it. The data are copied, so the caller may reuse the array at once.
+   * machine has applied it. The data is copied, so the caller may reuse the array at once.
    *
    * Rejects with a `RaftError`: `outcome_unknown` where it may or may not be committed later. After
    * `no_leader`, `timeout`, `too_large`, `closed` and `removed` it certainly is not in the log.

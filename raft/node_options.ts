@@ -52,7 +52,7 @@ export interface NodeStatus {
 }
 
 /**
- * An entry of the log. The protocol's messages are in etcd's words.
+ * An entry of the diagnostic log. The protocol's messages use etcd's terms.
  *
  * @category Members and state machines
  */

@@ -28,7 +28,7 @@ import { type Entry, type MemberId, NO_BYTES, NO_MEMBER, type Snapshot } from ".
 export interface RepairLogOptions {
   /**
    * The last entry that a `DurableStateMachine` has in its own storage. The log is filled up to there with empty
-   * entries, or the machine would pass over new proposals. Default: 0.
+   * entries, or the machine would skip new proposals. Default: 0.
    */
   appliedIndex?: number;
 }

@@ -80,7 +80,7 @@ export interface RpcTransportOptions {
   /** Opens a connection, for a tunnel or tests. Default: TCP or a Unix socket, by the address. */
   connect?: (address: string) => Promise<RpcStream>;
   /**
-   * Takes a line when a member cannot be reached.
+   * Receives a line when a member cannot be reached.
    *
    * @default {lasting failures of TLS go to standard error, and nothing else is logged}
    */
@@ -225,7 +225,7 @@ export class RpcTransport implements Transport {
     return this.#server.serve(stream);
   }
 
-  /** Whether it is known where a member is. */
+  /** Whether a member's address is known. */
   hasAddress(id: MemberId): boolean {
     return this.#links.has(id);
   }
@@ -235,7 +235,7 @@ export class RpcTransport implements Transport {
     if (this.#options.connect === undefined) placeOf(address);
   }
 
-  /** Says where a member is; `undefined` for one that has left. */
+  /** Sets a member's address; `undefined` for one that has left. */
   setAddress(id: MemberId, address: string | undefined): void {
     const known = this.#links.get(id);
     if (known?.address === address) return;

@@ -53,9 +53,10 @@ export interface StateMachine<Result = unknown> {
 export interface StateExport extends Iterable<Uint8Array>, Disposable {}
 
 /**
- * A state machine with storage of its own, whose state need not fit in memory. Its snapshots hold only a note of its
- * choice. It may be ahead of the log, after a start or an import: it keeps the index of its last entry with the state,
- * and `apply()` and `changeMembership()` pass over entries up to there.
+ * A state machine with storage of its own, whose state need not fit in memory. Its snapshots hold
+ * only a small marker, whose content is up to it. It may be ahead of the log, after a start or an
+ * import: it keeps the index of its last entry with the state, and `apply()` and
+ * `changeMembership()` skip entries up to that index.
  *
  * An object counts as one if it has all the required methods, or has `open()` and lacks `restore()`.
  *
@@ -68,15 +69,16 @@ export interface DurableStateMachine<Result = unknown>
   /** Opens the storage. Rejects if the state is older than the log's last snapshot, or exists though the log is new. */
   open(log: { snapshot: Snapshot | undefined; isNew: boolean }): Promise<void>;
   /**
-   * Makes all that was applied durable, so that the log before it can go. Resolves to the snapshot's
-   * data. A rejection stops the member, as a failed `fsync` does.
+   * Makes all that was applied durable, so that the log before it can be compacted. Resolves to the
+   * snapshot's data. A rejection stops the member, as a failed `fsync` does.
    */
   snapshot(): Promise<Uint8Array>;
   /** Freezes the state for another member. Entries are applied while the chunks are read. */
   exportState(): StateExport;
   /**
-   * Stores the chunks of another member, then changes over to that state in one step, unless its own is newer. Entries
-   * are applied meanwhile. Resolves like `snapshot()`; after a rejection the state is as before.
+   * Stores the chunks of another member, then switches to that state in one step, unless its own is
+   * newer. Entries are applied meanwhile. Resolves like `snapshot()`; after a rejection the state
+   * is as before.
    */
   importState(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array>;
   /** Closes the storage, also after `open()` has failed. */

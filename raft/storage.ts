@@ -60,7 +60,7 @@ export interface Storage {
   /** What was persisted before the start. */
   initialState(): { hardState: HardState | undefined; confState: ConfState };
   /**
-   * The entries from `from` up to, not including, `to`, cut at `maxBytes` behind the first one;
+   * The entries from `from` up to, not including, `to`, limited to `maxBytes` but at least one;
    * undefined where `from` is compacted. The caller owns the array, not the entries.
    */
   entries(from: number, to: number, maxBytes: number): Entry[] | undefined;
@@ -75,7 +75,7 @@ export interface Storage {
 }
 
 /**
- * A log in memory: the whole of it in tests, and the part behind the last snapshot in a node.
+ * A log in memory: the whole log in tests, and the part after the last snapshot in a node.
  *
  * @see {@linkcode RaftCore} for an example.
  *

@@ -9,7 +9,7 @@ import { RaftError } from "./errors.ts";
 import type { MemberId } from "./types.ts";
 
 /**
- * Takes what arrives.
+ * Receives the frames and snapshots that arrive at a transport.
  *
  * @category Transports
  */
@@ -38,9 +38,9 @@ export interface Transport {
   send(to: MemberId, frame: Uint8Array): void;
   /** Streams a snapshot apart from the frames, and settles as the member's `receiveSnapshot()` does. */
   sendSnapshot(to: MemberId, frame: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Says where a member is; `undefined` for one that has left. */
+  /** Sets a member's address; `undefined` for one that has left. */
   setAddress(id: MemberId, address: string | undefined): void;
-  /** Whether it is known where a member is. A transport that needs no addresses leaves this out. */
+  /** Whether a member's address is known. A transport that needs no addresses leaves this out. */
   hasAddress?(id: MemberId): boolean;
   /** Throws for a text that can never be a member's address. A transport that takes any leaves this out. */
   checkAddress?(address: string): void;

@@ -71,7 +71,7 @@ export interface ConfState {
   readonly votersOutgoing: readonly MemberId[];
   /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: readonly MemberId[];
-  /** Whether the leader leaves the joint configuration unasked. */
+  /** Whether the leader leaves the joint configuration automatically. */
   readonly autoLeave: boolean;
 }
 
@@ -169,7 +169,7 @@ export const MESSAGE_TYPES = [
 ] as const;
 
 /**
- * The kind of a message.
+ * The kind of a message, by etcd's name, such as `MsgApp` or `MsgVote`.
  *
  * @category Protocol core
  */
@@ -223,7 +223,7 @@ const NO_MESSAGES: readonly Message[] = [];
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 
 /**
- * Makes a message with every other field zero, so that all messages have one hidden class.
+ * Makes a message whose other fields are zero or empty, so that all messages have the same shape.
  *
  * @example
  * ```ts
@@ -281,7 +281,7 @@ export type ConfChangeType =
 export interface ConfChangeSingle {
   /** What to do. */
   readonly type: ConfChangeType;
-  /** With whom; zero makes the change one that does nothing. */
+  /** The member. With zero, the change does nothing. */
   readonly nodeId: MemberId;
 }
 

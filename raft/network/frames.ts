@@ -2,12 +2,13 @@
  * What members send each other: messages of the protocol as `raftpb.Message`, and requests with their
  * responses. The first byte says which; a number of 8 bytes connects a response with its request.
  *
- * The sender's roster is in a place that the first release ignores: in field 15 of a message, before the others, or
- * alone in a greeting, which looks like a response to a request that was never made. A greeting that asks for a
- * reply has the detail 1. A reply has 2 if its sender has a quorum, and otherwise 0.
+ * The sender's roster is in a place that a member without rosters ignores: in field 15 of a
+ * message, before the others, or alone in a greeting, which looks like a response to a request that
+ * was never made. A greeting that asks for a reply has the detail 1. A reply has 2 if its sender
+ * has a quorum, and otherwise 0.
  *
  * A probe asks a member for the last entry that it has applied. The answer has that index in the
- * place of the number. Releases up to 0.5.0 drop both.
+ * place of the number. A member that does not know probes drops both.
  */
 import { RaftError, type RaftErrorCode } from "../errors.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";

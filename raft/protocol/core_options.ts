@@ -18,8 +18,8 @@ export interface CoreOptions {
   /** Gives an integer from 0 up to, not including, `limit`. It spreads the election timeouts. */
   random: (limit: number) => number;
   /**
-   * Ticks without a word from the leader before an election; up to twice as many are drawn.
-   * Default: 10.
+   * Ticks without a message from the leader before an election. Each wait is random, up to twice
+   * this value. Default: 10.
    */
   electionTicks?: number;
   /** Ticks between heartbeats. Default: 1. */
@@ -63,7 +63,7 @@ export interface CoreOptions {
   maxInflightMessages?: number;
   /** Bytes of entries under way to one follower. Default: no limit. */
   maxInflightBytes?: number;
-  /** Takes a line for each event, such as an election. @default {nothing is logged} */
+  /** Receives a line for each event, such as an election. @default {nothing is logged} */
   log?: (level: "debug" | "info" | "warn" | "error", text: string) => void;
 }
 

@@ -9,7 +9,7 @@ export type Settled<T> = (error: RaftError | undefined, value?: T) => void;
  * @category Members and state machines
  */
 export interface OperationOptions {
-  /** Ends the waiting; what was proposed may still be committed. @default {none} */
+  /** Stops the wait. A proposal may still be committed. @default {none} */
   signal?: AbortSignal;
   /** Milliseconds to wait. Default: 5000. */
   timeoutMs?: number;

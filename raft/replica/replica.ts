@@ -257,7 +257,7 @@ export class Replica<Result> {
     return this.core.status();
   }
 
-  /** Lets a tick of time pass. With `holdsElectionTimer`, it passes for all but the protocol. */
+  /** Advances time by one tick. With `holdsElectionTimer`, it passes for all but the protocol. */
   tick(holdsElectionTimer = false): void {
     this.#guard(() => {
       this.#checkFiles();

@@ -46,7 +46,7 @@ export interface SimulationOptions {
   faults?: number;
   /** Their kinds, out of {@linkcode FAULT_KINDS}. Default: all. */
   kinds?: readonly string[];
-  /** Takes a line for each event. */
+  /** Receives a line for each event. */
   log?: (text: string) => void;
 }
 
