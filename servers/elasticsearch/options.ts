@@ -4,7 +4,7 @@ import type { Log } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
 import type { Field, Schema } from "./schema.ts";
 
-/** The bounds of an index. Those that Elasticsearch has too have its defaults. */
+/** The bounds of an index. Limits that also exist in Elasticsearch have the same defaults. */
 export interface SearchLimits {
   /** The number of fields, objects and variants. @default {1000} */
   maxFields: number;

@@ -19,7 +19,8 @@ export interface KvConnectLimits {
   /** The watches that are open at once. @default {10000} */
   watches: number;
   /**
-   * What the responses to large reads may hold together. Further ones wait for their turn.
+   * The total size of the responses to large reads that are in progress. Further ones wait for
+   * their turn.
    *
    * @default {134217728}
    */

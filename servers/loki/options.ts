@@ -28,19 +28,20 @@ export interface LogStoreLimits {
    */
   maxSourceBytesPerSecond: number;
   /**
-   * The time by which a line may be ahead. Beyond, it is stored under its time of arrival.
+   * How far in the future a line's time may be. Beyond that, it is stored under its time of
+   * arrival.
    *
    * @default {600000}
    */
   maxFutureMs: number;
   /**
-   * The same for a line that is behind, as one from a clock that was reset to 1970.
+   * The same limit for a line whose time is in the past, as from a clock that was reset to 1970.
    *
    * @default {630720000000}
    */
   maxPastMs: number;
   /**
-   * The memory of recent lines, at which they are compressed. Twice as much is in use meanwhile.
+   * The size at which the recent lines in memory are compressed. Twice as much is in use meanwhile.
    *
    * @default {25165824}
    */

@@ -1,4 +1,4 @@
-/** The limits of an {@linkcode EngineServer}. Those of memory are options of its engine. */
+/** The limits of an {@linkcode EngineServer}. The memory limits are options of its engine. */
 export interface EngineServerLimits {
   /** The most clients that are logged in at once. Others are refused with 53300. @default {100} */
   maxConnections: number;

@@ -16,7 +16,7 @@ export interface TimeSeriesLimits extends QueryLimits {
    * @default {1000000}
    */
   maxSeries: number;
-  /** The same for one metric name. @default {200000} */
+  /** The series with recent samples that share one metric name. @default {200000} */
   maxSeriesPerMetric: number;
   /** The labels of one series. @default {128} */
   maxLabels: number;

@@ -8,7 +8,7 @@ import type { Engine } from "./_engine.ts";
 import { percentiles } from "./commands/server.ts";
 import { replicationInfo } from "./replication/info.ts";
 
-/** Programs that were written for groundwork 0.2.0 may read this field. */
+/** The field `miniredis_version` of INFO, which programs may read. */
 const MINIREDIS_VERSION = "1.0.0";
 
 /** The fields of INFO that come from persistence and sockets. */

@@ -40,7 +40,8 @@ export interface AmqpLimits {
   /** How long a client may take to log in. @default {10000} */
   handshakeTimeoutMs: number;
   /**
-   * The interval of heartbeats that clients are offered, in whole seconds. They may choose another.
+   * The heartbeat interval that clients are offered, in milliseconds, rounded up to whole seconds.
+   * They may choose another.
    *
    * @default {60000}
    */

@@ -27,8 +27,8 @@ export interface KafkaLimits {
   /** The session of a member with `group.protocol=consumer`. Default: 45 s. */
   consumerSessionTimeoutMs: number;
   /**
-   * The interval of its heartbeats, at each of which a rebalance takes a step. Default: 500 ms;
-   * Kafka's is 5 s.
+   * The heartbeat interval of such a member. A rebalance takes one step at each heartbeat. Kafka's
+   * default is 5 s.
    *
    * @default {500}
    */

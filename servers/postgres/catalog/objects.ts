@@ -433,7 +433,10 @@ export type OperatorClass = Base<"operator class"> & {
  */
 export type SystemPrivileges = Base<"system privileges"> & {
   on: AclClass;
-  /** Whether the list began as that of a restricted function. Version 0.1.0 began it with PUBLIC. */
+  /**
+   * Whether the list began as that of a restricted function. A stored list without this mark began
+   * with PUBLIC.
+   */
   isRestricted?: true;
   /** The extension that the function belongs to. */
   extension?: number | undefined;

@@ -283,7 +283,7 @@ folderTest(
 folderTest(
   "pages with the former OIDs of an extension's functions get the new ones",
   async (path) => {
-    // Release 0.1.0 had these for `digest(text, text)` and `hstore -> text`.
+    // The former OIDs of `digest(text, text)` and `hstore -> text`, which stored pages may hold.
     const [digest, arrow] = [2474162520, 2423835826];
     await reopened(
       path,
