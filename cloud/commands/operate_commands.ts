@@ -190,7 +190,7 @@ async function resetServices(
     query.set("command", JSON.stringify(command));
     const report: ResetReport | string[] = await (await ask(running, "POST", `/reset?${query}`))
       .json();
-    // A stack of version 0.1.0 answers with the names alone.
+    // A running stack may answer with the names alone, without notes.
     const { names, notes } = Array.isArray(report) ? { names: report, notes: [] } : report;
     console.log(`Started anew, without their earlier data: ${names.join(", ")}.`);
     for (const note of notes) console.error(note);

@@ -229,7 +229,7 @@ ifAllowed.test("an entry of version 1 comes back, with the login that has stayed
   const first = await contentsAt(await machine.up("shop"), 1);
   await machine.stopAll();
 
-  // This is what `reset` of 0.3.0 has left.
+  // An entry of version 1: its note names no login, which stays in the store.
   const from = "shop/volumes/data/_/sql";
   const entry = join(machine.store, ".bin/shop-db-20270101T120000");
   const stamp = { command: "c", project: "shop", sequence: 1, timeMs: Date.now(), sizeBytes: 1 };
@@ -321,7 +321,7 @@ ifAllowed.test("a snapshot without its login is restored with a warning, whose a
   await machine.ok("shop", "snapshot save seed");
   assertEquals(await said(machine, "snapshot restore seed"), "");
 
-  // 0.3.0 has saved no such file.
+  // A snapshot may lack the record of its data's first start.
   const snapshots = join(machine.store, "shop/snapshots/db");
   for (const id of readdirSync(snapshots)) rmSync(join(snapshots, id, "data.first-start.json"));
   machine.write("shop/compose.yaml", postgresWith(WEB));

@@ -305,7 +305,7 @@ ifAllowed.test("`reset` deletes only what the services have written", async () =
       .map(({ parentPath, name }) => join(parentPath, name)).sort();
   const before = filesIn();
 
-  // Earlier versions moved in like this without being told to. From then on it is the stack's folder.
+  // The stack moves in beside files that it has not written. From then on it is the stack's folder.
   const services = "postgres redis files sqlite loki prometheus etcd";
   const { redis } = Object.fromEntries(
     (await project.ok(`start -d --port 0 --data data ${services}`)).matchAll(

@@ -42,7 +42,7 @@ Deno.test("Subnets start where Docker's do, and avoid the machine's routes and n
   pools(24);
   assertEquals(await create("third"), "10.99.1.0/24");
 
-  // The default network as version 0.1 has left it, on a machine whose name server is in it.
+  // A stored default network whose subnet contains the machine's name server.
   const old = `${SANDBOX}/old`, IPAM = { Config: [{ Subnet: "10.0.0.0/24", Gateway: "10.0.0.1" }] };
   const networks = [{ Id: "b".repeat(64), Name: "bridge", Driver: "bridge", IPAM, Options: {} }];
   await shell(

@@ -26,7 +26,7 @@ const STOP_MS = 90_000;
 export interface RunningInfo {
   readonly pid: number;
   readonly startedAt: string;
-  /** The version and the build that runs it. Version 0.1.0 has none. */
+  /** The version and the build that runs it, if it has recorded them. */
   readonly build?: string;
   /** The number of the rules by which it removes data. The first rules have none. */
   readonly binRules?: number;
@@ -49,7 +49,7 @@ export interface ComposeInfo {
   readonly ports?: readonly number[];
   /** The variables for clients. */
   readonly env: Readonly<Record<string, string>>;
-  /** Where it takes Compose's commands. The stacks of version 0.1.0 take none. */
+  /** Where it takes Compose's commands; absent if it takes none. */
   readonly host?: { readonly port: number; readonly token: string };
 }
 

@@ -22,7 +22,7 @@ const MAX_FINISHED_EXECS = 1_000;
 const HEAD_START_MS = 20;
 /**
  * Python's client loses all that has arrived by the time it reads the head. Docker needs about this long to
- * start a process; without the wait, a busy machine lost the output of one exec in four.
+ * start a process; without the wait, a client under load can lose the output of an exec.
  */
 const PYTHON_HEAD_START_MS = 50;
 /** That client's user agent, and the one that Testcontainers gives it. */

@@ -269,7 +269,7 @@ export async function readBackup(
   throw refuse(header ? "it is damaged or cut off" : "it is not a backup of a cluster");
 }
 
-/** A backup of version 0.1 does not say which volumes have data, so all are taken to have some. */
+/** If a backup does not say which volumes have data, all are taken to have some. */
 function restored(key: string, value: Buffer, reseal?: Reseal): Uint8Array | string {
   if (reseal && key.startsWith("releases/")) {
     const release: Release = JSON.parse(value.toString());

@@ -3,7 +3,7 @@ import { PlatformError } from "../platform_error.ts";
 import type { Deployment } from "../spec.ts";
 import { type Action, NODE_LEVEL, put, type Release, type Replica, type State } from "./state.ts";
 
-/** Version 0.1 kept a Compose file's `name` only as the note of its releases. */
+/** In a stored release without a project, the note may be the Compose file's `name`. */
 const NAME_IN_NOTE = /^(?!restart$)[\w-]+$/;
 
 /** Returns the project of an application, or the empty string. */
@@ -66,7 +66,10 @@ export function nameServices(state: State, deployments: readonly Deployment[]): 
   });
 }
 
-/** Refuses what a node of version 0.1 would get wrong: it ignores new settings, and gives a name to whoever asks. */
+/**
+ * Refuses what a node below `NODE_LEVEL` would get wrong: it ignores these settings, and gives a
+ * name to whoever asks.
+ */
 export function checkLevel(state: State, { app, settings, networks = {} }: Release): void {
   const old = state.nodes.values().find(({ level = 1 }) => level < NODE_LEVEL);
   const hasOtherName = Object.values(networks).flat().some((name) => name !== app);

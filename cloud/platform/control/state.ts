@@ -40,7 +40,9 @@ export interface NodeRecord extends Resources {
   host: string;
   addresses: NodeAddresses;
   labels: Record<string, string>;
-  /** 2 if it knows networks, mounts and the settings of containers. The nodes of version 0.1 lack it. */
+  /**
+   * 2 if it knows networks, mounts and the settings of containers. If it is absent, the level is 1.
+   */
   level?: number;
   isDraining: boolean;
   isLost: boolean;
@@ -93,7 +95,7 @@ export interface Release {
   timeoutMs: number;
   settleMs?: number | undefined;
   monitorMs?: number | undefined;
-  /** Empty for none. The releases of version 0.1 lack it. */
+  /** Empty for none. A stored release may lack it. */
   project?: string | undefined;
   /** Like the project, they change without an update. */
   networks?: Networks | undefined;
