@@ -76,7 +76,7 @@ export interface PrattGrammar<K extends string, N> {
   readonly prefix?: { readonly [name in K]?: PrefixRule<N> };
   /** Operators between operands. */
   readonly infix?: { readonly [name in K]?: InfixRule<N> };
-  /** Operators behind an operand. */
+  /** Operators after an operand. */
   readonly postfix?: { readonly [name in K]?: PostfixRule<N> };
   /** Brackets where an operand may start: `(a)`, `[a, b]`. */
   readonly groups?: { readonly [name in K]?: BracketRule<K, N> };

@@ -31,7 +31,7 @@ export interface ErrorDetails {
   span?: Span;
   /** Text beside the carets. */
   label?: string;
-  /** Further places. */
+  /** Other ranges that relate to the error. */
   related?: readonly { span: Span; message: string }[];
   /** Advice on how to fix it. */
   help?: string;
