@@ -46,7 +46,7 @@ export class Batch {
     return this;
   }
 
-  /** Sets a key. `ttl` and `expires` are for a database opened with `ttl`. */
+  /** Sets a key. `ttlMs` and `expires` are for a database opened with `ttl`. */
   put(key: Uint8Array, value: Uint8Array, options?: Omit<PutOptions, "sync">): this {
     return this.add(putOperation(key, value, options));
   }
@@ -56,7 +56,7 @@ export class Batch {
     return this.add({ type: "delete", key });
   }
 
-  /** Removes the keys of a range, `to` not among them. */
+  /** Removes the keys from `from` (inclusive) to `to` (exclusive). */
   deleteRange(from: Uint8Array, to: Uint8Array): this;
   /** Removes the keys of a range that has a bound. */
   deleteRange(range: KeyRange): this;

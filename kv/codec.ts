@@ -77,7 +77,7 @@ export type TupleElement =
   | readonly TupleElement[];
 
 /**
- * A value that {@linkcode codecs}`.tuple` encodes.
+ * A value that the codec `tuple` encodes.
  *
  * @category Namespaces and encodings
  */

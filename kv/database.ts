@@ -86,8 +86,8 @@ export interface DatabaseOptions {
   /** Create the database where there is none. Default `true`. */
   readonly createIfMissing?: boolean;
   /**
-   * Only read the state of this moment, without its lock and without writing: on a read-only or full disk, and beside a
-   * program that writes. Needs only `--allow-read`. Default `false`.
+   * Opens the current state for reading only, without taking the lock. It works on a read-only or
+   * full disk, and while another program writes. Needs only `--allow-read`. Default `false`.
    */
   readonly readOnly?: boolean;
   /** Refuse a database that exists. Default `false`. */
@@ -101,11 +101,12 @@ export interface DatabaseOptions {
   readonly memoryBytes?: number;
   /** Memtable size at which it is written out, in bytes. Default 4 MiB. */
   readonly memtableBytes?: number;
-  /** Greatest size of the cache of blocks, in bytes. Default 32 MiB. */
+  /** The maximum size of the block cache, in bytes. Default 32 MiB. */
   readonly cacheBytes?: number;
   /**
-   * Greatest size of the indexes and filters of open tables, in bytes. About 1/30 of the tables' size; reads of what is not in
-   * memory become many times slower where it is too small. By default it grows with the tables that are read, up to 1 GiB.
+   * The maximum size of the indexes and filters of open tables, in bytes. They take about 1/30 of
+   * the tables' size. If they do not fit, uncached reads become many times slower. By default it
+   * grows with the tables that are read, up to 1 GiB.
    */
   readonly tableCacheBytes?: number;
   /** The most file descriptors held for reading tables. Default 1000. */
@@ -129,10 +130,10 @@ export interface DatabaseOptions {
   /** Bytes of logs kept for `changes()` although their batches are in tables. Default 16 MiB. */
   readonly retainLogBytes?: number;
   /**
-   * Where tables are built and merged: in this thread, in slices paid for by writes and idle time, or in
-   * workers, which need a second core. While they are behind, a memtable may grow to twice its size.
-   * By default, workers help only while many small writes fill a memtable within a second. With
-   * `memoryBytes` or `fileSystem`, the default is `"thread"`.
+   * Where tables are built and merged: in this thread, in small steps during writes and idle time,
+   * or in workers, which need a second core. While they are behind, a memtable may grow to twice
+   * its size. By default, workers help only while many small writes fill a memtable within a
+   * second. With `memoryBytes` or `fileSystem`, the default is `"thread"`.
    */
   readonly compaction?: "thread" | "worker";
   /**
@@ -162,7 +163,7 @@ export interface DatabaseOptions {
 }
 
 /**
- * Options of an operation that takes long.
+ * Options of a long-running operation.
  *
  * @category Database
  */
@@ -805,8 +806,8 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Reads every table from the disk, past the caches, and checks sums, order and ranges. Damage is
-   * reported and not thrown; the files stay as they are.
+   * Reads every table from the disk, bypassing the caches, and verifies checksums, order and
+   * ranges. Damage is reported and not thrown; the files stay as they are.
    *
    * @example
    * ```ts
@@ -822,7 +823,7 @@ export class Database implements AsyncDisposable {
     return await verify(this.#engine, options.signal);
   }
 
-  /** Figures of this moment; cheap. */
+  /** Returns the current statistics. It is cheap. */
   stats(): DatabaseStats {
     return statsOf(this.#engine);
   }
@@ -873,7 +874,7 @@ export class Database implements AsyncDisposable {
     run: (transaction: Transaction) => T | Promise<T>,
     options?: TransactionOptions,
   ): Promise<T>;
-  /** As above, with the options first. */
+  /** Runs a function as a transaction, with the options first. */
   transaction<T>(
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,

@@ -67,7 +67,7 @@ export abstract class KvError extends CodedError {
 }
 
 /**
- * A file of the database does not hold what its format demands. The data is never guessed.
+ * A file of the database is damaged. Its data is never guessed.
  *
  * @see {@linkcode KvError} for an example.
  *
@@ -124,7 +124,7 @@ export class ComparatorError extends KvError {
 }
 
 /**
- * Somebody else has the database open.
+ * The database is already open, in this process or another.
  *
  * @see {@linkcode KvError} for an example.
  *
@@ -169,7 +169,7 @@ export class DatabaseClosedError extends KvError {
 }
 
 /**
- * There is no database at the path and none was to be created.
+ * There is no database at the path, and the call does not create one.
  *
  * @see {@linkcode KvError} for an example.
  *
@@ -191,7 +191,7 @@ export class DatabaseNotFoundError extends KvError {
 }
 
 /**
- * There is something at the path already and it was to be new.
+ * The path already exists, but a new one was required.
  *
  * @see {@linkcode KvError} for an example.
  *
@@ -213,8 +213,8 @@ export class DatabaseExistsError extends KvError {
 }
 
 /**
- * A write failed, as on a full disk, and was undone together with others that nobody had been told
- * were done. The database goes on: the next write is tried anew.
+ * A write failed, as on a full disk, and was undone together with any other unacknowledged writes.
+ * The database stays writable.
  *
  * @see {@linkcode KvError} for an example.
  *
@@ -248,12 +248,15 @@ export class ReadOnlyError extends KvError {
   /** The name of this class. */
   override readonly name = "ReadOnlyError";
   /**
-   * Whether the failure met this write on its way to the disk, so that it may be there after
+   * Whether this write was in progress when the failure happened, so that it may be present after
    * reopening. Otherwise it was refused, and nothing of it was written.
    */
   readonly isOutcomeUnknown: boolean;
 
-  /** Makes the error; `cause` is the failure that ended writing, undefined where it was not to be written from the start. */
+  /**
+   * Makes the error; `cause` is the failure that ended writing, or undefined if the database was
+   * opened read-only.
+   */
   constructor(what: string, cause: unknown, isOutcomeUnknown = false) {
     const reason = messageOf(cause);
     const outcome = isOutcomeUnknown ? `. ${UNKNOWN_OUTCOME}` : "";
@@ -308,12 +311,12 @@ export class ChangesGoneError extends KvError {
   readonly code = "KV_CHANGES_GONE";
   /** The name of this class. */
   override readonly name = "ChangesGoneError";
-  /** The sequence number behind which changes were wanted. */
+  /** The sequence number after which changes were requested. */
   readonly since: number;
   /** The smallest `since` that can be served now. */
   readonly oldest: number;
 
-  /** Makes the error for changes behind `since` where those behind `oldest` are the first kept. */
+  /** Makes the error for the changes after `since`, when only those after `oldest` are kept. */
   constructor(since: number, oldest: number) {
     super(`The changes behind ${since} are gone: the logs begin behind ${oldest}`);
     this.since = since;
@@ -333,7 +336,7 @@ export class OrderError extends KvError {
   readonly code = "KV_ORDER";
   /** The name of this class. */
   override readonly name = "OrderError";
-  /** The place in the run, from 0, of the entry that does not come behind the one before. */
+  /** The position in the run, from 0, of the entry that is out of order. */
   readonly index: number;
 
   /** Makes the error for the entry of this index. */
@@ -400,7 +403,7 @@ function showKey(key: Uint8Array): string {
 }
 
 /**
- * A value that a codec has no bytes for, or bytes that it has no value for.
+ * A value that a codec cannot encode, or bytes that it cannot decode.
  *
  * @see {@linkcode KvError} for an example.
  *

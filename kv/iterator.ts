@@ -57,17 +57,17 @@ export interface IteratorOptions extends KeyRange, ReadOptions {
 export interface IteratorSource<T, K = Uint8Array> {
   /** The next entry, or undefined at the end of the range. */
   next(): T | undefined;
-  /** Goes to the first entry, in the order of the iteration, at or behind `key`. */
+  /** Goes to the first entry, in the order of the iteration, at or after `key`. */
   seek(key: K): void;
-  /** Gives up what the position holds on to. */
+  /** Releases the position's files and memory. */
   close(): void;
 }
 
 /**
- * Goes over the entries of a range as they were when it was made. Works with `for` (cheap) and
+ * Iterates over the entries of a range as they were when it was made. Works with `for` (cheap) and
  * `for await`; both close it when they end. Otherwise close it: until then it keeps files and
- * memory. Every array handed out is the caller's own. `CorruptionError` for a damaged file,
- * `DatabaseClosedError` once it or the database is closed.
+ * memory. Every array handed out is the caller's own. Throws `CorruptionError` for a damaged file,
+ * and `DatabaseClosedError` once it or the database is closed.
  *
  * @example
  * ```ts
@@ -131,8 +131,8 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
   }
 
   /**
-   * Goes on at `key`, or at the next one behind it in the order of the iteration; with a key
-   * outside the range, at the end. It does not give back what `limit` has counted.
+   * Moves to `key`, or to the next key in the order of the iteration. A key outside the range moves
+   * it to the end. It does not reset the count of `limit`.
    *
    * @example
    * ```ts
@@ -151,7 +151,7 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
     this.#source.seek(key);
   }
 
-  /** Gives up what it holds on to. Closing again does nothing. */
+  /** Releases its files and memory. Closing again does nothing. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;

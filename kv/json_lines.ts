@@ -44,7 +44,7 @@ export interface JsonLinesProgress {
  * @category Import and maintenance
  */
 export interface ExportOptions extends IteratorOptions {
-  /** Told after each chunk. @default {none} */
+  /** Called after each chunk. @default {none} */
   readonly onProgress?: ((progress: JsonLinesProgress) => void) | undefined;
 }
 
@@ -56,7 +56,7 @@ export interface ExportOptions extends IteratorOptions {
 export interface ImportOptions {
   /** Ends it between batches with the signal's reason. @default {none} */
   readonly signal?: AbortSignal | undefined;
-  /** Told after each batch. @default {none} */
+  /** Called after each batch. @default {none} */
   readonly onProgress?: ((progress: JsonLinesProgress) => void) | undefined;
 }
 
@@ -160,8 +160,9 @@ export function fromJsonLine(line: string): PutOperation {
 }
 
 /**
- * The entries of a range as JSON Lines, in chunks of about 64 KiB, as they are at the first step.
- * Throws what the iterator throws, and as {@linkcode toJsonLine}.
+ * The entries of a range as JSON Lines, in chunks of about 64 KiB, as they are when iteration
+ * begins. Throws the iterator's errors, and a `LimitError` for a value that is too large for a
+ * line.
  *
  * @example
  * ```ts
@@ -224,9 +225,10 @@ async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 }
 
 /**
- * Writes the entries of JSON Lines into a database, in batches; the last is durable when it resolves.
- * Empty lines are passed over. Lines with `expires` want a database with `ttl`. A line that is malformed ends it with an `EncodingError` that names
- * the line; entries before it may have been written. Lines hold up to 400 MiB, else `LimitError`.
+ * Writes the entries of JSON Lines into a database, in batches; the last is durable when it
+ * resolves. Empty lines are skipped. Lines with `expires` need a database with `ttl`. A line that
+ * is malformed ends it with an `EncodingError` that names the line; entries before it may have been
+ * written. A line of over 400 MiB causes a `LimitError`.
  *
  * @see {@linkcode exportJsonLines} for an example.
  *

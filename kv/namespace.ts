@@ -409,7 +409,8 @@ export class Namespace<K, V> {
    * The key keeps its expiry time.
    *
    * @throws {EncodingError} For a value of another kind.
-   * @throws {LimitError} Where whole numbers would grow beyond what a double holds exactly: take the encoding `bigint`.
+   * @throws {LimitError} Where whole numbers would grow beyond what a double holds exactly: use the
+   * encoding `bigint`.
    *
    * @example
    * ```ts
@@ -431,12 +432,18 @@ export class Namespace<K, V> {
     });
   }
 
-  /** Keeps the smaller of a number and the one that is there, and gives it. As {@linkcode Namespace.sum}. */
+  /**
+   * Atomically stores the smaller of `value` and the stored number, and returns it. As
+   * {@linkcode Namespace.sum}.
+   */
   min(key: K, value: V & (number | bigint), options?: WriteOptions): Promise<V> {
     return this.#combine(key, value, options, (a, b) => a < b ? a : b);
   }
 
-  /** Keeps the greater of a number and the one that is there, and gives it. As {@linkcode Namespace.sum}. */
+  /**
+   * Atomically stores the greater of `value` and the stored number, and returns it. As
+   * {@linkcode Namespace.sum}.
+   */
   max(key: K, value: V & (number | bigint), options?: WriteOptions): Promise<V> {
     return this.#combine(key, value, options, (a, b) => a > b ? a : b);
   }

@@ -16,7 +16,7 @@ export interface PutOperation {
   readonly ttl?: number | undefined;
   /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttlMs?: number | undefined;
-  /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
+  /** The expiry time in epoch milliseconds; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;
 }
 
@@ -33,14 +33,14 @@ export interface DeleteOperation {
 }
 
 /**
- * Removes every key of a range that exists at this place of the batch.
+ * Removes every key of a range that exists at this point in the batch.
  *
  * @category Batches and transactions
  */
 export interface DeleteRangeOperation {
   /** Tells the kinds of operations apart. */
   readonly type: "deleteRange";
-  /** The first key to go. */
+  /** The first key to remove. */
   readonly from: Uint8Array;
   /** The end of the range; this key stays. */
   readonly to: Uint8Array;
@@ -54,7 +54,7 @@ export interface DeleteRangeOperation {
 export type Operation = PutOperation | DeleteOperation | DeleteRangeOperation;
 
 /**
- * One operation of a committed batch; a range that was deleted shows as the keys that went.
+ * One operation of a committed batch; a deleted range appears as a deletion of each of its keys.
  *
  * @category Batches and transactions
  */
@@ -99,7 +99,7 @@ export interface PutOptions extends WriteOptions {
    */
   readonly ttlMs?: number | undefined;
   /**
-   * The end of its life in milliseconds since the epoch; only in a database opened with `ttl`.
+   * The expiry time in epoch milliseconds; only in a database opened with `ttl`.
    *
    * @default {no expiry}
    */

@@ -38,7 +38,7 @@ export class Snapshot implements Disposable {
     return this.#release === undefined;
   }
 
-  /** Lets compaction drop what only this snapshot sees. Again does nothing. */
+  /** Lets compaction drop what only this snapshot sees. A second call does nothing. */
   [Symbol.dispose](): void {
     const release = this.#release;
     this.#release = undefined;

@@ -212,8 +212,8 @@ export class Transaction {
   }
 
   /**
-   * Sets a key. `ttl` is a lifetime in milliseconds, which begins with the commit; `expires` is its
-   * end in milliseconds since the epoch.
+   * Sets a key. `ttlMs` is a lifetime in milliseconds, which begins with the commit; `expires` is
+   * its end in milliseconds since the epoch.
    */
   put(
     key: Uint8Array,
@@ -265,7 +265,7 @@ export class Transaction {
     this.#writes.deleteRange(from, to);
   }
 
-  /** Does the operations of a batch, such as those that a namespace makes. */
+  /** Applies the operations of a batch, such as those that a namespace makes. */
   // deno-lint-ignore require-await -- a namespace writes to this as it does to a database
   async write(operations: readonly Operation[]): Promise<void> {
     this.#writable();
@@ -313,19 +313,19 @@ export class Transaction {
     return source;
   }
 
-  /** Goes over entries in order of key, the transaction's own writes among them. */
+  /** Iterates over the entries in key order, including the transaction's own writes. */
   iterator(options: Omit<IteratorOptions, "snapshot"> = {}): DatabaseIterator {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     return new DatabaseIterator(this.#source(options), options);
   }
 
-  /** Goes over keys in order. */
+  /** Iterates over the keys in order. */
   keys(options: Omit<IteratorOptions, "snapshot"> = {}): DatabaseIterator<Uint8Array> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     return new DatabaseIterator(mapped(this.#source(options), (entry) => entry[0]), options);
   }
 
-  /** Goes over values in order of their keys. */
+  /** Iterates over the values, in the order of their keys. */
   values(options: Omit<IteratorOptions, "snapshot"> = {}): DatabaseIterator<Uint8Array> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     return new DatabaseIterator(mapped(this.#source(options), (entry) => entry[1]), options);

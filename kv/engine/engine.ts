@@ -90,7 +90,7 @@ export interface CutLog {
   readonly file: string;
   /** Where its whole records end. */
   readonly offset: number;
-  /** How many bytes behind that were dropped. */
+  /** The number of bytes after `offset` that were dropped. */
   readonly droppedBytes: number;
   /** What was wrong. */
   readonly reason: string;

@@ -95,7 +95,7 @@ async function compactTables(
 }
 
 /**
- * The result of {@linkcode verify}.
+ * The result of `Database.verify()`.
  *
  * @category Import and maintenance
  */
@@ -285,12 +285,12 @@ export interface LevelStats {
   readonly tables: number;
   /** Their bytes. */
   readonly sizeBytes: number;
-  /** How full it is: from 1 on it is due for compaction. */
+  /** How full it is. At 1 or more, it is due for compaction. */
   readonly score: number;
 }
 
 /**
- * Figures of an open database.
+ * The statistics of an open database.
  *
  * @category Import and maintenance
  */

@@ -323,7 +323,7 @@ Deno.test("`Database.watch()` gives the operations of a range, from the call on"
 
 /** Compressed, the tables would be too small to be worth a worker. */
 const IN_WORKER = { compaction: "worker", memtableBytes: 500_000, compression: "none" } as const;
-/** The two tests of the worker have only been seen to pass on Deno. */
+/** The two tests of the worker run only on Deno. */
 const ONLY_DENO = { ignore: !("deno" in process.versions) };
 
 ifAllowed.test(
