@@ -126,7 +126,7 @@ export class BoundedCache<K, V> implements Cache<K, V> {
     for (const [, value] of this.engine.entries()) yield value;
   }
 
-  /** Walks the entries as they were when it began; those that left since are passed over. */
+  /** Walks the entries as they were when it began; those removed since then are skipped. */
   entries(): IterableIterator<[key: K, value: V]> {
     return this.engine.entries();
   }

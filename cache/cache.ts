@@ -200,7 +200,10 @@ export interface Cache<K, V> extends Iterable<[key: K, value: V]>, Disposable {
    * the cache.
    */
   getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions): Promise<V>;
-  /** Drops what has expired and returns how many entries that were. Reads and writes do it too, a bit at a time. */
+  /**
+   * Drops what has expired and returns the number of entries dropped. Reads and writes do it too, a
+   * bit at a time.
+   */
   sweep(): number;
   /**
    * The keys, from the entry that the policy would keep longest to its next victim. They include those

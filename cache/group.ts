@@ -58,7 +58,8 @@ export interface GroupOptions {
   /** Makes a value that no peer holds. */
   load: GroupLoader;
   /**
-   * Requests for a key per second at its owner from which on other peers keep a copy of their own.
+   * The requests per second for a key, at its owner, at which other peers start to keep their own
+   * copy.
    *
    * @default {10}
    */

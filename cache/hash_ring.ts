@@ -27,8 +27,8 @@ export interface HashRingOptions {
 const DEFAULT_REPLICAS = 50;
 
 /**
- * Consistent hashing: gives each key to one of the nodes, so that a node that comes takes keys from
- * all others and a node that goes leaves its keys to all others, and no other key moves.
+ * Consistent hashing: gives each key to one of the nodes, so that a new node takes keys from all
+ * others and a removed node's keys spread over all others, and no other key moves.
  *
  * A node's points are the hashes of its replica number (in decimal) followed by its name; a key
  * belongs to the first point at or after its own hash. The same placement as Go's groupcache, so
@@ -80,7 +80,7 @@ export class HashRing {
     this.#place();
   }
 
-  /** Takes nodes away. */
+  /** Removes nodes. */
   remove(...nodes: string[]): void {
     for (const node of nodes) this.#nodes.delete(node);
     this.#place();

@@ -73,7 +73,7 @@ class LfuPolicy<K> implements EvictionPolicy<K> {
 
 /**
  * Evicts the entry that was used the fewest times, the longest unused of those first. Every
- * operation is O(1). Counts never fade: for loads that shift, take {@linkcode TinyLfuCache}.
+ * operation is O(1). Counts never fade: for workloads that shift, use {@linkcode TinyLfuCache}.
  *
  * Source: K. Shah, A. Mitra, D. Matani, "An O(1) algorithm for implementing the LFU cache eviction
  * scheme", 2010.

@@ -68,7 +68,7 @@ export interface PeerPoolOptions extends HashRingOptions {
    */
   timeoutMs?: number;
   /**
-   * The largest value that is taken from a peer, in bytes.
+   * The largest value that is accepted from a peer, in bytes.
    *
    * @default {67108864}
    */
@@ -110,7 +110,7 @@ const RULES: OptionRules<PeerPoolOptions> = {
 export interface PeerState {
   /** Its base URL. */
   url: string;
-  /** Whether it is asked. */
+  /** Whether requests are sent to it. */
   healthy: boolean;
   /** Failures in a row. */
   failures: number;
@@ -268,7 +268,7 @@ export class PeerPool implements PeerDirectory {
   /**
    * Makes a pool without groups.
    *
-   * @throws {TypeError} If a base URL is none, or the secret is empty.
+   * @throws {TypeError} If a base URL is malformed, or the secret is empty.
    */
   constructor(options: PeerPoolOptions) {
     options = checkOptions("PeerPool", options, RULES, { required: ["self"], guards: ["secret"] });

@@ -125,9 +125,9 @@ function storeOf<K, V>(
  *
  * A `Deno.Kv` preserves dates too, and takes values of up to 640 KiB.
  *
- * A slow load never undoes a later `set()` or `delete()` in these three. If Redis refuses `EVAL`
- * or the keys `groundwork-lease:*`, you get a warning. Then, as with a store of your own or a
- * writer of version 0.3.0, a load can undo another process's write. Within one process, a write
+ * In Redis, a `kv` database and a `Deno.Kv`, a slow load never undoes a later `set()` or
+ * `delete()`. If Redis refuses `EVAL` or the keys `groundwork-lease:*`, you get a warning. Then, as
+ * with a store of your own, a load can undo another process's write. Within one process, a write
  * waits up to a minute for a loaded value that is already on its way to such a store.
  *
  * @example

@@ -156,9 +156,9 @@ class TinyLfuPolicy<K> implements EvictionPolicy<K> {
 }
 
 /**
- * Window TinyLFU: an entry that has to go from the window competes with the main space's next
- * victim, and the one whose key came less often lately leaves. A hill climber sizes the window
- * while it runs, so it does well on loads that favour recent keys and on loads that favour frequent
+ * Window TinyLFU: an entry that leaves the window competes with the main space's next victim, and
+ * the one whose key was recently used less often is evicted. A hill climber sizes the window while
+ * it runs, so it does well on workloads that favour recent keys and on those that favour frequent
  * ones. The best hit rate of the policies here on most traces, at the highest cost of a read.
  *
  * Sources: G. Einziger, R. Friedman, B. Manes, "TinyLFU: A Highly Efficient Cache Admission Policy",

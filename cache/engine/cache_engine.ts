@@ -208,7 +208,7 @@ export class CacheEngine<K, V> {
     return this.#expirations - before;
   }
 
-  /** Walks the entries as they were when it began; those that left since are passed over. */
+  /** Walks the entries as they were when it began; those removed since then are skipped. */
   *entries(): IterableIterator<[key: K, value: V]> {
     const slots = [...this.#policy.slots()];
     const keys = slots.map((slot) => this.#keys[slot] as K);

@@ -98,7 +98,7 @@ ifAllowed.test("A slow load of a `TieredCache` undoes neither `set()` nor `delet
     assertEquals(await afterOvertaking(storeOf, set), ["new", "new"]);
     assertEquals(await afterOvertaking(storeOf, remove), [undefined, undefined]);
   }
-  // An earlier release, or another program, writes without a word to the lease.
+  // Another program writes without revoking the lease.
   const setPlainly = (_cache, key) => redis.set(key, '"new"');
   assertEquals(await afterOvertaking(() => redisStore(redis), setPlainly), ["new", "new"]);
 
