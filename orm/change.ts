@@ -243,14 +243,14 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
     return (this.#outcome ??= run()).then(onFulfilled, onRejected);
   }
 
-  /** `then()` for errors alone. */
+  /** Runs it like `then()`, and handles a failure. */
   catch<B = never>(
     onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<Outcome<Row> | B> {
     return this.then(undefined, onRejected);
   }
 
-  /** `then()` for whatever the outcome is. */
+  /** Runs it like `then()`, and calls a function when it has settled. */
   finally(onFinally?: (() => void) | null): Promise<Outcome<Row>> {
     return this.then().finally(onFinally);
   }

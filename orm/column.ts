@@ -33,9 +33,9 @@ export type ReferentialAction = "cascade" | "restrict" | "set null" | "set defau
  * @category Tables and columns
  */
 export interface ReferenceOptions {
-  /** When the target is deleted; `no action` by default. */
+  /** The action when the referenced row is deleted. @default {"no action"} */
   onDelete?: ReferentialAction;
-  /** When the target's key changes; `no action` by default. */
+  /** The action when the referenced key changes. @default {"no action"} */
   onUpdate?: ReferentialAction;
 }
 
@@ -57,9 +57,9 @@ export interface ColumnDefinition {
   readonly unique?: boolean;
   /** A constant or an expression that the database puts in. */
   readonly default?: unknown;
-  /** Makes the value of a row that names none. */
+  /** Computes the value for an insert that omits the column. */
   readonly makeDefault?: () => unknown;
-  /** Makes the value at every update that names none. */
+  /** Computes the value for an update that omits the column. */
   readonly makeOnUpdate?: () => unknown;
   /** The column that this one points at; a function, since tables may point at each other. */
   readonly references?: () => Column;
@@ -75,7 +75,7 @@ export interface ColumnDefinition {
   readonly values?: readonly string[];
   /** How many digits a decimal may have, before and after the point together. */
   readonly precision?: number;
-  /** How many of them stand after the point. */
+  /** How many of a decimal's digits are after the point. */
   readonly scale?: number;
   /** How many characters a text may have. */
   readonly length?: number;
@@ -89,7 +89,7 @@ export interface ColumnDefinition {
 
 /**
  * The declaration of a column, immutable: each method returns a new one. `T` is the type that a
- * select gives, `M` what an insert must say, and `Also` the other values that the column takes.
+ * select gives, `M` what an insert must provide, and `Also` the other values that the column takes.
  *
  * @example
  * ```ts
@@ -327,7 +327,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   }
 
   /**
-   * Makes it the primary key. An integer one numbers itself, and never uses a number twice.
+   * Makes it the primary key. An integer key auto-increments, and never reuses a number.
    *
    * @example
    * ```ts
@@ -607,7 +607,8 @@ function plainColumn<T, Also>(
 }
 
 /**
- * A safe integer. As for the other types, the argument is its name in the database.
+ * A safe integer. As with the other types, the optional argument is the column's name in the
+ * database.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *
@@ -640,11 +641,11 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
 }
 
 /**
- * An exact decimal, read as text: with every digit that was stored, or, where precision and scale are
- * said, rounded to so many digits after the point (half away from zero) and refused with code
- * `bad_value` if it has more than `precision` in all. Comparisons, orders, groups and aggregates go by
- * the value on every database; SQLite's unique constraints go by the
- * digits, and there `1.0` is not `1.00`.
+ * An exact decimal, read as text: with every digit that was stored, or, if precision and scale are
+ * given, rounded to `scale` digits after the point (half away from zero) and refused with code
+ * `bad_value` if it has more than `precision` in all. Comparisons, orders, groups and aggregates go
+ * by the value on every database; SQLite's unique constraints go by the digits, and there `1.0` is
+ * not `1.00`.
  *
  * On SQLite: a decimal that hand-written SQL has left with other digits, such as
  * `10.655499999999998`, is read and compared at its column's scale. In such SQL, and in an index's
@@ -694,7 +695,7 @@ export function text(...given: [name?: string]): ColumnBuilder<string | null, "o
 }
 
 /**
- * One of a few texts; the table gets a check.
+ * One of a fixed set of strings, enforced by a check constraint.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *
@@ -739,9 +740,8 @@ const TIMESTAMP_RULES = { format: oneOf(...TIMESTAMP_FORMATS) };
  * A moment, to the millisecond, in UTC. See {@linkcode instant} for one to the microsecond. It is
  * read as a `Date`, and also takes `Temporal.Instant` and `Temporal.ZonedDateTime`.
  *
- * A column without a zone is read as UTC. `now()` is stored cut off at the millisecond. PostgreSQL
- * tables from release 0.3 keep their default, which rounds; `lte(column, now())` finds their new
- * rows too.
+ * A column without a zone is read as UTC. `now()` is stored cut off at the millisecond. If a
+ * PostgreSQL column's default rounds instead, `lte(column, now())` still finds its new rows.
  *
  * The ORM reads the common formats of times, booleans and numbers that other programs write into
  * SQLite. If the stored format differs from the model's, comparisons cannot use an index. Declare
@@ -791,9 +791,9 @@ export function timestamp(
 }
 
 /**
- * A moment to the microsecond, as text in ISO 8601 and UTC (`2025-01-15T10:00:00.123456Z`), which is
- * what PostgreSQL keeps: for paging by it, and for rows that are changed only if nobody else has. It
- * takes text with a zone, a `Date`, `Temporal.Instant` and `Temporal.ZonedDateTime`.
+ * A moment to the microsecond, as text in ISO 8601 and UTC (`2025-01-15T10:00:00.123456Z`), which
+ * is what PostgreSQL keeps: use it for paging and for optimistic locking. It takes text with a
+ * zone, a `Date`, `Temporal.Instant` and `Temporal.ZonedDateTime`.
  *
  * @see {@linkcode timestamp} for an example.
  *
@@ -846,7 +846,7 @@ export function interval(
 }
 
 /**
- * A UUID, as text in small letters.
+ * A UUID, as lower-case text.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *
@@ -857,9 +857,10 @@ export function uuid(...given: [name?: string]): ColumnBuilder<string | null, "o
 }
 
 /**
- * Text of so many characters at most; a longer one is refused with code `bad_value`.
+ * Text of at most `length` characters; longer text is refused with code `bad_value`.
  *
- * @throws {DatabaseError} With code `bad_query` unless it is a whole number from 1 to 10,485,760.
+ * @throws {DatabaseError} With code `bad_query` unless the length is a whole number from 1 to
+ * 10,485,760.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *

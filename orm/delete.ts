@@ -162,7 +162,7 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
    * ```
    */
   returning(): Delete<T, InferSelect<T>>;
-  /** Gives back fields of the deleted rows. */
+  /** Makes `find()` and `first()` return these fields of the deleted rows. */
   returning<const F extends SelectionFields>(
     fields: F,
   ): Delete<T, ResultOf<F, Record<never, unknown>, true>>;

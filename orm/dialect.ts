@@ -5,7 +5,7 @@ import type { ColumnDefinition } from "./column.ts";
 import type { StoredColumn } from "./sql.ts";
 
 /**
- * The kinds of values that every database here can store; each names what a program sees.
+ * The kinds of values that every supported database can store; each names what a program sees.
  *
  * @category Drivers
  */
@@ -119,7 +119,10 @@ export interface JsonDialect {
   has(column: string, path: readonly (string | number)[]): string;
   /** How many elements an array has; NULL for everything else. */
   length(column: string, path: readonly (string | number)[]): string;
-  /** What stands before, between and after two JSON values to ask whether the first contains the second. */
+  /**
+   * The text before, between and after two JSON values that tests whether the first contains the
+   * second.
+   */
   readonly contains: readonly [before: string, between: string, after: string];
 }
 
@@ -150,7 +153,7 @@ export interface SchemaDialect {
     to: SchemaDescription,
     renames: Renames,
   ): Promise<SchemaDiff>;
-  /** Takes the lock of migrations, or waits for it; returns what gives it back. */
+  /** Takes the lock of migrations, or waits for it; returns a function that releases it. */
   lock(connection: DriverConnection): Promise<() => Promise<void>>;
   /** The statement that starts a step. */
   readonly begin: string;
@@ -186,14 +189,17 @@ export interface StoredValueChecks {
 }
 
 /**
- * How one kind of database spells things. Small, so that a further one needs no change elsewhere.
+ * The SQL syntax and the value formats of one kind of database.
  *
  * @category Drivers
  */
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;
-  /** Whether plain SQL is edited, and `onDifference` is also told of rare differences. */
+  /**
+   * Whether the option `exact` is set: plain SQL is corrected, and `onDifference` is called even
+   * for unlikely differences.
+   */
   readonly isExact?: boolean;
   /** The most parameters that one statement may have. */
   readonly maxParameters: number;
@@ -204,36 +210,36 @@ export interface Dialect {
    * value that stands where nothing else says its type.
    */
   placeholder(number: number, loose: ValueKind | undefined, content: unknown): string;
-  /** A name in quotes, with what closes them doubled. */
+  /** Quotes a name, and escapes any quotes in it. */
   identifier(name: string): string;
   /** A value within a statement that can have no parameters. */
   literal(content: DriverValue): string;
-  /** The column type that holds values of this kind; of a decimal with a precision, that too. */
+  /** The column type for values of this kind, with a decimal's precision and scale. */
   typeName(kind: ValueKind, precision?: number, scale?: number): string;
-  /** The type of texts of so many characters at most, where there is one. */
+  /** The type for text with a maximum length, if the database has one. */
   varchar?(length: number): string;
   /** The type to cast to for values of this kind. */
   castName(kind: ValueKind): string;
-  /** The clause that makes an integer primary key number itself. */
+  /** The clause that makes an integer primary key auto-increment. */
   readonly identity: string;
-  /** Whether an integer key of this type takes that clause. */
+  /** Whether an integer key of this type takes the `identity` clause. */
   numbersItself(databaseType: string): boolean;
   /** Whether it has enums of its own. */
   readonly hasEnums: boolean;
   /**
-   * The statement that makes the numbers of such a key go on after the greatest there is, where
-   * rows that bring their own key do not see to it; `undefined` where they do.
+   * The statement that advances an auto-increment key past its largest stored value; `undefined` if
+   * the database does that by itself.
    */
   advanceIdentity(table: string, column: string, schema?: string): string | undefined;
   /** The word after the expression of a generated column. */
   generated(stored: boolean): string;
-  /** Brings a value into the form that the driver takes; `null` never comes here. */
+  /** Encodes a value for the driver. It is never called with `null`. */
   encode(kind: ValueKind, value: unknown): DriverValue;
-  /** Brings a list of values into one parameter, for {@linkcode membership}. */
+  /** Encodes a list of values as one parameter, for {@linkcode membership}. */
   encodeList(kind: ValueKind, values: readonly unknown[]): DriverValue;
   /**
-   * Brings a value that the driver gave into the form that a program sees; `null` never comes here.
-   * `scale` is that of its column, for a decimal.
+   * Decodes a value from the driver. It is never called with `null`. `scale` is that of its column,
+   * for a decimal.
    */
   decode(kind: ValueKind, value: unknown, scale?: number): unknown;
   /**
@@ -242,18 +248,23 @@ export interface Dialect {
    */
   isPlain(kind: ValueKind, wide: boolean, declared: boolean): boolean;
   /**
-   * The JavaScript type that a value of a plain kind must have, where the database does not see to
+   * The JavaScript type that a value of a plain kind must have, if the database does not enforce
    * it: any other is decoded, or refused.
    */
   plainType?(kind: ValueKind): "number" | "string" | "boolean" | undefined;
   /**
-   * The condition that a value is in another form than this kind's own, which would not compare, where
-   * the database lets it in; `undefined` for kinds of which all forms compare.
+   * The condition that a stored value is in another program's format, which would compare wrongly;
+   * `undefined` if all formats of this kind compare correctly.
    */
   foreign?(kind: ValueKind, value: string, scale?: number): string | undefined;
-  /** What brings a value in any of the forms that can be read into the form that compares. */
+  /**
+   * The wrapping that converts a value in any readable format to the one that compares correctly.
+   */
   foreignKey?(kind: ValueKind, scale?: number): Wrapping | undefined;
-  /** Returns the checks for such values. A database and its transactions pass the same object. */
+  /**
+   * Returns the checks for values in other programs' formats. A database and its transactions pass
+   * the same object.
+   */
   storedValueChecks?(database: object): StoredValueChecks;
   /** Converts text that is assigned to a column of numbers or booleans, where the database does not. */
   fromText?(table: string, column: string, kind: ValueKind): Wrapping;
@@ -261,11 +272,17 @@ export interface Dialect {
   kindComment?(definition: ColumnDefinition, type: string): string;
   /** The comment that marks a table whose columns have such comments. */
   kindsMark?(): string;
-  /** What follows an expression to ask whether it is in the list that is this parameter. */
+  /** The text after an expression that tests whether it is in a list parameter. */
   membership(kind: ValueKind, negated: boolean, placeholder: string): string;
-  /** What makes values of this kind compare, sort and group by what they mean; `undefined` for nothing. */
+  /**
+   * The wrapping that makes values of this kind compare, sort and group by value; `undefined` if
+   * they need none.
+   */
   comparable(kind: ValueKind): Wrapping | undefined;
-  /** What makes values of this kind sort, where {@linkcode comparable} only tells whether they are equal. */
+  /**
+   * The wrapping that makes values of this kind sort, where {@linkcode comparable} only tells
+   * whether they are equal.
+   */
   sortable?(kind: ValueKind): Wrapping | undefined;
   /** Rewrites the texts of a template with decimals, where these do not compare by themselves. */
   decimalTemplate?(strings: readonly string[], isDecimal: readonly boolean[]): string[];
@@ -276,39 +293,45 @@ export interface Dialect {
   ): readonly string[];
   /** Warns of SQL that may not give PostgreSQL's result, or refuses it. */
   onDifference?(place: string, reason: string): void;
-  /** What makes an aggregate of an expression of this kind. */
+  /** The wrapping that aggregates an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;
   /**
-   * What stands before, between and after two values of this kind to calculate with them, where it is
-   * not the sign in parentheses.
+   * The text before, between and after the operands of arithmetic on this kind; `undefined` for the
+   * plain operator.
    */
   arithmetic?(
     operator: "+" | "-" | "*" | "/",
     kind: ValueKind | undefined,
   ): readonly [before: string, between: string, after: string] | undefined;
   /**
-   * What stands around a decimal to bring it to a column's precision and scale, where the column does
+   * The wrapping that fits a decimal to a column's precision and scale, where the column does
    * not do so by itself; too many digits are an error.
    */
   fitting?(precision: number, scale: number): Wrapping;
   /**
-   * Brings an expression into the form in which a schema keeps it, which other programs read, too;
-   * refuses one that has none.
+   * Converts an expression to the form that is stored in a schema, which other programs also read.
+   * It refuses an expression that has no such form.
    */
   schemaText?(expression: string): string;
-  /** What stands before, between and after text and pattern. */
+  /** The text before, between and after the operands of `LIKE`. */
   like(insensitive: boolean): readonly [before: string, between: string, after: string];
-  /** What puts NULL last when sorting upwards and first when downwards, where that is not so anyway. */
+  /**
+   * The clause that sorts NULL last in ascending order and first in descending order; empty if that
+   * is the default.
+   */
   nullOrder(direction: "ASC" | "DESC"): string;
   /** Whether ON CONFLICT DO UPDATE must name its columns. */
   readonly conflictNeedsColumns: boolean;
   /** The expression of the present moment, as a timestamp is stored. */
   readonly now: string;
-  /** The same for a column of milliseconds, where the clock is finer: to store, and to compare with. */
+  /**
+   * The current time for a column of milliseconds, if the database's clock is finer: one expression
+   * to store, and one to compare with.
+   */
   readonly nowInMilliseconds?: Readonly<Record<"stored" | "compared", string>>;
   /** The query that gives a row if there is a table of the name that is its parameter. */
   readonly hasTable: string;
-  /** The same with a schema as the second parameter. */
+  /** Like `hasTable`, with a schema as the second parameter. */
   readonly hasTableInSchema?: string;
   /** The present moment for a column of this kind, where that is not `now`. */
   nowAs?(kind: ValueKind): string | undefined;
@@ -325,9 +348,12 @@ export interface Dialect {
   readonly allowWrites?: string;
   /** The clause that stands for no limit where an offset needs one; empty where it does not. */
   readonly noLimit: string;
-  /** What precedes a statement to see how it would run. */
+  /** The prefix that makes a statement return its query plan. */
   readonly explain: string;
-  /** Reads the answer to that: one line a step, indented by two spaces a level. */
+  /**
+   * Reads the rows of `explain` as a plan: one line for each step, indented by two spaces for each
+   * level.
+   */
   readPlan(rows: readonly (readonly DriverValue[])[]): string[];
   /** How JSON is read. */
   readonly json: JsonDialect;

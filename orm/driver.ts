@@ -21,7 +21,10 @@ export interface DriverResult {
  * @category Drivers
  */
 export interface DriverQueryOptions {
-  /** Whether integers are read as `bigint`, which costs time, or else refused past 2^53. */
+  /**
+   * Whether integers are read as `bigint`, which is slower. Otherwise those beyond 2^53 are
+   * refused.
+   */
   wide: boolean;
   /** Whether a read replica may serve it; `false` by default. */
   replica?: boolean;
@@ -102,7 +105,7 @@ export interface Actor {
  * @category Drivers
  */
 export interface Driver {
-  /** How it spells things. */
+  /** The database's SQL dialect. */
   readonly dialect: Dialect;
   /** Waits for a session of its own, first come first served. */
   acquire(signal?: AbortSignal): Promise<DriverConnection>;
@@ -119,6 +122,6 @@ export interface Driver {
   checkScript?(text: string): void;
   /** Writes a consistent copy of the database to a file, where the driver can. */
   backup?(path: string): Promise<void>;
-  /** Waits for those who hold a session, then closes. A second call does nothing. */
+  /** Waits until all sessions are released, then closes. A second call does nothing. */
   close(): Promise<void>;
 }

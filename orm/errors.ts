@@ -86,11 +86,11 @@ export class DatabaseError extends CodedError {
   override readonly name = "DatabaseError";
   /** What went wrong. */
   readonly code: DatabaseErrorCode;
-  /** The table, where the database says it. */
+  /** The table, if the database reports it. */
   readonly table: string | undefined;
-  /** The column, where the database says it. */
+  /** The column, if the database reports it. */
   readonly column: string | undefined;
-  /** The violated constraint, where the database says it. */
+  /** The violated constraint, if the database reports it. */
   readonly constraint: string | undefined;
   /** The database's own code. */
   readonly sqlState: string | undefined;

@@ -337,7 +337,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    * ```
    */
   returning(): Insert<T, InferSelect<T>>;
-  /** Gives back fields of the inserted rows. */
+  /** Makes `find()` and `first()` return these fields of the inserted rows. */
   returning<const F extends SelectionFields>(
     fields: F,
   ): Insert<T, ResultOf<F, Record<never, unknown>, true>>;

@@ -32,8 +32,8 @@ export interface ModelClass<T extends TableBase> {
 /**
  * The class form of a table: extend it to give rows methods.
  *
- * @throws {DatabaseError} With code `bad_query`, when the class is made, if a column is called like
- * a member that every object has.
+ * @throws {DatabaseError} With code `bad_query`, when the class is made, if a column has the name
+ * of a member that every object has.
  *
  * @example
  * ```ts

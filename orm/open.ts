@@ -23,7 +23,7 @@ import { toPoolOptions } from "./postgres/pool_driver.ts";
  */
 export interface OpenOptions extends SqliteDatabaseOptions {
   /**
-   * The older name of `maxConnections`.
+   * An alias of `maxConnections`.
    *
    * @deprecated Use `maxConnections`.
    */

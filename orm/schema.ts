@@ -61,9 +61,9 @@ export interface Relation<
   readonly to: To;
   /** Whether there is at most one row, or a list. */
   readonly kind: Kind;
-  /** The property here. */
+  /** The property in this table. */
   readonly from: RelationKey;
-  /** The property there that equals it. */
+  /** The matching property in the other table. */
   readonly target: RelationKey;
   /** Whether a row without the other is an error, not `null`. */
   readonly required?: boolean;
@@ -98,7 +98,10 @@ export function one<const To extends string>(
   to: To,
   keys: { from: RelationKey; to: RelationKey; required: true },
 ): Relation<To, "one"> & { readonly required: true };
-/** A relation to at most one row: `from` is the property here, `to` the one there. */
+/**
+ * A relation to at most one row: `from` is the property in this table, and `to` the one in the
+ * other.
+ */
 export function one<const To extends string>(
   to: To,
   keys: { from: RelationKey; to: RelationKey },
@@ -183,8 +186,8 @@ export function manyThrough<const To extends string>(
 }
 
 /**
- * The relations of one table. A lookup of one name, since `K extends keyof R` would write out the
- * names of all tables at every use; the index gives tables that have none `unknown`.
+ * The relations of one table, or `unknown` if it has none. It is a lookup by name, since
+ * `K extends keyof R` would make the compiler expand all table names at every use.
  *
  * @category Relations
  */
@@ -222,7 +225,7 @@ export type RelationAt<R, K, P> =
 export type TargetOf<R, K, P> = RelationAt<R, K, P> extends Relation<infer To> ? To : never;
 
 /**
- * Which rows to read, and what with them. In a relation, limit and offset count per parent.
+ * Options for reading rows with their relations. In a relation, limit and offset count per parent.
  *
  * @category Relations
  */
@@ -260,7 +263,7 @@ export interface FindOptions<T extends TableMap, R, K> {
 }
 
 /**
- * Which page of the rows to read, and what with them.
+ * Options for reading a page of rows with their relations.
  *
  * @category Relations
  */
@@ -284,7 +287,7 @@ type Closed = { readonly [TABLE]?: never };
 type Spelt<Given, Known> = [Given] extends [never] ? Given : Known;
 
 /**
- * The relations to read: `true`, or more closely.
+ * The relations to read: `true`, or the options for that relation.
  *
  * @category Relations
  */

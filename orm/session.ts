@@ -42,7 +42,7 @@ export interface LogEntry extends SharedLogEntry {
   readonly parameters: readonly DriverValue[];
   /** How long it took, in milliseconds. */
   readonly durationMs: number;
-  /** Whether that is as long as `slowMs`, or longer. */
+  /** Whether it took at least `slowMs`. */
   readonly slow: boolean;
   /** Why it failed, if it did. */
   readonly error?: unknown;
@@ -230,10 +230,10 @@ export abstract class Session implements Executor {
   ): AsyncIterableIterator<DriverValue[][]>;
 
   /**
-   * Runs a function whose statements happen all or not at all: it commits when the function
-   * returns, and rolls back when it throws. Within a transaction it is a savepoint. On PostgreSQL a
-   * failed statement aborts its transaction, even if you catch the error. To recover from a
-   * failure, run the statement in a nested `transaction()`.
+   * Runs a function in a transaction, which commits when the function returns, and rolls back when
+   * it throws. Within a transaction it is a savepoint. On PostgreSQL a failed statement aborts its
+   * transaction, even if you catch the error. To recover from a failure, run the statement in a
+   * nested `transaction()`.
    *
    * @throws {DatabaseError} With code `bad_query` if the function uses this session rather than
    * the one it is given.
@@ -650,7 +650,7 @@ export abstract class Session implements Executor {
   }
 
   /**
-   * Creates tables that may point at each other, all or none.
+   * Creates tables atomically. They may reference each other.
    *
    * @example
    * ```ts

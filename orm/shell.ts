@@ -149,14 +149,14 @@ export class Shell implements AsyncDisposable {
     return `OK, ${await rowCount} copied`;
   }
 
-  /** Drops what was begun and not ended. */
+  /** Discards an unfinished statement. */
   forget(): void {
     this.#copy?.writer.abort();
     this.#copy = undefined;
     this.#reader.forget();
   }
 
-  /** Runs what waits for its semicolon, at the end of the input. */
+  /** Runs a last statement that lacks its semicolon, at the end of the input. */
   async finish(): Promise<{ output: string; failed: number; left: boolean }> {
     const result = await this.feed(this.#copy === undefined ? "\n;\n" : "");
     if (!this.pending) return result;
@@ -229,7 +229,7 @@ export class Shell implements AsyncDisposable {
     this.#connection = undefined;
   }
 
-  /** Rolls back a transaction that is open, and gives back what is held. */
+  /** Rolls back a transaction that is open, and releases its connection. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.forget();
     try {

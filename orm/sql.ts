@@ -11,7 +11,7 @@ import { DatabaseError } from "./errors.ts";
  * @category Expressions
  */
 export interface Parameter {
-  /** What part it is. */
+  /** The kind of chunk. */
   readonly type: "parameter";
   /** The value. */
   readonly value: unknown;
@@ -29,7 +29,7 @@ export interface Parameter {
  * @category Expressions
  */
 export interface NamedPlaceholder {
-  /** What part it is. */
+  /** The kind of chunk. */
   readonly type: "placeholder";
   /** Its name. */
   readonly name: string;
@@ -49,13 +49,13 @@ export interface NamedPlaceholder {
  * @category Expressions
  */
 export interface ParameterList {
-  /** What part it is. */
+  /** The kind of chunk. */
   readonly type: "list";
   /** The values. */
   readonly values: readonly unknown[];
   /** How they are stored. */
   readonly kind: ValueKind | undefined;
-  /** Whether they are to be left out. */
+  /** Whether the test is `NOT IN`. */
   readonly negated: boolean;
   /** The expression that it is assigned to or compared with, for errors. */
   readonly target?: Sql;
@@ -67,7 +67,7 @@ export interface ParameterList {
  * @category Expressions
  */
 export interface Identifier {
-  /** What part it is. */
+  /** The kind of chunk. */
   readonly type: "identifier";
   /** The names, unquoted. */
   readonly names: readonly string[];
@@ -123,7 +123,7 @@ export interface Codec<T = unknown, Stored = unknown> {
  * @category Expressions
  */
 export interface DialectText {
-  /** What part it is. */
+  /** The kind of chunk. */
   readonly type: "dialect";
   /** Gives the text. When a statement is compiled, it also gets all parts, and its own index. */
   readonly render: (dialect: Dialect, chunks?: readonly SqlChunk[], at?: number) => string;
@@ -165,7 +165,7 @@ export abstract class SqlSource {
 export interface CompiledQuery {
   /** The text, with the dialect's placeholders. */
   readonly text: string;
-  /** One value a placeholder. */
+  /** One value for each placeholder. */
   readonly parameters: readonly DriverValue[];
 }
 
@@ -294,7 +294,7 @@ export class Sql<T = unknown> {
     return { text, bind };
   }
 
-  /** The same with every name of a column shorn of its table, as constraints need it. */
+  /** Returns a copy whose column names have no table name, as constraints need them. */
   unqualified(): Sql<T> {
     const chunks = asWritten(this.chunks).map((chunk) =>
       typeof chunk === "object" && chunk.type === "identifier"
@@ -447,7 +447,7 @@ export function identifier(...names: string[]): Sql {
 }
 
 /**
- * A value as a parameter. A piece of SQL is itself.
+ * Makes a parameter of a value. A piece of SQL is returned as it is.
  *
  * @see {@linkcode identifier} for an example.
  *
@@ -551,7 +551,7 @@ export function expressionOf<T>(content: Sql<T>): Sql<T> {
 }
 
 /**
- * Text that is pasted into the statement as it is. Never give it what a user wrote.
+ * Text that is pasted into the statement as it is. Never pass it user input.
  *
  * @see {@linkcode identifier} for an example.
  *

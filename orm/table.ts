@@ -32,9 +32,9 @@ export interface IndexDefinition {
   name?: string;
   /** Its columns, in order. */
   columns: readonly Column[];
-  /** Whether two rows may not agree in all of them. */
+  /** Whether it is a unique index. */
   unique?: boolean;
-  /** Which rows it holds. */
+  /** The condition of a partial index. */
   where?: Sql;
 }
 
@@ -44,9 +44,12 @@ export interface IndexDefinition {
  * @category Tables and columns
  */
 export interface ForeignKeyDefinition {
-  /** The columns here. */
+  /** The columns in this table. */
   columns: readonly Column[];
-  /** The columns there, as many. A function, since tables may point at each other. */
+  /**
+   * The referenced columns, one for each of `columns`. A function, since tables may point at each
+   * other.
+   */
   references: () => readonly Column[];
   /** How it behaves. */
   options?: ReferenceOptions;
@@ -112,7 +115,7 @@ export interface TableOptions {
    * @default {the column with `primaryKey()`, if any}
    */
   primaryKey?: readonly Column[];
-  /** Sets of columns in which no two rows agree. @default {none} */
+  /** Unique constraints, each a list of columns. @default {none} */
   uniques?: readonly (readonly Column[])[];
   /** The indexes. @default {none} */
   indexes?: readonly IndexDefinition[];
@@ -219,7 +222,7 @@ export type InferSelect<T extends TableBase> = RowOf<ColumnsOf<T>>;
 export type RowOf<C extends ColumnMap> = { [K in keyof C]: C[K]["valueType"] };
 
 /**
- * The columns of which an insert must say this.
+ * The names of the columns that have this {@linkcode InsertMode}.
  *
  * @category Tables and columns
  */
@@ -374,9 +377,6 @@ function checkName(what: string, name: string): void {
  *   `like()` with a computed pattern need groundwork's own SQL functions. Other programs can read
  *   such a table, but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it
  *   from a `.dump`. A check of intervals in plain SQL needs no function.
- *
- * Release 0.3 compared decimals as text in a check such as `` sql`pct > 0` ``. The next `migrate
- * generate` corrects that check, and the migration fails if a stored row violates it.
  *
  * @throws {DatabaseError} With code `bad_query` if a name is empty, two columns have one name, or
  * two primary keys are declared.

@@ -235,7 +235,7 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
    * ```
    */
   returning(): Update<T, InferSelect<T>>;
-  /** Gives back fields of the new rows. */
+  /** Makes `find()` and `first()` return these fields of the updated rows. */
   returning<const F extends SelectionFields>(
     fields: F,
   ): Update<T, ResultOf<F, Record<never, unknown>, true>>;

@@ -3,7 +3,7 @@ import { postgresSchema } from "../migrations/postgres_schema.ts";
 import { queryDialect } from "../postgres/query_dialect.ts";
 
 /**
- * PostgreSQL's spelling, of version 12 and later. Text columns sort by their bytes (`COLLATE "C"`),
+ * The dialect of PostgreSQL 12 and later. Text columns sort by their bytes (`COLLATE "C"`),
  * as they do in SQLite. Generated columns are always stored.
  *
  * @category Drivers

@@ -14,8 +14,8 @@ import { ORM_SETTINGS, type PoolDriver, poolDriver } from "../postgres/pool_driv
 import { copyInOf } from "../postgres/copy_in.ts";
 
 /**
- * PostgreSQL for the sessions of the object mapper: a pool whose values are integers, floats,
- * booleans and bytes as such, and everything else as the server's text.
+ * The ORM's driver for PostgreSQL. Its pool decodes integers, floats, booleans and bytes, and
+ * returns all other values as the server's text.
  *
  * @example
  * ```ts
@@ -82,7 +82,7 @@ export class PostgresDriver implements Driver {
     return this.#driver.stream(query, options);
   }
 
-  /** Waits for those who hold a session, then closes. */
+  /** Waits until all sessions are released, then closes. */
   close(): Promise<void> {
     return this.pool.close();
   }

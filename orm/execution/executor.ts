@@ -12,7 +12,7 @@ import type { TableInfo } from "../table.ts";
  * @category Database
  */
 export interface HookEvent {
-  /** What happens. */
+  /** The kind of statement. */
   readonly operation: "select" | "insert" | "update" | "delete";
   /** The table's name. */
   readonly table: string;
@@ -72,7 +72,7 @@ export interface Executor {
       replica?: boolean;
     },
   ): AsyncIterableIterator<DriverValue[][]>;
-  /** Runs a function whose statements happen all or not at all. */
+  /** Runs a function whose statements take effect atomically. */
   atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T>;
   /**
    * Finds the columns that hold values in another program's format, which must be converted for

@@ -71,7 +71,7 @@ export interface RunInProcessOptions {
   readOnly?: boolean;
   /** Also returns the type of each cell; `false` by default. */
   types?: boolean;
-  /** Gives the statement up. @default {none} */
+  /** Cancels the statement. @default {none} */
   signal?: AbortSignal;
 }
 

@@ -168,8 +168,8 @@ function combine(name: "and" | "or", conditions: readonly (Sql | undefined)[]): 
 }
 
 /**
- * All of them; conditions that are `undefined` are left out. True where none is left: a select then
- * gives every row, and a change is refused.
+ * Combines conditions with AND. Conditions that are `undefined` are left out. True where none is
+ * left: a select then gives every row, and a change is refused.
  *
  * @see {@linkcode eq} for an example.
  *
@@ -182,8 +182,9 @@ export function and<C extends (Sql | undefined)[]>(
 }
 
 /**
- * One of them; conditions that are `undefined` are left out. False where none is left: a select then
- * gives no row, and a change is refused. For filters that may all be absent, use {@linkcode optionalOr}.
+ * Combines conditions with OR. Conditions that are `undefined` are left out. False where none is
+ * left: a select then gives no row, and a change is refused. For filters that may all be absent,
+ * use {@linkcode optionalOr}.
  *
  * @see {@linkcode eq} for an example.
  *

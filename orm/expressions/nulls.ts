@@ -25,7 +25,7 @@ export type NullMarks<Operand> = Operand extends Sql<infer T> ?
 export type NullableBy<T, Operands> = Sql<T> & { readonly [Mark in NullMarks<Operands>]?: true };
 
 /**
- * The result of `coalesce()`: as certain as its last operand that has no NULL of its own.
+ * The result of `coalesce()`: it may be NULL only if all of its operands may be.
  *
  * @category Expressions
  */

@@ -17,7 +17,10 @@ export class Order {
   readonly expression: Sql;
   /** The direction. */
   readonly direction: "ASC" | "DESC";
-  /** Where NULL goes; where it is not said, last when sorting upwards and first downwards. */
+  /**
+   * The position of NULL. If it is not set, NULL is last in ascending order and first in descending
+   * order.
+   */
   readonly nulls: "FIRST" | "LAST" | undefined;
 
   /** Makes an order; programs call {@linkcode asc} and {@linkcode desc}. */

@@ -88,7 +88,7 @@ function isNull({ chunks: [only, more] }: Sql): boolean {
 }
 
 /**
- * A value brought into a kind by the database: `CAST(… AS …)`, with PostgreSQL's result on SQLite too.
+ * Converts a value in the database: `CAST(… AS …)`, with PostgreSQL's result on SQLite too.
  * Days and times of day are those of UTC. A value that the kind does not have fails with `bad_value`.
  * As with `sql`, the caller states `T`: include `null` if the value may be NULL.
  *

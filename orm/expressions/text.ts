@@ -8,8 +8,8 @@ import { dialectCondition, text } from "./operands.ts";
 import type { NullableBy } from "./nulls.ts";
 
 /**
- * Whether text fits a pattern of `%` and `_`; a backslash makes them plain ({@linkcode escapeLike}).
- * Case matters, on every database.
+ * Whether text matches a pattern with `%` and `_`; a backslash escapes them
+ * ({@linkcode escapeLike}). Case matters, on every database.
  *
  * @example
  * ```ts
@@ -76,7 +76,7 @@ function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<b
 }
 
 /**
- * Takes the meaning of `%`, `_` and the backslash from a text, to use it within a pattern.
+ * Escapes `%`, `_` and the backslash, so that a text matches literally within a pattern.
  *
  * @see {@linkcode like} for an example.
  *
@@ -94,7 +94,7 @@ export function escapeLike(content: string): string {
 export interface CaseOptions {
   /**
    * Covers all letters, not only A to Z. PostgreSQL takes them from the database's locale, which
-   * must not be `C`. A schema of SQLite cannot use this. False by default.
+   * must not be `C`. A schema of SQLite cannot use this. @default {false}
    */
   unicode?: boolean;
 }

@@ -23,7 +23,7 @@ export type FrameBound =
   | { readonly following: number };
 
 /**
- * Which rows of its group a window function sees.
+ * The rows of its partition that a window function sees.
  *
  * @category Expressions
  */
@@ -34,7 +34,7 @@ export interface WindowFrame {
   start: FrameBound;
   /** The last row; the current one where it is left out. */
   end?: FrameBound;
-  /** What is left out all the same. */
+  /** The rows to exclude from the frame. */
   exclude?: "current row" | "group" | "ties";
 }
 
@@ -50,7 +50,7 @@ export interface WindowOptions {
    * @default {all rows form one partition}
    */
   partitionBy?: readonly Sql[];
-  /** The order within a group. @default {no particular order} */
+  /** The order within a partition. @default {no particular order} */
   orderBy?: readonly (Sql | Order)[];
   /**
    * The rows that the function sees.
@@ -278,7 +278,7 @@ export function cumeDist(): Sql<number> {
 }
 
 /**
- * The number, from 1, of the row's bucket out of so many.
+ * The number of the row's bucket, from 1 to `buckets`.
  *
  * @see {@linkcode over} for an example.
  *
@@ -289,7 +289,7 @@ export function ntile(buckets: number): Sql<number> {
 }
 
 /**
- * The value of the row so many rows before; null, or what is given, where there is none.
+ * The value `offset` rows before the current one; `otherwise`, or null, if there is no such row.
  *
  * @see {@linkcode over} for an example.
  *
@@ -304,7 +304,7 @@ export function lag<T>(
 }
 
 /**
- * The value of the row so many rows after; null, or what is given, where there is none.
+ * The value `offset` rows after the current one; `otherwise`, or null, if there is no such row.
  *
  * @see {@linkcode over} for an example.
  *

@@ -142,9 +142,9 @@ export class PostgresLock {
   }
 
   /**
-   * Releases before 0.5.0 wait for the lock in a statement. If an index waits for such a statement,
-   * this cancels it, so that the old replica fails to start and the migration does not. The queries
-   * also keep a pooler from closing the second connection as idle.
+   * Another replica may wait for the lock inside a statement. If an index waits for such a
+   * statement, this cancels it, so that the other replica fails to start and the migration does
+   * not. The queries also keep a pooler from closing the second connection as idle.
    */
   async #watch(): Promise<void> {
     const { signal } = this.#stop;

@@ -25,8 +25,8 @@ import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
  */
 export interface IntrospectOptions {
   /**
-   * Whether to read the rows of a SQLite database, too, and to tell what each column holds: its type
-   * binds nobody there. `false` by default.
+   * Also reads the rows of a SQLite database to find what each column holds, since SQLite does not
+   * enforce declared types. `false` by default.
    */
   values?: boolean;
   /** Schemas of PostgreSQL to describe besides the connection's own. @default {none} */
@@ -198,7 +198,7 @@ export async function diffSchemas(
 }
 
 /**
- * Finds what of the models a database lacks; no statements where it has everything.
+ * Compares a database with the models, and returns the statements that it still needs, if any.
  *
  * @see {@linkcode introspect} for an example.
  *

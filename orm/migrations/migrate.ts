@@ -64,7 +64,7 @@ export interface Migration {
 }
 
 /**
- * Where a migration stands.
+ * The state of a migration.
  *
  * @category Migrations
  */
@@ -136,7 +136,7 @@ export interface MigrateOptions extends TrialOptions {
    * @default {false}
    */
   dryRun?: boolean;
-  /** How many migrations; all for up, one for down, by default. */
+  /** The number of migrations to run; all for up, one for down, by default. */
   steps?: number;
   /**
    * Resumes a dirty migration, after the last statement that it committed.
@@ -185,8 +185,9 @@ export interface MigrateUpOptions extends MigrateOptions {
    */
   allowNewer?: boolean;
   /**
-   * Gets a warning with the names of such migrations, and one that says who holds the lock after a
-   * wait of two seconds. By default they are written to the console.
+   * Receives a warning with the names of the migrations that `allowNewer` accepts, and one that
+   * says who holds the lock after a wait of two seconds. By default they are written to the
+   * console.
    */
   log?: Log;
 }
@@ -216,7 +217,7 @@ function statusOf(
 }
 
 /**
- * Says where each migration stands.
+ * Returns the state of each migration.
  *
  * @see {@linkcode migrateDown} for an example.
  *
@@ -687,8 +688,8 @@ export function migrateDown(
 }
 
 /**
- * Makes the next migration out of what the models have that the migrations so far do not make: for
- * SQLite, or for the database that is given, which stays as it is; see {@linkcode TrialOptions}.
+ * Generates the next migration from the difference between the models and the migrations so far. It
+ * is for SQLite, or for the given database, which is not changed; see {@linkcode TrialOptions}.
  *
  * Migrations keep triggers, functions, PostgreSQL's `UNIQUE … DEFERRABLE`, and the policies and view
  * options that no model has declared. To remove one, write the migration by hand. In a rename, both
@@ -800,16 +801,17 @@ function migrationsThrough(migrations: readonly Migration[], last?: string): Mig
 }
 
 /**
- * Takes a database that is there already under migrations. Without migrations so far it returns the
- * first one, a baseline that makes what the database has, and notes it as applied; write it with
- * {@linkcode writeMigration}. With migrations, none of which the database knows, it notes all of them as
- * applied, without running any, if they make what the database has. `through` limits them.
+ * Puts an existing database under migrations. If there are no migrations yet, it returns a baseline
+ * that creates the database's schema, and records it as applied; save it with
+ * {@linkcode writeMigration}. If there are migrations and the database has none of them, it records
+ * all as applied without running them, provided that they produce its schema. `through` limits
+ * them.
  *
  * The baseline cannot be reverted. It omits owners, privileges, comments, storage parameters and
  * table inheritance.
  *
- * @throws {DatabaseError} With code `bad_query` if the database is under migrations, or the migrations
- * make something else than it has.
+ * @throws {DatabaseError} With code `bad_query` if the database is under migrations, or the
+ * migrations produce a different schema.
  *
  * @example
  * ```ts

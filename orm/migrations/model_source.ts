@@ -28,18 +28,18 @@ import type {
  * @category Migrations
  */
 export interface ModelSourceOptions {
-  /** Also exports `schema`, with the relations of foreign keys and join tables. Off by default. */
+  /** Also exports `schema`, with the relations of foreign keys and join tables. @default {false} */
   relations?: boolean;
   /**
    * Reads a `Date`, which has no microseconds, from all of PostgreSQL's timestamps, and from
-   * SQLite's integers that look like dates. Off by default.
+   * SQLite's integers that look like dates. @default {false}
    */
   dates?: boolean;
   /** The format of SQLite's `DATETIME` and `TIMESTAMP` columns. By default their rows decide. */
   dateFormat?: TimestampOptions["format"] | undefined;
   /**
    * Also declares row-level security, policies and the options of views. SQLite refuses such models;
-   * see {@linkcode allowUnguarded}. Off by default.
+   * see {@linkcode allowUnguarded}. @default {false}
    */
   guards?: boolean;
 }
@@ -332,11 +332,12 @@ function ownKey(
 }
 
 /**
- * Writes a description as the source of a module of models: columns, keys, defaults, checks, uniques,
- * indexes and foreign keys, as they are, so that {@linkcode checkSchema} then finds no difference. What
- * models cannot say (indexes on expressions, views, triggers) is left out, and migrations leave it as it
- * is. For SQLite describe the database with `introspect(db, { values: true })`: the types there bind
- * nobody. PostgreSQL's views get models if it was described with `{ views: true }`.
+ * Writes a description as the source of a module of models: columns, keys, defaults, checks,
+ * uniques, indexes and foreign keys, as they are, so that {@linkcode checkSchema} then finds no
+ * difference. What models cannot say (indexes on expressions, views, triggers) is left out, and
+ * migrations leave it as it is. For SQLite describe the database with
+ * `introspect(db, { values: true })`: SQLite does not enforce declared types. PostgreSQL's views
+ * get models if it was described with `{ views: true }`.
  *
  * The `introspect` command also names, on standard error, each guess and each table or view that
  * gets no model.

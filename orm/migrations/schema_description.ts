@@ -18,7 +18,7 @@ export interface ColumnDescription {
   readonly primaryKey: number;
   /** Whether the database computes it. */
   readonly generated: boolean;
-  /** Whether it numbers itself by an identity; not told by SQLite. */
+  /** Whether it is an identity column. SQLite does not report this. */
   readonly identity?: boolean;
   /** Whether its identity refuses explicit values. */
   readonly always?: boolean;
@@ -46,11 +46,11 @@ export interface ColumnDescription {
  * @category Migrations
  */
 export interface ReferenceDescription {
-  /** The column here. */
+  /** The referencing column. */
   readonly column: string;
-  /** The table there. */
+  /** The referenced table. */
   readonly table: string;
-  /** The column there; the primary key where it is null. */
+  /** The referenced column; null for the primary key. */
   readonly target: string | null;
   /** What happens when the target is deleted: `CASCADE`, `SET NULL` …; null for nothing. */
   readonly onDelete: string | null;
@@ -68,7 +68,7 @@ export interface ConstraintDescription {
   readonly type: string;
   /** Its definition, as the database writes it. */
   readonly sql: string;
-  /** The columns here. */
+  /** The columns in this table. */
   readonly columns: readonly string[];
   /** The table that a foreign key leads to. */
   readonly target: string | null;
@@ -153,7 +153,7 @@ export interface Renames {
 }
 
 /**
- * The way from one schema to another.
+ * The statements that turn one schema into another, and the data that they lose.
  *
  * @category Migrations
  */

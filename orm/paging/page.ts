@@ -24,12 +24,16 @@ export interface PageOptions extends DeadlineOptions {
   after?: string | null | undefined;
   /** The `previous` of an earlier page. @default {none} */
   before?: string | null | undefined;
-  /** Expressions in which any two rows differ. @default {the primary keys of the query's tables, or what it is grouped by} */
+  /**
+   * Expressions that together identify a row, to break ties in the order.
+   *
+   * @default {the primary keys of the query's tables, or what it is grouped by}
+   */
   key?: readonly Sql[] | undefined;
 }
 
 /**
- * Some rows of a query, and the way to their neighbors.
+ * One page of a query's rows, with the cursors of the pages around it.
  *
  * @category Queries
  */

@@ -617,7 +617,7 @@ const MAX_UNREAD_BYTES = 1024 * 1024;
 
 /** A COPY in both directions: `START_REPLICATION`. */
 export class CopyBothOperation extends CopyOperation {
-  /** The server's messages, one a chunk. */
+  /** The server's messages, one in each chunk. */
   readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
   readonly #onStart: () => void;
   #controller!: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>;

@@ -362,7 +362,7 @@ export class BasicConnection implements AsyncDisposable {
     return this.#status === "I" ? "idle" : this.#status === "T" ? "open" : "failed";
   }
 
-  /** Whether it can be used no more. */
+  /** Whether it is closed. */
   get closed(): boolean {
     return this.#closing !== undefined || this.#lost !== undefined;
   }
@@ -429,7 +429,7 @@ export class BasicConnection implements AsyncDisposable {
   }
 
   /**
-   * Runs several statements without parameters, which come into effect all or none unless the text
+   * Runs several statements without parameters, which take effect atomically unless the text
    * begins and ends transactions itself. Gives each statement's result.
    *
    * @throws {PostgresError} If the server refuses one.
@@ -463,8 +463,8 @@ export class BasicConnection implements AsyncDisposable {
   /**
    * Runs one statement and reads its rows a batch at a time, as fast as the caller asks for them.
    * Ending the iteration early closes it on the server. Within a transaction other queries may run
-   * between two batches; outside one they wait until all rows have come: where its reader takes longer
-   * than a tenth of a second for a batch, the rest is read into memory for them.
+   * between two batches; outside one, they wait until all rows have arrived. If the reader then
+   * takes over 100 ms for a batch, the remaining rows are buffered in memory so that they can run.
    *
    * @throws {PostgresError} If the server refuses it.
    */
@@ -1017,8 +1017,8 @@ export class BasicConnection implements AsyncDisposable {
   }
 
   /**
-   * Whether a command ran, since this was asked last, that may have left something in the session:
-   * settings, a temporary table, a LISTEN. What triggers and views leave is not seen.
+   * Whether a command since the last call may have left state in the session: settings, a temporary
+   * table or a LISTEN. State left by triggers and views is not detected.
    */
   takeTouched(): boolean {
     const { touched } = this;
@@ -1103,8 +1103,8 @@ export class BasicConnection implements AsyncDisposable {
   }
 
   /**
-   * Asks the server, over a connection of its own, to give up whatever this one runs now. The server
-   * does not say whether it did.
+   * Asks the server, over a connection of its own, to cancel the query that this one is running.
+   * The server does not say whether it did.
    *
    * @throws {ConnectError} If the server cannot be reached.
    */
@@ -1159,7 +1159,7 @@ export class BasicConnection implements AsyncDisposable {
     }
   }
 
-  /** Ends at once; what waits or runs fails. */
+  /** Closes at once. Queued and running queries fail. */
   destroy(): void {
     this.#closing ??= Promise.resolve();
     this.#lose(new DatabaseError("closed", "The connection was destroyed"));

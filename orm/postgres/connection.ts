@@ -33,7 +33,7 @@ export type { CursorOptions, Notification } from "./basic_connection.ts";
  * @category Drivers
  */
 export interface CopyBoth {
-  /** The server's messages, one a chunk. */
+  /** The server's messages, one in each chunk. */
   readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
   /** Sends one message. */
   send(message: Uint8Array): void;
@@ -70,10 +70,11 @@ export class PostgresConnection extends BasicConnection {
   }
 
   /**
-   * Connects and logs in; where there are several servers, to the first that will do.
+   * Connects and logs in; where there are several servers, to the first suitable one.
    *
-   * @throws {ConnectError} If the server cannot be reached or trusted, or asks for what we refuse.
-   * @throws {PostgresError} If the server refuses us.
+   * @throws {ConnectError} If the server cannot be reached or trusted, or asks for a login method
+   * that the options refuse.
+   * @throws {PostgresError} If the server refuses the login.
    * @throws {DatabaseError} With code `aborted` if the signal ended it.
    */
   static async connect(
@@ -90,7 +91,7 @@ export class PostgresConnection extends BasicConnection {
     return await connectToFirst(servers, connect, signal);
   }
 
-  /** The server process' number. */
+  /** The server's process ID. */
   override get processId(): number {
     return super.processId;
   }
@@ -106,8 +107,8 @@ export class PostgresConnection extends BasicConnection {
   }
 
   /**
-   * Runs several statements in one round trip. Outside a transaction they come into effect all or
-   * none; the first error ends them.
+   * Runs several statements in one round trip. Outside a transaction they take effect atomically;
+   * the first error ends them.
    *
    * @throws {PostgresError} If the server refuses one; its `query` says which.
    */
@@ -201,7 +202,7 @@ export class PostgresConnection extends BasicConnection {
     return super.transactionStatus;
   }
 
-  /** Whether it can be used no more. */
+  /** Whether it is closed. */
   override get closed(): boolean {
     return super.closed;
   }
@@ -259,7 +260,7 @@ export class PostgresConnection extends BasicConnection {
     return super.ping();
   }
 
-  /** Asks the server to give up the running query. */
+  /** Asks the server to cancel the running query. */
   override cancel(): Promise<void> {
     return super.cancel();
   }
@@ -269,7 +270,7 @@ export class PostgresConnection extends BasicConnection {
     return super.close();
   }
 
-  /** Ends at once; what waits or runs fails. */
+  /** Closes at once. Queued and running queries fail. */
   override destroy(): void {
     super.destroy();
   }

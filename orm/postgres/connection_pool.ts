@@ -33,11 +33,11 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
   acquireTimeoutMs?: number;
   /** How many callers may wait; 100,000 by default. */
   maxWaiting?: number;
-  /** How long a connection stays unused before it is closed; 30,000 by default, 0 for ever. */
+  /** How long a connection may be idle before it is closed; 30,000 by default, 0 for no limit. */
   idleTimeoutMs?: number;
   /**
-   * How long a connection is used altogether, less up to a tenth so that not all end together;
-   * 3,600,000 by default, 0 for ever.
+   * The maximum age of a connection, minus up to 10% of jitter; 3,600,000 by default, 0 for no
+   * limit.
    */
   maxLifetimeMs?: number;
   /**

@@ -14,7 +14,7 @@ import { LeasedConnection } from "./pool_driver.ts";
 export interface CopyIn {
   /** Where the data goes; text is sent as UTF-8. */
   readonly writable: WritableStream<Uint8Array | string>;
-  /** How many rows were copied, once `writable` is closed; rejects if none were. */
+  /** How many rows were copied, once `writable` is closed; rejects if the copy fails. */
   readonly rowCount: Promise<number>;
 }
 

@@ -1,7 +1,7 @@
 import { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 
 /**
- * The fields of a server's error or notice (PostgreSQL 15, section 55.8), by what they say.
+ * The fields of a server's error or notice (PostgreSQL 15, section 55.8).
  *
  * @category Drivers
  */
@@ -12,13 +12,13 @@ export interface ServerFields {
   readonly sqlState: string;
   /** What happened. */
   readonly message: string;
-  /** More about it. */
+  /** Further details. */
   readonly detail?: string;
   /** What to do about it. */
   readonly hint?: string;
   /** Where in the statement, in characters from 1. */
   readonly position?: number;
-  /** The same within {@linkcode internalQuery}. */
+  /** The position within {@linkcode internalQuery}. */
   readonly internalPosition?: number;
   /** A statement that the server itself ran, within a function for example. */
   readonly internalQuery?: string;

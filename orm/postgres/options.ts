@@ -33,10 +33,11 @@ import type { ServerFields } from "./errors.ts";
  * The TLS mode, with libpq's names:
  *
  * - `disable`: none;
- * - `allow`: in clear if the server lets us in so; else with TLS, unverified;
- * - `prefer`: if the server has it, unverified; else in clear. Of no use against an active attacker;
+ * - `allow`: unencrypted if the server accepts that; else with TLS, unverified;
+ * - `prefer`: if the server has it, unverified; else unencrypted. It gives no protection against an
+ *   active attacker;
  * - `require`: always, unverified; with `caCertificates` the same as `verify-ca`, as in libpq;
- * - `verify-ca`: always, with a certificate that an authority we trust has signed;
+ * - `verify-ca`: always, with a certificate that a trusted authority has signed;
  * - `verify-full`: that, and the certificate names the host.
  *
  * @category Drivers
@@ -60,7 +61,7 @@ export interface HostOptions {
 }
 
 /**
- * A stream of bytes to a server and back, as {@linkcode Deno.Conn} is one.
+ * A duplex byte stream to a server, such as a {@linkcode Deno.Conn}.
  *
  * @category Drivers
  */
@@ -103,12 +104,16 @@ export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 export type AuthenticationMethod = "scram-sha-256" | "md5" | "password" | "none";
 
 /**
- * How a server is reached and what is asked of it.
+ * Options of a connection to a PostgreSQL server.
  *
  * @category Drivers
  */
 export interface ConnectionOptions {
-  /** A name, an address, or the folder of a Unix socket (starts with `/`); `127.0.0.1` by default. */
+  /**
+   * A name, an address, or the folder of a Unix socket (starts with `/`).
+   *
+   * @default {"127.0.0.1"}
+   */
   host?: string;
   /**
    * The address to connect to, so that `host` is not looked up; `host` remains what is verified.
@@ -128,7 +133,7 @@ export interface ConnectionOptions {
   hosts?: readonly HostOptions[];
   /** Whether each connection tries `hosts` in a random order; `false` by default. */
   shuffleHosts?: boolean;
-  /** Which servers will do; `any` by default. */
+  /** The kind of server to accept. @default {"any"} */
   targetSessionAttributes?: TargetSessionAttributes;
   /**
    * Opens the stream to the server in place of `host` and `port`, through a tunnel for example. It
@@ -137,7 +142,7 @@ export interface ConnectionOptions {
    * @default {a connection to `host` and `port`}
    */
   socket?: () => ServerSocket | Promise<ServerSocket>;
-  /** The role; `postgres` by default. */
+  /** The role. @default {"postgres"} */
   user?: string;
   /**
    * The password, or a function that returns it for each connection.
@@ -153,7 +158,11 @@ export interface ConnectionOptions {
   passwordFile?: string;
   /** The database; the user's name by default. */
   database?: string;
-  /** What TLS is for; `prefer` by default. A Unix socket never uses TLS. */
+  /**
+   * Whether TLS is used, and how the server is verified. A Unix socket never uses TLS.
+   *
+   * @default {"prefer"}
+   */
   sslMode?: SslMode;
   /**
    * `direct` saves a round trip. It needs PostgreSQL 17, and `sslMode` `require` or stricter.
@@ -163,19 +172,19 @@ export interface ConnectionOptions {
   sslNegotiation?: "postgres" | "direct";
   /** Authorities to trust, as PEM; the system's by default. */
   caCertificates?: string[];
-  /** Our own certificate, as PEM, where the server asks for one. @default {none} */
+  /** The client's certificate, as PEM, if the server asks for one. @default {none} */
   certificate?: string;
   /** Its private key, as PEM. @default {none} */
   privateKey?: string;
-  /** What the private key is encrypted with. @default {none} */
+  /** The password of an encrypted private key. @default {none} */
   privateKeyPassword?: string;
-  /** The oldest version of TLS that will do; `TLSv1.2` by default. */
+  /** The oldest version of TLS to accept. @default {"TLSv1.2"} */
   minTlsVersion?: TlsVersion;
-  /** The newest version of TLS that will do; no limit by default. */
+  /** The newest version of TLS to accept; no limit by default. */
   maxTlsVersion?: TlsVersion;
   /** The authentication methods to accept. @default {all supported methods} */
   requireAuthentication?: readonly AuthenticationMethod[];
-  /** Whether SCRAM is bound to the TLS channel; `prefer` by default. */
+  /** Whether SCRAM is bound to the TLS channel. @default {"prefer"} */
   channelBinding?: "disable" | "prefer" | "require";
   /**
    * Whether the password may be sent as it is if the server asks for that, as for a token. By
@@ -198,7 +207,7 @@ export interface ConnectionOptions {
    * connection is closed, in milliseconds. By default 1,000 for the ORM, else `connectTimeoutMs`.
    */
   cancelTimeoutMs?: number;
-  /** Whether the system looks after a connection on which nothing comes (TCP keep-alive); `true` by default. */
+  /** Whether TCP keep-alive is enabled; `true` by default. */
   keepAlive?: boolean;
   /** The longest message that is accepted, in bytes; 1 GiB, PostgreSQL's own limit, by default. */
   maxMessageBytes?: number;

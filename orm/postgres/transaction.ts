@@ -184,7 +184,7 @@ export class PostgresTransaction implements Queryable {
     return this.#session();
   }
 
-  /** Refuses what comes later. */
+  /** Ends this handle, so that it refuses further statements. */
   async end(): Promise<void> {
     await this.#inner;
     this.#ended = true;

@@ -11,10 +11,10 @@ import type { ResultOf, Scope, Subquery } from "./row_types.ts";
 import { operandOf, type Select } from "./select.ts";
 
 /**
- * A query that reads itself: the rows of `base`, and again and again those that `step` makes of the
- * rows that came last. Give it to `with()` and select from it. With `all`, rows that were there
- * already come again. Without it, SQLite tells `1.0` from `1.00` and `P1D` from `PT24H`, and warns
- * where that may matter.
+ * A recursive query: the rows of `base`, and then repeatedly the rows that `step` derives from the
+ * previous round. Give it to `with()` and select from it. With `all`, duplicate rows are kept.
+ * Without it, SQLite tells `1.0` from `1.00` and `P1D` from `PT24H`, and warns where that may
+ * matter.
  *
  * @example
  * ```ts

@@ -40,7 +40,8 @@ const LOCK_RULES = { of: "array", skipLocked: truthy, noWait: truthy } as const;
 export let operandOf: (query: SqlSource) => SetOperand;
 
 /**
- * A select. Immutable: each method returns a new one, and nothing runs before a terminal.
+ * A select. Immutable: each method returns a new one, and nothing runs until you call a method such
+ * as `find()`.
  *
  * @example
  * ```ts
@@ -182,7 +183,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ joins: this.#join("LEFT JOIN", source, on) });
   }
 
-  /** Joins rows that fit; null for what was there before where none does. */
+  /** Adds a right join: the earlier tables are `null` where no row matches. */
   rightJoin<T extends TableBase>(
     source: T,
     on: Sql,
@@ -191,7 +192,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ joins: this.#join("RIGHT JOIN", source, on) });
   }
 
-  /** Joins rows that fit; null on either side where none does. */
+  /** Adds a full join: either side is `null` where no row matches. */
   fullJoin<T extends TableBase>(
     source: T,
     on: Sql,

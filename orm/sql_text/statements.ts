@@ -168,7 +168,7 @@ export class ScriptReader {
     }
   }
 
-  /** Drops what was begun and not ended. */
+  /** Discards an unfinished statement. */
   forget(): void {
     this.#unfinished = "";
     this.#isInData = false;

@@ -36,8 +36,8 @@ function readsClock(expression: string): boolean {
 }
 
 /**
- * An expression with SQLite's own functions. Where none is exact, it has the SQL of release 0.3,
- * unless that is wrong for ordinary values.
+ * An expression with SQLite's own functions. Where none is exact, it keeps the approximate SQL that
+ * existing schemas have, unless that is wrong for ordinary values.
  */
 function portableIn(
   dialect: Dialect,

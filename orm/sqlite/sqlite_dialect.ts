@@ -120,7 +120,7 @@ const KEYS: Partial<Record<ValueKind, Wrapping>> = {
 let schema: SchemaDialect | undefined;
 
 /**
- * SQLite's spelling. Booleans are stored as 0 and 1, timestamps as ISO 8601 text in UTC with
+ * The dialect of SQLite. Booleans are stored as 0 and 1, timestamps as ISO 8601 text in UTC with
  * milliseconds (which sorts by time), decimals and JSON as text. Decimals are compared, sorted and
  * summed by functions that the driver adds.
  *

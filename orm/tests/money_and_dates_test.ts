@@ -165,7 +165,7 @@ serverTest("A row that is stamped with `now()` is never in the future", async ()
   await db.createTable(events);
   assertEquals(await countFuture(db, true), 0);
 
-  // The default that release 0.3 wrote needs no migration.
+  // An existing default of `CURRENT_TIMESTAMP` needs no migration.
   await db.delete(events).all();
   await db.run(sql`ALTER TABLE events ALTER at SET DEFAULT CURRENT_TIMESTAMP`);
   assertEquals(await countFuture(db, false), 0);

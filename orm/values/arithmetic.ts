@@ -32,7 +32,7 @@ import { noteRounding } from "./stored_rounding.ts";
 import { additiveMapping, markPlain, rescaled } from "./units.ts";
 
 /**
- * Signs and the names of what SQLite has for decimals in their place.
+ * An arithmetic operator.
  *
  * @category Queries
  */
@@ -358,9 +358,9 @@ export function divide(left: Sql, right: unknown): Sql {
 }
 
 /**
- * Rounds a number half away from zero, to so many digits after the point, and returns the same type.
- * Negative digits round to tens, hundreds and so on. A double counts as the decimal of its first 15
- * digits.
+ * Rounds a number half away from zero, to `digits` places after the point, and returns the same
+ * type. Negative digits round to tens, hundreds and so on. A double counts as the decimal of its
+ * first 15 digits.
  *
  * @throws {DatabaseError} With code `bad_query` for another type, or digits beyond ±1,000.
  *
