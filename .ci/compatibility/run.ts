@@ -24,7 +24,10 @@ const EXAMPLE = /^ *```(?:[jt]s|typescript|javascript)$/m;
 /** The runner counts a run without tests as one failure, but a file need not have tests of each part. */
 const NO_TESTS = "No matching tests were found";
 
-/** The names under which the release's tests look for earlier releases, and the current names. */
+/**
+ * The variables that the previous release's tests read, each with the variable of `.ci/releases`
+ * that supplies its value. The keys are fixed by those tests.
+ */
 const RENAMED_VARIABLES = {
   GROUNDWORK_PREVIOUS: "GROUNDWORK_V0_1_0_BUILD_1",
   GROUNDWORK_RELEASED: "GROUNDWORK_V0_1_0_BUILD_2",
