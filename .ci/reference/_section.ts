@@ -2,7 +2,15 @@
 import { readCodes, readOption, toOneLine } from "./_comments.ts";
 import { membersOf, partsOf, tagOf } from "./_nodes.ts";
 import type { Declaration, Documented, Export, Member, Signature, Type } from "./_nodes.ts";
-import { printMemberType, printParameters, printType, readParameter } from "./_types.ts";
+import {
+  OMITTED,
+  printMemberType,
+  printParameters,
+  printType,
+  printTypeArguments,
+  printTypeParameters,
+  readParameter,
+} from "./_types.ts";
 
 export interface Context {
   /** Returns the address of an export's section, if it has one. */
@@ -13,8 +21,12 @@ export interface Context {
 }
 
 const LINK_TAG = /\{@link(?:code|plain)?\s+(?<target>[^\s|}]+)[^}]*\}/g;
+/** A property that exists only for the type checker. `~standard` is that of Standard Schema. */
+const TYPE_MARK = /^~(?!standard$)/;
 const CODE_BLOCK = /^```.*?^```$/gms;
-const LITERAL = /^(?:-?[\d._]+|true|false|null|Infinity|"[^"]*"|\[.*\])$/;
+const LITERAL = /^(?:-?[\d._]+|0o\d+|true|false|null|Infinity|"[^"]*"|\[.*\])$/;
+/** A name that cannot be a word of prose, such as `Date.now`, `powerOfTwo()` or `OTEL_ENDPOINT`. */
+const CODE_NAME = /^(?:fetch|[A-Za-z]+\.\w+|[a-z]+[A-Z]\w*(?:\(\))?|[A-Z]+_[A-Z_]+)$/;
 
 function link(name: string, context: Context): string {
   const address = context.linkTo(name.split(".")[0]!);
@@ -24,8 +36,14 @@ function link(name: string, context: Context): string {
 function prose(text: string, context: Context): string {
   return text.replace(CODE_BLOCK, (block) => block.replace(/^.*/, "```text"))
     .replace(/^#+ (.*)/gm, "**$1**")
+    .replaceAll("*\\/", "*/")
     .replace(LINK_TAG, (_, target) => link(target, context))
     .trim();
+}
+
+/** Formats text as code. A template literal type needs double backticks around its own. */
+function codeSpan(text: string): string {
+  return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
 }
 
 /** Formats a type as code. Code cannot hold links, so those to the types in it follow. */
@@ -34,7 +52,7 @@ function code(text: string, context: Context): string {
 
   const names = [...new Set(text.match(/(?<!")\b[A-Z]\w+/g))].filter(context.linkTo);
   const links = names.map((name) => `[${name}](${context.linkTo(name)})`);
-  return links.length > 0 ? `\`${text}\` (see ${links.join(", ")})` : `\`${text}\``;
+  return links.length > 0 ? `${codeSpan(text)} (see ${links.join(", ")})` : codeSpan(text);
 }
 
 function table(head: string[], rows: string[][]): string {
@@ -65,11 +83,13 @@ function optionTable(owner: string, options: Member[], context: Context): string
       context.report(option, `give ${owner}.${option.name} a @default`);
     }
 
+    if (!option.jsDoc) context.report(option, `describe ${owner}.${option.name}`);
+
     const value = fallback ?? (isOptional ? "" : "required");
     return [
       `\`${option.name}\``,
       code(printMemberType(option), context),
-      LITERAL.test(value) ? `\`${value}\`` : prose(value, context),
+      LITERAL.test(value) || CODE_NAME.test(value) ? `\`${value}\`` : prose(value, context),
       describe(option, context, meaning),
     ];
   });
@@ -77,7 +97,7 @@ function optionTable(owner: string, options: Member[], context: Context): string
 }
 
 function memberTable(members: Member[], context: Context): string {
-  const rows = members.map((member) => {
+  const rows = members.filter(({ name }) => !TYPE_MARK.test(name)).map((member) => {
     const { meaning, fallback } = readOption(member);
     const hasTag = tagOf(member, "default") || member.jsDoc?.doc?.includes("@default");
     const name = `\`${member.name || "()"}${member.optional ? "?" : ""}\``;
@@ -115,6 +135,11 @@ function inlineOptions(name: string, { params = [] }: Signature, context: Contex
   return [`### Options of \`${name}()\``, optionTable(`${name}()`, options, context)];
 }
 
+function writeTypeParameters({ def }: Declaration, context: Context): string {
+  const text = printTypeParameters(def);
+  return text && `Type parameters: ${code(text, context)}`;
+}
+
 function writeAlias(name: string, alias: Declaration, context: Context): string[] {
   const type = alias.def.tsType;
   if (/Error(?:Code|Kind|Reason)$/.test(name)) {
@@ -122,9 +147,11 @@ function writeAlias(name: string, alias: Declaration, context: Context): string[
   }
 
   const members = inlineMembersOf(type);
+  const text = printType(type);
   return [
     describe(alias, context),
-    `Type: ${code(printType(type), context)}`,
+    writeTypeParameters(alias, context),
+    text === OMITTED ? "" : `Type: ${code(text, context)}`,
     context.isOptions(name)
       ? optionTable(name, members, context)
       : memberTable(members.filter(({ jsDoc }) => jsDoc), context),
@@ -132,11 +159,14 @@ function writeAlias(name: string, alias: Declaration, context: Context): string[
 }
 
 function writeShape(name: string, declaration: Declaration, context: Context): string[] {
-  const { extends: parent = [] } = declaration.def;
-  const parents = (typeof parent === "string" ? [parent] : parent.map(printType))
-    .map((text) => code(text, context));
+  const { extends: parent = [], superTypeParams } = declaration.def;
+  const names = typeof parent === "string"
+    ? [parent + printTypeArguments(superTypeParams)]
+    : parent.map(printType);
+  const parents = names.map((text) => code(text, context));
   const head = [
     describe(declaration, context),
+    writeTypeParameters(declaration, context),
     parents.length > 0 ? `Also has the members of ${parents.join(" and ")}.` : "",
   ];
 
@@ -148,7 +178,10 @@ function writeShape(name: string, declaration: Declaration, context: Context): s
     ...head,
     memberTable(members.filter((member) => member !== codes), context),
     ...codes ? codeTable(name, codes, stringsOf(codes.tsType), context) : [],
-    ...members.flatMap((member) => inlineOptions(`${name}.${member.name}`, member, context)),
+    ...members.flatMap((member) => {
+      const title = member.name === "constructor" ? `new ${name}` : `${name}.${member.name}`;
+      return inlineOptions(title, member, context);
+    }),
   ];
 }
 
