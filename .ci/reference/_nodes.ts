@@ -116,7 +116,8 @@ export interface Declaration extends Documented {
   def: Shape & Signature & {
     tsType?: Type;
     extends?: string | Type[];
-    superTypeParams?: Type[]; /** The declaration that a re-export leads to. */
+    superTypeParams?: Type[];
+    /** The declaration that a re-export leads to. */
     target?: Location;
   };
 }
