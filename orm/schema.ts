@@ -6,31 +6,30 @@ import { fieldsOf } from "./statements/mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "./_options.ts";
 import { requireRow } from "./statements/outcome.ts";
 import { type Key, ParentKeys, unmapped } from "./statements/relation_keys.ts";
-import { type RelatedRows, RelationLink } from "./statements/relation_link.ts";
+import { RelationLink, type Values } from "./statements/relation_link.ts";
+import {
+  type AnyOptions,
+  asked,
+  checkDepth,
+  FIND_RULES,
+  type RelationRead,
+} from "./statements/relation_options.ts";
+import { attachCounts, attachRows, requireRelated } from "./statements/relation_rows.ts";
 import { Column } from "./column.ts";
 import type { Dialect } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, coalesce, eq, not, type Order } from "./expressions.ts";
 import type { Page, PageOptions } from "./paging/page.ts";
+import { Planner } from "./plans/planner.ts";
+import { PreparedFind } from "./plans/prepared_find.ts";
 import { type Scope, Select, type ValueOf } from "./query.ts";
+import { unnamedStatement } from "./select/select_parts.ts";
 import { Sql, sql } from "./sql.ts";
 import { type InferSelect, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
-/** How deep relations may nest in one call. */
-const MAX_DEPTH = 16;
-/** The select checks `where`, `limit` and `offset`, for which `null` must not count as absent. */
-const FIND_RULES = {
-  where: "any",
-  orderBy: "array",
-  limit: "any",
-  offset: "any",
-  with: "object",
-  columns: "strings",
-  omit: "strings",
-  count: "object",
-  computed: "object",
-  withDeleted: "boolean",
-} as const;
+export { PreparedFind };
+
+const NO_VALUES: Values = {};
 /** One deadline covers a query and all of its relations. */
 const ROOT_RULES = { ...FIND_RULES, ...DEADLINE_RULES };
 
@@ -268,6 +267,19 @@ export interface FindPageOptions<T extends TableMap, R, K>
   extends Omit<FindOptions<T, R, K>, "limit" | "offset">, PageOptions {}
 
 /**
+ * The options of {@linkcode Schema.prepare}.
+ *
+ * @category Relations
+ */
+export interface PrepareFindOptions<T extends TableMap, R, K>
+  extends Omit<FindOptions<T, R, K>, "limit" | "offset"> {
+  /** The most rows, or a placeholder for that. @default {no limit} */
+  limit?: number | Sql | undefined;
+  /** The number of rows to skip, or a placeholder for that. @default {0} */
+  offset?: number | Sql | undefined;
+}
+
+/**
  * Keeps a type from being empty, as that of a table without relations would be: the compiler lets
  * any property pass for an empty type.
  *
@@ -443,19 +455,8 @@ type EachRelation<T extends TableMap, R, K, W> = {
 };
 
 type AnyRow = Record<string, unknown>;
-interface AnyOptions extends RelatedRows {
-  with?: Readonly<Record<string, unknown>>;
-  columns?: readonly string[];
-  omit?: readonly string[];
-  count?: Readonly<Record<string, unknown>>;
-  computed?: Readonly<Record<string, unknown>>;
-}
 
 type Resolved = Relation & { readonly link: RelationLink };
-
-/** The relations that an option asks for. */
-const asked = (option: Readonly<Record<string, unknown>> = {}) =>
-  Object.entries(option).filter(([, wanted]) => wanted !== undefined && wanted !== false);
 
 /** The names of the relations that options read or count. */
 function followed(options: AnyOptions): string[] {
@@ -479,8 +480,9 @@ interface Batch {
 /**
  * Tables with the relations between them.
  *
- * Relations are read in batches rather than by joins, so no row is duplicated. Each relation at
- * each level takes one statement for every 5,000 parent rows.
+ * A relation takes at most one statement for every 5,000 parent rows, and no row is duplicated.
+ * {@linkcode Schema.find} plans each form of query once, and reads relations in their parents'
+ * statement where that gives the same result.
  *
  * @example
  * ```ts
@@ -518,6 +520,13 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   readonly #relations: ReadonlyMap<string, ReadonlyMap<string, Resolved>>;
   /** What {@linkcode related} has been asked for and has not begun to read. */
   readonly #waiting = new WeakMap<Executor, Batch[]>();
+  readonly #planner = new Planner({
+    table: (name) => this.#table(name),
+    relation: (name, key) => this.#relation(name, key),
+    fields: (name, options, dialect) => this.#fields(name, options, dialect),
+    readAll: (session, name, options, values) => this.#readAll(session, name, options, values),
+    readRelation: (session, read, keys, values) => this.#readRelation(session, read, keys, values),
+  });
 
   /**
    * Checks and keeps the relations.
@@ -716,15 +725,90 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     const given = (options === undefined ? {} : options) as AnyOptions & DeadlineOptions;
     checkOptions(`a query of ${name}`, given, ROOT_RULES, BAD_QUERY);
     const { signal, timeoutMs } = given;
-    const wanted = pickOptions(given, FIND_RULES);
-    session = bounded(session, { signal, timeoutMs });
+    const deadline = (signal ?? timeoutMs) === undefined ? undefined : { signal, timeoutMs };
+    const request = this.#planner.request(session, name, given);
+    return await this.#planner.read(request, NO_VALUES, deadline) as Loaded<T, R, K, O>[];
+  }
 
+  /**
+   * Prepares a {@linkcode Schema.find} for repeated use, with named placeholders open. They may stand
+   * in any condition, order or computed property, and for the outermost `limit` and `offset`.
+   *
+   * @throws {DatabaseError} With code `bad_query` if an option, a table, a property or a relation
+   * is unknown.
+   *
+   * @example
+   * ```ts
+   * import { eq, integer, many, open, placeholder, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const people = table("people", { id: integer().primaryKey(), bossId: integer() });
+   * const schema = new Schema({ people }, {
+   *   people: { staff: many("people", { from: "id", to: "bossId" }) },
+   * });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(people);
+   * await db.insert(people).values([{ bossId: null }, { bossId: 1 }]).run();
+   *
+   * const where = eq(people.id, placeholder<number>("id"));
+   * const byId = schema.prepare(db, "people", { where, with: { staff: true } });
+   * assertEquals((await byId.first({ id: 1 }))?.staff, [{ id: 2, bossId: 1 }]);
+   * ```
+   */
+  prepare<K extends keyof T & string, const O extends PrepareFindOptions<T, R, K>>(
+    session: Executor,
+    name: K,
+    options?: Spelt<O, PrepareFindOptions<T, R, K>>,
+  ): PreparedFind<Loaded<T, R, K, O>> {
+    const given = (options === undefined ? {} : options) as AnyOptions;
+    const request = this.#planner.request(
+      session,
+      name,
+      this.#copied(name, given, session.dialect, 1),
+    );
+    const read = (values: Values, deadline: DeadlineOptions | undefined) =>
+      this.#planner.read(request, values, deadline) as Promise<Loaded<T, R, K, O>[]>;
+    return new PreparedFind(read, this.#info(name).name);
+  }
+
+  /** Checks the options of every level, and copies them so that later changes have no effect. */
+  #copied(name: string, given: AnyOptions, dialect: Dialect, depth: number): AnyOptions {
+    this.#fields(name, given, dialect);
+    const relations = asked(given.with).map(([key, wanted]) => {
+      checkDepth(depth);
+      const { to } = this.#relation(name, key);
+      return [
+        key,
+        this.#copied(to, wanted === true ? {} : wanted as AnyOptions, dialect, depth + 1),
+      ];
+    });
+
+    const { orderBy, columns, omit, count, computed } = given;
+    return {
+      ...pickOptions(given, FIND_RULES),
+      ...orderBy && { orderBy: [...orderBy] },
+      ...columns && { columns: [...columns] },
+      ...omit && { omit: [...omit] },
+      ...count && { count: { ...count } },
+      ...computed && { computed: { ...computed } },
+      with: Object.fromEntries(relations),
+    };
+  }
+
+  /** Reads without a plan: one statement for the rows, and one for each relation. */
+  async #readAll(
+    session: Executor,
+    name: string,
+    options: AnyOptions,
+    values: Values,
+  ): Promise<AnyRow[]> {
+    const wanted = pickOptions(options, FIND_RULES);
     let query = this.#select(session, name, wanted);
     if (wanted.limit !== undefined) query = query.limit(wanted.limit);
     if (wanted.offset !== undefined) query = query.offset(wanted.offset);
-    const rows = await query.find() as AnyRow[];
-    await this.#include(session, name, rows, wanted, 1);
-    return rows as Loaded<T, R, K, O>[];
+    const rows = await query.prepare().find(values) as AnyRow[];
+    await this.#include(session, name, rows, wanted, 1, values);
+    return rows;
   }
 
   /**
@@ -763,7 +847,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
       throw new DatabaseError("bad_query", "A page takes a cursor, not an offset");
     }
     const page = await this.#select(session, name, wanted).page({ limit, after, before, key });
-    await this.#include(session, name, page.rows as AnyRow[], wanted, 1);
+    await this.#include(session, name, page.rows as AnyRow[], wanted, 1, NO_VALUES);
     return page as Page<Loaded<T, R, K, O>>;
   }
 
@@ -863,7 +947,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     deadline?: DeadlineOptions,
   ): Promise<Loaded<T, R, K, { with: W }>[]> {
     const list = rows as unknown as AnyRow[];
-    await this.#include(bounded(session, deadline), name, list, { with: include }, 1, true);
+    session = bounded(session, deadline);
+    await this.#include(session, name, list, { with: include }, 1, NO_VALUES, true);
     return list as unknown as Loaded<T, R, K, { with: W }>[];
   }
 
@@ -913,7 +998,8 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     const run = async () => {
       await Promise.resolve();
       waiting.splice(waiting.indexOf(batch), 1);
-      await this.#include(session, name, parents, { with: { [relation]: options } }, 1, true);
+      const wanted = { with: { [relation]: options } };
+      await this.#include(session, name, parents, wanted, 1, NO_VALUES, true);
     };
     const batch: Batch = { name, relation, options, parents, done: Promise.resolve() };
     waiting.push(batch);
@@ -993,13 +1079,19 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   }
 
   /** Where PostgreSQL refuses an aggregate beside columns, SQLite returns one row for all. */
-  async #refuseAggregates(session: Executor, name: string, computed: AnyRow): Promise<void> {
+  async #refuseAggregates(
+    session: Executor,
+    name: string,
+    computed: AnyRow,
+    values: Values,
+  ): Promise<void> {
     if (session.dialect.name !== "sqlite" || Object.keys(computed).length === 0) return;
 
     // Only an aggregate makes a row of none.
     const none = new Select(session, { fields: computed as Record<string, Sql> })
       .from(this.#table(name)).where(sql`1 = 0`);
-    if ((await session.execute(none.compile(), true, true)).rows.length === 0) return;
+    const statement = unnamedStatement(none).prepare(session.dialect).bind(values);
+    if ((await session.execute(statement, true, true)).rows.length === 0) return;
     throw new DatabaseError(
       "bad_query",
       `Cannot compute an aggregate for each row of ${name}: use count, schema.field() or over()`,
@@ -1013,35 +1105,42 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     rows: readonly AnyRow[],
     options: AnyOptions,
     depth: number,
+    values: Values,
     areGiven = false,
   ): Promise<void> {
-    const { dialect } = session;
-    if (options.computed) await this.#refuseAggregates(session, name, options.computed);
+    if (options.computed) await this.#refuseAggregates(session, name, options.computed, values);
     const keys = await this.#takeKeys(session, name, rows, options, areGiven);
     for (const [key, wanted] of asked(options.with)) {
-      if (depth > MAX_DEPTH) {
-        throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
-      }
-      const { to, kind, link, required } = this.#relation(name, key);
+      checkDepth(depth);
       const given = wanted === true ? {} : wanted as AnyOptions;
-      const fields = this.#fields(to, given, dialect) ?? fieldsOf(this.#info(to));
-      const inner = { ...given, withDeleted: given.withDeleted ?? options.withDeleted };
-      const groups = await link.read(session, keys.get(key)!, fields, inner);
-      if (required && groups.some((group) => group.length === 0)) {
-        throw new DatabaseError("bad_value", `A row of ${name} lacks its required ${key}`);
-      }
-      if (inner.with || inner.count || inner.computed) {
-        await this.#include(session, to, [...new Set(groups)].flat(), inner, depth + 1);
-      }
-      rows.forEach((row, at) => row[key] = kind === "many" ? groups[at] : groups[at]![0] ?? null);
+      const step = { name, relation: key, parent: options, given, depth };
+      const groups = await this.#readRelation(session, step, keys.get(key)!, values);
+      attachRows(rows, key, this.#relation(name, key).kind, groups);
     }
     for (const [key, wanted] of asked(options.count)) {
       const where = wanted === true ? undefined : conditionOf(wanted, "A count");
       const counted = { ...where && { where }, withDeleted: options.withDeleted };
       const { link } = this.#relation(name, key);
-      const counts = await link.count(session, keys.get(key)!, counted);
-      rows.forEach((row, at) => row._count = { ...row._count as object, [key]: counts[at] });
+      attachCounts(rows, key, await link.count(session, keys.get(key)!, counted, values));
     }
+  }
+
+  /** The related rows of each parent, with their own relations. */
+  async #readRelation(
+    session: Executor,
+    { name, relation, parent, given, depth }: RelationRead,
+    keys: readonly (Key | undefined)[],
+    values: Values,
+  ): Promise<AnyRow[][]> {
+    const { to, link, required } = this.#relation(name, relation);
+    const fields = this.#fields(to, given, session.dialect) ?? fieldsOf(this.#info(to));
+    const inner = { ...given, withDeleted: given.withDeleted ?? parent.withDeleted };
+    const groups = await link.read(session, keys, fields, inner, values);
+    if (required) requireRelated(groups, name, relation);
+    if (inner.with || inner.count || inner.computed) {
+      await this.#include(session, to, [...new Set(groups)].flat(), inner, depth + 1, values);
+    }
+    return groups;
   }
 
   /** The rows' keys for each relation. The fields that were read only for them are removed. */

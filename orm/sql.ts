@@ -279,19 +279,7 @@ export class Sql<T = unknown> {
         `A statement may have ${dialect.maxParameters} parameters: this one has ${parameters.length}`,
       );
     }
-    const bind = (values: Readonly<Record<string, unknown>>): CompiledQuery => {
-      const bound = new Array<DriverValue>(parameters.length);
-      for (let at = 0; at < bound.length; at++) {
-        const parameter = parameters[at]!;
-        try {
-          bound[at] = bindOne(dialect, parameter, values);
-        } catch (error) {
-          throw withColumn(error, parameter.target);
-        }
-      }
-      return { text, parameters: bound };
-    };
-    return { text, bind };
+    return { text, bind: (values) => ({ text, parameters: bindAll(dialect, parameters, values) }) };
   }
 
   /** The same with every name of a column shorn of its table, as constraints need it. */
@@ -336,6 +324,24 @@ function asWritten(chunks: readonly SqlChunk[]): SqlChunk[] {
     at += other ? other.length : 1;
   }
   return written;
+}
+
+/** The values of a statement's parameters, as a driver takes them. */
+export function bindAll(
+  dialect: Dialect,
+  parameters: readonly (Parameter | ParameterList | NamedPlaceholder)[],
+  values: Readonly<Record<string, unknown>>,
+): DriverValue[] {
+  const bound = new Array<DriverValue>(parameters.length);
+  for (let at = 0; at < bound.length; at++) {
+    const parameter = parameters[at]!;
+    try {
+      bound[at] = bindOne(dialect, parameter, values);
+    } catch (error) {
+      throw withColumn(error, parameter.target);
+    }
+  }
+  return bound;
 }
 
 function bindOne(

@@ -141,6 +141,8 @@ export {
   many,
   manyThrough,
   one,
+  type PreparedFind,
+  type PrepareFindOptions,
   type Relation,
   type RelationAt,
   type RelationKey,

@@ -209,6 +209,25 @@ function withList(selection: Selection): Selection {
 }
 
 /**
+ * Makes the function that builds objects from some cells of a wider row. It keeps only what reading
+ * needs of an expression, and so none of its values.
+ */
+export function cellMapper(
+  cells: readonly { key: string; index: number; expression: Sql }[],
+  wide: boolean,
+  dialect: Dialect,
+): (rows: DriverValue[][]) => unknown[] {
+  const expressions: Sql[] = [];
+  const leaves = cells.map(({ key, index, expression }): Leaf => {
+    const { kind, codec } = expression;
+    const declared = expression instanceof Column;
+    expressions[index] = declared ? expression : new Sql([], kind, codec);
+    return { key, index, kind, declared };
+  });
+  return generate(leaves, wide, dialect, expressions, columnScale);
+}
+
+/**
  * Writes the function that builds the rows. An object literal of known keys is several times faster
  * than a loop over names; keys enter the source as JSON strings only.
  */

@@ -37,7 +37,7 @@ import {
 } from "./relation_pairing.ts";
 
 /** The most parents' keys in one statement; composite ones take a parameter for each part. */
-const MAX_KEYS = 5_000;
+export const MAX_KEYS = 5_000;
 const MAX_COMPOSITE_KEYS = 500;
 /** Names of helper columns: no property of a table is called so. */
 const PARENT_KEY = "\u0001parent";
@@ -45,8 +45,8 @@ const PARENT_INDEX = "\u0001index";
 const ROW_NUMBER = "\u0001row";
 const NO_FIELDS: Fields = {};
 
-type Fields = Record<string, Sql>;
-type Query = Select<Fields, Scope, boolean>;
+export type Fields = Record<string, Sql>;
+export type Query = Select<Fields, Scope, boolean>;
 
 /** The related rows to read, for each parent. */
 export interface RelatedRows {
@@ -57,8 +57,17 @@ export interface RelatedRows {
   withDeleted?: boolean | undefined;
 }
 
+/** The positions of the rows that are read of each parent, counted from 1. */
+export interface Range {
+  readonly after: number | Sql<number>;
+  readonly last: number | Sql<number> | undefined;
+}
+
+/** The values of named placeholders. */
+export type Values = Readonly<Record<string, unknown>>;
+
 /** How one statement finds the rows of some parents, and tells whose they are. */
-interface Batch {
+export interface Batch {
   /** The helper fields that say whose a row is. */
   readonly fields: Fields;
   /** The expressions in which the rows of one parent agree. */
@@ -71,7 +80,8 @@ interface Batch {
 interface Reader {
   /** Whether its own fields include the related keys, under their own names. */
   readonly hasKeys: boolean;
-  query(batch: Batch): { find(): Promise<unknown[]> };
+  readonly values: Values;
+  query(batch: Batch): Query;
 }
 
 /** The rows of each key, by its identity. */
@@ -107,6 +117,23 @@ export class RelationLink {
     this.#through = through;
     this.#keyFields = Object.fromEntries(this.#keys.map((key, at) => [PARENT_KEY + at, key]));
     this.#isPlain = keys.every((key, at) => isPlainPair(key, from.columns[at]!));
+  }
+
+  /** The table between the two, of a many-to-many relation. */
+  get between(): TableBase | undefined {
+    return this.#through?.table;
+  }
+
+  /** The column that equals the parent's, if the key is one number or text that JavaScript can pair. */
+  plainKey({ name }: Dialect): Column | undefined {
+    const [key, more] = this.#related.columns;
+    if (!this.#isPlain || more !== undefined) return undefined;
+
+    // Another program may have given SQLite its UUIDs in capitals.
+    const kinds = ["integer", "bigint", "text", ...name === "sqlite" ? [] : ["uuid"]];
+    return [key!, ...this.from.columns].every(({ kind }) => kinds.includes(kind!))
+      ? key
+      : undefined;
   }
 
   #select(session: Executor, fields: Fields, where: Sql | undefined, deleted = false): Query {
@@ -147,13 +174,22 @@ export class RelationLink {
   async count(
     session: Executor,
     parents: readonly (Key | undefined)[],
-    { where, withDeleted }: RelatedRows,
+    wanted: RelatedRows,
+    values: Values,
   ): Promise<number[]> {
-    const query = ({ fields, owner, restrict }: Batch) =>
-      restrict(this.#select(session, { rows: count(), ...fields }, where, withDeleted))
-        .groupBy(...new Set([...owner, ...Object.values(fields)]));
-    const groups = await this.#group(session, parents, { hasKeys: false, query });
-    return groups.map((rows) => rows.reduce((sum, row) => sum + (row.rows as number), 0));
+    const query = (batch: Batch) => this.countQuery(session, wanted, batch);
+    const groups = await this.#group(session, parents, { hasKeys: false, values, query });
+    return groups.map(totalOf);
+  }
+
+  /** The query that counts the rows of each parent in a batch, into the field `rows`. */
+  countQuery(
+    session: Executor,
+    { where, withDeleted }: RelatedRows,
+    { fields, owner, restrict }: Batch,
+  ): Query {
+    return restrict(this.#select(session, { rows: count(), ...fields }, where, withDeleted))
+      .groupBy(...new Set([...owner, ...Object.values(fields)]));
   }
 
   /** The related rows of each parent; parents whose keys are spelt alike share one list. */
@@ -162,11 +198,12 @@ export class RelationLink {
     parents: readonly (Key | undefined)[],
     chosen: Fields,
     wanted: RelatedRows,
+    values: Values,
   ): Promise<Row[][]> {
     const hasKeys = this.#readsKeys(session, chosen);
     return hasKeys && this.#mapped.length > 0
-      ? this.#readMapped(session, parents, chosen, wanted)
-      : this.#read(session, parents, chosen, wanted, hasKeys);
+      ? this.#readMapped(session, parents, chosen, wanted, values)
+      : this.#read(session, parents, chosen, wanted, values, hasKeys);
   }
 
   /** Reads mapped keys as they are stored, and maps them once the rows are paired. */
@@ -175,11 +212,12 @@ export class RelationLink {
     parents: readonly (Key | undefined)[],
     chosen: Fields,
     wanted: RelatedRows,
+    values: Values,
   ): Promise<Row[][]> {
     const fields = { ...chosen };
     for (const column of this.#mapped) fields[column.key] = unmapped(column);
 
-    const groups = await this.#read(session, parents, fields, wanted, true);
+    const groups = await this.#read(session, parents, fields, wanted, values, true);
     for (const rows of new Set(groups)) {
       for (const { key, codec } of this.#mapped) {
         for (const row of rows) row[key] = codec!.read(row[key]);
@@ -193,25 +231,37 @@ export class RelationLink {
     parents: readonly (Key | undefined)[],
     chosen: Fields,
     wanted: RelatedRows,
+    values: Values,
     hasKeys: boolean,
   ): Promise<Row[][]> {
-    const { where, orderBy = [], limit, offset = 0, withDeleted } = wanted;
-    const query = ({ fields: helpers, owner, restrict }: Batch) => {
-      const select = (fields: Fields) =>
-        restrict(this.#select(session, fields, undefined, withDeleted)).where(where);
-      const fields = helpers === NO_FIELDS ? chosen : { ...chosen, ...helpers };
-      if (limit === undefined && offset === 0) return select(fields).orderBy(...orderBy);
+    const { limit, offset = 0 } = wanted;
+    const range = limit === undefined && offset === 0
+      ? undefined
+      : { after: offset, last: limit === undefined ? undefined : offset + limit };
+    const query = (batch: Batch) => this.rowsQuery(session, chosen, wanted, range, batch);
+    return this.#group(session, parents, { hasKeys, values, query });
+  }
 
-      const position = over(rowNumber(), { partitionBy: owner, orderBy });
-      const ranked = select({ ...fields, [ROW_NUMBER]: position }).as("ranked");
-      const { [ROW_NUMBER]: place, ...outer } = Object.fromEntries(ranked[TABLE].columns);
-      return new Select(session, { fields: outer }).from(ranked)
-        .where(
-          and(gt(place!, offset), limit === undefined ? undefined : lte(place!, offset + limit)),
-        )
-        .orderBy(place!);
-    };
-    return this.#group(session, parents, { hasKeys, query });
+  /** The query for the rows of the parents in a batch. */
+  rowsQuery(
+    session: Executor,
+    chosen: Fields,
+    { where, orderBy = [], withDeleted }: RelatedRows,
+    range: Range | undefined,
+    { fields: helpers, owner, restrict }: Batch,
+  ): Query {
+    const select = (fields: Fields) =>
+      restrict(this.#select(session, fields, undefined, withDeleted)).where(where);
+    const fields = helpers === NO_FIELDS ? chosen : { ...chosen, ...helpers };
+    if (range === undefined) return select(fields).orderBy(...orderBy);
+
+    const position = over(rowNumber(), { partitionBy: owner, orderBy });
+    const ranked = select({ ...fields, [ROW_NUMBER]: position }).as("ranked");
+    const { [ROW_NUMBER]: place, ...outer } = Object.fromEntries(ranked[TABLE].columns);
+    const { after, last } = range;
+    return new Select(session, { fields: outer }).from(ranked)
+      .where(and(gt(place!, after), last === undefined ? undefined : lte(place!, last)))
+      .orderBy(place!) as Query;
   }
 
   /**
@@ -274,14 +324,14 @@ export class RelationLink {
   /** Pairs in JavaScript. Gives up if the database finds a spelling that no parent has. */
   async #bySpelling(
     keys: readonly Key[],
-    { hasKeys, query }: Reader,
+    { hasKeys, values, query }: Reader,
     dialect: Dialect,
   ): Promise<Groups | undefined> {
     const rows = await query({
       fields: hasKeys ? NO_FIELDS : this.#keyFields,
       owner: this.#keys,
       restrict: (query) => query.where(this.#isAmong(keys, dialect)),
-    }).find() as Row[];
+    }).prepare().find(values) as Row[];
 
     const names = hasKeys
       ? this.#related.columns.map(({ key }) => key)
@@ -302,7 +352,7 @@ export class RelationLink {
   /** Lets the database pair. `isExact` says that each row has its parent's spelling. */
   async #byJoin(
     keys: readonly Key[],
-    { query }: Reader,
+    { values, query }: Reader,
     types: readonly Sql[],
     dialect: Dialect,
   ): Promise<{ groups: Groups; isExact: boolean }> {
@@ -313,7 +363,7 @@ export class RelationLink {
       fields,
       owner: [index],
       restrict: (query) => query.innerJoin(table, on) as Query,
-    }).find() as Row[];
+    }).prepare().find(values) as Row[];
 
     const names = Object.keys(spellings);
     const helpers = Object.keys(fields).toReversed();
@@ -343,6 +393,11 @@ export class RelationLink {
     // SQLite uses an index for the first condition only.
     return and(first, sql`(${join(columns)}) IN (${join(tuples)})`);
   }
+}
+
+/** The number of a parent's related rows, from its rows of a query that counts. */
+export function totalOf(counts: readonly Row[]): number {
+  return counts.reduce((sum, row) => sum + (row.rows as number), 0);
 }
 
 function identityIn(row: Row, names: readonly string[]): unknown {

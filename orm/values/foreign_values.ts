@@ -1,9 +1,28 @@
 /** Adapts statements to the values that `sqlite/foreign_values.ts` finds in a database. */
 import type { Executor } from "../execution/executor.ts";
+import type { Dialect } from "../dialect.ts";
 import { type CompiledTemplate, Sql, type SqlChunk, type StoredColumn } from "../sql.ts";
 
 const storedOf = (chunk: SqlChunk) =>
   typeof chunk === "object" && chunk.type === "identifier" ? chunk.stored : undefined;
+
+/** The columns of a statement in which another program's format would change the result. */
+export function comparedColumns(
+  dialect: Dialect,
+  chunks: readonly SqlChunk[],
+): StoredColumn[] | undefined {
+  if (dialect.foreignKey === undefined) return undefined;
+
+  let columns: StoredColumn[] | undefined;
+  for (let at = 0; at < chunks.length; at++) {
+    const stored = storedOf(chunks[at]!);
+    if (stored === undefined || !dialect.foreignKey(stored.kind, stored.scale)) continue;
+    let next = chunks[at + 1];
+    if (typeof next === "object" && next.type === "dialect") next = next.render(dialect);
+    if (next !== " IS NULL" && next !== " IS NOT NULL") (columns ??= []).push(stored);
+  }
+  return columns;
+}
 
 /** A compiled statement that adapts to the values in the columns that it reads. */
 export class CheckedTemplate {
@@ -19,14 +38,7 @@ export class CheckedTemplate {
     this.plain = statement.prepare(dialect);
     this.#executor = executor;
     this.#chunks = chunks;
-    if (dialect.foreignKey === undefined) return;
-    for (let at = 0; at < chunks.length; at++) {
-      const stored = storedOf(chunks[at]!);
-      if (stored === undefined || !dialect.foreignKey(stored.kind, stored.scale)) continue;
-      let next = chunks[at + 1];
-      if (typeof next === "object" && next.type === "dialect") next = next.render(dialect);
-      if (next !== " IS NULL" && next !== " IS NOT NULL") (this.#columns ??= []).push(stored);
-    }
+    this.#columns = comparedColumns(dialect, chunks);
   }
 
   /** The statement to run now; a promise only where the database has to be asked. */

@@ -1,0 +1,230 @@
+/** Runs a plan with the values of one call. */
+import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
+import type { Executor } from "../execution/executor.ts";
+import { bindAll, type CompiledQuery, type ParameterList } from "../sql.ts";
+import { identityOfPart, type Row } from "../statements/relation_keys.ts";
+import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
+import { isPadded, mayCollide } from "../statements/relation_pairing.ts";
+import { attachCounts, attachRows, requireRelated } from "../statements/relation_rows.ts";
+import { MAX_SECTION_PARENTS, type Sections, sectionsOf } from "./_combined_statement.ts";
+import {
+  type Branch,
+  type Cells,
+  keyList,
+  type Models,
+  PARENT_KEYS,
+  type Plan,
+  type Route,
+  type Statement,
+  type Step,
+} from "./_plan.ts";
+import type { Level, Shape } from "./_shape.ts";
+
+/** The failures that say nothing about a statement's text. */
+const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
+  "aborted",
+  "busy",
+  "closed",
+  "connection",
+  "serialization",
+  "unknown_outcome",
+];
+
+/** The rows of one level, and the result that they came with. */
+interface Rows {
+  readonly cells: Cells;
+  readonly objects: Row[];
+  readonly result: Sections;
+  readonly section: number;
+}
+
+/** The rows of a relation, and those of each parent. */
+interface Related extends Rows {
+  readonly groups: Row[][];
+}
+
+/** One call. Wherever a plan could give another result, that part is read without it. */
+export class PlanRun {
+  /** Whether a combined statement failed or repeated a row, so that the plan should not be kept. */
+  isMisfit = false;
+  readonly #models: Models;
+  readonly #session: Executor;
+  readonly #shape: Shape;
+  readonly #values: Values;
+
+  constructor(models: Models, session: Executor, shape: Shape, values: Values) {
+    this.#models = models;
+    this.#session = session;
+    this.#shape = shape;
+    this.#values = values;
+  }
+
+  /** Returns `undefined` if nothing was read, and the whole call has to do without the plan. */
+  async read({ statement, step }: Plan): Promise<Row[] | undefined> {
+    const result = await this.#fetch(statement, undefined);
+    if (result === undefined) return undefined;
+
+    const cells = result.rows[0]!;
+    const objects = step.map(cells);
+    const rows = { cells, objects, result, section: 0 };
+    if (step.branches.length > 0) await this.#complete(step, this.#shape.root, rows, 1);
+    return objects;
+  }
+
+  async #fetch(
+    statement: Statement,
+    keys: ParameterList | undefined,
+  ): Promise<Sections | undefined> {
+    const query = this.#bind(statement, keys);
+    if (query === undefined) return undefined;
+
+    try {
+      if (statement.compared !== undefined) {
+        const foreign = await this.#session.findForeign?.(statement.compared);
+        if (foreign !== undefined && foreign.length > 0) return undefined;
+      }
+      const { rows } = await this.#session.execute(query, statement.wide, true);
+      const result = sectionsOf(statement, rows);
+      this.isMisfit ||= result.hasRepeats;
+      return result;
+    } catch (error) {
+      // Separate statements tell which select fails, and whether it has to run at all.
+      const isOfStatement = error instanceof DatabaseError &&
+        !NOT_OF_THE_STATEMENT.includes(error.code);
+      if (statement.layout === undefined || !isOfStatement) throw error;
+      this.isMisfit = true;
+      return undefined;
+    }
+  }
+
+  #bind({ text, slots, layout }: Statement, keys?: ParameterList): CompiledQuery | undefined {
+    const given = slots.map((slot) => slot === PARENT_KEYS ? keys! : this.#shape.arguments[slot]!);
+    try {
+      return { text, parameters: bindAll(this.#session.dialect, given, this.#values) };
+    } catch (error) {
+      // A wrong value is no error in a relation that has no parents.
+      if (layout === undefined) throw error;
+      return undefined;
+    }
+  }
+
+  /** Adds the relations and the counts to the rows of a level. */
+  async #complete(step: Step, level: Level, parents: Rows, depth: number): Promise<void> {
+    for (let at = 0; at < step.branches.length; at++) {
+      const branch = step.branches[at]!;
+      const below = level.below[at]!;
+      const { route, relation: { kind, required } } = branch;
+      const found = route && this.#follow(route, parents);
+      const related = found instanceof Promise ? await found : found;
+
+      if (related === undefined) {
+        await this.#completeWithoutPlan(step.name, branch, level, below, parents, depth);
+      } else if (below.isCount) {
+        attachCounts(parents.objects, below.relation, related.groups.map(totalOf));
+      } else {
+        if (required) requireRelated(related.groups, step.name, below.relation);
+        if (below.below.length > 0) await this.#complete(route!.step, below, related, depth + 1);
+        attachRows(parents.objects, below.relation, kind, related.groups);
+      }
+    }
+  }
+
+  async #completeWithoutPlan(
+    name: string,
+    { relation: { kind, link }, keyFields }: Branch,
+    parent: Level,
+    { relation, isCount, options: given, withDeleted }: Level,
+    { cells, objects }: Rows,
+    depth: number,
+  ): Promise<void> {
+    const session = this.#session;
+    const keys = link.from.of(keyFields(cells), session.dialect);
+    if (isCount) {
+      const counts = await link.count(session, keys, { ...given, withDeleted }, this.#values);
+      attachCounts(objects, relation, counts);
+      return;
+    }
+
+    const read = { name, relation, parent, given, depth };
+    const groups = await this.#models.readRelation(session, read, keys, this.#values);
+    attachRows(objects, relation, kind, groups);
+  }
+
+  /** Finds the rows of a relation; `undefined` if the database has to pair them. */
+  #follow(route: Route, parents: Rows): Related | undefined | Promise<Related | undefined> {
+    const byKey = new Map<unknown, Row[]>();
+    const parentKeys = route.parentKeys(parents.cells);
+    const groups = parentKeys.map(({ key }) => {
+      if (key === null) return [];
+      const identity = identityOfPart(key);
+      let group = byKey.get(identity);
+      if (group === undefined) byKey.set(identity, group = []);
+      return group;
+    });
+
+    const { source } = route;
+    const { result, section } = parents;
+    if (byKey.size === 0) return { cells: [], objects: [], result, section, groups };
+    if (route.isText && this.#mayBeEqual([...byKey.keys()])) return undefined;
+
+    if (typeof source === "object") {
+      if (byKey.size > MAX_KEYS) return undefined;
+      return this.#fetch(source, keyList(route.column, [...byKey.keys()]))
+        .then((own) => own && pairSection(route, own, 0, byKey, groups));
+    }
+    if (result.hasRepeats) return undefined;
+    if (source === "join") return pairJoined(route, parents, parentKeys, groups);
+    if (result.rows[section]!.length > MAX_SECTION_PARENTS) return undefined;
+    return pairSection(route, result, source, byKey, groups);
+  }
+
+  /** Whether the database may take a text for equal to another spelling. */
+  #mayBeEqual(keys: readonly unknown[]): boolean {
+    const { dialect } = this.#session;
+    if (dialect.name !== "sqlite" && keys.some(isPadded)) return true;
+    return mayCollide(keys.map((key) => [key]), dialect);
+  }
+}
+
+/** Gives each row of a section to its parents, unless one has a spelling that no parent has. */
+function pairSection(
+  route: Route,
+  result: Sections,
+  section: number,
+  byKey: ReadonlyMap<unknown, Row[]>,
+  groups: Row[][],
+): Related | undefined {
+  const cells = result.rows[section]!;
+  const objects = route.step.map(cells);
+  const owners = route.ownerKeys(cells);
+  for (let at = 0; at < objects.length; at++) {
+    const group = byKey.get(identityOfPart(owners[at]!.key));
+    if (group === undefined) return undefined;
+    group.push(objects[at]!);
+  }
+  return { cells, objects, result, section, groups };
+}
+
+/** Makes one object for each key that the join found, unless it has another spelling than its parent. */
+function pairJoined(
+  route: Route,
+  { cells: parents, result, section }: Rows,
+  parentKeys: readonly { key: unknown }[],
+  groups: Row[][],
+): Related | undefined {
+  const owners = route.ownerKeys(parents);
+  const found = new Set<Row[]>();
+  const cells: Cells = [];
+  for (let at = 0; at < parents.length; at++) {
+    // A key that was joined is never NULL, whatever the other cells of its row are.
+    const { key } = owners[at]!;
+    if (key === null) continue;
+    if (identityOfPart(key) !== identityOfPart(parentKeys[at]!.key)) return undefined;
+    if (found.add(groups[at]!).size > cells.length) cells.push(parents[at]!);
+  }
+
+  const objects = route.step.map(cells);
+  let index = 0;
+  for (const group of found) group.push(objects[index++]!);
+  return { cells, objects, result, section, groups };
+}

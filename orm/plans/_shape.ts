@@ -1,0 +1,231 @@
+/** Separates the options of a call into the form of its statements and the caller's values. */
+import { checkOptions } from "../../_internal/options.ts";
+import { Column } from "../column.ts";
+import type { Dialect } from "../dialect.ts";
+import { toOrder } from "../expressions/order.ts";
+import {
+  inferKind,
+  type NamedPlaceholder,
+  type Parameter,
+  type ParameterList,
+  Sql,
+} from "../sql.ts";
+import type { Range } from "../statements/relation_link.ts";
+import { type AnyOptions, checkDepth, FIND_RULES } from "../statements/relation_options.ts";
+
+/** A part of a statement that is sent beside its text. */
+export type Argument = Parameter | ParameterList | NamedPlaceholder;
+
+/** The options for the rows of one table, or for a count of them. */
+export interface Level {
+  /** The relation that leads here; empty for the outermost rows. */
+  readonly relation: string;
+  readonly isCount: boolean;
+  readonly options: AnyOptions;
+  /** The option, or else that of the level above. */
+  readonly withDeleted: boolean | undefined;
+  /** The limit and the offset of the outermost rows. */
+  limit: Sql | undefined;
+  offset: Sql | undefined;
+  /** The limit and the offset of a relation. */
+  range: Range | undefined;
+  /** The relations, and then the counts. */
+  readonly below: Level[];
+}
+
+/** Thrown for a call that has to be read without a plan. */
+export const UNPLANNED: unique symbol = Symbol("unplanned");
+
+/** Each argument is compared with those before it, and longer calls gain little from a plan. */
+const MAX_ARGUMENTS = 200;
+const NO_OPTIONS: AnyOptions = {};
+/** Ends a list of tokens. */
+const END = null;
+
+/**
+ * A call, taken apart. Calls with equal tokens have the same statements and the same form of rows,
+ * and their arguments stand in the same places.
+ */
+export class Shape {
+  readonly tokens: unknown[];
+  readonly arguments: Argument[] = [];
+  readonly root: Level;
+  readonly #dialect: Dialect;
+
+  /** Throws if the options are wrong, or cannot be planned. The outermost ones have been checked. */
+  constructor(dialect: Dialect, name: string, options: AnyOptions) {
+    this.#dialect = dialect;
+    this.tokens = [dialect, name];
+    this.root = this.#level("", options, undefined, 1);
+  }
+
+  #level(relation: string, options: AnyOptions, above: Level | undefined, depth: number): Level {
+    const { tokens } = this;
+    const withDeleted = present(options.withDeleted) ?? above?.withDeleted;
+    const level = newLevel(relation, false, options, withDeleted);
+
+    tokens.push(withDeleted === true);
+    this.#names(present(options.columns));
+    this.#names(present(options.omit));
+    this.#piece(options.where);
+    for (const term of present(options.orderBy) ?? []) {
+      const order = toOrder(term);
+      tokens.push(order.expression.kind);
+      this.#piece(order.toSql(undefined, false));
+    }
+    tokens.push(END);
+
+    if (above === undefined) {
+      level.limit = this.#count(options.limit);
+      level.offset = this.#count(options.offset);
+    } else level.range = this.#range(options);
+    if (present(options.computed) !== undefined) this.#computed(level);
+    tokens.push(END);
+
+    if (present(options.with) !== undefined) this.#relations(level, depth);
+    tokens.push(END);
+    if (present(options.count) !== undefined) this.#counts(level);
+    tokens.push(END);
+    return level;
+  }
+
+  #relations(level: Level, depth: number): void {
+    const relations = level.options.with!;
+    for (const relation of Object.keys(relations)) {
+      const wanted = relations[relation] as AnyOptions | boolean | undefined;
+      if (wanted === undefined || wanted === false) continue;
+
+      checkDepth(depth);
+      if (wanted !== true) checkOptions(relation, wanted, FIND_RULES);
+      this.tokens.push(relation);
+      level.below.push(
+        this.#level(relation, wanted === true ? NO_OPTIONS : wanted, level, depth + 1),
+      );
+    }
+  }
+
+  #counts(level: Level): void {
+    const counts = level.options.count!;
+    for (const relation of Object.keys(counts)) {
+      const wanted = counts[relation] as Sql | boolean | undefined;
+      if (wanted === undefined || wanted === false) continue;
+
+      const options = wanted === true ? NO_OPTIONS : { where: wanted };
+      this.tokens.push(relation);
+      this.#piece(options.where);
+      level.below.push(newLevel(relation, true, options, level.withDeleted));
+    }
+  }
+
+  #computed({ options, range }: Level): void {
+    // SQLite is first asked whether a field is an aggregate, and a subquery may convert its fields.
+    if (this.#dialect.name === "sqlite" || range !== undefined) throw UNPLANNED;
+
+    for (const [name, field] of Object.entries(options.computed!)) {
+      if (!(field instanceof Sql)) throw UNPLANNED;
+      // The mapping of an expression may be made for one call, from its values.
+      if (field.codec !== undefined && !(field instanceof Column)) throw UNPLANNED;
+      this.tokens.push(name, field instanceof Column ? field : field.kind);
+      this.#piece(field);
+    }
+  }
+
+  #names(names: readonly string[] | undefined): void {
+    this.tokens.push(names?.length);
+    if (names !== undefined) this.tokens.push(...names);
+  }
+
+  #range({ limit, offset = 0 }: AnyOptions): Range | undefined {
+    if (limit === undefined && offset === 0) return undefined;
+    if (!isCount(offset) || (limit !== undefined && !isCount(limit))) throw UNPLANNED;
+    return {
+      after: this.#count(offset)!,
+      last: this.#count(limit === undefined ? undefined : offset + limit),
+    };
+  }
+
+  #count(rows: number | Sql | undefined): Sql<number> | undefined {
+    if (rows !== undefined && !(rows instanceof Sql)) {
+      if (!isCount(rows)) throw UNPLANNED;
+      rows = new Sql([{ type: "parameter", value: rows, kind: "integer" }], "integer");
+    } else if (rows?.chunks.length === 1) {
+      // A placeholder gets its kind here, as a select would copy it for that.
+      const [open] = rows.chunks;
+      if (typeof open === "object" && open.type === "placeholder") {
+        rows = new Sql([{ ...open, kind: open.kind ?? "integer" }], "integer");
+      }
+    }
+    this.#piece(rows);
+    return rows as Sql<number> | undefined;
+  }
+
+  #piece(piece: Sql | undefined): void {
+    const { tokens } = this;
+    if (piece === undefined) {
+      tokens.push(undefined);
+      return;
+    }
+    if (!(piece instanceof Sql)) throw UNPLANNED;
+
+    tokens.push(piece.chunks.length);
+    for (const chunk of piece.chunks) {
+      if (typeof chunk === "string") tokens.push(chunk);
+      else if (chunk.type === "identifier") {
+        this.#names(chunk.names);
+        tokens.push(chunk.stored);
+      } else if (chunk.type === "dialect") {
+        // SQLite edits a template, and warns of it, by the text around it.
+        if (chunk.inDefinition !== undefined && this.#dialect.onDifference) throw UNPLANNED;
+        tokens.push(END, chunk.render(this.#dialect));
+      } else this.#argument(chunk);
+    }
+  }
+
+  #argument(argument: Argument): void {
+    const { tokens } = this;
+    // An expression that is used twice has its arguments once.
+    let index = this.arguments.indexOf(argument);
+    if (index < 0) index = this.arguments.push(argument) - 1;
+    if (index >= MAX_ARGUMENTS) throw UNPLANNED;
+
+    tokens.push(argument.type === "list", index);
+    if (argument.type === "list") {
+      tokens.push(argument.kind ?? inferKind(argument.values[0]), argument.negated);
+      return;
+    }
+    if (argument.type === "parameter" && argument.shared) throw UNPLANNED;
+
+    // A value whose kind nothing else tells may be written with a cast.
+    const content = argument.type === "parameter" ? argument.value : undefined;
+    const isLoose = argument.kind === undefined && content !== undefined && content !== null;
+    tokens.push(isLoose ? this.#dialect.placeholder(1, inferKind(content), content) : undefined);
+  }
+}
+
+function newLevel(
+  relation: string,
+  isCount: boolean,
+  options: AnyOptions,
+  withDeleted: boolean | undefined,
+): Level {
+  return {
+    relation,
+    isCount,
+    options,
+    withDeleted,
+    limit: undefined,
+    offset: undefined,
+    range: undefined,
+    below: [],
+  };
+}
+
+function isCount(rows: unknown): rows is number {
+  return Number.isSafeInteger(rows) && (rows as number) >= 0;
+}
+
+/** Each option has its own answer to `null`, which reading without a plan gives. */
+function present<T>(option: T): T {
+  if (option === null) throw UNPLANNED;
+  return option;
+}

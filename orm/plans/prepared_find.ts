@@ -1,0 +1,58 @@
+import { refuseMembers } from "../../_internal/refuse_members.ts";
+import type { DeadlineOptions } from "../execution/deadline.ts";
+import { MISSING_IN_PREPARED } from "../statements/missing_members.ts";
+import { requireRow } from "../statements/outcome.ts";
+
+/**
+ * A read with relations that was prepared once and runs often.
+ *
+ * @see {@linkcode Schema.prepare} for an example.
+ *
+ * @category Relations
+ */
+export class PreparedFind<Row> {
+  readonly #read: (
+    values: Readonly<Record<string, unknown>>,
+    options: DeadlineOptions | undefined,
+  ) => Promise<Row[]>;
+  readonly #table: string;
+
+  /** Programs call {@linkcode Schema.prepare}. */
+  constructor(
+    read: (
+      values: Readonly<Record<string, unknown>>,
+      options: DeadlineOptions | undefined,
+    ) => Promise<Row[]>,
+    table: string,
+  ) {
+    this.#read = read;
+    this.#table = table;
+  }
+
+  /** Returns all rows with their relations, for the values of the named placeholders. */
+  find(values: Readonly<Record<string, unknown>> = {}, options?: DeadlineOptions): Promise<Row[]> {
+    return this.#read(values, options);
+  }
+
+  /** Returns the first row, or `undefined`. The query itself should say `limit: 1`. */
+  async first(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<Row | undefined> {
+    return (await this.#read(values, options))[0];
+  }
+
+  /**
+   * Returns the first row, which must exist. The query itself should say `limit: 1`.
+   *
+   * @throws {DatabaseError} With code `not_found` if there is no row.
+   */
+  async firstOrThrow(
+    values: Readonly<Record<string, unknown>> = {},
+    options?: DeadlineOptions,
+  ): Promise<Row> {
+    return requireRow(await this.first(values, options), this.#table);
+  }
+}
+
+refuseMembers("prepared", PreparedFind.prototype, MISSING_IN_PREPARED);
