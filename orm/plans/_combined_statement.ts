@@ -87,9 +87,7 @@ export function combine(parts: readonly Part[], dialect: Dialect): Sql {
   const sections = parts.filter(({ on }) => on === undefined)
     .map(({ section }) => parts.filter((part) => part.section === section));
   const definitions = sections.flatMap((members, section) => [
-    ...members.map((part) =>
-      sql`${partName(part.start)} (${join(cellsOf(part))}) AS (${part.statement})`
-    ),
+    ...members.map((part) => definitionOf(part, dialect)),
     sql`${sectionName(section)} AS (${sectionQuery(members, dialect)})`,
   ]);
 
@@ -106,6 +104,15 @@ export function combine(parts: readonly Part[], dialect: Dialect): Sql {
     selects.unshift(sql`SELECT ${join(parts.flatMap(cellsOf))}, 0, 0 FROM ${all} WHERE false`);
   }
   return sql`WITH ${join(definitions)} ${join(selects, " UNION ALL ")}`;
+}
+
+function definitionOf(part: Part, dialect: Dialect): Sql {
+  const [name, cells] = [partName(part.start), join(cellsOf(part))];
+  if (dialect.name === "sqlite") return sql`${name} (${cells}) AS (${part.statement})`;
+
+  // The driver knows this form (see `postgres/_parameter_uses.ts`), and reuses the prepared
+  // statement for the same values as it would each select by itself.
+  return sql`${name} AS (SELECT * FROM (${part.statement}) AS ${identifier("cells")} (${cells}))`;
 }
 
 function sectionQuery([first, ...joined]: readonly Part[], dialect: Dialect): Sql {

@@ -20,6 +20,11 @@ const COMPARISONS = ["=", "<", ">", "!", "like", "ilike"];
 const BEFORE_CONDITION = ["where", "and", "or", "not", "on", "("];
 const BEFORE_BOUND = ["limit", "offset", "between", "and"];
 const WORD = /^["\p{L}_]/u;
+/**
+ * The first name in a statement of `plans/_combined_statement.ts`. Its selects are within two pairs
+ * of parentheses, and all of their fields are columns of the result.
+ */
+const COMBINED = '"\u0001part0"';
 
 /** The statement itself, or a pair of parentheses in it. */
 interface Scope {
@@ -113,6 +118,7 @@ function useAt(words: readonly string[], at: number, scope: Scope, items: string
 /** Records the least harmless use of each parameter that has no cast, by its index. */
 export function addUses(uses: Map<number, Use>, words: readonly string[]): void {
   const scopes: Scope[] = [{ clause: "", start: 0, isSubquery: false }];
+  const selectDepth = words[1] === COMBINED ? 3 : 1;
   let items: string[] | undefined;
   let returnsRow: boolean | undefined;
 
@@ -144,7 +150,10 @@ export function addUses(uses: Map<number, Use>, words: readonly string[]): void 
       if (scopes.length > 1) scopes.pop();
     } else if (CLAUSES.includes(word)) {
       scope.clause = word;
-      scope.isSubquery = scopes.length > 1 || (word === "where" && words[0] === "insert");
+      scope.isSubquery = scopes.length > selectDepth || (word === "where" && words[0] === "insert");
+      if (word === "select" && selectDepth > 1 && !scope.isSubquery) {
+        items = resultItems(words.slice(at, words.indexOf("from", at)));
+      }
     }
   });
 }

@@ -1,0 +1,303 @@
+// @ts-nocheck Queries are made at run time.
+/** A call gives the same with a plan as without one. */
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import * as orm from "../mod.ts";
+import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
+import { FIND_RULES } from "../statements/relation_options.ts";
+import { Choices } from "../testdata/column_mappings.ts";
+import {
+  createSite,
+  describeResult,
+  drawOptions,
+  fillSite,
+  RELATIONS,
+  TABLE_NAMES,
+  TABLES,
+  TENANTS,
+} from "../testdata/random_finds.ts";
+
+const { eq, integer, many, one, placeholder, Schema, table, text } = orm;
+
+/** Registers a test for each database. It gets the texts of the statements since it last asked. */
+function loggedTest(name, run, register = serverTest) {
+  const runOn = async (url) => {
+    const texts = [];
+    await using db = orm.open(url, { log: ({ text }) => texts.push(text) });
+    await run(db, () => texts.splice(0));
+  };
+  Deno.test(`${name} (SQLite)`, () => runOn("sqlite::memory:"));
+  register(`${name} (PostgreSQL)`, async () => runOn(await cluster.createDatabase()));
+}
+
+/** Counts the plans that are made: the SQL of a statement is written only for a new one. */
+function countPlans() {
+  const { prepare } = orm.Sql.prototype;
+  const counter = { written: 0, [Symbol.dispose]: () => orm.Sql.prototype.prepare = prepare };
+  orm.Sql.prototype.prepare = function (dialect) {
+    counter.written++;
+    return prepare.call(this, dialect);
+  };
+  return counter;
+}
+
+/** Select hooks turn plans off. */
+async function withoutPlans(db, read) {
+  const removers = Object.values(TABLES).map((one) => db.hook("before", "select", one, () => {}));
+  try {
+    return await read();
+  } finally {
+    for (const remove of removers) remove();
+  }
+}
+
+const outcomeOf = (read) =>
+  Promise.resolve().then(read).then(describeResult, ({ code, message }) => ({ code, message }));
+
+/** The database, and on PostgreSQL two users who see only their tenant's rows. */
+async function usersOf(db) {
+  if (db.dialect.name === "sqlite") return [db];
+
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  const policies = TABLE_NAMES.map((name) =>
+    `GRANT SELECT ON ${name} TO ${role};
+    ALTER TABLE ${name} ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY own ON ${name} USING (tenant = current_setting('app.tenant'));`
+  );
+  await db.script(`CREATE ROLE ${role}; ${policies.join("")}`);
+  return [db, ...TENANTS.map((tenant) => db.actAs({ role, settings: { "app.tenant": tenant } }))];
+}
+
+/** The ways to make a call whose values are drawn now. */
+function drawCall(schema, choices, name, makeOptions) {
+  const picks = [];
+  const values = {};
+  const pick = (list) => picks[picks.push(choices.pick(list)) - 1];
+  const options = makeOptions(pick, pick);
+
+  const replayed = [...picks];
+  const open = makeOptions(() => {
+    const key = `value${replayed.length}`;
+    values[key] = replayed.shift();
+    return placeholder(key);
+  }, () => replayed.shift());
+
+  return {
+    find: (session) => schema.find(session, name, options),
+    first: (session) => schema.first(session, name, options),
+    prepare: (session) => schema.prepare(session, name, open).find(values),
+    transaction: (session) => session.transaction((tx) => schema.find(tx, name, options)),
+  };
+}
+
+loggedTest(
+  "A plan gives the rows and the errors of separate statements (seeded)",
+  async (db, sent) => {
+    await createSite(db);
+    const users = await usersOf(db);
+    const covered = new Set();
+    const seen = { calls: 0, reused: 0, joins: 0, sections: 0, errors: 0 };
+    using plans = countPlans();
+
+    for (const seed of drawSeeds(db.dialect.name === "sqlite" ? 150 : 60)) {
+      const choices = new Choices(seed, covered);
+      const schema = new Schema(TABLES, RELATIONS);
+      await fillSite(db, choices);
+      const name = choices.pick(["people", "posts", "notes"]);
+      const makeOptions = drawOptions(choices, name);
+
+      for (let round = 0; round < 5; round++) {
+        const user = choices.pick(users);
+        const ways = drawCall(schema, choices, name, makeOptions);
+        const way = choices.pick(Object.keys(ways));
+        choices.cover(way);
+        const expected = await withoutPlans(db, () => outcomeOf(() => ways[way](user)));
+
+        sent();
+        plans.written = 0;
+        const actual = await outcomeOf(() => ways[way](user));
+        const texts = sent();
+        assertEquals(actual, expected, `seed ${seed}, ${way}: ${texts.join("\n")}`);
+
+        seen.calls++;
+        if (actual?.code !== undefined) seen.errors++;
+        else if (round > 0 && plans.written === 0) seen.reused++;
+        if (texts.some((text) => text.includes("LEFT JOIN"))) seen.joins++;
+        if (texts.some((text) => text.includes("UNION ALL"))) seen.sections++;
+      }
+    }
+
+    if (!IS_SHORT_FORM) return;
+    const relations = Object.entries(RELATIONS)
+      .flatMap(([name, own]) => Object.keys(own).map((key) => `${name}.${key}`));
+    const wanted = [
+      ...Object.keys(FIND_RULES),
+      ...relations,
+      "find",
+      "first",
+      "prepare",
+      "transaction",
+    ];
+    assertEquals(wanted.filter((name) => !covered.has(name)), [], "Never drawn");
+
+    const { calls, reused, joins, sections, errors } = seen;
+    const hasSections = db.dialect.name === "sqlite" ? sections === 0 : sections > calls / 4;
+    assert(
+      reused > calls / 5 && joins > calls / 10 && hasSections && errors > 0 && errors < calls / 3,
+      JSON.stringify(seen),
+    );
+  },
+  postgresTest,
+);
+
+const authors = table("authors", { id: integer().primaryKey(), name: text() });
+const books = table("books", { id: integer().primaryKey(), authorId: integer(), title: text() });
+const newSchema = () =>
+  new Schema({ authors, books }, {
+    authors: { books: many("books", { from: "id", to: "authorId" }) },
+    books: { author: one("authors", { from: "authorId", to: "id" }) },
+  });
+
+const ADA = { id: 1, name: "Ada" };
+const BOB = { id: 2, name: "Bob" };
+
+async function addBooks(db) {
+  await db.createTables(authors, books);
+  await db.insert(authors).values([ADA, BOB]).run();
+  await db.insert(books).values([
+    { id: 1, authorId: 1, title: "Tea" },
+    { id: 2, authorId: 1, title: "Milk" },
+    { id: 3, authorId: 2, title: "Rye" },
+  ]).run();
+}
+
+loggedTest("A second caller gets the first one's plan, but not its values", async (db, sent) => {
+  await addBooks(db);
+  const schema = newSchema();
+  const read = (title, name) =>
+    schema.find(db, "books", {
+      columns: ["id"],
+      where: eq(books.title, title),
+      with: { author: { where: eq(authors.name, name) } },
+    });
+  assertEquals(await read("Tea", "Ada"), [{ id: 1, author: ADA }]);
+
+  sent();
+  using plans = countPlans();
+  assertEquals(await Promise.all([read("Rye", "Bob"), read("Rye", "Ada")]), [
+    [{ id: 3, author: BOB }],
+    [{ id: 3, author: null }],
+  ]);
+  assertEquals(plans.written, 0);
+  assertEquals(sent().map((text) => text.includes("LEFT JOIN")), [true, true]);
+});
+
+loggedTest("A hook that is added after planning runs for each table and caller", async (db) => {
+  await addBooks(db);
+  const schema = newSchema();
+  const prepared = schema.prepare(db, "books", { where: eq(books.id, 1), with: { author: true } });
+  assertEquals((await prepared.first()).author, ADA);
+
+  let user;
+  const remove = db.hook("after", "select", authors, ({ rows }) => {
+    for (const row of rows) row.name = `${row.name} for ${user}`;
+  });
+  for (user of ["Cy", "Di"]) assertEquals((await prepared.first()).author.name, `Ada for ${user}`);
+
+  remove();
+  assertEquals((await prepared.first()).author, ADA);
+});
+
+loggedTest("A key that is unique only in the model repeats no parent", async (db, sent) => {
+  await db.script(`CREATE TABLE authors (id integer, name text);
+    INSERT INTO authors VALUES (1, 'Ada'), (1, 'Ann')`);
+  await db.createTables(books);
+  await db.insert(books).values([{ id: 1, authorId: 1 }, { id: 2, authorId: 1 }]).run();
+  const schema = newSchema();
+  const options = { columns: ["id"], with: { author: true }, orderBy: [books.id], limit: 2 };
+
+  for (const isJoined of [true, false]) {
+    sent();
+    const rows = await schema.find(db, "books", options);
+    assertEquals(rows, [{ id: 1, author: ADA }, { id: 2, author: ADA }]);
+    assertEquals(sent().map((text) => text.includes("LEFT JOIN")), [isJoined, false]);
+  }
+});
+
+loggedTest("A relation's table is not needed where there are no parents", async (db) => {
+  await db.createTables(books);
+  const read = (session) => newSchema().find(session, "books", { with: { author: true } });
+  assertEquals([await read(db), await db.transaction(read)], [[], []]);
+
+  await db.insert(books).values({ authorId: 1 }).run();
+  assertEquals((await assertRejects(() => read(db))).code, "missing_table");
+});
+
+loggedTest("Relations are read for any number of parents", async (db) => {
+  await db.createTables(authors, books);
+  const ids = Array.from({ length: 5_001 }, (_, index) => index + 1);
+  await db.insert(authors).values(ids.map((id) => ({ id }))).run();
+  await db.insert(books).values(ids.map((id) => ({ id, authorId: id }))).run();
+
+  const prepared = newSchema().prepare(db, "authors", {
+    with: { books: { with: { author: true } } },
+    orderBy: [authors.id],
+    limit: placeholder("limit"),
+  });
+  for (const limit of [1_000, 1_001, 5_000, 5_001]) {
+    const rows = await prepared.find({ limit });
+    assertEquals(rows.map(({ books }) => books[0].author.id), ids.slice(0, limit));
+  }
+}, postgresTest);
+
+loggedTest("`Schema.prepare()` checks and copies its options", async (db) => {
+  await addBooks(db);
+  const schema = newSchema();
+  for (
+    const wrong of [{ wher: 1 }, { with: { nothing: true } }, { with: { books: { omit: ["x"] } } }]
+  ) {
+    assertEquals(assertThrows(() => schema.prepare(db, "authors", wrong)).code, "bad_query");
+  }
+
+  const options = {
+    where: eq(authors.id, placeholder("id")),
+    with: { books: { columns: ["id"] } },
+  };
+  const byId = schema.prepare(db, "authors", options);
+  options.with.books.columns.push("title");
+  assertEquals(await byId.find({ id: 2 }), [{ ...BOB, books: [{ id: 3 }] }]);
+
+  const codeOf = async (read) => (await assertRejects(read)).code;
+  assertEquals(await codeOf(() => byId.firstOrThrow({ id: 3 })), "not_found");
+  assertEquals(await codeOf(() => byId.find()), "bad_query");
+  assertEquals(
+    await codeOf(() => byId.find({ id: 1 }, { signal: AbortSignal.abort() })),
+    "aborted",
+  );
+});
+
+postgresTest(
+  "A combined statement stays prepared, until a compared column is retyped",
+  async () => {
+    const url = await cluster.createDatabase();
+    await using db = orm.open(url, { maxConnections: 1 });
+    await using other = orm.open(url);
+    await addBooks(db);
+    const schema = newSchema();
+    const read = (name) =>
+      schema.find(db, "authors", { where: eq(authors.name, name), with: { books: true } });
+
+    // A statement expires after a second, so the loop waits for two runs of the same one.
+    const runs = orm.sql`SELECT max(generic_plans + custom_plans)::int AS runs
+    FROM pg_prepared_statements WHERE statement LIKE 'WITH%'`;
+    let attempts = 0;
+    do {
+      assertEquals((await read("Ada")).length, 1);
+      assert(++attempts < 100, "The statement is parsed for each call");
+    } while ((await db.query(runs))[0].runs < 3);
+
+    assertEquals(await read("ADA"), []);
+    await other.script("CREATE EXTENSION citext; ALTER TABLE authors ALTER name TYPE citext");
+    assertEquals((await read("ADA")).length, 1);
+  },
+);
