@@ -164,7 +164,11 @@ class PlanBuilder {
     const { to, link } = relation;
     const key = link.plainKey(this.#dialect);
     if (key === undefined) return undefined;
-    if (link.between !== undefined) this.#tables.add(link.between[TABLE]);
+    if (link.between !== undefined) {
+      // The order of such rows follows the database's choice of join, which another text may change.
+      if (!level.isCount && !level.options.orderBy?.length) return undefined;
+      this.#tables.add(link.between[TABLE]);
+    }
 
     const column = unmapped(key) as Column;
     const fields = this.#fields(to, level);

@@ -67,7 +67,7 @@ export interface Branch {
   readonly relation: LinkedRelation;
   /** Reads the fields that the relation needs to be read without a plan. */
   readonly keyFields: (cells: Cells) => Row[];
-  /** Missing where only the database can pair the keys. */
+  /** Missing where the relation is read without a plan. */
   readonly route: Route | undefined;
 }
 

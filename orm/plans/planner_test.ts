@@ -19,11 +19,17 @@ import {
 
 const { eq, integer, many, one, placeholder, Schema, table, text } = orm;
 
+const FAILED = "Failed:";
+/** Plain SQL may name a missing column, or one that the table between two others has too. */
+const DRAWN_FAULT = /no_such_column|"(id|tenant)" is ambiguous|ambiguous column name: (id|tenant)/;
+
 /** Registers a test for each database. It gets the texts of the statements since it last asked. */
 function loggedTest(name, run, register = serverTest) {
   const runOn = async (url) => {
     const texts = [];
-    await using db = orm.open(url, { log: ({ text }) => texts.push(text) });
+    await using db = orm.open(url, {
+      log: ({ text, error }) => texts.push(error ? `${FAILED} ${error.message}` : text),
+    });
     await run(db, () => texts.splice(0));
   };
   Deno.test(`${name} (SQLite)`, () => runOn("sqlite::memory:"));
@@ -118,6 +124,10 @@ loggedTest(
         const actual = await outcomeOf(() => ways[way](user));
         const texts = sent();
         assertEquals(actual, expected, `seed ${seed}, ${way}: ${texts.join("\n")}`);
+
+        // Falling back would hide a statement that is written wrongly.
+        const failed = texts.filter((text) => text.startsWith(FAILED) && !DRAWN_FAULT.test(text));
+        assertEquals(failed, [], `seed ${seed}`);
 
         seen.calls++;
         if (actual?.code !== undefined) seen.errors++;

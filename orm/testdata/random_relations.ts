@@ -104,6 +104,8 @@ function declare(orm, { type, args, isArray, collation, isDeclared, mapping, isF
   if (isFine && !isModel) column = column.databaseType("timestamptz");
   if (isArray) column = column.array();
   if (collation !== undefined && (isDeclared || !isModel)) column = column.databaseType(collation);
+  // A relation to a key that the model calls unique is joined, though the rows may repeat it.
+  if (isModel) column = column.unique();
   if (mapping === undefined || !isModel) return column;
   return column.mapped(WRAPPERS[mapping] ?? numberCodec(type, NUMBER_MAPPINGS[mapping]));
 }
@@ -171,6 +173,22 @@ function waysToRead(orm, db, schema, parents, children) {
       uses: ["one"],
       of: (found) => found[0]?.id,
       read: () => find({ with: { child: all } }, (row) => row.child?.id),
+    },
+    {
+      uses: ["one"],
+      of: (found) => found.length > 0 || null,
+      read: () =>
+        find(
+          { with: { child: true, children: true } },
+          (row) => row.child && childIds(row).includes(row.child.id),
+        ),
+    },
+    {
+      uses: ["prepare"],
+      of: same,
+      read: async () =>
+        (await schema.prepare(db, "parents", { orderBy, with: { children: all } }).find())
+          .map(childIds),
     },
     {
       uses: ["manyThrough"],
@@ -289,6 +307,8 @@ export async function checkRelations(orm, db, choices) {
 
   const faults = [];
   for (const { uses, needsKeys, of, read } of waysToRead(orm, db, schema, parents, children)) {
+    // Earlier releases run this too.
+    if (uses.includes("prepare") && schema.prepare === undefined) continue;
     // A row that the program passes has only what its mapping has left of the key.
     if (needsKeys && own.some(({ mapping }) => mapping === "rounded")) continue;
 
