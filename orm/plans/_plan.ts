@@ -68,7 +68,7 @@ export interface Branch {
   /** Reads the fields that the relation needs to be read without a plan. */
   readonly keyFields: (cells: Cells) => Row[];
   /** Missing where the relation is read without a plan. */
-  readonly route: Route | undefined;
+  route: Route | undefined;
 }
 
 /** How a plan finds the rows of a relation. */

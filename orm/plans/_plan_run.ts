@@ -102,7 +102,7 @@ export class PlanRun {
     try {
       return { text, parameters: bindAll(this.#session.dialect, given, this.#values) };
     } catch (error) {
-      // A wrong value is no error in a relation that has no parents.
+      // A wrong value is not an error in a relation that has no parents.
       if (layout === undefined) throw error;
       return undefined;
     }
@@ -114,7 +114,7 @@ export class PlanRun {
       const branch = step.branches[at]!;
       const below = level.below[at]!;
       const { route, relation: { kind, required } } = branch;
-      const found = route && this.#follow(route, parents);
+      const found = route && this.#follow(branch, route, parents);
       const related = found instanceof Promise ? await found : found;
 
       if (related === undefined) {
@@ -151,7 +151,11 @@ export class PlanRun {
   }
 
   /** Finds the rows of a relation; `undefined` if the database has to pair them. */
-  #follow(route: Route, parents: Rows): Related | undefined | Promise<Related | undefined> {
+  #follow(
+    branch: Branch,
+    route: Route,
+    parents: Rows,
+  ): Related | undefined | Promise<Related | undefined> {
     const byKey = new Map<unknown, Row[]>();
     const parentKeys = route.parentKeys(parents.cells);
     const groups = parentKeys.map(({ key }) => {
@@ -169,8 +173,12 @@ export class PlanRun {
 
     if (typeof source === "object") {
       if (byKey.size > MAX_KEYS) return undefined;
-      return this.#fetch(source, keyList(route.column, [...byKey.keys()]))
-        .then((own) => own && pairSection(route, own, 0, byKey, groups));
+      return this.#fetch(source, keyList(route.column, [...byKey.keys()])).then((own) => {
+        const related = own && pairSection(route, own, 0, byKey, groups);
+        // The column has a collation that the models lack: later calls would waste this statement.
+        if (own !== undefined && related === undefined) branch.route = undefined;
+        return related;
+      });
     }
     if (result.hasRepeats) return undefined;
     if (source === "join") return pairJoined(route, parents, parentKeys, groups);

@@ -1,6 +1,4 @@
-import { refuseMembers } from "../../_internal/refuse_members.ts";
 import type { DeadlineOptions } from "../execution/deadline.ts";
-import { MISSING_IN_PREPARED } from "../statements/missing_members.ts";
 import { requireRow } from "../statements/outcome.ts";
 
 /**
@@ -54,5 +52,3 @@ export class PreparedFind<Row> {
     return requireRow(await this.first(values, options), this.#table);
   }
 }
-
-refuseMembers("prepared", PreparedFind.prototype, MISSING_IN_PREPARED);

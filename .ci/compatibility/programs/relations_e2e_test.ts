@@ -516,8 +516,8 @@ acrossReleases(
 );
 
 acrossReleases(
-  "a relation takes one statement for everyday keys",
-  same([2, 2, 2, 2, 2]),
+  "a relation takes at most one statement for everyday keys",
+  { ...same([2, 2, 2, 2, 2]), now: [1, 1, 1, 2, 2] },
   async (release) => {
     const orm = await release.load("orm");
     const url = await cluster.createDatabase();
@@ -532,7 +532,7 @@ acrossReleases(
     const counts = [];
     for (const [key, keys] of cases) {
       let selects = 0;
-      const log = ({ text }) => selects += Number(text.startsWith("SELECT"));
+      const log = ({ text }) => selects += Number(/^(?:SELECT|WITH)/.test(text));
       await using db = orm.postgres(url, { log });
       await db.script("DROP TABLE IF EXISTS users, notes");
       await notesOfUsers(orm, db, [key, key], keys, keys);
