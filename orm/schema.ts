@@ -31,7 +31,7 @@ export { PreparedFind };
 
 const NO_VALUES: Values = {};
 /** One deadline covers a query and all of its relations. */
-const ROOT_RULES = { ...FIND_RULES, ...DEADLINE_RULES };
+const ROOT_RULES = /* @__PURE__ */ Object.assign({}, FIND_RULES, DEADLINE_RULES);
 
 /**
  * The property that links two tables, or the properties of a composite key in order.
