@@ -1,5 +1,4 @@
 /** Keeps the plans of a schema, and chooses how each call is read. */
-import { Database } from "../database.ts";
 import type { DeadlineOptions } from "../execution/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
 import type { Row } from "../statements/relation_keys.ts";
@@ -78,7 +77,7 @@ export class Planner {
 
   #choose({ session, name }: FindRequest, shape: Shape, plans: Plans): Plan | null {
     // On PostgreSQL, a failed statement would end its transaction before the separate ones could run.
-    if (session.dialect.name === "sqlite" || session instanceof Database) {
+    if (session.dialect.name === "sqlite" || isDatabase(session)) {
       if (plans.combined === undefined) plans.combined = this.#build(session, name, shape, true);
       if (plans.combined !== null) return plans.combined;
     }
@@ -93,4 +92,9 @@ export class Planner {
       return null;
     }
   }
+}
+
+/** Tells a database from a transaction without importing its class, which a browser cannot load. */
+function isDatabase(session: Executor): boolean {
+  return "reserve" in session;
 }
