@@ -259,9 +259,13 @@ export class Database extends Session implements AsyncDisposable {
     const connection = await acquireWithin(options, (either) => this.#driver.acquire(either));
     this.#root.#transactions++;
     try {
-      await connection.script(this.dialect.begin(options), signal);
+      const begin = this.dialect.begin(options);
       const inner = new Transaction(connection, this.inherited(), this.dialect, 0, signal);
-      return await inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
+      const runInner = () => inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
+      if (connection.transact) return await connection.transact(begin, signal, runInner);
+
+      await connection.script(begin, signal);
+      return await runInner();
     } finally {
       this.#root.#transactions--;
       const { allowWrites } = this.dialect;

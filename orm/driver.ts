@@ -61,6 +61,11 @@ export interface DriverConnection {
   execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
   /** Runs several statements that have no parameters. With `isLast`, the release follows. */
   script(text: string, signal?: AbortSignal, isLast?: boolean): void | Promise<void>;
+  /**
+   * Sends the statement that begins a transaction, and calls a function that ends it. Unlike
+   * {@linkcode script}, it may let that statement share a round trip with the function's first.
+   */
+  transact?<T>(begin: string, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T>;
   /** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
   /** Starts `COPY … FROM STDIN`, where the database has it. */

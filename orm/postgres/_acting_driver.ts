@@ -109,6 +109,10 @@ class ActingConnection implements DriverConnection {
     }
   }
 
+  transact<T>(begin: string, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+    return this.#inner.transact(begin, signal, run);
+  }
+
   /** Within a transaction, a procedure cannot commit and then go on as the login. */
   async #inTransaction<T>(run: () => Promise<T>, signal?: AbortSignal, isLast = true): Promise<T> {
     if (this.#inner.connection.transactionStatus !== "idle") return await run();

@@ -8,6 +8,7 @@ import type { DeadlineOptions } from "../execution/deadline.ts";
 import { quoteText } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
+import { writeCommand } from "./_commands.ts";
 import { effectsOf } from "./_effects.ts";
 import {
   type Operation,
@@ -15,12 +16,7 @@ import {
   type QueryResult,
   ScriptOperation,
   Settle,
-  UNNAMED_PREFIX,
-  writeBind,
-  writeExecute,
-  writeParse,
 } from "./_operations.ts";
-import { PLAIN_TYPES } from "./_plain_types.ts";
 import { isPgBouncer } from "./_pooler.ts";
 import { addSettings, isControl, isEnd, originalPosition, type Piece } from "./_script_settings.ts";
 import {
@@ -165,11 +161,8 @@ export class LocalSettings {
     this.#trailer = trailerOf(configure(this.#names.map((name) => [name, null]), false));
   }
 
-  /** Without a Sync, what follows stays in the same session, and in its transaction. */
   #writeCommand(writer: MessageWriter, text: string): void {
-    writeParse(writer, "", text);
-    writeBind({ writer, types: PLAIN_TYPES }, UNNAMED_PREFIX, undefined, [], undefined, true);
-    writeExecute(writer, "", 0);
+    writeCommand(writer, text);
     this.#pieces.push({ text: "", isAdded: true });
   }
 

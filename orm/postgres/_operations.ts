@@ -1,5 +1,6 @@
 import { DatabaseError } from "../errors.ts";
 import { type Bytes, bytesOf, malformed, MessageReader, readText } from "./_bytes.ts";
+import { ColumnCheck, type Twin, twinOf, UNDO_CHECK } from "./_column_check.ts";
 import { type Effects, effectsOf } from "./_effects.ts";
 import { survivesRetyping } from "./_retyping.ts";
 import { compileRow, type Field, readFields, type RowReader } from "./_rows.ts";
@@ -55,6 +56,8 @@ export class Statement {
   parsed = false;
   /** Whether all of its types are known and cannot change. */
   settled = false;
+  /** The name of the twin that was parsed along with it; see {@linkcode ColumnCheck}. */
+  twinName: string | undefined;
   readonly effects: Readonly<Effects>;
   /** The row reader made last, and what for. */
   #reader: RowReader | undefined;
@@ -175,6 +178,10 @@ export interface Channel {
   learnTypes(oids: readonly number[]): Promise<void>;
   /** The transaction's state: `I` for none, `T`, or `E` for failed. */
   readonly status: string;
+  /** Whether no operation in progress can change {@linkcode status}, other than by failing. */
+  readonly isStatusCurrent: boolean;
+  /** The twins that the server would not parse, as that of a write to a table with a rule. */
+  readonly refusedTwins: WeakSet<Twin>;
   /** How many operations are in progress. */
   readonly underWay: number;
   /** How many wait to be sent. */
@@ -201,6 +208,8 @@ export abstract class Operation {
   trailer: Operation | undefined;
   /** Whether it is its caller's last, after which the functions that were called are looked up. */
   isLast = false;
+  /** Whether the operations behind it are other callers', which a second attempt may follow. */
+  isIndependent = false;
   /** Whether a second attempt would find the same session, so that a kept statement may be tried. */
   mayRepeat = true;
   /** Whether it was sent behind another operation, and has no caller of its own. */
@@ -377,6 +386,8 @@ function readTag(bytes: Bytes, start: number, end: number): [string, number] {
   return [tag.startsWith("INSERT ") ? "INSERT" : tag.slice(0, space), count];
 }
 
+const noop = (): void => {};
+
 const NO_FIELDS: readonly Field[] = [];
 const COPY_REFUSED = "Cannot run COPY as a query: use copyIn() or copyOut()";
 
@@ -507,6 +518,29 @@ export function isReusable(
   return statement.settled ||= unknownTypes(channel.types, statement).length === 0;
 }
 
+/** Whether a described statement is reusable for these values once its twin has passed. */
+function isReusableWith(
+  { inferred }: Twin,
+  channel: Channel,
+  statement: Statement,
+  values: readonly unknown[],
+): boolean {
+  const { effects, parameters = [] } = statement;
+  if (effects.readsClock) return false;
+
+  for (let at = 0; at < values.length; at++) {
+    // An unprepared statement sends it as the text "0".
+    if (Object.is(values[at], -0)) return false;
+    const use = inferred.get(at);
+    if (use === "returned" || use === "stored" || use === "guarded") continue;
+
+    const type = parameters[at]!;
+    if (type >= FIRST_USER_OID) return false;
+    if (use !== undefined && !survivesRetyping(type, values[at], use)) return false;
+  }
+  return statement.settled ||= unknownTypes(channel.types, statement).length === 0;
+}
+
 /** Returns the text of an object if no other type would spell it differently, else the object. */
 function untyped(types: Types, type: number, value: unknown): unknown {
   if (typeof value !== "object" || value === null || types.hasSerializers) return value;
@@ -609,6 +643,7 @@ export class QueryOperation extends Operation {
   #accepted = false;
   #error: unknown;
   #retried = false;
+  #check: ColumnCheck | undefined;
 
   constructor(
     text: string,
@@ -638,7 +673,7 @@ export class QueryOperation extends Operation {
     if (statement !== undefined && statement.fields !== undefined) {
       const mayRetry = channel.status === "I";
       if (!this.#statement && !isReusable(channel, statement, this.#values, mayRetry)) {
-        return this.#startUnprepared(channel, statement);
+        return this.#startChecked(channel, statement) || this.#startUnprepared(channel, statement);
       }
       this.#statement = statement;
       if (statement.name === "") this.#parse(writer, statement);
@@ -666,6 +701,7 @@ export class QueryOperation extends Operation {
     if (!keep && !simple && channel.underWay > 0) return false;
     if (statement === undefined) {
       statement = keep ? channel.makeStatement(key) : new Statement("", key);
+      if (this.#check !== undefined) this.#parseTwin(writer, statement, this.#check);
       this.#parse(writer, statement);
       writeDescribe(writer, "S", statement.name);
     }
@@ -687,11 +723,81 @@ export class QueryOperation extends Operation {
     return true;
   }
 
-  /** Has the server infer the types again. Text saves waiting for the description. */
-  #startUnprepared(channel: Channel, { parameters = [] }: Statement): boolean {
+  /** Has the server infer the types again. */
+  #startUnprepared(channel: Channel, kept: Statement): boolean {
     this.#keep = false;
+    return this.#startUntyped(channel, kept);
+  }
+
+  /** Starts with a Parse. Text saves waiting for the description. */
+  #startUntyped(channel: Channel, { parameters = [] }: Statement): boolean {
     this.#values = this.#values.map((value, at) => untyped(channel.types, parameters[at]!, value));
     return this.start(channel);
+  }
+
+  /** Sends a kept write behind a check of its columns, and tells whether that was possible. */
+  #startChecked(channel: Channel, kept: Statement): boolean {
+    const twin = twinOf(this.text, kept.effects);
+    if (twin === null || channel.refusedTwins.has(twin) || !channel.isStatusCurrent) return false;
+    // The caller's next statements must not overtake a second attempt. Where some wait already,
+    // holding them back would cost more than a Parse.
+    const isInTransaction = channel.status !== "I";
+    const isOrdered = isInTransaction || !this.isIndependent;
+    if (isOrdered && channel.waiting > 1) return false;
+    if (!isReusableWith(twin, channel, kept, this.#values)) return false;
+
+    const check = new ColumnCheck(twin, isInTransaction);
+    if (kept.twinName === undefined) {
+      // Only a twin that is parsed along with its statement has seen the same table.
+      channel.dropStatement(kept);
+      this.#check = check;
+      this.#startUntyped(channel, kept);
+    } else if (!this.#bindChecked(channel, kept, check)) return false;
+
+    if (isOrdered) channel.block(this);
+    return true;
+  }
+
+  #parseTwin(writer: MessageWriter, statement: Statement, check: ColumnCheck): void {
+    statement.twinName = `${statement.name}_twin`;
+    check.writeStart(writer);
+    writeParse(writer, statement.twinName, check.twin.text, this.#settings.parameterTypes);
+    check.writeEnd(writer);
+  }
+
+  #bindChecked(channel: Channel, statement: Statement, check: ColumnCheck): boolean {
+    const { writer } = channel;
+    const mark = writer.length;
+    check.writeStart(writer);
+    writeDescribe(writer, "S", statement.twinName!);
+    check.writeEnd(writer);
+    try {
+      this.#bind(channel, statement);
+    } catch {
+      // The column's present type decides whether a value is refused.
+      writer.length = mark;
+      return false;
+    }
+
+    writeEmpty(writer, MESSAGE.sync);
+    this.#statement = statement;
+    this.#check = check;
+    return true;
+  }
+
+  /** Takes the error of a check, because of which the server has skipped the write. */
+  #failCheck(channel: Channel, check: ColumnCheck, error: PostgresError): void {
+    const statement = this.#statement!;
+    if (this.#parses) channel.dropStatement(statement);
+    if (!check.allowsRetry(error.fields)) return this.#settle.reject(error);
+
+    if (this.#parses) channel.refusedTwins.add(check.twin);
+    else refuseKept(channel, statement, error);
+    this.#restart(channel);
+    if (check.isInSavepoint) {
+      // If this fails, so does the write behind it.
+      channel.restart(new ScriptOperation(UNDO_CHECK, this.#settings, new Settle(noop, noop)));
+    }
   }
 
   #parse(writer: MessageWriter, statement: Statement): void {
@@ -724,6 +830,8 @@ export class QueryOperation extends Operation {
   }
 
   handle(channel: Channel, type: number, start: number, end: number): void {
+    if (this.#check?.isPending) return this.#check.handle(type);
+
     const statement = this.#statement!;
     switch (type) {
       case ANSWER.dataRow:
@@ -806,6 +914,10 @@ export class QueryOperation extends Operation {
     const statement = this.#statement!;
     const error = this.#error ?? this.#collector.failure;
     if (error !== undefined) {
+      if (this.#check?.isPending && !this.preamble?.isPending && error instanceof PostgresError) {
+        return this.#failCheck(channel, this.#check, error);
+      }
+
       const wasKept = this.preamble?.isPending ? this.preamble.isStale : !this.#parses;
       const stale = wasKept && !this.#accepted && mayBeStale(error);
       const failure = stale ? refuseKept(channel, statement, error) : error;
@@ -823,6 +935,7 @@ export class QueryOperation extends Operation {
     if (this.#lookup !== undefined) {
       const lookup = this.#lookup;
       this.#lookup = undefined;
+      this.#check = undefined;
       this.sent = false;
       // The rest waits behind the lookup and this operation.
       channel.block(this);
@@ -850,6 +963,7 @@ export class QueryOperation extends Operation {
     this.#values = this.#given;
     this.#keep = false;
     this.#statement = undefined;
+    this.#check = undefined;
     this.#error = undefined;
     this.#parses = false;
     this.#bound = false;

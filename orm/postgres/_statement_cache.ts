@@ -89,6 +89,7 @@ export class StatementCache {
     if (this.#entries.get(statement.key)?.statement !== statement) return false;
     this.#entries.delete(statement.key);
     this.#dropped.push(statement.name);
+    if (statement.twinName !== undefined) this.#dropped.push(statement.twinName);
     return true;
   }
 

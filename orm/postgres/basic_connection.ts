@@ -2,7 +2,7 @@ import { Deque } from "@std/data-structures/deque";
 import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts";
-import { microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
+import { immediate, microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError, startDeadline, streamWithDeadline } from "../execution/deadline.ts";
@@ -11,6 +11,7 @@ import { inStatementSpan, withStatementSpan } from "../execution/spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindListener, callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
+import { EarlyBegin } from "./_early_begin.ts";
 import { courseOf, type Effects, effectsOf } from "./_effects.ts";
 import { readServerFields } from "./_fields.ts";
 import type { FunctionVerdicts } from "./_function_verdicts.ts";
@@ -105,6 +106,8 @@ const MAX_KEPT_BUFFER_BYTES = 512 * 1024;
 const MAX_BATCH_BYTES = 256 * 1024;
 /** The pause before a cancellation is repeated. */
 const CANCEL_AGAIN_MS = 200;
+/** How long after a `BEGIN` has succeeded on a connection the same one is expected to succeed. */
+const TRUST_BEGIN_MS = 1_000;
 
 const noop = (): void => {};
 
@@ -182,7 +185,12 @@ export class BasicConnection implements AsyncDisposable {
   #start = 0;
   #end = 0;
   #status = "I";
+  #isStatusCurrent = true;
   #blocker: Operation | undefined;
+  /** The `BEGIN` that the server has yet to confirm, although its function is running. */
+  #begin: EarlyBegin | undefined;
+  /** When each form of `BEGIN` last succeeded. */
+  readonly #begunMs = new Map<string, number>();
   /** How many trailers are under way. */
   #trailers = 0;
   #trailed: Promise<void> | undefined;
@@ -273,6 +281,7 @@ export class BasicConnection implements AsyncDisposable {
 
   #makeChannel(types: Types): MutableChannel {
     const status = () => this.#status;
+    const isStatusCurrent = () => this.#isStatusCurrent;
     const underWay = () => this.#underWay.length;
     const waiting = () => this.#queue.length;
     // After a SET, names may lead to other tables, and a transaction cannot repeat what fails.
@@ -289,6 +298,10 @@ export class BasicConnection implements AsyncDisposable {
       get status() {
         return status();
       },
+      get isStatusCurrent() {
+        return isStatusCurrent();
+      },
+      refusedTwins: new WeakSet(),
       get underWay() {
         return underWay();
       },
@@ -445,6 +458,64 @@ export class BasicConnection implements AsyncDisposable {
     return this.traced(text, results) as Promise<QueryResult[]>;
   }
 
+  /**
+   * Begins a transaction and calls its function, which must end it. Where the `BEGIN` is expected
+   * to succeed, the function starts at once, and its first statement shares the round trip.
+   *
+   * @internal
+   */
+  async transact<T>(begin: string, options: QueryOptions, run: () => Promise<T>): Promise<T> {
+    if (!this.#mayBeginEarly(begin, options)) {
+      await this.script(begin, options);
+      this.#begunMs.set(begin, systemClock.now());
+      return await run();
+    }
+
+    let refusal: DatabaseError | undefined;
+    const begun = new Promise<void>((resolve, reject) => {
+      this.#begin = new EarlyBegin(begin, new Settle(resolve, reject));
+      this.#queue.pushBack(this.#begin);
+    });
+    this.#status = "T";
+    this.#isReset = false;
+    this.traced(begin, begun).then(
+      () => this.#begunMs.set(begin, systemClock.now()),
+      // The function learns of a lost connection from its own statements.
+      (error: DatabaseError) => refusal = error.code === "connection" ? undefined : error,
+    );
+
+    try {
+      const result = run();
+      // The transaction's time must not depend on what its function waits for first.
+      if (!this.#scheduled) immediate(this.#pump);
+      return await result;
+    } catch (error) {
+      throw refusal ?? error;
+    }
+  }
+
+  /** A pooler may make a `BEGIN` wait or refuse it, and a connection that was idle may be dead. */
+  #mayBeginEarly(begin: string, options: QueryOptions): boolean {
+    if (options.signal || (options.timeoutMs ?? this.#options.queryTimeoutMs)) return false;
+    if (!this.#keepsStatements || this.localSettings !== undefined) return false;
+    if (this.closed || this.isBusy || this.#trailers > 0 || this.#status !== "I") return false;
+    return Math.abs(systemClock.now() - (this.#begunMs.get(begin) ?? -Infinity)) <= TRUST_BEGIN_MS;
+  }
+
+  /**
+   * Lets queries gather until {@linkcode sendHeld}.
+   *
+   * @internal
+   */
+  hold(): void {
+    this.#scheduled = true;
+  }
+
+  /** @internal */
+  sendHeld(): void {
+    this.#pump();
+  }
+
   /** @internal */
   protected describeStatement(
     text: string,
@@ -535,9 +606,10 @@ export class BasicConnection implements AsyncDisposable {
    * @internal
    */
   asLast<T>(result: T): T {
-    if (this.reset === "never") return result;
     const operation = this.#queue.peekBack();
     if (operation === undefined) return result;
+    operation.isIndependent = true;
+    if (this.reset === "never") return result;
 
     const effects = effectsOf(operation.text);
     const isTouched = this.reset === "always" || this.#touched;
@@ -567,7 +639,8 @@ export class BasicConnection implements AsyncDisposable {
     return new ScriptOperation(this.resetScript, this.#settings, new Settle(done, noop));
   }
 
-  #noteEffects({ leaves, calls }: Readonly<Effects>): void {
+  #noteEffects({ leaves, calls, isPlain }: Readonly<Effects>): void {
+    if (!isPlain) this.#isStatusCurrent = false;
     if (leaves || (calls.length > 0 && this.functions === undefined)) this.#touched = true;
     else for (let at = 0; at < calls.length; at++) this.#called.add(calls[at]!);
   }
@@ -798,6 +871,7 @@ export class BasicConnection implements AsyncDisposable {
       if (operation.cancellable && this.#underWay.length > 0) break;
       // Whether they are needed depends on the state of the transaction.
       if (this.localSettings !== undefined && this.#underWay.length > 0) break;
+      if (this.#begin?.holdsBack(operation)) break;
 
       const mark = writer.length;
       try {
@@ -815,12 +889,14 @@ export class BasicConnection implements AsyncDisposable {
       }
       this.#statements.confirm(true);
       this.localSettings?.confirm();
+      if (this.#begin?.sent) this.#begin.isJoined = true;
       queue.popFront();
       operation.sent = true;
       this.#underWay.pushBack(operation);
       if (this.#blocker !== operation) this.#writeTrailer(operation);
       if (operation.cancellable) this.#blocker = operation;
     }
+    this.#begin?.endWrite(writer);
     this.#flush();
   };
 
@@ -980,13 +1056,18 @@ export class BasicConnection implements AsyncDisposable {
     if (this.localSettings?.consumes(type)) return;
     if (operation.preamble?.isPending) return operation.preamble.handle(type);
     operation.handle(this.#channel, type, start, end);
-    if (type === ANSWER.commandComplete) this.#watchCommand(start, end);
+    if (type !== ANSWER.commandComplete) return;
+
+    if (operation === this.#begin && this.#begin.isJoined) this.#finish(this.#underWay.popFront()!);
+    else this.#watchCommand(start, end);
   }
 
   /** Ends an operation that the server is ready after. */
   #finish(operation: Operation): void {
     if (operation.cancellable && this.#blocker === operation) this.#blocker = undefined;
     if (operation.isTrailer) this.#trailers--;
+    if (operation === this.#begin) this.#begin = undefined;
+    if (this.#underWay.length === 0) this.#isStatusCurrent = true;
     operation.sent = false;
     this.#hasCompleted = false;
     operation.ready(this.#channel);

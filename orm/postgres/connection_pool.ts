@@ -11,6 +11,7 @@ import { type Effects, effectsOf } from "./_effects.ts";
 import { FunctionVerdicts } from "./_function_verdicts.ts";
 import { hasChangedRole } from "./_hosts.ts";
 import { LoneStatements } from "./_lone_statements.ts";
+import { QUICK_MS, QuickReads } from "./_quick_reads.ts";
 import type { PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
@@ -52,6 +53,14 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
    */
   pipelining?: number;
   /**
+   * Whether plain reads that have been quick share a connection even while others are idle. Those
+   * of one turn of the event loop then go out in one write, up to `pipelining` of them. That saves
+   * CPU time, but a read that is unexpectedly slow holds up the rest of its group.
+   *
+   * @default {false}
+   */
+  autoPipelining?: boolean;
+  /**
    * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
    * command or a volatile function that may have left any (`auto`, the default), after each caller
    * (`always`, which turns pipelining off), or `never`. An open transaction is always rolled back.
@@ -79,6 +88,7 @@ const RULES: OptionRules<PoolOptions<never>> = {
   maxLifetimeMs: AMOUNT,
   healthCheckAfterMs: AMOUNT,
   pipelining: AMOUNT,
+  autoPipelining: "boolean",
   reset: oneOf("auto", "always", "never"),
   onConnect: "function",
   onClose: "function",
@@ -121,6 +131,8 @@ export interface PoolStatistics {
 }
 
 const DUPLICATE_STATEMENT = "42P05";
+/** The default of the option `pipelining`. */
+const PIPELINING = 16;
 
 const noop = (): void => {};
 
@@ -149,6 +161,13 @@ interface Waiter<Connection> {
   readonly fail: (error: unknown) => void;
 }
 
+/** The quick reads of this turn of the event loop, which have not been sent yet. */
+interface Group<Connection> {
+  readonly slot: Slot<Connection>;
+  size: number;
+  expectedMs: number;
+}
+
 /** Opens, shares, cleans and closes connections. Callers are served first come, first served. */
 export class ConnectionPool<Connection extends BasicConnection> {
   readonly #options: PoolOptions<Connection>;
@@ -163,6 +182,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #idle: Slot<Connection>[] = [];
   readonly #waiting = new Deque<Waiter<Connection>>();
   readonly #functions = new FunctionVerdicts();
+  /** Whether the options let callers without a signal share a connection. */
+  readonly #mayShare: boolean;
+  readonly #quickReads: QuickReads | undefined;
+  #group: Group<Connection> | undefined;
   #opening = 0;
   /** Ends the waiting of the first. */
   #timer: Timer | undefined;
@@ -182,6 +205,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
     this.lone = new LoneStatements(options.reset !== "never");
     this.#max = options.max ?? 10;
+    this.#mayShare = !options.queryTimeoutMs && options.reset !== "always";
+    if (options.autoPipelining && this.#mayShare && (options.pipelining ?? PIPELINING) > 1) {
+      this.#quickReads = new QuickReads();
+    }
   }
 
   /** How it is used at the moment. */
@@ -236,6 +263,62 @@ export class ConnectionPool<Connection extends BasicConnection> {
     }));
   }
 
+  /** Like {@linkcode share}, for a single statement, which may join a group of quick reads. */
+  shareQuery<T>(
+    text: string,
+    run: (connection: Connection) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    const history = signal === undefined ? this.#quickReads?.historyOf(text) : undefined;
+    if (!history) return this.share(text, run, signal);
+
+    const timed = (connection: Connection) => {
+      const startMs = systemClock.now();
+      const record = () => history.record(systemClock.now() - startMs);
+      const result = run(connection);
+      result.then(record, record);
+      return result;
+    };
+    const { expectedMs } = history;
+    const slot = expectedMs === undefined ? undefined : this.#joinGroup(expectedMs);
+    return slot === undefined ? this.share(text, timed) : this.#runOn(slot, timed);
+  }
+
+  /** Takes a place in this turn's group, or starts a group if a connection is idle. */
+  #joinGroup(expectedMs: number): Slot<Connection> | undefined {
+    if (this.#closing !== undefined || this.#waiting.length > 0) return undefined;
+
+    const { pipelining = PIPELINING } = this.#options;
+    let group = this.#group;
+    const hasRoom = group !== undefined && group.size < pipelining &&
+      group.expectedMs + expectedMs <= QUICK_MS && !group.slot.connection.closed;
+    if (!hasRoom) group = this.#startGroup();
+    if (group === undefined) return undefined;
+
+    group.size++;
+    group.expectedMs += expectedMs;
+    group.slot.users++;
+    return group.slot;
+  }
+
+  /** Nothing joins a group that has been sent, so no read is put behind one that is late. */
+  #startGroup(): Group<Connection> | undefined {
+    // A connection that makes its settings in each transaction sends one query at a time.
+    if (this.#idle.at(-1)?.connection.localSettings !== undefined) return undefined;
+    // The group itself counts as a user until its turn ends.
+    const slot = this.#takeIdle();
+    if (slot === undefined) return undefined;
+
+    const group = { slot, size: 0, expectedMs: 0 };
+    slot.connection.hold();
+    immediate(() => {
+      if (this.#group === group) this.#group = undefined;
+      slot.connection.sendHeld();
+      this.#leave(slot);
+    });
+    return this.#group = group;
+  }
+
   /** Runs something on a connection that others may use at the same time. */
   share<T>(
     text: string,
@@ -246,8 +329,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     if (slot !== undefined) return this.#runOn(slot, run);
 
     // Cancelling a statement may cost its connection.
-    const mayShare = signal === undefined && !this.#options.queryTimeoutMs &&
-      this.#options.reset !== "always";
+    const mayShare = signal === undefined && this.#mayShare;
     return this.#wait(mayShare ? effectsOf(text) : undefined, signal)
       .then((other) => this.#runOn(other, run));
   }
@@ -364,7 +446,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   /** Gives a connection to the first who waits, and if those share, to more of them. */
   #give(slot: Slot<Connection>): void {
     slot.users = 0;
-    const { pipelining = 16 } = this.#options;
+    const { pipelining = PIPELINING } = this.#options;
     const connections = Math.max(1, this.#slots.size);
     let share = Math.min(pipelining, Math.ceil(this.#waiting.length / connections));
     for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {

@@ -60,7 +60,11 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
     check: (text) => pool.lone.check(text),
     query(text, values, how) {
       pool.lone.check(text);
-      return pool.share(text, (connection) => connection.query(text, values, how), how?.signal);
+      return pool.shareQuery(
+        text,
+        (connection) => connection.query(text, values, how),
+        how?.signal,
+      );
     },
     acquire: (signal) => pool.acquire(signal),
     openExtra: () => pool.openExtra(),

@@ -114,7 +114,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   readonly unchecked: Pick<Queryable, "query" | "script"> = {
     query: (text, values, options) =>
       this.#timed(options, (how) => {
-        return this.#pool.share(text, (connection) =>
+        return this.#pool.shareQuery(text, (connection) =>
           connection.query(text, values, how), how?.signal);
       }),
     script: (text, options) =>

@@ -170,6 +170,10 @@ export class LeasedConnection implements DriverConnection {
     );
   }
 
+  transact<T>(begin: string, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+    return this.connection.transact(begin, { signal, ...this.#overrides }, run);
+  }
+
   async script(text: string, signal?: AbortSignal, isLast = false): Promise<void> {
     const running = this.connection.script(text, { signal, ...this.#overrides });
     const results = await (isLast ? this.connection.asLast(running) : running);

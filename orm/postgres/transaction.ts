@@ -84,8 +84,11 @@ export async function runTransaction<T>(
   options: TransactionOptions = {},
 ): Promise<T> {
   const { signal } = options;
-  await connection.script(beginText(options), { signal });
-  return await runWithin(connection, run, "COMMIT", "ROLLBACK", 0, signal);
+  return await connection.transact(
+    beginText(options),
+    { signal },
+    () => runWithin(connection, run, "COMMIT", "ROLLBACK", 0, signal),
+  );
 }
 
 async function runWithin<T>(
