@@ -1,5 +1,5 @@
 /** Opens sockets of `node:net` and `node:tls`. Unlike `dial.ts`, it needs no `Deno` global. */
-import { connect, isIP, type Socket } from "node:net";
+import { connect, isIP, type OnReadOpts, type Socket } from "node:net";
 import * as nodeTls from "node:tls";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
 import type { Address } from "./address.ts";
@@ -91,9 +91,13 @@ export async function openSocket(
   address: Address,
   keepAlive: boolean,
   onFailure: OnFailure,
+  onread?: OnReadOpts,
 ): Promise<Socket> {
-  if ("path" in address) return await opened(connect(address.path), "connect", onFailure);
-  const socket = await opened(connect(address.port, address.hostname), "connect", onFailure);
+  const place = "path" in address
+    ? { path: address.path }
+    : { port: address.port, host: address.hostname };
+  const socket = await opened(connect({ ...place, onread }), "connect", onFailure);
+  if ("path" in address) return socket;
   if (keepAlive) socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
   return socket.setNoDelay(true);
 }

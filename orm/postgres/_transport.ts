@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import type { TLSSocket } from "node:tls";
 import { messageOf } from "../../_internal/message_of.ts";
 import { writeAll } from "../../_internal/net/write_all.ts";
 import type { dial } from "../../_internal/net/dial.ts";
@@ -9,6 +8,8 @@ import {
   openUnlessAborted,
   secureSocket,
 } from "../../_internal/net/open_socket.ts";
+import { isDeno } from "../../_internal/runtime.ts";
+import { NodeTransport, SocketTap } from "./_node_transport.ts";
 import { ConnectError } from "./errors.ts";
 import type { ConnectionOptions, ServerSocket, SslMode } from "./options.ts";
 
@@ -77,95 +78,18 @@ class PlainTransport implements Transport {
   }
 }
 
-/** Received bytes that a socket may hold before it is told to stop. */
-const MAX_RECEIVED_BYTES = 1024 * 1024;
-
-/** Over Node's sockets: those alone show the peer's certificate and leave its checking to us. */
-class NodeTransport implements Transport {
-  readonly peerCertificate: Uint8Array | undefined;
-  readonly encrypted: boolean;
-  readonly #socket: Socket;
-  readonly #chunks: Uint8Array[] = [];
-  #held = 0;
-  #ended = false;
-  #error: Error | undefined;
-  #wake: (() => void) | undefined;
-
-  constructor(socket: Socket | TLSSocket, certificate: Uint8Array | undefined, encrypted: boolean) {
-    this.#socket = socket;
-    this.peerCertificate = certificate;
-    this.encrypted = encrypted;
-    socket.on("data", (chunk: Uint8Array) => {
-      this.#chunks.push(chunk);
-      this.#held += chunk.length;
-      if (this.#held >= MAX_RECEIVED_BYTES) socket.pause();
-      this.#wake?.();
-    });
-    const end = (error?: unknown) => {
-      if (error instanceof Error) this.#error ??= error;
-      this.#ended = true;
-      this.#wake?.();
-    };
-    socket.on("end", () => end());
-    socket.on("close", () => end());
-    socket.on("error", end);
-    socket.resume();
-  }
-
-  async read(into: Uint8Array<ArrayBuffer>): Promise<number | null> {
-    while (this.#chunks.length === 0) {
-      if (this.#ended) {
-        if (this.#error !== undefined) throw this.#error;
-        return null;
-      }
-      await new Promise<void>((resolve) => this.#wake = resolve);
-      this.#wake = undefined;
-    }
-    let count = 0;
-    while (this.#chunks.length > 0 && count < into.length) {
-      const chunk = this.#chunks[0]!;
-      const room = into.length - count;
-      if (chunk.length <= room) {
-        into.set(chunk, count);
-        count += chunk.length;
-        this.#chunks.shift();
-      } else {
-        into.set(chunk.subarray(0, room), count);
-        count += room;
-        this.#chunks[0] = chunk.subarray(room);
-      }
-    }
-    this.#held -= count;
-    if (this.#held < MAX_RECEIVED_BYTES && this.#socket.isPaused()) this.#socket.resume();
-    return count;
-  }
-
-  write(bytes: Uint8Array<ArrayBuffer>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#socket.write(bytes, (error) => error ? reject(error) : resolve());
-    });
-  }
-
-  close(): void {
-    this.#ended = true;
-    this.#socket.destroy();
-    this.#wake?.();
-  }
-}
-
 const ALPN_PROTOCOL = "postgresql";
 
 /** The message that asks for TLS: its length, and the code 1234.5679. */
 const SSL_REQUEST: Uint8Array<ArrayBuffer> = Uint8Array.of(0, 0, 0, 8, 4, 210, 22, 47);
 
 /** Asks for TLS, and returns the byte with which the server responds. */
-function requestTls(socket: Socket): Promise<number> {
+function requestTls(socket: Socket, tap: SocketTap): Promise<number> {
   return new Promise((resolve, reject) => {
     // These listeners stay, so that a later error has one.
     socket.on("error", reject);
     socket.once("close", () => reject(new ConnectError("The server closed the connection")));
-    socket.once("data", (answer: Uint8Array) => {
-      socket.pause();
+    tap.once(socket, (answer) => {
       // Whatever follows the answer was put there in clear, by whoever (CVE-2021-23222).
       if (answer.length === 1) resolve(answer[0]!);
       else reject(new ConnectError("The server sent data before the TLS handshake: refused"));
@@ -174,7 +98,7 @@ function requestTls(socket: Socket): Promise<number> {
   });
 }
 
-/** Opens a connection without TLS more cheaply than `node:net` does. */
+/** Opens a connection without TLS more cheaply than the `node:net` of Deno does. */
 export type DialPlain = typeof dial;
 
 /** Opens a stream to the server, with TLS as far as the options say. The signal ends the attempt. */
@@ -200,14 +124,15 @@ export async function openTransport(
   }
 
   const isPlain = path !== undefined || mode === "disable";
-  if (isPlain && dialPlain) {
+  if (isPlain && dialPlain && isDeno()) {
     return new PlainTransport(await dialPlain(address, { keepAlive, signal }));
   }
+  const tap = new SocketTap();
   const socket = await openUnlessAborted(
     signal,
-    (onFailure) => openSocket(address, keepAlive, onFailure),
+    (onFailure) => openSocket(address, keepAlive, onFailure, tap.onread),
   );
-  if (isPlain) return new NodeTransport(socket, undefined, false);
+  if (isPlain) return new NodeTransport(socket, tap);
 
   const destroy = () => socket.destroy();
   signal.addEventListener("abort", destroy);
@@ -215,13 +140,13 @@ export async function openTransport(
     signal.throwIfAborted();
     if (isDirect) return await secure(socket, options, mode, signal);
 
-    const answer = await requestTls(socket);
+    const answer = await requestTls(socket, tap);
     if (answer === 0x53) return await secure(socket, options, mode, signal);
     if (answer !== 0x4e) throw new ConnectError("The server does not answer as PostgreSQL does");
     if (mode !== "prefer") {
       throw new ConnectError(`The server has no TLS, and sslmode is ${mode}`);
     }
-    return new NodeTransport(socket, undefined, false);
+    return new NodeTransport(socket, tap);
   } catch (error) {
     destroy();
     throw error;
@@ -272,7 +197,7 @@ async function secure(
       secured.destroy();
       throw new ConnectError("The server does not answer as PostgreSQL does");
     }
-    return new NodeTransport(secured, secured.getPeerCertificate().raw, true);
+    return new NodeTransport(secured);
   } catch (cause) {
     const reason = messageOf(cause);
     throw new TlsError(`Cannot connect to ${placeOf(options)} with TLS: ${reason}`, { cause });

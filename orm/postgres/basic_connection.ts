@@ -129,6 +129,10 @@ export function checkQuery(text: unknown, parameters: unknown = []): void {
   );
 }
 
+/** The options of the ORM's queries, with 64-bit integers as numbers and as bigints. */
+export const NARROW_ROWS = { asArray: true, integers: "number", format: "auto" } as const;
+export const WIDE_ROWS = { asArray: true, integers: "bigint", format: "auto" } as const;
+
 /** The rules of {@linkcode QueryOptions}. */
 export const QUERY_RULES = {
   asArray: truthy,
@@ -405,9 +409,10 @@ export class BasicConnection implements AsyncDisposable {
   ): Promise<QueryResult<Row>> {
     const result = new Promise<QueryResult<unknown>>((resolve, reject) => {
       checkQuery(text, parameters);
-      if (options !== undefined) options = checkOptions("query()", options, QUERY_RULES, BAD_QUERY);
+      const known = this.#knownSettings(options);
+      if (known === undefined) options = checkOptions("query()", options, QUERY_RULES, BAD_QUERY);
       const keep = options?.prepare ?? true;
-      const settings = options === undefined ? this.#settings : this.settingsOf(options);
+      const settings = known ?? this.settingsOf(options!);
       const operation = new QueryOperation(
         text,
         parameters,
@@ -419,6 +424,12 @@ export class BasicConnection implements AsyncDisposable {
       this.enqueueWithDeadline(operation, options, reject);
     });
     return this.traced(text, result) as Promise<QueryResult<Row>>;
+  }
+
+  /** Returns the settings of the options that nearly every query has, which need no check. */
+  #knownSettings(options: QueryOptions | undefined): ReadSettings | undefined {
+    if (options === undefined) return this.#settings;
+    return options === NARROW_ROWS ? NARROW_ROWS : options === WIDE_ROWS ? WIDE_ROWS : undefined;
   }
 
   /**

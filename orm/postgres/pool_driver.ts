@@ -13,7 +13,13 @@ import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "./_effects.ts";
 import type { QueryResult } from "./_operations.ts";
 import { IDENTITY, type WithIdentity } from "./_preamble.ts";
-import type { BasicConnection, CursorOptions, QueryOptions } from "./basic_connection.ts";
+import {
+  type BasicConnection,
+  type CursorOptions,
+  NARROW_ROWS,
+  type QueryOptions,
+  WIDE_ROWS,
+} from "./basic_connection.ts";
 import type { Lease, PoolOptions } from "./connection_pool.ts";
 
 /** The session settings in which the dialect reads times. */
@@ -52,12 +58,9 @@ interface Pool extends Pick<BasicConnection, "query" | "close"> {
   openExtra(): Promise<Lease<BasicConnection>>;
 }
 
-const WIDE: QueryOptions = { asArray: true, integers: "bigint" };
-const NARROW: QueryOptions = { asArray: true, integers: "number" };
-
 function queryOptions(given: DriverQueryOptions & WithIdentity): QueryOptions & WithIdentity {
   const { wide, signal, [IDENTITY]: identity } = given;
-  const options = wide ? WIDE : NARROW;
+  const options = wide ? WIDE_ROWS : NARROW_ROWS;
   if (identity !== undefined) return { ...options, signal, [IDENTITY]: identity };
   return signal === undefined ? options : { ...options, signal };
 }
@@ -152,7 +155,8 @@ export class LeasedConnection implements DriverConnection {
   }
 
   async execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    const how = { ...queryOptions(options), ...this.#overrides };
+    const usual = queryOptions(options);
+    const how = this.#overrides === undefined ? usual : { ...usual, ...this.#overrides };
     const result = await this.connection.query<DriverValue[]>(query.text, query.parameters, how);
     // The server's answer to a COMMIT of a transaction in which a statement failed.
     if (result.command === "ROLLBACK" && commits(query.text)) rolledBack(query.text);

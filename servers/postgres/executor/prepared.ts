@@ -112,6 +112,11 @@ export class Prepared {
     return this.#bound?.plan.value;
   }
 
+  /** Whether it is an INSERT, an UPDATE, a DELETE or a MERGE. */
+  get isWrite(): boolean {
+    return this.statement?.kind === "plannable" && "table" in this.statement.query;
+  }
+
   get #analysis(): Analysis<ExecutorContext> | undefined {
     return (this.#analyzed ?? this.compiled)?.analysis;
   }

@@ -395,7 +395,12 @@ export class Connection {
       return backend.typeByOid(oid);
     });
     backend.query = sql;
-    const parsing = backend.retrying(() => prepareText(backend, sql, types, name !== ""));
+    const parsing = backend.retrying(() => {
+      const prepared = prepareText(backend, sql, types, name !== "");
+      // Its parameters have the types of columns, which must not change before it has run.
+      if (prepared.isWrite) prepared.lockTables();
+      return prepared;
+    });
     return andThen(backend.execute(parsing), (prepared) => {
       storePrepared(backend, name, prepared);
       backend.scheduler.carryDeadline(true);
@@ -529,7 +534,7 @@ export class Connection {
     return new Portal(prepared, [], cursor?.traits.binary ? cursor.fields.map(() => true) : []);
   }
 
-  #describe(kind: string, name: string): void {
+  #describe(kind: string, name: string): Outcome {
     const portal = kind === "S" ? undefined : this.#portal(name);
     const prepared = portal?.prepared ?? findPrepared(this.backend, name);
     // A failed transaction is reported before the parameters, and an outdated statement after them.
@@ -540,7 +545,19 @@ export class Connection {
         for (const { oid } of prepared.parameterTypes) out.u32(oid);
       });
     }
-    sendDescription(this.channel, prepared.describe(), portal?.binary);
+    if (portal || !prepared.isWrite) {
+      return sendDescription(this.channel, prepared.describe(), portal?.binary);
+    }
+
+    const describing = this.backend.retrying(() => {
+      const fields = prepared.describe();
+      prepared.lockTables();
+      return fields;
+    });
+    return andThen(
+      this.backend.execute(describing),
+      (fields) => sendDescription(this.channel, fields, undefined),
+    );
   }
 
   #execute(portal: Portal, maxRows: number, simple?: SimpleStep): Outcome {
