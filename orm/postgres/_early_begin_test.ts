@@ -117,9 +117,12 @@ beginTest("the first statement has its transaction's mode and actor", async ({ d
   const read = raw(
     "SELECT current_setting('transaction_isolation') AS level, current_setting('app.user') AS name",
   );
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  await db.script(`CREATE ROLE ${role}`);
+
   let writes;
   for (const name of ["ada", "alan", "grace"]) {
-    const handle = db.actAs({ settings: { "app.user": name } });
+    const handle = db.actAs({ role, settings: { "app.user": name } });
     writes = await wire.during(async () => {
       const rows = await handle.transaction((tx) => tx.query(read), { isolation: "serializable" });
       assertEquals(rows, [{ level: "serializable", name }]);

@@ -1,7 +1,7 @@
 /** The transport over the sockets of `node:net` and `node:tls`. */
 import type { OnReadOpts, Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { isDeno } from "../../_internal/runtime.ts";
+import { isDeno, isWorkerd } from "../../_internal/runtime.ts";
 import type { Transport } from "./_transport.ts";
 
 /** Received bytes that a socket may hold before it is told to stop. */
@@ -23,7 +23,8 @@ export class SocketTap {
   readonly #early: Uint8Array[] = [];
 
   constructor() {
-    if (isDeno()) return;
+    // The imitations of `node:net` may not read into the buffer synchronously.
+    if (isDeno() || isWorkerd() || "Bun" in globalThis) return;
     this.onread = {
       buffer: sharedBuffer ??= new Uint8Array(READ_BYTES),
       callback: (count, bytes) => {

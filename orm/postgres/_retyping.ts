@@ -1,7 +1,8 @@
 /**
  * The server keeps a prepared statement's parameter types through `ALTER COLUMN … TYPE` and under
  * another `search_path`. It then reads a value as the old type and converts it without notice:
- * "01067" becomes "1067". So a prepared statement only gets values that no such detour changes.
+ * "01067" becomes "1067". So a prepared statement only gets values that no such detour changes,
+ * unless `_column_check.ts` vouches for its columns.
  */
 import type { Use } from "./_parameter_uses.ts";
 import { OID } from "./_plain_readers.ts";

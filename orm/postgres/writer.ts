@@ -77,7 +77,8 @@ export class MessageWriter extends ByteWriter {
 
   /** Sets 16 bits that were written before. */
   patchInt16(at: number, value: number): void {
-    this.dataView.setInt16(at, value);
+    this.bytes[at] = value >>> 8;
+    this.bytes[at + 1] = value;
   }
 
   /** Sets 32 bits that were written before. */

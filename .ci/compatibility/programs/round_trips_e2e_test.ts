@@ -131,7 +131,8 @@ pinTrips("round trips on a pool", {}, {
   "delete": [[64, 5], [64, 5], [64, 5]],
   // 0.4.0 ignored the signal. A cancellation must not hit another caller's query.
   "query with a signal": [[64, 5], [64, 64], [64, 64]],
-  "transaction": [[192, 192], [192, 192], [192, 192]],
+  // A connection's first BEGIN has a round trip to itself.
+  "transaction": [[192, 192], [192, 192], [129, 128]],
   "stream": [[192, 192], [192, 192], [192, 192]],
   "abs()": [[64, 5], [64, 5], [64, 5]],
   "cos()": [[64, 5], [128, 128], [64, 5]],
@@ -139,10 +140,10 @@ pinTrips("round trips on a pool", {}, {
   "an extension's function": [[64, 5], [128, 128], [64, 5]],
   "an immutable function": [[64, 5], [128, 128], [64, 5]],
   "a stable function": [[64, 5], [128, 128], [64, 5]],
-  "an immutable function in a transaction": [[192, 192], [256, 256], [192, 192]],
+  "an immutable function in a transaction": [[192, 192], [256, 256], [128, 128]],
   "an immutable function in a stream": [[192, 192], [256, 256], [192, 192]],
   "a volatile function": [[64, 5], [128, 128], [65, 64]],
-  "a volatile function in a transaction": [[192, 192], [256, 256], [192, 192]],
+  "a volatile function in a transaction": [[192, 192], [256, 256], [128, 128]],
 });
 
 const onConnect = (connection) => connection.script("SET work_mem = '8MB'");
@@ -195,6 +196,8 @@ for (const isPooled of [false, true]) {
         const asTenant = (tenant) => db.actAs({ role, settings: { "app.tenant": tenant } });
         // The first use of a role looks up whether it bypasses policies.
         await asTenant(0).ping();
+        // A connection's first BEGIN has a round trip to itself.
+        await db.transaction(async () => {});
 
         let tenant = 0;
         for (
