@@ -126,13 +126,15 @@ checkTest("a write that waits for an `ALTER` uses the new type", async (rig) => 
   const waiting = "SELECT FROM pg_locks WHERE NOT granted AND pid = $1";
   const [{ pid }] = (await pool.query("SELECT pg_backend_pid() AS pid")).rows;
 
-  for (let runs = 0; runs <= WARM_RUNS; runs++) {
+  const cases = [0, 1, 2, WARM_RUNS].flatMap((runs) => [[runs, false], [runs, true]]);
+  for (const [runs, isAtomic] of cases) {
     await other.script("ALTER TABLE t ALTER v TYPE float8 USING NULL");
     for (let count = 0; count < runs; count++) await pool.query(INSERT, [0.5]);
     await other.script("BEGIN; DELETE FROM t");
     await alter("ALTER v TYPE text");
 
-    const written = pool.query(INSERT, ["01.50"]);
+    const write = (session) => session.query(INSERT, ["01.50"]);
+    const written = isAtomic ? pool.begin(write) : write(pool);
     await until(async () => (await other.query(waiting, [pid])).rowCount === 1);
     await other.script("COMMIT");
     await written;

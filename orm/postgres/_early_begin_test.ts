@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { raw } from "../sql.ts";
 import { cluster, serverTest } from "./_test_cluster.ts";
@@ -21,7 +21,7 @@ async function onWarmDatabase(url, run) {
   await db.transaction(insert);
   await db.script("DELETE FROM notes");
 
-  const count = async () => (await db.query(raw("SELECT FROM notes"))).length;
+  const count = async () => (await db.query(raw("SELECT n FROM notes"))).length;
   await run({ db, wire, clock, count, url });
 }
 
@@ -29,11 +29,13 @@ function beginTest(name, run) {
   serverTest(name, async () => await onWarmDatabase(await cluster.createDatabase(), run));
 }
 
-beginTest("`BEGIN` goes with the first statement, and the others wait", async ({ db, wire }) => {
+beginTest("`BEGIN` goes with the first statement, and the others wait", async (rig) => {
+  const { db, wire, count } = rig;
   assertEquals(await wire.during(() => db.transaction(insert)), ["PBEBES", "Q"]);
 
   const thrice = (tx) => Promise.all([insert(tx), insert(tx), insert(tx)]);
   assertEquals(await wire.during(() => db.transaction(thrice)), ["PBEBES", "BESBES", "Q"]);
+  assertEquals(await count(), 4);
 });
 
 beginTest("`BEGIN` goes alone where it may fail", async ({ db, wire, clock }) => {
@@ -137,6 +139,6 @@ serverTest("`begin()` of a pool sends `BEGIN` with the first statement", async (
   await using pool = new PostgresPool(cluster.url, { max: 1, socket: wire.socket });
   const transact = () => pool.begin((tx) => tx.query("SELECT 1"));
 
-  assert(await transact());
+  await transact();
   assertEquals(await wire.during(transact), ["PBEBES", "Q"]);
 });

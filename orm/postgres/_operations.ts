@@ -375,37 +375,8 @@ export function areSimple(types: Types, values: readonly unknown[]): boolean {
   return true;
 }
 
-/** The tags that have a count, up to that count. */
-const FREQUENT_TAGS = [
-  { command: "SELECT", prefix: "SELECT " },
-  { command: "INSERT", prefix: "INSERT 0 " },
-  { command: "UPDATE", prefix: "UPDATE " },
-  { command: "DELETE", prefix: "DELETE " },
-];
-
-/** Reads one of {@linkcode FREQUENT_TAGS} without making a string. */
-function readFrequentTag(bytes: Bytes, start: number, end: number): [string, number] | undefined {
-  for (const { command, prefix } of FREQUENT_TAGS) {
-    let at = start;
-    while (at < end && bytes[at] === prefix.charCodeAt(at - start)) at++;
-    if (at - start < prefix.length) continue;
-
-    let count = 0;
-    for (; at < end; at++) {
-      const digit = bytes[at]! - DIGIT_ZERO;
-      if (digit < 0 || digit > 9) return undefined;
-      count = count * 10 + digit;
-    }
-    return [command, count];
-  }
-  return undefined;
-}
-
 /** Splits a command's tag into its words and its count. */
 function readTag(bytes: Bytes, start: number, end: number): [string, number] {
-  const frequent = readFrequentTag(bytes, start, end - 1);
-  if (frequent !== undefined) return frequent;
-
   const tag = readText(bytes, start, end - 1);
   const space = tag.lastIndexOf(" ");
   if (space < 0) return [tag, 0];
@@ -414,8 +385,6 @@ function readTag(bytes: Bytes, start: number, end: number): [string, number] {
   // The tag of an insert has the number 0 before the count.
   return [tag.startsWith("INSERT ") ? "INSERT" : tag.slice(0, space), count];
 }
-
-const DIGIT_ZERO = 0x30;
 
 const noop = (): void => {};
 

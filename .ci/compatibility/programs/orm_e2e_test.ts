@@ -2,6 +2,7 @@
 // Needs Deno: it imports the source of earlier releases.
 import { join, toFileUrl } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { until } from "../../../_internal/testing/until.ts";
 import { collectWarnings } from "../../../_internal/testing/warnings.ts";
 import { cluster, postgresTest } from "../../../orm/postgres/_test_cluster.ts";
 import { PGBOUNCER, startPgBouncer } from "../../../orm/postgres/_test_pgbouncer.ts";
@@ -307,5 +308,23 @@ corrected(
       session.release();
     }));
     return await db.select().from(items).count();
+  },
+);
+
+corrected(
+  "On the SQL engine, a write that waited for `ALTER COLUMN … TYPE` read its values as the old type.",
+  { "0.5.0": [{ v: "1.5" }], now: [{ v: "01.50" }] },
+  async (release) => {
+    const { open, sql } = await release.load("orm");
+    await using db = open("engine::memory:");
+    await db.script("CREATE TABLE t (v float8)");
+    using altering = await db.reserve();
+    await altering.script("BEGIN; ALTER TABLE t ALTER v TYPE text");
+
+    const written = db.run(sql`INSERT INTO t VALUES (${"01.50"})`);
+    await until(async () => (await db.query(sql`SELECT 1 FROM pg_locks WHERE NOT granted`)).length);
+    await altering.script("COMMIT");
+    await written;
+    return await db.query(sql`SELECT v FROM t`);
   },
 );
