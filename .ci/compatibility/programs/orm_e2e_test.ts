@@ -318,12 +318,13 @@ corrected(
     const { open, sql } = await release.load("orm");
     await using db = open("engine::memory:");
     await db.script("CREATE TABLE t (v float8)");
-    using altering = await db.reserve();
+    const altering = await db.reserve();
     await altering.script("BEGIN; ALTER TABLE t ALTER v TYPE text");
 
     const written = db.run(sql`INSERT INTO t VALUES (${"01.50"})`);
     await until(async () => (await db.query(sql`SELECT 1 FROM pg_locks WHERE NOT granted`)).length);
     await altering.script("COMMIT");
+    altering.release();
     await written;
     return await db.query(sql`SELECT v FROM t`);
   },
