@@ -16,12 +16,12 @@ const NO_BUCKET = 0xffff;
 
 /** Length of one tick of a wheel, in milliseconds. */
 function tickMs(wheel: number): number {
-  return 2 ** (FINEST_TICK_BITS + wheel * BITS_PER_WHEEL);
+  return 1 << (FINEST_TICK_BITS + wheel * BITS_PER_WHEEL);
 }
 
 /** The bucket of a wheel that holds a time. */
 function bucketAt(wheel: number, timeMs: number): number {
-  return wheel * BUCKETS + Math.floor(timeMs / tickMs(wheel)) % BUCKETS;
+  return wheel * BUCKETS + (Math.floor(timeMs / tickMs(wheel)) & (BUCKETS - 1));
 }
 
 /** The buckets whose turn comes after one time and up to another, each once. */
@@ -73,10 +73,14 @@ export class TimerWheel {
   }
 
   schedule(slot: number, deadlineMs: number): void {
-    this.cancel(slot);
-    if (deadlineMs === Infinity) return;
+    if (deadlineMs === Infinity) return this.cancel(slot);
+
+    const bucket = this.#bucketFor(deadlineMs);
+    if (bucket !== this.#bucket[slot]) {
+      this.cancel(slot);
+      this.#link(slot, bucket);
+    }
     this.#deadlines[slot] = deadlineMs;
-    this.#link(slot, this.#bucketFor(deadlineMs));
   }
 
   cancel(slot: number): void {

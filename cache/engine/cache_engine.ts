@@ -127,7 +127,7 @@ export class CacheEngine<K, V> {
     this.#hits++;
     if (this.#recency !== undefined) this.#recency.moveToHead(slot);
     else this.#policy.hit(slot, this.#weight(slot));
-    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!);
+    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!, this.#clock());
     return this.#values[slot];
   }
 
@@ -144,7 +144,7 @@ export class CacheEngine<K, V> {
   set(key: K, value: V, options?: SetOptions): boolean {
     if (options != null) options = checkEntryOptions("set()", options);
     if (this.#flights.size > 0) this.#flights.forget(key);
-    if (options === undefined && this.#recycle(key, value)) return true;
+    if (options === undefined && this.#storePlainly(key, value)) return true;
     const stored = this.#store(key, value, options);
     this.#notify();
     return stored;
@@ -203,7 +203,7 @@ export class CacheEngine<K, V> {
 
   sweep(): number {
     const before = this.#expirations;
-    this.#expire(true);
+    this.#expire(this.#clock());
     this.#notify();
     return this.#expirations - before;
   }
@@ -272,14 +272,20 @@ export class CacheEngine<K, V> {
       ? 0
       : this.#sizeOf(key, value, options);
     const ttlMs = options?.ttlMs ?? this.#options.ttlMs ?? Infinity;
-    if (this.#wheel !== undefined) this.#expire(false);
+    if (this.#wheel === undefined && ttlMs !== Infinity) {
+      this.#wheel = new TimerWheel(this.#now());
+      this.#wheel.resize(this.#capacity);
+    }
+    const nowMs = this.#clock();
+    if (this.#wheel?.isDue(nowMs)) this.#expire(nowMs);
+
     const present = this.#index.get(key);
     if (sizeBytes > this.#maxBytes) {
       if (present !== undefined) this.#drop(present, "replaced");
       return false;
     }
     if (sizeBytes > 0) this.#sizes ??= new Float64Array(this.#capacity);
-    if (present !== undefined) return this.#replace(present, key, value, sizeBytes, ttlMs);
+    if (present !== undefined) return this.#replace(present, key, value, sizeBytes, ttlMs, nowMs);
     this.#makeRoom(sizeBytes, 1);
     const slot = this.#free.pop() ?? this.#newSlot();
     this.#keys[slot] = key;
@@ -289,37 +295,54 @@ export class CacheEngine<K, V> {
     if (this.#sizes !== undefined) this.#sizes[slot] = sizeBytes;
     this.#sizeBytes += sizeBytes;
     this.#policy.insert(slot, key, this.#maxBytes === Infinity ? 1 : sizeBytes);
-    this.#schedule(slot, ttlMs);
+    this.#schedule(slot, ttlMs, nowMs);
     return true;
   }
 
-  /** The usual write to a full LRU without sizes, times or listener: the new key takes the oldest slot. */
-  #recycle(key: K, value: V): boolean {
+  /** The usual write to an LRU without sizes or a listener. Returns false if `#store()` has to do it. */
+  #storePlainly(key: K, value: V): boolean {
     const recency = this.#recency;
-    if (recency === undefined || recency.length < this.#maxEntries) return false;
+    if (recency === undefined || (this.#sizes ?? this.#events) !== undefined) return false;
+
     const index = this.#index;
-    if ((this.#sizes ?? this.#wheel ?? this.#events) !== undefined) return false;
-    if (key !== this.#absent && index.has(key)) return false;
-    this.#absent = NO_KEY;
-    const slot = recency.tail;
-    index.delete(this.#keys[slot] as K);
-    index.set(key, slot);
-    this.#keys[slot] = key;
+    let slot = key === this.#absent ? undefined : index.get(key);
+    if (slot === undefined && recency.length < this.#maxEntries) return false;
+    const wheel = this.#wheel;
+    const nowMs = wheel === undefined ? 0 : this.#now();
+    if (wheel?.isDue(nowMs)) return false;
+
+    if (slot === undefined) {
+      // The new key takes the oldest slot.
+      slot = recency.tail;
+      index.delete(this.#keys[slot] as K);
+      index.set(key, slot);
+      this.#keys[slot] = key;
+      this.#absent = NO_KEY;
+      this.#evictions++;
+    } else if (nowMs >= this.#freshUntil(slot)) this.#expirations++;
+
     this.#values[slot] = value;
     recency.moveToHead(slot);
-    this.#evictions++;
+    this.#schedule(slot, this.#options.ttlMs ?? Infinity, nowMs);
     return true;
   }
 
-  #replace(slot: number, key: K, value: V, sizeBytes: number, ttlMs: number): boolean {
+  #replace(
+    slot: number,
+    key: K,
+    value: V,
+    sizeBytes: number,
+    ttlMs: number,
+    nowMs: number,
+  ): boolean {
     const old = this.#values[slot] as V;
-    const reason = this.#isFresh(slot) ? "replaced" : "expired";
+    const reason = nowMs < this.#freshUntil(slot) ? "replaced" : "expired";
     this.#values[slot] = value;
     if (this.#sizes !== undefined) {
       this.#sizeBytes += sizeBytes - this.#sizes[slot]!;
       this.#sizes[slot] = sizeBytes;
     }
-    this.#schedule(slot, ttlMs);
+    this.#schedule(slot, ttlMs, nowMs);
     this.#policy.hit(slot, this.#weight(slot));
     this.#makeRoom(0, 0);
     if (reason === "expired") this.#expirations++;
@@ -337,23 +360,14 @@ export class CacheEngine<K, V> {
     }
   }
 
-  #schedule(slot: number, ttlMs: number): void {
+  #schedule(slot: number, ttlMs: number, nowMs: number): void {
     if (this.#lifetimes !== undefined) this.#lifetimes[slot] = ttlMs;
-    if (this.#wheel === undefined) {
-      if (ttlMs === Infinity) return;
-      this.#wheel = new TimerWheel(this.#now());
-      this.#wheel.resize(this.#capacity);
-    }
-    const deadlineMs = ttlMs === Infinity ? Infinity : this.#now() + ttlMs + this.#staleMs;
-    this.#wheel.schedule(slot, deadlineMs);
+    this.#wheel?.schedule(slot, nowMs + ttlMs + this.#staleMs);
   }
 
   /** Drops the entries that no read may return any more. */
-  #expire(all: boolean): void {
-    const wheel = this.#wheel;
-    if (wheel === undefined) return;
-    const nowMs = this.#now();
-    if (all || wheel.isDue(nowMs)) wheel.advance(nowMs, (slot) => this.#drop(slot, "expired"));
+  #expire(nowMs: number): void {
+    this.#wheel?.advance(nowMs, (slot) => this.#drop(slot, "expired"));
   }
 
   #drop(slot: number, reason: EvictionReason): void {
