@@ -169,14 +169,38 @@ function writeText(out: ByteWriter, codec: string, text: string, escape: boolean
   else out.range(bytes, 0, bytes.length);
 }
 
-function decodeText(codec: string, bytes: Uint8Array): string {
+/** The longest text that is read byte by byte: a call of the decoder costs as much. */
+const SHORT_DECODED_TEXT = 24;
+/** An array of character codes for each length. */
+const CODES = Array.from(
+  { length: SHORT_DECODED_TEXT + 1 },
+  (_, length) => Array.from({ length }, () => 0),
+);
+
+function decodeText(codec: string, bytes: Uint8Array, start: number, end: number): string {
+  if (end - start <= SHORT_DECODED_TEXT) {
+    const codes = CODES[end - start]!;
+    let bits = 0;
+    for (let i = 0; i < codes.length; i++) bits |= codes[i] = bytes[start + i]!;
+    if (bits < 0x80) return String.fromCharCode.apply(undefined, codes);
+  }
+
   // Faster than the decoder, but it replaces invalid UTF-8 with U+FFFD, which the text may also contain.
-  const text: string = Buffer.prototype.utf8Slice.call(bytes as Buffer, 0, bytes.length);
+  const text: string = Buffer.prototype.utf8Slice.call(bytes as Buffer, start, end);
   if (!text.includes("\ufffd")) return text;
   try {
-    return decoder.decode(bytes);
+    return decoder.decode(bytes.subarray(start, end));
   } catch (error) {
     throw new EncodingError(codec, "the bytes are not UTF-8", { cause: error });
+  }
+}
+
+function decodeJson(bytes: Uint8Array, start: number, end: number): unknown {
+  const text = decodeText("json", bytes, start, end);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new EncodingError("json", (error as Error).message, { cause: error });
   }
 }
 
@@ -359,8 +383,11 @@ function decodeTuple(bytes: Uint8Array): TupleElement[] {
           plain.byte(byte);
         }
         at++;
-        const content = plain.bytes.slice(0, plain.length);
-        list.push(type === TUPLE_STRING ? decodeText("tuple", content) : content);
+        list.push(
+          type === TUPLE_STRING
+            ? decodeText("tuple", plain.bytes, 0, plain.length)
+            : plain.bytes.slice(0, plain.length),
+        );
         break;
       }
       case TUPLE_NESTED: {
@@ -467,7 +494,7 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
   utf8: appending<string>(
     "utf8",
     (out, value) => writeText(out, "utf8", value, false),
-    (bytes) => decodeText("utf8", bytes),
+    (bytes) => decodeText("utf8", bytes, 0, bytes.length),
   ),
   hex: {
     name: "hex",
@@ -497,14 +524,7 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
       }
       return encoder.encode(text);
     },
-    decode(bytes) {
-      const text = decodeText("json", bytes);
-      try {
-        return JSON.parse(text);
-      } catch (error) {
-        throw new EncodingError("json", (error as Error).message, { cause: error });
-      }
-    },
+    decode: (bytes) => decodeJson(bytes, 0, bytes.length),
   },
   structured: {
     name: "structured",
@@ -550,6 +570,26 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
   ),
   tuple: appending<Tuple>("tuple", writeTuple, decodeTuple),
 };
+
+/** Decodes a range of bytes that belong to the database, and keeps no reference to them. */
+export type RangeDecoder<T> = (bytes: Uint8Array, start: number, end: number) => T;
+
+/** By the function that each stands for, so that a codec whose `decode()` was replaced has none. */
+const RANGE_DECODERS = new Map<unknown, RangeDecoder<unknown>>([
+  [codecs.utf8.decode, (bytes, start, end) => decodeText("utf8", bytes, start, end)],
+  [codecs.json.decode, decodeJson],
+  ...[codecs.hex, codecs.number, codecs.bigint, codecs.tuple].map((
+    { decode },
+  ): [unknown, RangeDecoder<unknown>] => [
+    decode,
+    (bytes, start, end) => decode(bytes.subarray(start, end)),
+  ]),
+]);
+
+/** Returns the decoder of a built-in codec whose results share no memory with its input. */
+export function rangeDecoderOf<T>(codec: Codec<T>): RangeDecoder<T> | undefined {
+  return RANGE_DECODERS.get(codec.decode) as RangeDecoder<T> | undefined;
+}
 
 /** The codec that an encoding names, or the codec itself. */
 export function codecOf<T>(encoding: keyof CodecTypes | Codec<T>): Codec<T> {

@@ -63,6 +63,9 @@ export interface IteratorSource<T, K = Uint8Array> {
   close(): void;
 }
 
+/** Returns the source of an iterator that adds neither a limit nor a signal to it. */
+export let bareSourceOf: (iterator: object) => unknown;
+
 /**
  * Goes over the entries of a range as they were when it was made. Works with `for` (cheap) and
  * `for await`; both close it when they end. Otherwise close it: until then it keeps files and
@@ -90,6 +93,14 @@ export class DatabaseIterator<T = [Uint8Array, Uint8Array], K = Uint8Array> impl
   #left: number;
   #signal: AbortSignal | undefined;
   #closed = false;
+
+  static {
+    bareSourceOf = (iterator) => {
+      const isBare = #source in iterator && iterator.#left === Infinity &&
+        iterator.#signal === undefined;
+      return isBare ? iterator.#source : undefined;
+    };
+  }
 
   /** Made by `Database.iterator()`, `keys()` and `values()`. */
   constructor(

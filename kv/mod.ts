@@ -56,7 +56,13 @@ export {
   type StorageFile,
   type StorageLock,
 } from "../_internal/disk/file_system.ts";
-export * from "./iterator.ts";
+export {
+  DatabaseIterator,
+  type IteratorOptions,
+  type IteratorSource,
+  type KeyRange,
+  type ReadOptions,
+} from "./iterator.ts";
 export * from "./json_lines.ts";
 export {
   type Encoded,

@@ -18,12 +18,15 @@ import { checkOptions, either, type OptionRules } from "../_internal/options.ts"
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
 import { concatBytes, EMPTY } from "./_bytes.ts";
 import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
+import { KeySource, PairSource } from "./reads/scan.ts";
+import { ScanDecoder } from "./reads/scan_decoder.ts";
 import { type Codec, codecOf, type CodecTypes, encodeBehind } from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
 import { putOperation } from "./engine/operations.ts";
 import { checkOwner, shareOwner } from "./engine/owners.ts";
 import { DatabaseOptionsError, EncodingError, LimitError } from "./errors.ts";
 import {
+  bareSourceOf,
   DatabaseIterator,
   type IteratorOptions,
   type IteratorSource,
@@ -562,18 +565,30 @@ export class Namespace<K, V> {
     return shareOwner(this.#target, { type: "deleteRange", ...this.#boundsOf(range ?? {}) });
   }
 
+  /**
+   * Decodes the entries of the target's iterator: by `fromScan` if it is a plain scan of a database,
+   * and otherwise, as in a transaction, by `fromCopy`.
+   */
   #source<S, T>(
     base: DatabaseIterator<S>,
-    map: (entry: S) => T,
+    fromScan: (decoder: ScanDecoder<K, V>) => T,
+    fromCopy: (entry: S) => T,
   ): IteratorSource<T, K> {
-    return {
-      next() {
-        const entry = base.nextSync();
-        return entry === undefined ? undefined : map(entry);
-      },
-      seek: (key) => base.seek(this.encodeKey(key)),
-      close: () => base.close(),
+    const seek = (key: K) => base.seek(this.encodeKey(key));
+    const close = () => base.close();
+
+    const source = bareSourceOf(base);
+    if (source instanceof PairSource || source instanceof KeySource) {
+      const { scan } = source;
+      const decoder = new ScanDecoder(scan, this.#prefix.length, this.#key, this.#value);
+      return { next: () => scan.advance() ? fromScan(decoder) : undefined, seek, close };
+    }
+
+    const next = () => {
+      const entry = base.nextSync();
+      return entry === undefined ? undefined : fromCopy(entry);
     };
+    return { next, seek, close };
   }
 
   #options(options: NamespaceIteratorOptions<K>): IteratorOptions {
@@ -599,10 +614,14 @@ export class Namespace<K, V> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.iterator(this.#options(options));
     return new DatabaseIterator(
-      this.#source(base, ([key, value]): [K, V] => [
-        this.#decodeKey(key),
-        this.#value.decode(value),
-      ]),
+      this.#source(
+        base,
+        (decoder): [K, V] => [decoder.key(), decoder.value()],
+        ([key, value]): [K, V] => [
+          this.#decodeKey(key),
+          this.#value.decode(value),
+        ],
+      ),
       options,
     );
   }
@@ -624,7 +643,10 @@ export class Namespace<K, V> {
   keys(options: NamespaceIteratorOptions<K> = {}): DatabaseIterator<K, K> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.keys(this.#options(options));
-    return new DatabaseIterator(this.#source(base, (key) => this.#decodeKey(key)), options);
+    return new DatabaseIterator(
+      this.#source(base, (decoder) => decoder.key(), (key) => this.#decodeKey(key)),
+      options,
+    );
   }
 
   /**
@@ -645,7 +667,7 @@ export class Namespace<K, V> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const base = this.#target.iterator(this.#options(options));
     return new DatabaseIterator(
-      this.#source(base, (entry) => this.#value.decode(entry[1])),
+      this.#source(base, (decoder) => decoder.value(), (entry) => this.#value.decode(entry[1])),
       options,
     );
   }

@@ -1,6 +1,6 @@
 /** The source of an iterator: the visible versions of a merge, copied out. */
 import { checkBytes } from "../_arguments.ts";
-import { compareBytes, compareRanges, EMPTY } from "../_bytes.ts";
+import { compareBytes, compareRanges, copyRange, EMPTY } from "../_bytes.ts";
 import { type Cursor, Merge } from "./cursor.ts";
 import { envelopeBytes, expiryOf } from "../engine/envelope.ts";
 import { after } from "./range.ts";
@@ -38,7 +38,7 @@ export class Slab {
     }
     if (this.used + length > this.bytes.length) this.renew();
     const { bytes, used } = this;
-    for (let i = 0; i < length; i++) bytes[used + i] = source[start + i]!;
+    copyRange(source, start, length, bytes, used);
     this.used = used + length + 3 & ~3;
     return new Uint8Array(bytes.buffer, used, length);
   }
@@ -87,6 +87,8 @@ export class Scan {
   /** A copy of the current key. */
   key: Uint8Array<ArrayBuffer> = new Uint8Array(64);
   keyLength = -1;
+  /** A key that shares this many bytes with the current one is before `to` as well. */
+  decidingBytes = 1;
   value: Uint8Array = EMPTY;
   valueStart = 0;
   valueLength = 0;
@@ -135,13 +137,34 @@ export class Scan {
         0;
   }
 
-  keepKey(cursor: Cursor): void {
+  /** Makes a cursor's key the current one, and returns how many leading bytes the two had in common. */
+  keepKey(cursor: Cursor): number {
     const { keyLength, keyStart } = cursor;
-    if (keyLength > this.key.length) this.key = new Uint8Array(keyLength * 2);
+    if (keyLength > this.key.length) {
+      const grown = new Uint8Array(keyLength * 2);
+      grown.set(this.key);
+      this.key = grown;
+    }
+
     const { key } = this;
     const from = cursor.key;
-    for (let i = 0; i < keyLength; i++) key[i] = from[keyStart + i]!;
+    const most = Math.min(keyLength, this.keyLength);
+    let shared = 0;
+    while (shared < most && key[shared] === from[keyStart + shared]) shared++;
+    for (let i = shared; i < keyLength; i++) key[i] = from[keyStart + i]!;
     this.keyLength = keyLength;
+    return shared;
+  }
+
+  /** Whether the current key is at or behind the end of the range. */
+  hasReached(to: Uint8Array): boolean {
+    const { key, keyLength } = this;
+    const most = Math.min(keyLength, to.length);
+    let at = 0;
+    while (at < most && key[at] === to[at]) at++;
+
+    this.decidingBytes = at + 1;
+    return at < most ? key[at]! > to[at]! : keyLength >= to.length;
   }
 
   /** Takes the envelope off; whether the value still lives. */
@@ -169,9 +192,11 @@ export class Scan {
   forward(): boolean {
     const { merge, sequence, to } = this;
     for (let top; (top = merge.top) !== undefined; merge.step()) {
-      if (top.sequence > sequence || this.isCurrent(top)) continue;
-      this.keepKey(top);
-      if (to !== undefined && compareRanges(this.key, 0, this.keyLength, to, 0, to.length) >= 0) {
+      if (top.sequence > sequence) continue;
+      const previousLength = this.keyLength;
+      const shared = this.keepKey(top);
+      if (shared === previousLength && shared === this.keyLength) continue; // an older version
+      if (to !== undefined && shared < this.decidingBytes && this.hasReached(to)) {
         merge.size = 0;
         merge.top = undefined;
         return false;
