@@ -1,7 +1,9 @@
 // @ts-nocheck: tests need no type annotations
 /** The generated code either gives the result of the evaluation, or leaves the value to it. */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import { IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { stub } from "@std/testing/mock";
+import { Random } from "../../../_internal/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../mod.ts";
 import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
@@ -76,4 +78,61 @@ Deno.test("A compiled writer escapes every code unit as `JSON.stringify()` does"
       assertStrictEquals(write(text), JSON.stringify(text));
     }
   }
+});
+
+function writerOf(source) {
+  return compileWriter(JsonSchema.strict(source)["~judge"]().reader, JSON.stringify);
+}
+
+Deno.test("A compiled writer writes dates as `JSON.stringify()` does (seeded)", () => {
+  const write = writerOf({ type: "array", items: { type: "string" } });
+  const edges = ["1970-01-01", "2000-02-29", "+010000-01-01", "0999-01-01"].map(Date.parse);
+
+  for (const seed of drawSeeds(20)) {
+    const random = new Random(seed);
+    const times = [
+      ...edges.flatMap((time) => [time - 1, time]),
+      ...[4e12, 2.6e14, 8.64e15, -1e14, NaN].map((limit) => random.fraction() * limit),
+    ];
+    const dates = times.map((time) => new Date(time));
+    assertStrictEquals(write(dates), JSON.stringify(dates), `seed ${seed}`);
+  }
+});
+
+Deno.test("A compiled writer keeps a program's own format of dates", () => {
+  const source = { type: "array", items: { type: "string" } };
+  const earlier = writerOf(source);
+  class Day extends Date {
+    toJSON = () => "day";
+  }
+  assertEquals(earlier([new Day(0)]), '["day"]');
+
+  for (const method of ["toJSON", "toISOString"]) {
+    using _replaced = stub(Date.prototype, method, () => "local");
+    assertEquals([earlier([new Date(0)]), writerOf(source)([new Date(0)])], [
+      '["local"]',
+      '["local"]',
+    ]);
+  }
+});
+
+Deno.test("A compiled writer sends what it has checked, even if a getter changes its answer", () => {
+  const write = writerOf({
+    type: "array",
+    items: { type: "object", properties: { name: { type: "string" } } },
+  });
+  let reads = 0;
+  const row = {
+    get name() {
+      return reads++ === 0 ? "Ada" : { secret: 1 };
+    },
+    secret: 2,
+  };
+  assertEquals([write([row]), reads], ['[{"name":"Ada"}]', 1]);
+});
+
+Deno.test("A compiled writer keeps the members whose names objects inherit", () => {
+  const items = { type: "object", properties: { constructor: {} }, additionalProperties: true };
+  const text = '[{"constructor":1,"__proto__":{"a":1},"toString":2}]';
+  assertEquals(writerOf({ type: "array", items })(JSON.parse(text)), text);
 });

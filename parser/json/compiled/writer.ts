@@ -1,15 +1,22 @@
-/** Compiles the schema of a response into code that writes the JSON of a value's declared part. */
+/**
+ * Compiles the schema of a response into code that writes the JSON of a value's declared part. The code
+ * copies that part, and `JSON.stringify()` writes the copy, which is faster than joining strings. A copy
+ * holds only scalars, and containers that the code has made.
+ */
 import {
   describesProperties,
   isWriteOnly,
   type Keywords,
 } from "../../../_internal/declared_properties.ts";
+import { defineMember } from "../../../_internal/records.ts";
+import { dateWriter } from "../_date_text.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
 import type { Schema } from "../_schema_keywords.ts";
 import {
   allows,
   type Compiled,
   EACH_MEMBER,
+  type Form,
   LIMIT_DEPTH,
   literal,
   Program,
@@ -21,6 +28,9 @@ import { Checker } from "./checker.ts";
 
 /** Writes a whole value, as the caller would without a schema. */
 export type Stringify = (value: unknown) => string | undefined;
+
+/** The statement for scalars, which are sent whatever their schema says. */
+const SCALARS = "if (isScalar(value)) return value;";
 
 // deno-lint-ignore no-control-regex
 const NEEDS_ESCAPE = /["\\\x00-\x1f\ud800-\udfff]/;
@@ -43,50 +53,86 @@ function needsEscape(text: string): boolean {
   return false;
 }
 
+function textOf(copy: unknown): string | undefined {
+  if (typeof copy === "number") return `${copy}`;
+  return typeof copy === "boolean" ? (copy ? "true" : "false") : JSON.stringify(copy);
+}
+
+/** Returns the statement that keeps the variable `part` as a member. An undeclared name is in `name`. */
+type Store = (declaredName?: string) => string;
+
+function mayContain(keywords: Keywords, type: "array" | "object"): boolean {
+  return literalsOf(keywords).length === 0 && allows(keywords, type);
+}
+
 class Writer {
   readonly #program: Program;
   readonly #unions: Unions;
   readonly #checker: Checker;
-  /** The name of the function for values that are sent whole. */
+  /** The name of the function that copies the values that are sent whole. */
   readonly #whole: string;
-  /** The statements for scalars, which are sent whatever their schema says. */
-  readonly #scalars: string;
   /** The statement for an instance, such as a `Date`, that becomes a scalar. */
   readonly #instance: string;
 
-  constructor(program: Program, stringify: Stringify) {
+  constructor(program: Program, copyWhole: Compiled<unknown>) {
     this.#program = program;
     this.#unions = new Unions(program);
     this.#checker = new Checker(program, this.#unions);
-    this.#whole = program.constant(stringify);
-    this.#scalars = `
-      if (typeof value === "string" && !${program.constant(needsEscape)}(value)) {
-        return '"' + value + '"';
-      }
-      if (isFinite(value) || typeof value === "boolean" || value === null) return "" + value;`;
-
-    const asScalar = (value: unknown) => {
-      const text = stringify(value);
-      return text?.startsWith("{") || text?.startsWith("[") ? undefined : text;
-    };
-    this.#instance = `return ${program.constant(asScalar)}(value);`;
+    this.#whole = program.constant(copyWhole);
+    this.#instance = `{
+      const whole = ${this.#whole}(value);
+      return isScalar(whole) ? whole : void 0;
+    }`;
   }
 
-  nameOf(schema: Schema): string {
-    return this.#program.declare("write", schema, () => this.#body(schema));
+  /**
+   * Returns the name of the function that writes a whole response. It joins the members of an object
+   * itself, since entering the built-in takes as long as writing a small record.
+   */
+  entryOf(root: Schema): string {
+    const text = this.#program.constant(textOf);
+    const append: Store = (name) => {
+      const label = (start: string) =>
+        name === undefined
+          ? `"${start}" + ${text}(name) + ":"`
+          : literal(`${start}${literal(name)}:`);
+      return `text += text === "" ? ${label("{")} : ${label(",")};
+        text = typeof part === "string" && !${this.#program.constant(needsEscape)}(part)
+          ? text + '"' + part + '"'
+          : text + ${text}(part)`;
+    };
+
+    const form = this.#formOf(root);
+    const isRecord = form.kind === "plain" && mayContain(form.keywords, "object");
+    return this.#program.declare("text", root, () => {
+      const record = !isRecord ? "" : `if (isObject(value)) {
+        let text = "";
+        ${this.#members(form.keywords, append)}
+        return text === "" ? "{}" : text + "}";
+      }`;
+      return `${record} return ${text}(${this.#nameOf(root)}(value, depth));`;
+    });
+  }
+
+  #formOf(schema: Schema): Form {
+    const targetOf = (referring: Keywords) => this.#program.documents.targetOf(referring);
+    return isWriteOnly(schema, targetOf) ? { kind: "unsupported" } : this.#program.formOf(schema);
+  }
+
+  /** Returns the name of the function that copies the declared part of a value. */
+  #nameOf(schema: Schema): string {
+    return this.#program.declare("copy", schema, () => this.#body(schema));
   }
 
   #call(schema: Schema, argument: string): string {
-    return `${this.nameOf(schema)}(${argument}, depth + 1)`;
+    return `${this.#nameOf(schema)}(${argument}, depth + 1)`;
   }
 
   #body(schema: Schema): string {
-    const { documents } = this.#program;
-    const form = this.#program.formOf(schema);
-    const targetOf = (referring: Keywords) => documents.targetOf(referring);
-    if (form.kind === "unsupported" || isWriteOnly(schema, targetOf)) return "";
-
+    const form = this.#formOf(schema);
     switch (form.kind) {
+      case "unsupported":
+        return "";
       case "reference":
         return `${LIMIT_DEPTH} return ${this.#call(form.target, "value")};`;
       case "union":
@@ -94,7 +140,7 @@ class Writer {
       case "plain":
         return this.#plain(form.keywords);
       default:
-        return `${this.#scalars} return ${this.#whole}(value);`;
+        return `${SCALARS} return ${this.#whole}(value);`;
     }
   }
 
@@ -106,7 +152,7 @@ class Writer {
     const writeIfValid = (branch: Schema) =>
       `if (${this.#checker.nameOf(branch)}(value, depth + 1) === void 0) return;
       return ${this.#call(branch, "value")};`;
-    return `${this.#scalars} ${LIMIT_DEPTH}
+    return `${SCALARS} ${LIMIT_DEPTH}
       if (!isArray(value) && !isObject(value)) ${this.#instance}
       ${this.#unions.choose(keywords, branches, writeIfValid)}`;
   }
@@ -118,27 +164,37 @@ class Writer {
   }
 
   #plain(keywords: Keywords): string {
-    const mayContain = (type: string) =>
-      literalsOf(keywords).length === 0 && allows(keywords, type);
-    return `${this.#scalars}
-      ${mayContain("array") ? `if (isArray(value)) { ${this.#array(keywords)} }` : ""}
-      ${mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords)} }` : ""}
+    return `${SCALARS}
+      ${mayContain(keywords, "array") ? `if (isArray(value)) { ${this.#array(keywords)} }` : ""}
+      ${mayContain(keywords, "object") ? `if (isObject(value)) { ${this.#object(keywords)} }` : ""}
       ${this.#instance}`;
   }
 
   #array({ items = true }: Keywords): string {
     return `${LIMIT_DEPTH}
       if (value.toJSON !== void 0) return;
-      let text = "";
-      for (let at = 0; at < value.length; at++) {
-        const written = ${this.#call(items as Schema, "value[at]")};
-        if (written === void 0) return;
-        text += (at === 0 ? "[" : ",") + written;
+      const copy = new Array(value.length);
+      for (let at = 0; at < copy.length; at++) {
+        const item = ${this.#call(items as Schema, "value[at]")};
+        if (item === void 0) return;
+        copy[at] = item;
       }
-      return text === "" ? "[]" : text + "]";`;
+      return copy;`;
   }
 
   #object(keywords: Keywords): string {
+    const store: Store = (name) => {
+      if (name !== undefined && !(name in Object.prototype)) return `copy[${literal(name)}] = part`;
+      // An assignment to an inherited name, such as `__proto__`, would not add a member.
+      return `if (name in objectPrototype) ${
+        this.#program.constant(defineMember)
+      }(copy, name, part);
+        else copy[name] = part`;
+    };
+    return `${LIMIT_DEPTH} const copy = {}; ${this.#members(keywords, store)} return copy;`;
+  }
+
+  #members(keywords: Keywords, store: Store): string {
     const others = describesProperties(keywords) ? keywords.additionalProperties as Schema : true;
     const schemas = new Map(propertiesOf(keywords));
     for (const name of requiredOf(keywords)) {
@@ -147,29 +203,25 @@ class Writer {
 
     // A member that is left out must still have a JSON text, as without this code.
     const skip = `if (!isScalar(member) && ${this.#whole}(member) === void 0) return; continue;`;
-    const write = (schema: Schema, first: string, later: string) => {
+    const write = (schema: Schema, name?: string) => {
       if (this.#program.chainOf(schema)[0]?.writeOnly === true) return skip;
-      return `written = ${this.#call(schema, "member")};
-        if (written === void 0) return;
-        text += (text === "" ? ${first} : ${later}) + written;
+      return `part = ${this.#call(schema, "member")};
+        if (part === void 0) return;
+        ${store(name)};
         continue;`;
     };
-    const cases = [...schemas].map(([name, schema]) => {
-      const label = `${literal(name)}:`;
-      return `case ${label} ${write(schema, literal(`{${label}`), literal(`,${label}`))}`;
-    });
-    const otherLabel = `${this.#whole}(name) + ":"`;
-    return `${LIMIT_DEPTH}
-      if (value.toJSON !== void 0) return;
-      let text = "", written;
+    const cases = [...schemas].map(([name, schema]) =>
+      `case ${literal(name)}: ${write(schema, name)}`
+    );
+    return `if (value.toJSON !== void 0) return;
+      let part;
       ${EACH_MEMBER}
         if (member === void 0) continue;
         switch (name) {
           ${cases.join("\n")}
-          default: ${others ? write(others, `"{" + ${otherLabel}`, `"," + ${otherLabel}`) : skip}
+          default: ${others ? write(others) : skip}
         }
-      }
-      return text === "" ? "{}" : text + "}";`;
+      }`;
   }
 }
 
@@ -181,17 +233,24 @@ export function compileWriter(
   documents: SchemaDocuments,
   stringify: Stringify,
 ): Compiled<string> | undefined {
-  const tryToStringify: Stringify = (value) => {
+  const writeDate = dateWriter();
+  const copyWhole = (value: unknown): unknown => {
     try {
-      const text = stringify(value);
-      if (text === undefined || text.startsWith('"')) return text;
-      // The caller keeps the spelling of an exact number only if it removes nothing.
-      return JSON.stringify(JSON.parse(text)) === text ? text : undefined;
+      return writeDate(value) ?? parseIfExact(stringify(value));
     } catch {
       // The caller's own attempt throws too, and names the member.
       return undefined;
     }
   };
   const program = new Program(documents);
-  return program.compile(new Writer(program, tryToStringify).nameOf(documents.root));
+  const write = program.compile<string>(new Writer(program, copyWhole).entryOf(documents.root));
+  // The built-in would call a `toJSON()` that the copies inherit.
+  return write && ((value) => "toJSON" in Array.prototype ? undefined : write(value));
+}
+
+/** The caller keeps the spelling of an exact number only if it removes nothing. */
+function parseIfExact(text: string | undefined): unknown {
+  if (text === undefined) return undefined;
+  const value: unknown = JSON.parse(text);
+  return JSON.stringify(value) === text ? value : undefined;
 }
