@@ -7,7 +7,7 @@ import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { JsonSchema } from "../mod.ts";
 import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
-import { compileWriter } from "./writer.ts";
+import { compileWriter, MIN_COPIED_ITEMS } from "./writer.ts";
 
 /** The order of the members, which `assertEquals()` ignores, and the parts that were not copied. */
 function layoutOf(output, input) {
@@ -95,7 +95,9 @@ Deno.test("A compiled writer writes dates as `JSON.stringify()` does (seeded)", 
       ...[4e12, 2.6e14, 8.64e15, -1e14, NaN].map((limit) => random.fraction() * limit),
     ];
     const dates = times.map((time) => new Date(time));
-    assertStrictEquals(write(dates), JSON.stringify(dates), `seed ${seed}`);
+    for (const list of [dates, dates.slice(-5, -3)]) {
+      assertStrictEquals(write(list), JSON.stringify(list), `seed ${seed}`);
+    }
   }
 });
 
@@ -128,11 +130,33 @@ Deno.test("A compiled writer sends what it has checked, even if a getter changes
     },
     secret: 2,
   };
-  assertEquals([write([row]), reads], ['[{"name":"Ada"}]', 1]);
+  assertEquals([write([row, {}, {}, {}]), reads], ['[{"name":"Ada"},{},{},{}]', 1]);
 });
 
 Deno.test("A compiled writer keeps the members whose names objects inherit", () => {
   const items = { type: "object", properties: { constructor: {} }, additionalProperties: true };
-  const text = '[{"constructor":1,"__proto__":{"a":1},"toString":2}]';
+  const text = '[{"constructor":1,"__proto__":{"a":1},"toString":2},{},{},{}]';
   assertEquals(writerOf({ type: "array", items })(JSON.parse(text)), text);
+});
+
+Deno.test("A long list, which is copied, has the texts of its items (seeded)", () => {
+  let written = 0;
+  for (const { source, values, name } of drawCases()) {
+    // A reference to the root would mean the list.
+    if (JSON.stringify(source).includes('"$ref":"#"')) continue;
+    const { $defs = {}, ...keywords } = source;
+    const items = typeof source === "object" ? keywords : source;
+    const write = writerOf({ $defs, type: "array", items });
+    for (const [at, value] of values.entries()) {
+      const item = write([value])?.slice(1, -1);
+      const expected = item && `[${Array(MIN_COPIED_ITEMS).fill(item)}]`;
+      assertStrictEquals(
+        write(Array(MIN_COPIED_ITEMS).fill(value)),
+        expected,
+        `value ${at} of ${name}`,
+      );
+      if (item !== undefined) written++;
+    }
+  }
+  if (IS_SHORT_FORM) assert(written > CASES, `${written} values were written`);
 });

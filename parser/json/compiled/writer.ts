@@ -1,7 +1,8 @@
 /**
- * Compiles the schema of a response into code that writes the JSON of a value's declared part. The code
- * copies that part, and `JSON.stringify()` writes the copy, which is faster than joining strings. A copy
- * holds only scalars, and containers that the code has made.
+ * Compiles the schema of a response into code that writes the JSON of a value's declared part.
+ *
+ * The code joins strings, except for a longer list. There it is faster to copy the declared part and
+ * leave the writing to `JSON.stringify()`. A copy holds only scalars and containers made for it.
  */
 import {
   describesProperties,
@@ -16,7 +17,6 @@ import {
   allows,
   type Compiled,
   EACH_MEMBER,
-  type Form,
   LIMIT_DEPTH,
   literal,
   Program,
@@ -29,8 +29,8 @@ import { Checker } from "./checker.ts";
 /** Writes a whole value, as the caller would without a schema. */
 export type Stringify = (value: unknown) => string | undefined;
 
-/** The statement for scalars, which are sent whatever their schema says. */
-const SCALARS = "if (isScalar(value)) return value;";
+/** Entering `JSON.stringify()` takes as long as writing a small record, which shorter lists do not repay. */
+export const MIN_COPIED_ITEMS = 4;
 
 // deno-lint-ignore no-control-regex
 const NEEDS_ESCAPE = /["\\\x00-\x1f\ud800-\udfff]/;
@@ -53,107 +53,133 @@ function needsEscape(text: string): boolean {
   return false;
 }
 
-function textOf(copy: unknown): string | undefined {
-  if (typeof copy === "number") return `${copy}`;
-  return typeof copy === "boolean" ? (copy ? "true" : "false") : JSON.stringify(copy);
+/** The statements that differ between code that returns a value's text and code that returns its copy. */
+interface Output {
+  readonly purpose: "write" | "copy";
+  /** Returns a scalar, which is sent whatever its schema says. */
+  readonly scalars: string;
+  /** The name of the function for values that are sent whole. */
+  readonly whole: string;
+  /** Returns an instance, such as a `Date`, that becomes a scalar. */
+  readonly instance: string;
+  /** Returns an array. `item` is the call for `value[at]`. */
+  array(item: string, schema: Schema): string;
+  /** Returns an object. `members` is the loop over them. */
+  object(members: string): string;
+  /** Keeps the variable `part` as a member. An undeclared name is in the variable `name`. */
+  store(declaredName?: string): string;
 }
 
-/** Returns the statement that keeps the variable `part` as a member. An undeclared name is in `name`. */
-type Store = (declaredName?: string) => string;
+function copyOutput(program: Program, copyWhole: Compiled<unknown>): Output {
+  const whole = program.constant(copyWhole);
+  return {
+    purpose: "copy",
+    scalars: "if (isScalar(value)) return value;",
+    whole,
+    instance: `return isScalar(value = ${whole}(value)) ? value : void 0;`,
+    array: (item) =>
+      `const copy = new Array(value.length);
+      for (let at = 0; at < copy.length; at++) if ((copy[at] = ${item}) === void 0) return;
+      return copy;`,
+    object: (members) => `const copy = {}; ${members} return copy;`,
+    store(name) {
+      if (name !== undefined && !(name in Object.prototype)) return `copy[${literal(name)}] = part`;
+      // An assignment to an inherited name, such as `__proto__`, would not add a member.
+      return `if (name in objectPrototype) ${program.constant(defineMember)}(copy, name, part);
+        else copy[name] = part`;
+    },
+  };
+}
 
-function mayContain(keywords: Keywords, type: "array" | "object"): boolean {
-  return literalsOf(keywords).length === 0 && allows(keywords, type);
+function textOutput(
+  program: Program,
+  writeWhole: Stringify,
+  copierOf: (schema: Schema) => string,
+): Output {
+  const whole = program.constant(writeWhole);
+  const builtIn = program.constant(JSON.stringify);
+  const asScalar = (value: unknown) => {
+    const text = writeWhole(value);
+    return text?.startsWith("{") || text?.startsWith("[") ? undefined : text;
+  };
+  return {
+    purpose: "write",
+    scalars: `if (typeof value === "string") {
+        return ${program.constant(needsEscape)}(value) ? ${builtIn}(value) : '"' + value + '"';
+      }
+      if (isFinite(value) || typeof value === "boolean" || value === null) return "" + value;`,
+    whole,
+    instance: `return ${program.constant(asScalar)}(value);`,
+    // The built-in would call a `toJSON()` that the copies inherit.
+    array: (item, schema) =>
+      `if (value.length >= ${MIN_COPIED_ITEMS} && [].toJSON === void 0) {
+        return ${builtIn}(${copierOf(schema)}(value, depth));
+      }
+      let text = "";
+      for (let at = 0; at < value.length; at++) {
+        const part = ${item};
+        if (part === void 0) return;
+        text += (at === 0 ? "[" : ",") + part;
+      }
+      return text === "" ? "[]" : text + "]";`,
+    object: (members) => `let text = ""; ${members} return text === "" ? "{}" : text + "}";`,
+    store(name) {
+      const label = (start: string) =>
+        name === undefined
+          ? `"${start}" + ${builtIn}(name) + ":"`
+          : literal(`${start}${literal(name)}:`);
+      return `text += (text === "" ? ${label("{")} : ${label(",")}) + part`;
+    },
+  };
 }
 
 class Writer {
   readonly #program: Program;
   readonly #unions: Unions;
   readonly #checker: Checker;
-  /** The name of the function that copies the values that are sent whole. */
-  readonly #whole: string;
-  /** The statement for an instance, such as a `Date`, that becomes a scalar. */
-  readonly #instance: string;
 
-  constructor(program: Program, copyWhole: Compiled<unknown>) {
+  constructor(program: Program) {
     this.#program = program;
     this.#unions = new Unions(program);
     this.#checker = new Checker(program, this.#unions);
-    this.#whole = program.constant(copyWhole);
-    this.#instance = `{
-      const whole = ${this.#whole}(value);
-      return isScalar(whole) ? whole : void 0;
-    }`;
   }
 
-  /**
-   * Returns the name of the function that writes a whole response. It joins the members of an object
-   * itself, since entering the built-in takes as long as writing a small record.
-   */
-  entryOf(root: Schema): string {
-    const text = this.#program.constant(textOf);
-    const append: Store = (name) => {
-      const label = (start: string) =>
-        name === undefined
-          ? `"${start}" + ${text}(name) + ":"`
-          : literal(`${start}${literal(name)}:`);
-      return `text += text === "" ? ${label("{")} : ${label(",")};
-        text = typeof part === "string" && !${this.#program.constant(needsEscape)}(part)
-          ? text + '"' + part + '"'
-          : text + ${text}(part)`;
-    };
-
-    const form = this.#formOf(root);
-    const isRecord = form.kind === "plain" && mayContain(form.keywords, "object");
-    return this.#program.declare("text", root, () => {
-      const record = !isRecord ? "" : `if (isObject(value)) {
-        let text = "";
-        ${this.#members(form.keywords, append)}
-        return text === "" ? "{}" : text + "}";
-      }`;
-      return `${record} return ${text}(${this.#nameOf(root)}(value, depth));`;
-    });
+  nameOf(schema: Schema, output: Output): string {
+    return this.#program.declare(output.purpose, schema, () => this.#body(schema, output));
   }
 
-  #formOf(schema: Schema): Form {
-    const targetOf = (referring: Keywords) => this.#program.documents.targetOf(referring);
-    return isWriteOnly(schema, targetOf) ? { kind: "unsupported" } : this.#program.formOf(schema);
+  #call(schema: Schema, argument: string, output: Output): string {
+    return `${this.nameOf(schema, output)}(${argument}, depth + 1)`;
   }
 
-  /** Returns the name of the function that copies the declared part of a value. */
-  #nameOf(schema: Schema): string {
-    return this.#program.declare("copy", schema, () => this.#body(schema));
-  }
+  #body(schema: Schema, output: Output): string {
+    const { documents } = this.#program;
+    const form = this.#program.formOf(schema);
+    const targetOf = (referring: Keywords) => documents.targetOf(referring);
+    if (form.kind === "unsupported" || isWriteOnly(schema, targetOf)) return "";
 
-  #call(schema: Schema, argument: string): string {
-    return `${this.#nameOf(schema)}(${argument}, depth + 1)`;
-  }
-
-  #body(schema: Schema): string {
-    const form = this.#formOf(schema);
     switch (form.kind) {
-      case "unsupported":
-        return "";
       case "reference":
-        return `${LIMIT_DEPTH} return ${this.#call(form.target, "value")};`;
+        return `${LIMIT_DEPTH} return ${this.#call(form.target, "value", output)};`;
       case "union":
-        return this.#union(form.keywords, form.branches);
+        return this.#union(form.keywords, form.branches, output);
       case "plain":
-        return this.#plain(form.keywords);
+        return this.#plain(schema, form.keywords, output);
       default:
-        return `${SCALARS} return ${this.#whole}(value);`;
+        return `${output.scalars} return ${output.whole}(value);`;
     }
   }
 
-  #union(keywords: Keywords, branches: readonly Schema[]): string {
+  #union(keywords: Keywords, branches: readonly Schema[], output: Output): string {
     // Even for a scalar, a condition in a branch may lead to `writeOnly`.
     if (this.#program.documents.usesWriteOnly && !branches.every((one) => this.#isPlain(one))) {
       return "";
     }
     const writeIfValid = (branch: Schema) =>
       `if (${this.#checker.nameOf(branch)}(value, depth + 1) === void 0) return;
-      return ${this.#call(branch, "value")};`;
-    return `${SCALARS} ${LIMIT_DEPTH}
-      if (!isArray(value) && !isObject(value)) ${this.#instance}
+      return ${this.#call(branch, "value", output)};`;
+    return `${output.scalars} ${LIMIT_DEPTH}
+      if (!isArray(value) && !isObject(value)) ${output.instance}
       ${this.#unions.choose(keywords, branches, writeIfValid)}`;
   }
 
@@ -163,38 +189,25 @@ class Writer {
       .every((link) => ["plain", "reference"].includes(this.#program.formOf(link).kind));
   }
 
-  #plain(keywords: Keywords): string {
-    return `${SCALARS}
-      ${mayContain(keywords, "array") ? `if (isArray(value)) { ${this.#array(keywords)} }` : ""}
-      ${mayContain(keywords, "object") ? `if (isObject(value)) { ${this.#object(keywords)} }` : ""}
-      ${this.#instance}`;
+  #plain(schema: Schema, keywords: Keywords, output: Output): string {
+    const mayContain = (type: string) =>
+      literalsOf(keywords).length === 0 && allows(keywords, type);
+    return `${output.scalars}
+      ${
+      mayContain("array") ? `if (isArray(value)) { ${this.#array(schema, keywords, output)} }` : ""
+    }
+      ${mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords, output)} }` : ""}
+      ${output.instance}`;
   }
 
-  #array({ items = true }: Keywords): string {
+  #array(schema: Schema, { items = true }: Keywords, output: Output): string {
+    const item = this.#call(items as Schema, "value[at]", output);
     return `${LIMIT_DEPTH}
       if (value.toJSON !== void 0) return;
-      const copy = new Array(value.length);
-      for (let at = 0; at < copy.length; at++) {
-        const item = ${this.#call(items as Schema, "value[at]")};
-        if (item === void 0) return;
-        copy[at] = item;
-      }
-      return copy;`;
+      ${output.array(item, schema)}`;
   }
 
-  #object(keywords: Keywords): string {
-    const store: Store = (name) => {
-      if (name !== undefined && !(name in Object.prototype)) return `copy[${literal(name)}] = part`;
-      // An assignment to an inherited name, such as `__proto__`, would not add a member.
-      return `if (name in objectPrototype) ${
-        this.#program.constant(defineMember)
-      }(copy, name, part);
-        else copy[name] = part`;
-    };
-    return `${LIMIT_DEPTH} const copy = {}; ${this.#members(keywords, store)} return copy;`;
-  }
-
-  #members(keywords: Keywords, store: Store): string {
+  #object(keywords: Keywords, output: Output): string {
     const others = describesProperties(keywords) ? keywords.additionalProperties as Schema : true;
     const schemas = new Map(propertiesOf(keywords));
     for (const name of requiredOf(keywords)) {
@@ -202,19 +215,18 @@ class Writer {
     }
 
     // A member that is left out must still have a JSON text, as without this code.
-    const skip = `if (!isScalar(member) && ${this.#whole}(member) === void 0) return; continue;`;
+    const skip = `if (!isScalar(member) && ${output.whole}(member) === void 0) return; continue;`;
     const write = (schema: Schema, name?: string) => {
       if (this.#program.chainOf(schema)[0]?.writeOnly === true) return skip;
-      return `part = ${this.#call(schema, "member")};
+      return `part = ${this.#call(schema, "member", output)};
         if (part === void 0) return;
-        ${store(name)};
+        ${output.store(name)};
         continue;`;
     };
     const cases = [...schemas].map(([name, schema]) =>
       `case ${literal(name)}: ${write(schema, name)}`
     );
-    return `if (value.toJSON !== void 0) return;
-      let part;
+    const members = `let part;
       ${EACH_MEMBER}
         if (member === void 0) continue;
         switch (name) {
@@ -222,6 +234,9 @@ class Writer {
           default: ${others ? write(others) : skip}
         }
       }`;
+    return `${LIMIT_DEPTH}
+      if (value.toJSON !== void 0) return;
+      ${output.object(members)}`;
   }
 }
 
@@ -234,23 +249,33 @@ export function compileWriter(
   stringify: Stringify,
 ): Compiled<string> | undefined {
   const writeDate = dateWriter();
-  const copyWhole = (value: unknown): unknown => {
+  const tryToWrite = (value: unknown): Whole | undefined => {
     try {
-      return writeDate(value) ?? parseIfExact(stringify(value));
+      const date = writeDate(value);
+      return date === undefined ? wholeOf(stringify(value)) : { text: `"${date}"`, copy: date };
     } catch {
       // The caller's own attempt throws too, and names the member.
       return undefined;
     }
   };
+
   const program = new Program(documents);
-  const write = program.compile<string>(new Writer(program, copyWhole).entryOf(documents.root));
-  // The built-in would call a `toJSON()` that the copies inherit.
-  return write && ((value) => "toJSON" in Array.prototype ? undefined : write(value));
+  const writer = new Writer(program);
+  const copies = copyOutput(program, (value) => tryToWrite(value)?.copy);
+  const copierOf = (schema: Schema) => writer.nameOf(schema, copies);
+  const texts = textOutput(program, (value) => tryToWrite(value)?.text, copierOf);
+  return program.compile(writer.nameOf(documents.root, texts));
 }
 
-/** The caller keeps the spelling of an exact number only if it removes nothing. */
-function parseIfExact(text: string | undefined): unknown {
+/** A value that is sent whole. */
+interface Whole {
+  readonly text: string;
+  readonly copy: unknown;
+}
+
+function wholeOf(text: string | undefined): Whole | undefined {
   if (text === undefined) return undefined;
-  const value: unknown = JSON.parse(text);
-  return JSON.stringify(value) === text ? value : undefined;
+  const copy: unknown = JSON.parse(text);
+  // The caller keeps the spelling of an exact number only if it removes nothing.
+  return typeof copy === "string" || JSON.stringify(copy) === text ? { text, copy } : undefined;
 }
