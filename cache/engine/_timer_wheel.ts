@@ -45,6 +45,10 @@ export class TimerWheel {
   /** Where the wheels stand, in milliseconds of the caller's clock. */
   #nowMs: number;
   #dueTick: number;
+  /** The last bucket that was chosen, and the deadlines that also go there until the wheels turn. */
+  #lastBucket = 0;
+  #lastFromMs = Infinity;
+  #lastUntilMs = Infinity;
 
   constructor(nowMs: number) {
     this.#nowMs = nowMs;
@@ -106,6 +110,7 @@ export class TimerWheel {
     const reached = bucketsReached(this.#nowMs, nowMs);
     this.#nowMs = nowMs;
     this.#dueTick = Math.floor(nowMs / tickMs(0)) + 1;
+    this.#lastFromMs = Infinity;
 
     for (const bucket of reached) this.#empty(bucket, expire);
   }
@@ -127,10 +132,16 @@ export class TimerWheel {
   }
 
   #bucketFor(deadlineMs: number): number {
+    if (deadlineMs >= this.#lastFromMs && deadlineMs < this.#lastUntilMs) return this.#lastBucket;
+
     const waitMs = deadlineMs - this.#nowMs;
     let wheel = 0;
     while (wheel < WHEELS - 1 && waitMs >= tickMs(wheel + 1)) wheel++;
-    return bucketAt(wheel, deadlineMs);
+
+    this.#lastBucket = bucketAt(wheel, deadlineMs);
+    this.#lastFromMs = deadlineMs;
+    this.#lastUntilMs = (Math.floor(deadlineMs / tickMs(wheel)) + 1) * tickMs(wheel);
+    return this.#lastBucket;
   }
 
   #link(slot: number, bucket: number): void {
