@@ -55,32 +55,27 @@ function toJson(value: unknown): string {
   }
 }
 
-const HAS_MARKUP = /[&<>"'`\0]/;
 const MARKUP = /[&<>"'`\0]/g;
-const REPLACEMENTS: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&#34;",
-  "'": "&#39;",
-  "`": "&#96;",
-  "\0": "\ufffd",
+const REPLACEMENTS: Readonly<Record<number, string>> = {
+  0x00: "\ufffd",
+  0x22: "&#34;",
+  0x26: "&amp;",
+  0x27: "&#39;",
+  0x3c: "&lt;",
+  0x3e: "&gt;",
+  0x60: "&#96;",
 };
 
 /** Escapes text for element content and quoted attribute values alike. */
 export function escapeMarkup(text: string): string {
-  // Most values have nothing to escape, and this test is several times cheaper than replacing.
-  return HAS_MARKUP.test(text) ? replaceMarkup(text) : text;
-}
-
-function replaceMarkup(text: string): string {
   let escaped = "";
   let start = 0;
+  // This is several times cheaper than `replace()`, and most values end at the first test.
   for (MARKUP.lastIndex = 0; MARKUP.test(text); start = MARKUP.lastIndex) {
     const at = MARKUP.lastIndex - 1;
-    escaped += text.slice(start, at) + REPLACEMENTS[text[at]!];
+    escaped = escaped + text.slice(start, at) + REPLACEMENTS[text.charCodeAt(at)];
   }
-  return escaped + text.slice(start);
+  return start === 0 ? text : escaped + text.slice(start);
 }
 
 /** `\uXXXX` for everything that could end a script, a string of any kind, or an attribute. */
@@ -222,6 +217,7 @@ function srcdoc(value: unknown): string {
 
 function htmlText(value: unknown): string {
   if (typeof value === "string") return escapeMarkup(value);
+  if (typeof value === "number") return `${value}`;
   if (isTrusted(value, "html")) return value.text;
   return escapeMarkup(toText(value));
 }
