@@ -9,7 +9,7 @@ import {
   subschemasOf,
 } from "./_schema_keywords.ts";
 import { KEYWORDS } from "./_schema_meta.ts";
-import { JsonPointer } from "./pointer.ts";
+import { pointerOf } from "./_pointer_text.ts";
 
 /** The annotations that OpenAPI 3.1 adds, and the earlier name of `$defs`. */
 const OTHER_KEYWORDS = ["discriminator", "example", "externalDocs", "xml", "definitions"];
@@ -37,14 +37,14 @@ export function audit(root: Schema, rule: Rule): string[] {
   for (const [schema, path] of paths) {
     if (typeof schema !== "object" || schema === null) continue;
     if (!isPlainObject(schema)) {
-      findings.push(`"${JsonPointer.from(path)}" is not a plain object, so it checks nothing`);
+      findings.push(`"${pointerOf(path)}" is not a plain object, so it checks nothing`);
       continue;
     }
 
     for (const [keyword, value] of Object.entries(schema)) {
       const finding = rule(keyword, schema as Keywords);
       if (finding !== undefined) {
-        findings.push(`"${JsonPointer.from([...path, keyword])}" ${finding}`);
+        findings.push(`"${pointerOf([...path, keyword])}" ${finding}`);
       }
 
       for (const { steps, schema: inner } of subschemasOf(keyword, value)) {

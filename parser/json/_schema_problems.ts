@@ -3,7 +3,7 @@
  * stands, so one evaluation serves every way that leads to the same schema and value.
  */
 import { show } from "./_schema_values.ts";
-import { JsonPointer } from "./pointer.ts";
+import { pointerOf } from "./_pointer_text.ts";
 
 /**
  * One way in which a value breaks a schema.
@@ -103,8 +103,8 @@ export function issuesOf(problems: readonly Problem[]): SchemaIssue[] {
         visit(problem.isSecret ? problem.problems.map(withoutValue) : problem.problems);
         steps.pop();
       } else {
-        const path = JsonPointer.from(problem.at === undefined ? steps : [...steps, problem.at]);
-        issues.push({ path: String(path), keyword: problem.keyword, message: problem.describe() });
+        const path = pointerOf(problem.at === undefined ? steps : [...steps, problem.at]);
+        issues.push({ path, keyword: problem.keyword, message: problem.describe() });
       }
     }
   };

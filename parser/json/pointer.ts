@@ -1,4 +1,5 @@
 import { setMember } from "../../_internal/records.ts";
+import { pointerOf, tokensOf } from "./_pointer_text.ts";
 
 /**
  * A JSON Pointer that is malformed, or that leads nowhere when it must lead somewhere.
@@ -72,29 +73,19 @@ export class JsonPointer {
         throw syntax(pointer, "its fragment is not percent-encoded UTF-8");
       }
     }
-    if (text === "") this.tokens = [];
-    else {
-      if (!text.startsWith("/")) throw syntax(pointer, "it does not start with '/'");
-      if (/~(?![01])/.test(text)) throw syntax(pointer, "'~' is not followed by '0' or '1'");
-      this.tokens = text.slice(1).split("/").map((token) =>
-        token.replaceAll("~1", "/").replaceAll("~0", "~")
-      );
-    }
+    if (text !== "" && !text.startsWith("/")) throw syntax(pointer, "it does not start with '/'");
+    if (/~(?![01])/.test(text)) throw syntax(pointer, "'~' is not followed by '0' or '1'");
+    this.tokens = tokensOf(text);
   }
 
   /** Makes the pointer that follows `tokens`. */
   static from(tokens: readonly (string | number)[]): JsonPointer {
-    return new JsonPointer(
-      tokens.map((token) => "/" + String(token).replaceAll("~", "~0").replaceAll("/", "~1")).join(
-        "",
-      ),
-    );
+    return new JsonPointer(pointerOf(tokens));
   }
 
   /** The pointer's text. */
   toString(): string {
-    return this.tokens.map((token) => "/" + token.replaceAll("~", "~0").replaceAll("/", "~1"))
-      .join("");
+    return pointerOf(this.tokens);
   }
 
   /**

@@ -29,7 +29,7 @@ import { show } from "./_schema_values.ts";
 import { compileChecker } from "./compiled/checker.ts";
 import { whenHot } from "./compiled/when_hot.ts";
 import { compileWriter } from "./compiled/writer.ts";
-import { JsonPointer } from "./pointer.ts";
+import { tokensOf } from "./_pointer_text.ts";
 
 export { JsonSchemaError } from "./_schema_documents.ts";
 export type { SchemaIssue } from "./_schema_problems.ts";
@@ -335,7 +335,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
 
       const { value, problems } = this.#outputOf(input);
       const issues = issuesOf(problems)
-        .map(({ path, message }) => ({ message, path: new JsonPointer(path).tokens }));
+        .map(({ path, message }) => ({ message, path: tokensOf(path) }));
       return issues.length > 0 ? { issues } : { value: value as Output };
     };
     const jsonSchema = { input: source, output: source };
@@ -449,7 +449,7 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
 
   report("The schema", issuesIn(documents.root)[0]);
   // Published definitions have slips such as `"description": null`, which change no verdict.
-  const matters = ({ path }: SchemaIssue) => !leadsToInert(new JsonPointer(path).tokens);
+  const matters = ({ path }: SchemaIssue) => !leadsToInert(tokensOf(path));
   for (const [reference, target] of documents.references()) {
     report(`The schema "${reference}"`, issuesIn(target).find(matters));
   }
