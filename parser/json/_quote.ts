@@ -2,6 +2,8 @@
 
 // deno-lint-ignore no-control-regex
 const ESCAPED = /["\\\u0000-\u001f\ud800-\udfff]/;
+/** Up to this length, a loop costs less than entering the regular expression. */
+const MAX_SCANNED_LENGTH = 12;
 const SHORT: Readonly<Record<number, string>> = {
   8: "\\b",
   9: "\\t",
@@ -14,7 +16,7 @@ const SHORT: Readonly<Record<number, string>> = {
 
 /** Quotes `text`; a surrogate without its other half is written as an escape (well-formed output). */
 export function quote(text: string): string {
-  if (!ESCAPED.test(text)) return '"' + text + '"';
+  if (text.length > MAX_SCANNED_LENGTH && !ESCAPED.test(text)) return '"' + text + '"';
   let result = '"';
   let from = 0;
   for (let i = 0; i < text.length; i++) {

@@ -8,7 +8,6 @@ import { prepareRoot } from "./_written_form.ts";
 export { JsonValueError } from "./_value_error.ts";
 
 const MAX_INDENT = 100;
-const NO_OPTIONS: StringifyOptions = {};
 
 /**
  * Options for writing a JSON text; every field is optional.
@@ -63,9 +62,7 @@ export interface StringifyOptions {
  *
  * @category JSON
  */
-export function stringify(value: unknown, options: StringifyOptions = NO_OPTIONS): string {
-  if (options === NO_OPTIONS) return writeCompact(prepareRoot(value), "null");
-
+export function stringify(value: unknown, options: StringifyOptions = {}): string {
   options = checkOptions("stringify()", options, STRINGIFY, POLICY);
   const unit = typeof options.indent === "number"
     ? " ".repeat(Math.min(MAX_INDENT, Math.max(0, Math.floor(options.indent))))
