@@ -16,12 +16,12 @@ const NO_BUCKET = 0xffff;
 
 /** Length of one tick of a wheel, in milliseconds. */
 function tickMs(wheel: number): number {
-  return 2 ** (FINEST_TICK_BITS + wheel * BITS_PER_WHEEL);
+  return 1 << (FINEST_TICK_BITS + wheel * BITS_PER_WHEEL);
 }
 
 /** The bucket of a wheel that holds a time. */
 function bucketAt(wheel: number, timeMs: number): number {
-  return wheel * BUCKETS + Math.floor(timeMs / tickMs(wheel)) % BUCKETS;
+  return wheel * BUCKETS + (Math.floor(timeMs / tickMs(wheel)) & (BUCKETS - 1));
 }
 
 /** The buckets whose turn comes after one time and up to another, each once. */
@@ -45,6 +45,10 @@ export class TimerWheel {
   /** Where the wheels stand, in milliseconds of the caller's clock. */
   #nowMs: number;
   #dueTick: number;
+  /** The last bucket that was chosen, and the deadlines that also go there until the wheels turn. */
+  #lastBucket = 0;
+  #lastFromMs = Infinity;
+  #lastUntilMs = Infinity;
 
   constructor(nowMs: number) {
     this.#nowMs = nowMs;
@@ -73,10 +77,14 @@ export class TimerWheel {
   }
 
   schedule(slot: number, deadlineMs: number): void {
-    this.cancel(slot);
-    if (deadlineMs === Infinity) return;
+    if (deadlineMs === Infinity) return this.cancel(slot);
+
+    const bucket = this.#bucketFor(deadlineMs);
+    if (bucket !== this.#bucket[slot]) {
+      this.cancel(slot);
+      this.#link(slot, bucket);
+    }
     this.#deadlines[slot] = deadlineMs;
-    this.#link(slot, this.#bucketFor(deadlineMs));
   }
 
   cancel(slot: number): void {
@@ -102,6 +110,7 @@ export class TimerWheel {
     const reached = bucketsReached(this.#nowMs, nowMs);
     this.#nowMs = nowMs;
     this.#dueTick = Math.floor(nowMs / tickMs(0)) + 1;
+    this.#lastFromMs = Infinity;
 
     for (const bucket of reached) this.#empty(bucket, expire);
   }
@@ -123,10 +132,16 @@ export class TimerWheel {
   }
 
   #bucketFor(deadlineMs: number): number {
+    if (deadlineMs >= this.#lastFromMs && deadlineMs < this.#lastUntilMs) return this.#lastBucket;
+
     const waitMs = deadlineMs - this.#nowMs;
     let wheel = 0;
     while (wheel < WHEELS - 1 && waitMs >= tickMs(wheel + 1)) wheel++;
-    return bucketAt(wheel, deadlineMs);
+
+    this.#lastBucket = bucketAt(wheel, deadlineMs);
+    this.#lastFromMs = deadlineMs;
+    this.#lastUntilMs = (Math.floor(deadlineMs / tickMs(wheel)) + 1) * tickMs(wheel);
+    return this.#lastBucket;
   }
 
   #link(slot: number, bucket: number): void {

@@ -1,9 +1,16 @@
-/** Compiles the schema of a response into code that writes the JSON of a value's declared part. */
+/**
+ * Compiles the schema of a response into code that writes the JSON of a value's declared part.
+ *
+ * The code joins strings, except for a longer list. There it is faster to copy the declared part and
+ * leave the writing to `JSON.stringify()`. A copy holds only scalars and containers made for it.
+ */
 import {
   describesProperties,
   isWriteOnly,
   type Keywords,
 } from "../../../_internal/declared_properties.ts";
+import { defineMember } from "../../../_internal/records.ts";
+import { dateWriter } from "../_date_text.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
 import type { Schema } from "../_schema_keywords.ts";
 import {
@@ -21,6 +28,9 @@ import { Checker } from "./checker.ts";
 
 /** Writes a whole value, as the caller would without a schema. */
 export type Stringify = (value: unknown) => string | undefined;
+
+/** Entering `JSON.stringify()` takes as long as writing a small record, which shorter lists do not repay. */
+export const MIN_COPIED_ITEMS = 4;
 
 // deno-lint-ignore no-control-regex
 const NEEDS_ESCAPE = /["\\\x00-\x1f\ud800-\udfff]/;
@@ -43,44 +53,106 @@ function needsEscape(text: string): boolean {
   return false;
 }
 
+/** The statements that differ between code that returns a value's text and code that returns its copy. */
+interface Output {
+  readonly purpose: "write" | "copy";
+  /** Returns a scalar, which is sent whatever its schema says. */
+  readonly scalars: string;
+  /** The name of the function for values that are sent whole. */
+  readonly whole: string;
+  /** Returns an instance, such as a `Date`, that becomes a scalar. */
+  readonly instance: string;
+  /** Returns an array. `item` is the call for `value[at]`. */
+  array(item: string, schema: Schema): string;
+  /** Returns an object. `members` is the loop over them. */
+  object(members: string): string;
+  /** Keeps the variable `part` as a member. An undeclared name is in the variable `name`. */
+  store(declaredName?: string): string;
+}
+
+function copyOutput(program: Program, copyWhole: Compiled<unknown>): Output {
+  const whole = program.constant(copyWhole);
+  return {
+    purpose: "copy",
+    scalars: "if (isScalar(value)) return value;",
+    whole,
+    instance: `return isScalar(value = ${whole}(value)) ? value : void 0;`,
+    array: (item) =>
+      `const copy = new Array(value.length);
+      for (let at = 0; at < copy.length; at++) if ((copy[at] = ${item}) === void 0) return;
+      return copy;`,
+    object: (members) => `const copy = {}; ${members} return copy;`,
+    store(name) {
+      if (name !== undefined && !(name in Object.prototype)) return `copy[${literal(name)}] = part`;
+      // An assignment to an inherited name, such as `__proto__`, would not add a member.
+      return `if (name in objectPrototype) ${program.constant(defineMember)}(copy, name, part);
+        else copy[name] = part`;
+    },
+  };
+}
+
+function textOutput(
+  program: Program,
+  writeWhole: Stringify,
+  copierOf: (schema: Schema) => string,
+): Output {
+  const whole = program.constant(writeWhole);
+  const builtIn = program.constant(JSON.stringify);
+  const asScalar = (value: unknown) => {
+    const text = writeWhole(value);
+    return text?.startsWith("{") || text?.startsWith("[") ? undefined : text;
+  };
+  return {
+    purpose: "write",
+    scalars: `if (typeof value === "string") {
+        return ${program.constant(needsEscape)}(value) ? ${builtIn}(value) : '"' + value + '"';
+      }
+      if (isFinite(value) || typeof value === "boolean" || value === null) return "" + value;`,
+    whole,
+    instance: `return ${program.constant(asScalar)}(value);`,
+    // The built-in would call a `toJSON()` that the copies inherit.
+    array: (item, schema) =>
+      `if (value.length >= ${MIN_COPIED_ITEMS} && [].toJSON === void 0) {
+        return ${builtIn}(${copierOf(schema)}(value, depth));
+      }
+      let text = "";
+      for (let at = 0; at < value.length; at++) {
+        const part = ${item};
+        if (part === void 0) return;
+        text += (at === 0 ? "[" : ",") + part;
+      }
+      return text === "" ? "[]" : text + "]";`,
+    object: (members) => `let text = ""; ${members} return text === "" ? "{}" : text + "}";`,
+    store(name) {
+      const label = (start: string) =>
+        name === undefined
+          ? `"${start}" + ${builtIn}(name) + ":"`
+          : literal(`${start}${literal(name)}:`);
+      return `text += (text === "" ? ${label("{")} : ${label(",")}) + part`;
+    },
+  };
+}
+
 class Writer {
   readonly #program: Program;
   readonly #unions: Unions;
   readonly #checker: Checker;
-  /** The name of the function for values that are sent whole. */
-  readonly #whole: string;
-  /** The statements for scalars, which are sent whatever their schema says. */
-  readonly #scalars: string;
-  /** The statement for an instance, such as a `Date`, that becomes a scalar. */
-  readonly #instance: string;
 
-  constructor(program: Program, stringify: Stringify) {
+  constructor(program: Program) {
     this.#program = program;
     this.#unions = new Unions(program);
     this.#checker = new Checker(program, this.#unions);
-    this.#whole = program.constant(stringify);
-    this.#scalars = `
-      if (typeof value === "string" && !${program.constant(needsEscape)}(value)) {
-        return '"' + value + '"';
-      }
-      if (isFinite(value) || typeof value === "boolean" || value === null) return "" + value;`;
-
-    const asScalar = (value: unknown) => {
-      const text = stringify(value);
-      return text?.startsWith("{") || text?.startsWith("[") ? undefined : text;
-    };
-    this.#instance = `return ${program.constant(asScalar)}(value);`;
   }
 
-  nameOf(schema: Schema): string {
-    return this.#program.declare("write", schema, () => this.#body(schema));
+  nameOf(schema: Schema, output: Output): string {
+    return this.#program.declare(output.purpose, schema, () => this.#body(schema, output));
   }
 
-  #call(schema: Schema, argument: string): string {
-    return `${this.nameOf(schema)}(${argument}, depth + 1)`;
+  #call(schema: Schema, argument: string, output: Output): string {
+    return `${this.nameOf(schema, output)}(${argument}, depth + 1)`;
   }
 
-  #body(schema: Schema): string {
+  #body(schema: Schema, output: Output): string {
     const { documents } = this.#program;
     const form = this.#program.formOf(schema);
     const targetOf = (referring: Keywords) => documents.targetOf(referring);
@@ -88,26 +160,26 @@ class Writer {
 
     switch (form.kind) {
       case "reference":
-        return `${LIMIT_DEPTH} return ${this.#call(form.target, "value")};`;
+        return `${LIMIT_DEPTH} return ${this.#call(form.target, "value", output)};`;
       case "union":
-        return this.#union(form.keywords, form.branches);
+        return this.#union(form.keywords, form.branches, output);
       case "plain":
-        return this.#plain(form.keywords);
+        return this.#plain(schema, form.keywords, output);
       default:
-        return `${this.#scalars} return ${this.#whole}(value);`;
+        return `${output.scalars} return ${output.whole}(value);`;
     }
   }
 
-  #union(keywords: Keywords, branches: readonly Schema[]): string {
+  #union(keywords: Keywords, branches: readonly Schema[], output: Output): string {
     // Even for a scalar, a condition in a branch may lead to `writeOnly`.
     if (this.#program.documents.usesWriteOnly && !branches.every((one) => this.#isPlain(one))) {
       return "";
     }
     const writeIfValid = (branch: Schema) =>
       `if (${this.#checker.nameOf(branch)}(value, depth + 1) === void 0) return;
-      return ${this.#call(branch, "value")};`;
-    return `${this.#scalars} ${LIMIT_DEPTH}
-      if (!isArray(value) && !isObject(value)) ${this.#instance}
+      return ${this.#call(branch, "value", output)};`;
+    return `${output.scalars} ${LIMIT_DEPTH}
+      if (!isArray(value) && !isObject(value)) ${output.instance}
       ${this.#unions.choose(keywords, branches, writeIfValid)}`;
   }
 
@@ -117,28 +189,25 @@ class Writer {
       .every((link) => ["plain", "reference"].includes(this.#program.formOf(link).kind));
   }
 
-  #plain(keywords: Keywords): string {
+  #plain(schema: Schema, keywords: Keywords, output: Output): string {
     const mayContain = (type: string) =>
       literalsOf(keywords).length === 0 && allows(keywords, type);
-    return `${this.#scalars}
-      ${mayContain("array") ? `if (isArray(value)) { ${this.#array(keywords)} }` : ""}
-      ${mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords)} }` : ""}
-      ${this.#instance}`;
+    return `${output.scalars}
+      ${
+      mayContain("array") ? `if (isArray(value)) { ${this.#array(schema, keywords, output)} }` : ""
+    }
+      ${mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords, output)} }` : ""}
+      ${output.instance}`;
   }
 
-  #array({ items = true }: Keywords): string {
+  #array(schema: Schema, { items = true }: Keywords, output: Output): string {
+    const item = this.#call(items as Schema, "value[at]", output);
     return `${LIMIT_DEPTH}
       if (value.toJSON !== void 0) return;
-      let text = "";
-      for (let at = 0; at < value.length; at++) {
-        const written = ${this.#call(items as Schema, "value[at]")};
-        if (written === void 0) return;
-        text += (at === 0 ? "[" : ",") + written;
-      }
-      return text === "" ? "[]" : text + "]";`;
+      ${output.array(item, schema)}`;
   }
 
-  #object(keywords: Keywords): string {
+  #object(keywords: Keywords, output: Output): string {
     const others = describesProperties(keywords) ? keywords.additionalProperties as Schema : true;
     const schemas = new Map(propertiesOf(keywords));
     for (const name of requiredOf(keywords)) {
@@ -146,30 +215,28 @@ class Writer {
     }
 
     // A member that is left out must still have a JSON text, as without this code.
-    const skip = `if (!isScalar(member) && ${this.#whole}(member) === void 0) return; continue;`;
-    const write = (schema: Schema, first: string, later: string) => {
+    const skip = `if (!isScalar(member) && ${output.whole}(member) === void 0) return; continue;`;
+    const write = (schema: Schema, name?: string) => {
       if (this.#program.chainOf(schema)[0]?.writeOnly === true) return skip;
-      return `written = ${this.#call(schema, "member")};
-        if (written === void 0) return;
-        text += (text === "" ? ${first} : ${later}) + written;
+      return `part = ${this.#call(schema, "member", output)};
+        if (part === void 0) return;
+        ${output.store(name)};
         continue;`;
     };
-    const cases = [...schemas].map(([name, schema]) => {
-      const label = `${literal(name)}:`;
-      return `case ${label} ${write(schema, literal(`{${label}`), literal(`,${label}`))}`;
-    });
-    const otherLabel = `${this.#whole}(name) + ":"`;
-    return `${LIMIT_DEPTH}
-      if (value.toJSON !== void 0) return;
-      let text = "", written;
+    const cases = [...schemas].map(([name, schema]) =>
+      `case ${literal(name)}: ${write(schema, name)}`
+    );
+    const members = `let part;
       ${EACH_MEMBER}
         if (member === void 0) continue;
         switch (name) {
           ${cases.join("\n")}
-          default: ${others ? write(others, `"{" + ${otherLabel}`, `"," + ${otherLabel}`) : skip}
+          default: ${others ? write(others) : skip}
         }
-      }
-      return text === "" ? "{}" : text + "}";`;
+      }`;
+    return `${LIMIT_DEPTH}
+      if (value.toJSON !== void 0) return;
+      ${output.object(members)}`;
   }
 }
 
@@ -181,17 +248,34 @@ export function compileWriter(
   documents: SchemaDocuments,
   stringify: Stringify,
 ): Compiled<string> | undefined {
-  const tryToStringify: Stringify = (value) => {
+  const writeDate = dateWriter();
+  const tryToWrite = (value: unknown): Whole | undefined => {
     try {
-      const text = stringify(value);
-      if (text === undefined || text.startsWith('"')) return text;
-      // The caller keeps the spelling of an exact number only if it removes nothing.
-      return JSON.stringify(JSON.parse(text)) === text ? text : undefined;
+      const date = writeDate(value);
+      return date === undefined ? wholeOf(stringify(value)) : { text: `"${date}"`, copy: date };
     } catch {
       // The caller's own attempt throws too, and names the member.
       return undefined;
     }
   };
+
   const program = new Program(documents);
-  return program.compile(new Writer(program, tryToStringify).nameOf(documents.root));
+  const writer = new Writer(program);
+  const copies = copyOutput(program, (value) => tryToWrite(value)?.copy);
+  const copierOf = (schema: Schema) => writer.nameOf(schema, copies);
+  const texts = textOutput(program, (value) => tryToWrite(value)?.text, copierOf);
+  return program.compile(writer.nameOf(documents.root, texts));
+}
+
+/** A value that is sent whole. */
+interface Whole {
+  readonly text: string;
+  readonly copy: unknown;
+}
+
+function wholeOf(text: string | undefined): Whole | undefined {
+  if (text === undefined) return undefined;
+  const copy: unknown = JSON.parse(text);
+  // The caller keeps the spelling of an exact number only if it removes nothing.
+  return typeof copy === "string" || JSON.stringify(copy) === text ? { text, copy } : undefined;
 }
