@@ -19,6 +19,8 @@ export interface Server extends AsyncDisposable {
   readonly port: number;
   /** The processor time so far of all its threads and processes. */
   cpuSeconds(): number;
+  /** The peak resident memory so far, if it is a single process. */
+  peakMemoryBytes?(): number;
   /** Stops it, and returns its counts of compilations by reason, if it has any. */
   finish?(): Promise<Record<string, number>>;
 }
@@ -37,6 +39,11 @@ export function cpuSecondsOf(pid: number): number {
     // The process has just ended, or the system is not Linux.
     return 0;
   }
+}
+
+function peakMemoryBytesOf(pid: number): number {
+  const status = Deno.readTextFileSync(`/proc/${pid}/status`);
+  return Number(/^VmHWM:\s*(?<kib>\d+)/m.exec(status)!.groups!.kib) * 1024;
 }
 
 /** The user of PostgreSQL's processes, which refuse to run as root. */
@@ -109,6 +116,7 @@ export async function startEngine(
   return {
     port,
     cpuSeconds: () => cpuSecondsOf(child.pid),
+    peakMemoryBytes: () => peakMemoryBytesOf(child.pid),
     finish,
     async [Symbol.asyncDispose]() {
       await finish();
