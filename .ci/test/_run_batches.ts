@@ -11,6 +11,7 @@ import type { Kind } from "./kinds.ts";
 import { type Batch, isSlow, PROCESSES } from "./_plan.ts";
 import { type Case, count, ENDED_EARLY, line, readReport } from "./_report.ts";
 import { deadlineMsOf } from "./_seeded.ts";
+import { supervise } from "./_supervise.ts";
 import type { Order } from "./soak/order.ts";
 
 export interface RunOptions {
@@ -109,7 +110,7 @@ export async function runBatch(
   for (const path of [reportPath, timingsPath, progressPath]) Deno.writeTextFileSync(path, "");
   Deno.writeTextFileSync(join(scratch.path, "order.json"), JSON.stringify(order ?? null));
 
-  const child = new Deno.Command(Deno.execPath(), {
+  const command = new Deno.Command(Deno.execPath(), {
     args: [
       ...["test", "-A", `--junit-path=${reportPath}`, ...new Set([...flags, "--no-check"])],
       ...[join(ROOT, ".ci", "test", "test_batch.ts"), "--", kind, scratch.path, progressPath],
@@ -133,11 +134,12 @@ export async function runBatch(
         ? { GROUNDWORK_SOAK: "1" }
         : { DENO_V8_FLAGS: SHORT_RUN_FLAGS.join() },
     },
-  }).spawn();
+  });
+  const { child, status } = supervise(command);
   const output = isVerbose
     ? ""
     : await watch(child, order?.deadlineMs ?? deadlineMsOf(kind), batch);
-  const { success } = await child.status;
+  const { success } = await status;
 
   const cases = readReport(Deno.readTextFileSync(reportPath));
   if (!success) console.log(output);

@@ -6,14 +6,7 @@
  */
 import { delay } from "@std/async";
 import { Random } from "../../_internal/random.ts";
-
-/** A line of `ps`. */
-export interface ProcessEntry {
-  pid: number;
-  parent: number;
-  isPaused: boolean;
-  program: string;
-}
+import { descendantsOf, listProcesses, type ProcessEntry } from "./_processes.ts";
 
 const MAX_GAP_MS = 1_000;
 const MAX_SHORT_PAUSE_MS = 400;
@@ -28,25 +21,6 @@ const PAUSE = `trap "" HUP INT QUIT TERM
 kill -STOP "$@"
 read -r line
 kill -CONT "$@"`;
-
-/** Lists the processes of the machine. */
-export async function listProcesses(): Promise<ProcessEntry[]> {
-  const args = ["-A", "-o", "pid=", "-o", "ppid=", "-o", "stat=", "-o", "comm="];
-  const ps = new Deno.Command("ps", { args, stdin: "null", stdout: "piped" }).spawn();
-  const { stdout } = await ps.output();
-
-  return new TextDecoder().decode(stdout).trim().split("\n").map((line) => {
-    const [pid, parent, state = "", program = ""] = line.trim().split(/ +/);
-    return { pid: Number(pid), parent: Number(parent), isPaused: state.startsWith("T"), program };
-  }).filter(({ pid }) => pid !== ps.pid);
-}
-
-function descendantsOf(root: number, processes: readonly ProcessEntry[]): ProcessEntry[] {
-  const children = Map.groupBy(processes, ({ parent }) => parent);
-  const found = [...children.get(root) ?? []];
-  for (const { pid } of found) found.push(...children.get(pid) ?? []);
-  return found;
-}
 
 /**
  * Draws a descendant of `root`, alone or with all that it has started. It leaves out those that a

@@ -3,7 +3,8 @@ import { Random } from "../../_internal/random.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { drawVictims, listProcesses, pause } from "./_stalls.ts";
+import { listProcesses } from "./_processes.ts";
+import { drawVictims, pause } from "./_stalls.ts";
 
 const ignore = Deno.build.os === "windows" || !isInstalled("ps");
 const REASON = ignore ? " (needs ps)" : "";
@@ -22,6 +23,7 @@ Deno.test("`drawVictims()` draws only descendants that it can resume", () => {
     .map(([pid, parent]) => ({
       pid: Number(pid),
       parent,
+      start: "",
       isPaused: pid === "13",
       program: pid === "14" ? "nsenter" : "node",
     }));

@@ -7,8 +7,9 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { deno, EXPORTED } from "../_project.ts";
+import { deno, EXPORTED, ROOT } from "../_project.ts";
 import { LOWEST_VERSIONS, MAJOR_VERSIONS } from "./_node_versions.ts";
+import { supervise } from "./_supervise.ts";
 import { FULL_PARTS, joinValues, PARTS, readSoakOptions } from "./soak/options.ts";
 import { currentCommit, type Result, SoakRecord } from "./soak/record.ts";
 
@@ -59,7 +60,9 @@ const commit = currentCommit();
 
 async function run(name: string, command: string[]): Promise<Result> {
   const startMs = performance.now();
-  const outcome = await deno(command) ? "passed" : "failed";
+  const options = { args: command, cwd: ROOT, stdin: "null" } as const;
+  const { success } = await supervise(new Deno.Command(Deno.execPath(), options)).status;
+  const outcome = success ? "passed" : "failed";
   return { file: "", name, outcome, commit, seconds: (performance.now() - startMs) / 1_000 };
 }
 

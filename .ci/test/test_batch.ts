@@ -21,6 +21,7 @@ import {
   QUICK_MARK,
   SOAK_MARK,
 } from "./kinds.ts";
+import { ProcessTree } from "./_process_tree.ts";
 import { ProgressLog } from "./_progress_log.ts";
 import { deadlineMsOf, watchSeeds } from "./_seeded.ts";
 import { Stopwatch } from "./_stopwatch.ts";
@@ -37,6 +38,8 @@ const wantsQuick = Deno.env.get("GROUNDWORK_SHARE") === "quick";
 const slowFiles = Deno.env.get("GROUNDWORK_SHARE_OF")?.split(",") ?? [];
 /** The specifiers that depend on where the importing file is. */
 const LOCAL_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")[@.][^"]*/g;
+/** The tests that have begun and not ended. At the end, these are the ones that met their deadline. */
+let unfinished = 0;
 
 function urlOf(file: string): string {
   return toFileUrl(join(ROOT, file)).href;
@@ -75,11 +78,12 @@ function add(file: string, { name, fn, ...options }: Deno.TestDefinition): void 
       Object.defineProperty(Deno, "mainModule", { value: urlOf(file) });
       useExecutable(executable);
       using _timing = stopwatch.start(file, name);
+      unfinished++;
       await watchSeeds(name, () => fn(context), {
         seconds: order?.seconds,
         replay: order?.replays?.[name],
         onProgress: (progress) => progressLog.write(name, progress),
-      });
+      }).finally(() => unfinished--);
     },
   });
 }
@@ -115,6 +119,11 @@ function addExamples(file: string): void {
     });
   }
 }
+
+// Not at the deadline itself, since the later tests may share a server. As the first hook, it runs last.
+register.afterAll(async () => {
+  if (unfinished > 0) await new ProcessTree(Deno.pid).end();
+});
 
 for (const file of files) {
   if (file.endsWith("_test.ts")) await addTests(file);

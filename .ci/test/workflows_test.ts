@@ -12,6 +12,7 @@ interface Job {
   secrets?: string;
   steps?: { run?: string; uses?: string }[];
   uses?: string;
+  with?: Record<string, unknown>;
 }
 
 const RUNS_TESTS =
@@ -21,6 +22,8 @@ const jobs = listFiles().filter((path) => path.startsWith(".github/workflows/"))
   const workflow = parse(Deno.readTextFileSync(join(ROOT, path))) as { jobs: Record<string, Job> };
   return Object.entries(workflow.jobs).map(([name, job]) => ({ name: `${path}: ${name}`, ...job }));
 });
+
+const job = (name: string) => jobs.find((other) => other.name === `.github/workflows/${name}`)!;
 
 Deno.test("each job whose tests can fail a workflow installs their programs, and checks its skips", () => {
   const testing = jobs.filter((job) =>
@@ -46,7 +49,6 @@ Deno.test("a workflow that calls another passes on the secret of the old history
 });
 
 Deno.test("publication needs a soak of every folder that has tests", () => {
-  const job = (name: string) => jobs.find((other) => other.name === `.github/workflows/${name}`)!;
   assert(job("publish.yml: publish").needs?.includes("soak"));
   assertEquals(job("publish.yml: publish").if, undefined);
   assertEquals(job("publish.yml: soak").uses, "./.github/workflows/soak.yml");
@@ -54,4 +56,11 @@ Deno.test("publication needs a soak of every folder that has tests", () => {
   const soaked = JSON.stringify(job("soak.yml: soak").strategy).split(/[" ]/);
   const tests = listFiles().filter((path) => path.endsWith("_test.ts"));
   assertEquals(tests.filter((path) => !soaked.includes(path.split("/")[0]!)), []);
+});
+
+Deno.test("a soak has fixed seeds only if publication asks for them", () => {
+  assertEquals(job("publish.yml: soak").with, { "fixed-seeds": true });
+
+  const { run = "" } = job("soak.yml: soak").steps!.find(({ run }) => run?.includes("task soak"))!;
+  assertStringIncludes(run, "${{ inputs.fixed-seeds && '--fixed-seeds' || '' }}");
 });

@@ -13,6 +13,8 @@ jobs:
   # The soak includes CI in full, and the previous release's tests.
   soak:
     uses: ./.github/workflows/soak.yml
+    with:
+      fixed-seeds: true
     secrets: inherit
 
   check:

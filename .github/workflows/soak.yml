@@ -4,6 +4,11 @@ on:
     - cron: "17 2 * * 0" # Sundays
   workflow_dispatch:
   workflow_call:
+    inputs:
+      fixed-seeds:
+        description: Gives fixed seeds to the generators of .ci/test/soak/fixed_seeds.ts
+        type: boolean
+        default: false
     secrets:
       HISTORY_URL:
         description: See docs/contributing/releasing.md
@@ -43,7 +48,7 @@ jobs:
           programs: soak
           history: ${{ secrets.HISTORY_URL }}
       - run: npx -y deno@2.9.6 task suites
-      - run: npx -y deno@2.9.6 task soak ${{ matrix.module }} | tee "$RUNNER_TEMP/output"
+      - run: npx -y deno@2.9.6 task soak ${{ matrix.module }} ${{ inputs.fixed-seeds && '--fixed-seeds' || '' }} | tee "$RUNNER_TEMP/output"
       - run: npx -y deno@2.9.6 task script .ci/test/check_skips.ts --soak "$RUNNER_TEMP/output"
 
   # The manual belongs to no module.

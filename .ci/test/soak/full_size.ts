@@ -1,11 +1,13 @@
 /** Runs tests at their full size: each generator for its share of the time, and the others once. */
 import { join } from "@std/path";
 import { statSync } from "node:fs";
+import type { Replay } from "../../../_internal/testing/seeds.ts";
 import { ROOT } from "../../_project.ts";
 import { DEADLINES_MS, SEEDED_MARK, SOAK_MARK } from "../kinds.ts";
 import { hasMark, testsAmong } from "../_plan.ts";
 import { type Case, count, line } from "../_report.ts";
 import { type BatchResults, type Results, runBatch, type RunOptions } from "../_run_batches.ts";
+import { FIXED_SEEDS } from "./fixed_seeds.ts";
 import { FULL_PARTS, type FullPart, type SoakOptions } from "./options.ts";
 import type { Order } from "./order.ts";
 import { currentCommit, type Result, SoakRecord } from "./record.ts";
@@ -68,7 +70,12 @@ export class FullSizeRun {
     return this.#generators.filter(({ outcome }) => outcome === "failed");
   }
 
-  #orderFor({ part, file }: Job, earlier: readonly Result[]): Order {
+  #fixedSeedsOf(file: string): Replay | undefined {
+    return this.#options.hasFixedSeeds ? FIXED_SEEDS.get(file) : undefined;
+  }
+
+  #orderFor(job: Job, earlier: readonly Result[]): Order {
+    const { part, file } = job;
     const { minutes, deadlineMinutes } = this.#options;
     const except = settledAmong(earlier).map(({ name }) => name);
     if (part !== "generators") {
@@ -76,14 +83,21 @@ export class FullSizeRun {
       return { tests: "others", filter: this.#filter, except, deadlineMs };
     }
 
-    const runnable = this.#generators.filter(({ outcome }) => outcome === "passed");
-    const seconds = secondsFor(file, runnable.map((generator) => generator.file), minutes);
+    const sharing = this.#generators
+      .filter(({ outcome, file }) => outcome === "passed" && !this.#fixedSeedsOf(file))
+      .map((generator) => generator.file);
+    const fixed = this.#fixedSeedsOf(file);
+    // Without time, a generator runs exactly the cases that it is to replay.
+    const seconds = fixed ? 0 : secondsFor(file, sharing, minutes);
+    const replays = fixed
+      ? Object.fromEntries(this.#generatorsOf(job).map(({ name }) => [name, fixed]))
+      : replaysOf(earlier);
     return {
       tests: "generators",
       filter: this.#filter,
       except,
       seconds,
-      replays: replaysOf(earlier),
+      replays,
       deadlineMs: seconds * 1_000 + (deadlineMinutes ?? GENERATOR_DEADLINE_MINUTES) * MINUTE_MS,
     };
   }
@@ -110,6 +124,7 @@ export class FullSizeRun {
         commit: this.#commit,
         seconds,
         cpuSeconds,
+        shareSeconds: order.seconds,
         progress: progress.get(test.name),
       };
     });

@@ -16,18 +16,21 @@ export interface SoakOptions {
   /** The longest that a test may take, beyond its share if it is a generator. */
   deadlineMinutes: number | undefined;
   jobs: number;
+  /** Whether the generators of `fixed_seeds.ts` get those seeds. */
+  hasFixedSeeds: boolean;
   resumes: boolean;
   recordFolder: string;
 }
 
 export const SOAK_USAGE = `  --minutes N        soak: share this time among the generators
   --only=PART,…      soak: some of ${PARTS.join(", ")}
+  --fixed-seeds      soak: give fixed seeds to Git's themes and SQL's effects
   --resume           soak: keep what has passed, and run only the rest
   --record=FOLDER    soak: keep the results and logs there, in place of .soak
   --jobs N           soak: run this many files at once
   --deadline N       soak: fail a test that takes over N minutes, beyond its share`;
 
-export const SOAK_FLAG = /^--(?:(?:minutes|only|record|jobs|deadline)=|resume$)/;
+export const SOAK_FLAG = /^--(?:(?:minutes|only|record|jobs|deadline)=|(?:resume|fixed-seeds)$)/;
 const TAKES_VALUE = /^--(?:filter|minutes|only|record|jobs|deadline)$/;
 
 /** Turns `--minutes 5` into `--minutes=5`, so that what is left without dashes is a path. */
@@ -76,6 +79,7 @@ export function readSoakOptions(args: readonly string[]): SoakOptions {
     minutes: number("minutes"),
     deadlineMinutes: number("deadline"),
     jobs,
+    hasFixedSeeds: args.includes("--fixed-seeds"),
     resumes: args.includes("--resume"),
     recordFolder: resolve(record),
   };

@@ -11,6 +11,8 @@ export interface Result extends Case {
   commit: string;
   seconds: number;
   cpuSeconds?: number | undefined;
+  /** The time that a generator was given. */
+  shareSeconds?: number | undefined;
   progress?: Progress | undefined;
 }
 

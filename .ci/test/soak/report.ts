@@ -4,6 +4,9 @@ import { SEEDED_MARK } from "../kinds.ts";
 import { ENDED_EARLY } from "../_report.ts";
 import type { Result } from "./record.ts";
 
+/** The longest that a test should take on an idle machine. */
+const SLOW_MINUTES = 3;
+
 function quote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
@@ -43,8 +46,19 @@ function describeGenerators(results: readonly Result[]): string[] {
   ];
 }
 
+function describeSlowTests(results: readonly Result[]): string[] {
+  const rows = results
+    .filter(({ seconds, shareSeconds = 0 }) => seconds - shareSeconds > SLOW_MINUTES * 60)
+    .sort((a, b) => b.seconds - a.seconds)
+    .map(({ file, name, seconds, cpuSeconds = 0 }) =>
+      `  ${Math.round(seconds)} s (CPU: ${Math.round(cpuSeconds)} s)  ${file}: ${name}`
+    );
+  const title = `Tests that took over ${SLOW_MINUTES} minutes, not counting a generator's share:`;
+  return rows.length === 0 ? [] : [title, ...rows];
+}
+
 export function describeSoak(results: readonly Result[], commit: string): string[] {
-  const lines = describeGenerators(results);
+  const lines = [...describeGenerators(results), ...describeSlowTests(results)];
   for (const [other, { length }] of Map.groupBy(results, (result) => result.commit)) {
     if (other !== commit) lines.push(`${length} results are from ${other}, not from ${commit}.`);
   }

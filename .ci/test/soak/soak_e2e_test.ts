@@ -1,48 +1,13 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it starts the runner of the tests.
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { join } from "@std/path";
-import { cpSync } from "node:fs";
-import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
-import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { ROOT } from "../../_project.ts";
+import { dirname } from "@std/path";
+import { SEEDED_MARK } from "../kinds.ts";
+import { hasMark } from "../_plan.ts";
+import { FIXED_SEEDS } from "./fixed_seeds.ts";
+import { describeSoak } from "./report.ts";
+import { project } from "./_test_project.ts";
 import { secondsFor } from "./shares.ts";
-
-const HEADER = `import { drawSeeds } from "../_internal/testing/seeds.ts";
-const note = (name, text) => Deno.writeTextFileSync(name, text + "\\n", { append: true });`;
-
-/** A project with the real runner and one test file. */
-function project() {
-  const folder = temporaryFolder();
-  for (const path of [".ci", "_internal", "cloud/stack/shell_word.ts", "deno.json"]) {
-    cpSync(join(ROOT, path), join(folder.path, path), { recursive: true });
-  }
-  Deno.mkdirSync(join(folder.path, "kv"));
-
-  return {
-    [Symbol.dispose]: () => folder[Symbol.dispose](),
-    notes: (name) => Deno.readTextFileSync(join(folder.path, name)).trim().split("\n"),
-    async soak(source, ...flags) {
-      Deno.writeTextFileSync(join(folder.path, "kv/a_test.ts"), HEADER + source);
-      const std = STD_FLAGS.filter((flag) => flag.startsWith("--import-map="));
-      const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-        args: [
-          "run",
-          "-A",
-          ...std,
-          ".ci/test/soak.ts",
-          ...std,
-          "kv",
-          ...flags,
-          "--minutes",
-          "0.0001",
-        ],
-        cwd: folder.path,
-      }).output();
-      return { code, out: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
-    },
-  };
-}
 
 Deno.test("generators share exactly the minutes, and a store's gets the most", () => {
   const files = ["kv/a_test.ts", "kv/a_test.ts", "web/a_test.ts", "git/tests/life_e2e_test.ts"];
@@ -187,5 +152,51 @@ Deno.test("`soak` names each generator that did not run its cases, and no other"
   assertEquals(out.match(/^(?:skipped|failed): .*/gm), [
     "skipped: kv/a_test.ts: absent (seeded) (ignored: no peer)",
     "failed: kv/a_test.ts: leaves (seeded)",
+  ]);
+});
+
+Deno.test("`soak --fixed-seeds` runs all fixed seeds of a listed file, and fails if one does", async () => {
+  using clone = project();
+  const [[file, { firstSeed, cases }]] = FIXED_SEEDS;
+  const seeds = Array.from({ length: cases }, (_, index) => String(firstSeed + index));
+  Deno.mkdirSync(dirname(clone.pathOf(file)), { recursive: true });
+  Deno.writeTextFileSync(
+    clone.pathOf(file),
+    `import { drawSeeds } from "../../_internal/testing/seeds.ts";
+    Deno.test("listed (seeded)", () => {
+      for (const seed of drawSeeds(1)) {
+        Deno.writeTextFileSync("listed", seed + "\\n", { append: true });
+        if (seed === ${seeds.at(-1)}) throw new Error("wrong");
+      }
+    });`,
+  );
+  const source = `Deno.test("other (seeded)", () => { for (const seed of drawSeeds(1)); });`;
+
+  const { code, out } = await clone.soak(source, file, "--only=generators", "--fixed-seeds");
+  assertEquals([code, clone.notes("listed")], [1, seeds], out);
+  assertStringIncludes(out, `GROUNDWORK_SEEDS=${seeds.at(-1)} deno task test ${file}`);
+  assertMatch(out, /ok .* kv\/a_test.ts: other/);
+
+  await clone.soak(source, file, "--only=generators");
+  assert(clone.notes("listed")[cases] !== seeds[0], "Without the flag, the seeds are fresh");
+});
+
+Deno.test("each file with fixed seeds has a generator", () => {
+  assertEquals([...FIXED_SEEDS.keys()].filter((file) => !hasMark(file, SEEDED_MARK)), []);
+});
+
+Deno.test("the report names each test that took over three minutes beyond its share", () => {
+  const result = { file: "kv/a_test.ts", outcome: "passed", commit: "c" };
+  const lines = describeSoak([
+    { ...result, name: "brief", seconds: 180 },
+    { ...result, name: "slow", seconds: 181, cpuSeconds: 90 },
+    { ...result, name: "on time (seeded)", seconds: 610, shareSeconds: 600 },
+    { ...result, name: "late (seeded)", seconds: 800, shareSeconds: 600, cpuSeconds: 700 },
+  ], "c");
+
+  assertEquals(lines.slice(-3), [
+    "Tests that took over 3 minutes, not counting a generator's share:",
+    "  800 s (CPU: 700 s)  kv/a_test.ts: late (seeded)",
+    "  181 s (CPU: 90 s)  kv/a_test.ts: slow",
   ]);
 });
