@@ -22,6 +22,7 @@ const SENSITIVE =
   /^(?:catalog_rows|collations|event_reports|feed_pgoutput|feed_slots|listed_objects|locales|migrations|not_null|partition_pruning|queries|rare_definitions|retyping|routine_context|schema|system_columns|text_names)\b/;
 /** The files that have no answers for that variant. */
 const OF_ONE_VERSION = [
+  "cost_cutoffs.17",
   "effects.17",
   "feed_decoderbufs",
   "guarded_conditions.17",

@@ -11,7 +11,7 @@ import { expressionsOf, isVolatile, type Plan, SINGLE_ROW } from "../../plan/pla
 import type { Of } from "../../syntax/ast.ts";
 import { attempt } from "../folding.ts";
 import type { Planner } from "../planner.ts";
-import { costRangeOf } from "./call_costs.ts";
+import { mayInline } from "./inlining_rules.ts";
 import { needsCall, simpleBodyOf } from "./sql_bodies.ts";
 
 type Call = Of<Expr, "call">;
@@ -19,27 +19,6 @@ type Call = Of<Expr, "call">;
 /** Functions that call each other twice would make an expression of exponential size. */
 const MAX_INLINED_CALLS = 1000;
 const MAX_DEPTH = 16;
-/** An argument that costs more operators is not computed twice. */
-const MAX_REPEATED_COST = 10;
-
-function countUses(expr: Expr, index: number): number {
-  if (expr.kind === "param") return Number(expr.index === index);
-  return expr.args.reduce((sum, arg) => sum + countUses(arg, index), 0);
-}
-
-function isStrict(expr: Expr): boolean {
-  if (expr.kind === "const" || expr.kind === "param") return true;
-  return expr.kind === "call" && expr.strict && expr.args.every(isStrict);
-}
-
-/** Whether a body is no more volatile, and no less strict, than its function is declared to be. */
-function keepsPromises(call: Call, body: Expr): boolean {
-  const exceeds = (part: Expr) =>
-    part.kind === "call" && part.volatility !== undefined && part.volatility !== call.volatility &&
-    call.volatility !== "volatile";
-  if (contains(body, exceeds)) return false;
-  return !call.strict || (isStrict(body) && call.args.every((_, i) => countUses(body, i) > 0));
-}
 
 function callsRoutine(expr: Expr): boolean {
   return contains(
@@ -118,10 +97,7 @@ export class FunctionInliner {
 
     // A body that cannot be analyzed fails when it is called, if it ever is.
     const body = attempt(() => this.#bodyOf(call, this.#planner.backend.catalog.get<Routine>(oid)));
-    if (!body || !keepsPromises(call, body)) return undefined;
-    if (call.args.some((arg, i) => countUses(body, i) > 1 && !this.#mayRepeat(arg))) {
-      return undefined;
-    }
+    if (!body || !mayInline(this.#planner, call, body)) return undefined;
 
     this.#inlinedCalls++;
     this.#callers.push(oid);
@@ -150,11 +126,6 @@ export class FunctionInliner {
     const { denial, hasClockLiteral } = scope.analysis;
     if (!body || denial || hasClockLiteral || body.type.collation) return undefined;
     return hasSubquery(body) ? undefined : body;
-  }
-
-  #mayRepeat(arg: Expr): boolean {
-    return !hasSubquery(arg) && !isVolatile(arg) &&
-      costRangeOf(this.#planner, arg).min <= MAX_REPEATED_COST;
   }
 
   /** Puts the arguments into a body, and gives its shared values slots of the statement. */

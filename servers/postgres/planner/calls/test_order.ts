@@ -26,8 +26,11 @@ const AFTER_POLICIES = Number.MAX_SAFE_INTEGER;
 const WITHIN_VIEW = AFTER_POLICIES - 1;
 const AS_JOIN = Infinity;
 
-/** Below this cost, a policy that reveals nothing need not wait for those before it. */
-const CHEAP_COST = 10;
+/**
+ * In `testdata/cases/cost_cutoffs.17.cases`, a condition that costs 9.9 operators overtakes a policy, and
+ * one that costs 10.1 does not. At exactly this cost, PostgreSQL does either.
+ */
+const WAITING_COST = 10;
 
 const HARMLESS_OPERATIONS =
   /^(?:(?:[<>]=?|=|<>|!?~~\*?)(?: ANY| ALL)?$|IS |not$|array$|row$|function (?:lower|upper)$)/;
@@ -83,6 +86,13 @@ function entersView(condition: Expr, rows: Plan): boolean {
   return isLeakproof({ ...condition, args });
 }
 
+/** Whether a policy, or a condition of the query, is tested before the policies that precede it. */
+function overtakesPolicies(planner: Planner, condition: Expr): boolean {
+  if (isLeakproof(condition)) return true;
+  if (costRangeOf(planner, condition).max >= WAITING_COST) return false;
+  return condition.policyLevel ? revealsNothing(condition) : comparesPlainKeys(condition);
+}
+
 function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): number {
   const isSemiJoin = condition.kind === "subquery" && condition.isSemiJoin;
   if (isSemiJoin && condition.policyLevel === undefined) return AS_JOIN;
@@ -91,12 +101,7 @@ function stageOf(planner: Planner, condition: Expr, isUnderPolicies: boolean): n
     // A policy is tested for each row, even if it reads none of its columns.
     return condition.policyLevel === undefined ? BEFORE_ROWS : 0;
   }
-  if (isUnderPolicies && isLeakproof(condition)) return 0;
-
-  const mayGoFirst = condition.policyLevel
-    ? revealsNothing(condition)
-    : isUnderPolicies && comparesPlainKeys(condition);
-  if (mayGoFirst && costRangeOf(planner, condition).max < CHEAP_COST) return 0;
+  if (isUnderPolicies && overtakesPolicies(planner, condition)) return 0;
   return condition.policyLevel ?? (isJoined(condition) ? AS_JOIN : AFTER_POLICIES);
 }
 
