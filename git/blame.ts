@@ -91,9 +91,9 @@ export interface BlameOptions {
    */
   moveScore?: number | undefined;
   /**
-   * Follows lines that came from other files, in runs of at least `score` letters and digits. With
-   * `effort` 1, only files that the same commit changed are searched; with 2, all files in the
-   * commit that creates the file; with 3, all files in every commit.
+   * Follows lines that came from other files, in runs of at least `score` letters and digits. The
+   * `effort` sets how far the search goes. At 1, it reads the files that a commit changed. At 2, it
+   * also reads unchanged files, but only where the blamed file first appears. At 3, it always does.
    *
    * @default {copies are not followed}
    */

@@ -1424,7 +1424,7 @@ export class Git {
       /** The merge commit's message. @default {a message that names the revision} */
       message?: string;
       /**
-       * Makes a merge commit even if a fast-forward is possible.
+       * Never fast-forwards, so that the history shows the merge as a commit with two parents.
        *
        * @default {the setting `merge.ff`, or else `false`}
        */
