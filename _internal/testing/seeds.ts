@@ -13,6 +13,8 @@ export interface Progress {
   /** The cases that have ended. If the loop was left early, the next one was running. */
   cases: number;
   state: "running" | "finished" | "left";
+  /** The differences from the original that the generator has counted, and not failed. */
+  tolerated?: number;
 }
 
 const FRESH_SEEDS = 1e9;
@@ -41,6 +43,14 @@ let supervisor: Supervisor | undefined;
 
 export function superviseSeeds(next: Supervisor): void {
   supervisor = next;
+}
+
+/** The progress of the loop that is running. */
+let current: Progress | undefined;
+
+/** Counts a difference that the original's manual allows, for the soak's report. */
+export function noteTolerated(): void {
+  if (current !== undefined) current.tolerated = (current.tolerated ?? 0) + 1;
 }
 
 function* range(first: number, last: number): Generator<number> {
@@ -99,6 +109,7 @@ export function* drawSeeds(
   try {
     for (const seed of chooseSeeds(short, first)) {
       progress ??= { firstSeed: seed, cases: 0, state: "running" };
+      current = progress;
       if (progress.cases === 0 || IS_SOAK) report?.(progress);
       yield seed;
       progress.cases++;

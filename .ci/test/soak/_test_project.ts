@@ -5,7 +5,7 @@ import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ROOT } from "../../_project.ts";
 
-const HEADER = `import { drawSeeds } from "../_internal/testing/seeds.ts";
+const HEADER = `import { drawSeeds, noteTolerated } from "../_internal/testing/seeds.ts";
 const note = (name, text) => Deno.writeTextFileSync(name, text + "\\n", { append: true });`;
 
 /** A project with the real runner and one test file. */
@@ -17,7 +17,7 @@ export function project() {
   Deno.mkdirSync(join(folder.path, "kv"));
 
   function start(source, ...flags) {
-    Deno.writeTextFileSync(join(folder.path, "kv/a_test.ts"), HEADER + source);
+    Deno.writeTextFileSync(join(folder.path, "kv", "a_test.ts"), HEADER + source);
     const std = STD_FLAGS.filter((flag) => flag.startsWith("--import-map="));
     return new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", ...std, ".ci/test/soak.ts", ...std, "kv", ...flags, "--minutes=0.0001"],

@@ -46,6 +46,15 @@ function describeGenerators(results: readonly Result[]): string[] {
   ];
 }
 
+function describeTolerated(results: readonly Result[]): string[] {
+  const rows = results.flatMap(({ file, name, progress }) =>
+    progress?.tolerated
+      ? `  ${progress.tolerated} in ${progress.cases} cases  ${file}: ${name}`
+      : []
+  );
+  return rows.length === 0 ? [] : ["Differences that the original's manual allows:", ...rows];
+}
+
 function describeSlowTests(results: readonly Result[]): string[] {
   const rows = results
     .filter(({ seconds, shareSeconds = 0 }) => seconds - shareSeconds > SLOW_MINUTES * 60)
@@ -58,7 +67,9 @@ function describeSlowTests(results: readonly Result[]): string[] {
 }
 
 export function describeSoak(results: readonly Result[], commit: string): string[] {
-  const lines = [...describeGenerators(results), ...describeSlowTests(results)];
+  const lines = [describeGenerators, describeTolerated, describeSlowTests].flatMap((describe) =>
+    describe(results)
+  );
   for (const [other, { length }] of Map.groupBy(results, (result) => result.commit)) {
     if (other !== commit) lines.push(`${length} results are from ${other}, not from ${commit}.`);
   }

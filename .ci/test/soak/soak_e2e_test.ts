@@ -200,3 +200,15 @@ Deno.test("the report names each test that took over three minutes beyond its sh
     "  181 s (CPU: 90 s)  kv/a_test.ts: slow",
   ]);
 });
+
+Deno.test("the report has the number of differences that a generator has tolerated", async () => {
+  using clone = project();
+  const source = `Deno.test("counts (seeded)", () => {
+    let left = 2;
+    for (const seed of drawSeeds(1)) for (; left > 0; left--) noteTolerated();
+  });`;
+
+  const { code, out } = await clone.soak(source, "--only=generators");
+  assertEquals(code, 0, out);
+  assertMatch(out, /manual allows:\n {2}2 in \d+ cases {2}kv\/a_test.ts: counts/);
+});

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { drawSeeds, IS_SHORT_FORM, noteTolerated } from "../../../_internal/testing/seeds.ts";
 import { findPrograms } from "../../../orm/postgres/_test_cluster.ts";
 import { run } from "../../../orm/testdata/run.ts";
 import { DATABASE } from "../_test_cases.ts";
@@ -38,8 +38,7 @@ function describe(seed: number, { sql, verdict, ours, theirs }: Comparison): str
     `  PostgreSQL: ${theirs.error ?? theirs.rows}`;
 }
 
-async function compare(): Promise<void> {
-  await using stack = new AsyncDisposableStack();
+async function startBoth(stack: AsyncDisposableStack): Promise<[ours: Client, theirs: Client]> {
   const engine = stack.use(await Engine.open(undefined, { database: DATABASE, version }));
   const server = stack.use(await startPostgres({ version }, programs));
   const ours = await Client.start(engine.socket(), DATABASE);
@@ -48,6 +47,12 @@ async function compare(): Promise<void> {
     stack.defer(() => client.close());
     assertEquals((await client.query(SCHEMA)).filter((line) => line.startsWith("ERROR")), []);
   }
+  return [ours, theirs];
+}
+
+async function compare(): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const [ours, theirs] = await startBoth(stack);
 
   const totals: Partial<Record<Verdict, number>> = {};
   let unmet = REFUSALS;
@@ -58,6 +63,7 @@ async function compare(): Promise<void> {
       const { verdict, isSetup, theirs: { error } } = comparison;
       if (!isSetup) totals[verdict] = (totals[verdict] ?? 0) + 1;
       if (isFailure(verdict)) failures.push(describe(seed, comparison));
+      if (verdict === "another order of conditions") noteTolerated();
       unmet = unmet.filter((refusal) => !error?.includes(refusal));
     }
     assert(failures.length === 0, failures.join("\n"));
@@ -65,6 +71,7 @@ async function compare(): Promise<void> {
   }
 
   console.log(totals);
+  if (IS_SHORT_FORM) assertEquals(totals["another order of conditions"], undefined);
   if (IS_SHORT_FORM || cases >= AMPLE_CASES) {
     assertEquals(unmet, []);
     assert(totals["allowed by both"]! > cases / 4, "Too few statements were allowed");
@@ -76,4 +83,37 @@ ifAllowed.test({
     (programs ? "" : " (ignored: needs PostgreSQL)"),
   ignore: !programs,
   fn: compare,
+});
+
+ifAllowed.test({
+  name: "a policy's error may depend on the order of conditions, but its rows may not" +
+    (programs ? "" : " (ignored: needs PostgreSQL)"),
+  ignore: !programs,
+  async fn() {
+    await using stack = new AsyncDisposableStack();
+    const [ours, theirs] = await startBoth(stack);
+
+    /** The engine gets another policy, which imitates another order or a fault. */
+    async function verdictWith(theirPolicy: string, ourPolicy: string): Promise<Verdict> {
+      const engine = { query: (sql: string) => ours.query(sql.replace(theirPolicy, ourPolicy)) };
+      const comparisons = await comparePermissions(engine as Client, theirs, {
+        setup: [
+          "SET app.org = ''; GRANT SELECT ON docs TO ann; ALTER TABLE docs ENABLE ROW LEVEL SECURITY",
+          `CREATE POLICY p ON docs USING (${theirPolicy})`,
+        ],
+        cases: ["SET SESSION AUTHORIZATION ann; SELECT id FROM docs"],
+      });
+      return comparisons.at(-1)!.verdict;
+    }
+
+    const settingFirst = "CASE WHEN org = tenant_pl() THEN id > 9 END";
+    assertEquals(await verdictWith(settingFirst, "id > 9"), "another order of conditions");
+    assertEquals(await verdictWith("id > 9", settingFirst), "another order of conditions");
+
+    assertEquals(await verdictWith(settingFirst, "true"), "allowed only here");
+    assertEquals(await verdictWith("org = tenant_pl()", "true"), "allowed only here");
+    assertEquals(await verdictWith("org = tenant_pl()", "org = 1"), "allowed only here");
+    assertEquals(await verdictWith("org = tenant_pl()", "false"), "allowed only here");
+    assertEquals(await verdictWith("id < 9", "org = tenant_pl()"), "refused only here");
+  },
 });

@@ -6,9 +6,10 @@ CREATE TABLE keyed (a int PRIMARY KEY, b int);
 CREATE TABLE vacant (a int, b int);
 INSERT INTO plain VALUES (2, 1), (2, 1), (1, NULL), (3, 2);
 INSERT INTO keyed VALUES (1, 2), (2, 2), (4, 0);
-CREATE TABLE log (site int);
 CREATE SEQUENCE counter;
+-- Each write to the log and each notification draws a number, which shows if one of them is lost.
 CREATE SEQUENCE messages;
+CREATE TABLE log (site int, message bigint DEFAULT nextval('messages'));
 
 CREATE FUNCTION noisy(site int, n int) RETURNS int LANGUAGE plpgsql
   AS $$ BEGIN RAISE NOTICE 'call %', site; RETURN n; END $$;
@@ -116,3 +117,17 @@ export const TARGETS: Record<string, string> = {
   secured: "secured",
   watched: "watched",
 };
+
+/** The calls that each stored row needs once: its defaults, and the condition of its trigger. */
+export const ROW_SITES: readonly number[] = [105, 107, 114];
+/** The calls by which a constraint, a policy or a view with a security barrier admits a row. */
+export const TEST_SITES: readonly number[] = [103, 104, 106, 109, 110, 111, 112, 113];
+export const CHECK_OPTION_SITE = 108;
+/** The relations with rows that the statement's own functions must never see. */
+export const HIDING_RELATIONS: readonly string[] = ["barred", "mixed_secured"];
+
+/** Removes the row for which conditions fail. */
+export const REMOVE_FAILING_ROW = "DELETE FROM mixed WHERE a = 1;";
+/** Makes PostgreSQL test the conditions that can fail after the others. It needs a superuser. */
+export const POSTPONE_FAILURES = ["int4in", "int4div", "as_number"]
+  .map((name) => `ALTER FUNCTION ${name} COST 100000;`).join("");

@@ -9,6 +9,8 @@ const OTHER_PLANS = [
   ...otherStatistics([["docs"], ["notes"], ["low", "high"]]),
 ];
 const EMPTY_SETTING_ERROR = 'ERROR 22P02 invalid input syntax for type integer: ""';
+/** Values of the setting, for which each comparison with it holds for a row and also fails. */
+const SETTING_VALUES = [0, 1, 2, 3, 4];
 /** A plan that PostgreSQL keeps for a routine would carry one case over to the next. */
 const UNDO = "ROLLBACK TO step; DISCARD PLANS";
 
@@ -23,6 +25,7 @@ export type Verdict =
   | "refused by both"
   | "allowed by another plan"
   | "refused by another plan"
+  | "another order of conditions"
   | "allowed only here"
   | "refused only here"
   | "different rows";
@@ -47,12 +50,26 @@ function verdictOf(ours: Outcome, theirs: Outcome): Verdict {
   return ours.rows === theirs.rows ? "allowed by both" : "different rows";
 }
 
+function isSame(a: Outcome, b: Outcome): boolean {
+  return a.error === b.error && a.rows === b.rows;
+}
+
+/** Whether a server gives one outcome for any value of the setting, so that no row depends on it. */
+async function ignoresSetting(client: Client, sql: string, expected: Outcome): Promise<boolean> {
+  for (const value of SETTING_VALUES) {
+    await client.query(`${UNDO}; SET LOCAL app.org = '${value}'`);
+    if (!isSame(await observe(client, sql), expected)) return false;
+  }
+  return true;
+}
+
 /**
  * A plan decides whether a row is reached for which a policy casts an empty setting. If only one
- * server fails in that way, PostgreSQL must give exactly our outcome under another plan.
+ * server fails in that way, PostgreSQL must give exactly our outcome under another plan. Or else
+ * the server that failed must give the other's outcome whatever the setting is.
  */
 async function judge(
-  postgres: Client,
+  [engine, postgres]: [Client, Client],
   sql: string,
   ours: Outcome,
   theirs: Outcome,
@@ -63,15 +80,18 @@ async function judge(
 
   for (const plan of OTHER_PLANS) {
     await postgres.query(`${UNDO}; ${plan}`);
-    const other = await observe(postgres, sql);
-    if (other.error === ours.error && other.rows === ours.rows) {
+    if (isSame(await observe(postgres, sql), ours)) {
       return ours.error ? "refused by another plan" : "allowed by another plan";
     }
   }
-  return verdict;
+
+  const isOfOrder = ours.error
+    ? await ignoresSetting(engine, sql, theirs)
+    : await ignoresSetting(postgres, sql, ours);
+  return isOfOrder ? "another order of conditions" : verdict;
 }
 
-/** Whether PostgreSQL never gave our outcome. */
+/** Whether no plan and no order of conditions explains our outcome. */
 export function isFailure(verdict: Verdict): boolean {
   return verdict.endsWith("only here") || verdict === "different rows";
 }
@@ -90,7 +110,7 @@ export async function comparePermissions(
     const isSetup = index < setup.length;
     const step = `${sql}; ${isSetup ? "RESET SESSION AUTHORIZATION" : STORED_ROWS}`;
     const [ours, theirs] = await onBoth(step);
-    const verdict = await judge(postgres, step, ours, theirs);
+    const verdict = await judge([engine, postgres], step, ours, theirs);
     comparisons.push({ sql, isSetup, verdict, ours, theirs });
 
     const isKept = isSetup && verdict === "allowed by both";
