@@ -4,7 +4,7 @@
  * operation grows too fast, and names the functions.
  *
  * `deno task growth [--quick] [WORD]` runs the operations whose suite or name has the word.
- * `--quick` takes smaller sizes, and without a word counts several operations together.
+ * `--suite=NAME` runs only that suite. `--quick` takes smaller sizes, and without a word counts several operations together.
  */
 import { systemClock } from "../_internal/time.ts";
 import type { Operation, Subject, Suite } from "./growth/_suite.ts";
@@ -16,6 +16,7 @@ const QUICK_GROUP_SIZE = 40;
 const MAX_CULPRITS = 6;
 
 const isQuick = Deno.args.includes("--quick");
+const suiteName = Deno.args.find((argument) => argument.startsWith("--suite="))?.split("=")[1];
 const word = Deno.args.find((argument) => !argument.startsWith("--")) ?? "";
 
 // With the clock at rest, no statement pauses for others, so a busy machine gives the same counts.
@@ -88,7 +89,10 @@ async function check(suite: Suite): Promise<number> {
   }).length;
 }
 
+const chosen = SUITES.filter(({ name }) => suiteName === undefined || name === suiteName);
+if (chosen.length === 0) throw new Error(`There is no suite "${suiteName}"`);
+
 let failures = 0;
-for (const suite of SUITES) failures += await check(suite);
+for (const suite of chosen) failures += await check(suite);
 console.log(failures === 0 ? "Nothing grows too fast" : `${failures} grow too fast`);
 Deno.exit(failures === 0 ? 0 : 1);

@@ -24,11 +24,21 @@ Deno.test("`haveGrownBy()` accepts only the stated functions and factors", () =>
   assert(!haveGrownBy([], { "page.ts read": 31 }));
 });
 
-Deno.test("No operation grows faster than its job", async () => {
+async function checkGrowth(choice: string): Promise<void> {
   const flags = ["-A", "--v8-flags=--no-turbofan,--no-maglev", ...STD_FLAGS];
-  const args = ["run", ...flags, import.meta.resolve("./growth.ts"), ...IS_SOAK ? [] : ["--quick"]];
+  const args = ["run", ...flags, import.meta.resolve("./growth.ts"), choice];
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
 
   const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
   assert(success, output.replaceAll(/^ {2}ok .*\n/gm, ""));
-});
+}
+
+if (IS_SOAK) {
+  const { SUITES } = await import("./growth/_suites.ts");
+  for (const { name } of SUITES) {
+    Deno.test(`No operation grows faster than its job: ${name}`, () =>
+      checkGrowth(`--suite=${name}`));
+  }
+} else {
+  Deno.test("No operation grows faster than its job", () => checkGrowth("--quick"));
+}

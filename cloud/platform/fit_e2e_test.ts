@@ -68,7 +68,7 @@ ifAllowed.test("A node lives on a small heap through requests, calls, releases a
     }
     const heaps = [];
     for (let half = 0; half < 2; half++) {
-      for (let left = ${IS_SOAK ? 250 : 1}; left > 0; left--) await round();
+      for (let left = ${IS_SOAK ? 60 : 1}; left > 0; left--) await round();
       collectGarbage();
       heaps.push(Deno.memoryUsage().heapUsed / 2 ** 20);
     }

@@ -31,11 +31,7 @@ const HEADER = `(() => {
   return [left, Math.round(top + scrollY), backgroundColor, padding, font].join(" ");
 })()`;
 
-Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core${reason}`, {
-  ignore: executable === undefined,
-  // All views share one deadline. Each wait for one has its own.
-  timeout: 20 * 60_000,
-}, async () => {
+async function checkViews(chosen) {
   using folder = temporaryFolder();
   const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });
   await using stack = new Stack(services, { dataDir: folder.path });
@@ -44,7 +40,7 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   const page = await browser.open(services.at(-1)!.endpoints[0]!.url, 1440, 900);
   const problems: string[] = [];
   const headers = new Set();
-  const looks = [...LOOKS];
+  const looks = [...chosen];
   const audited = new Set();
   for await (const [state, path] of visitViews(page, services, folder.path, IS_SOAK)) {
     // axe-core costs more than all else, so it sees a page's other views only in a soak.
@@ -69,7 +65,7 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
     }
   }
   assertEquals(problems, []);
-  assertEquals(headers.size, LOOKS.length, `Headers differ:\n${[...headers].join("\n")}`);
+  assertEquals(headers.size, chosen.length, `Headers differ:\n${[...headers].join("\n")}`);
 
   // The checks themselves find what is wrong.
   await page.evaluate(axe.source);
@@ -81,7 +77,22 @@ Deno.test(`no view cuts anything off, has too little contrast, or fails axe-core
   assertEquals((await page.evaluate(LOW_CONTRAST)).length > 0, true);
   assertEquals((await page.evaluate(CUT_OFF)).length > 0, true);
   assertEquals((await page.evaluate(VIOLATIONS)).length > 0, true);
-});
+}
+
+// A soak audits every view in every look, which is too much for one test.
+for (const looks of IS_SOAK ? LOOKS.map((look) => [look]) : [LOOKS]) {
+  const [[width, isDark]] = looks;
+  const place = IS_SOAK ? ` at ${width} pixels, ${isDark ? "dark" : "light"}` : "";
+  Deno.test(
+    `no view cuts anything off, has too little contrast, or fails axe-core${place}${reason}`,
+    {
+      ignore: executable === undefined,
+      // All views share one deadline. Each wait for one has its own.
+      timeout: 20 * 60_000,
+    },
+    () => checkViews(looks),
+  );
+}
 
 Deno.test(`on a phone every page is a touch away${reason}`, {
   ignore: executable === undefined,

@@ -141,6 +141,20 @@ async function judge(programs: Programs, { command, spellings }: ManualOption): 
   return open.includes(undefined) ? "unseen" : "fails as in Git";
 }
 
+/** Fails if an option is ignored, and returns how often each other verdict occurs. */
+async function judgeAll(options: ManualOption[]): Promise<Record<string, number>> {
+  const programs = programsWith(ourCall);
+  const counts: Record<string, number> = {};
+  const ignored: string[] = [];
+  for (const option of options) {
+    const verdict = await judge(programs, option);
+    if (verdict.startsWith("ignored") && !(verdict in KNOWN)) ignored.push(verdict);
+    else counts[verdict] = (counts[verdict] ?? 0) + 1;
+  }
+  assertEquals(ignored, []);
+  return counts;
+}
+
 ifAllowed.test({
   name: `each option in Git's manual takes effect, or is refused or warned of${NEEDS}`,
   ignore: !IS_POSSIBLE,
@@ -150,21 +164,16 @@ ifAllowed.test({
     assertEquals([...commands].filter((command) => placesOf(command).length === 0), []);
 
     const draw = randomIntegers(1);
-    const options = IS_SOAK ? all : Array.from({ length: 25 }, () => all[draw(all.length)]!);
-    const programs = programsWith(ourCall);
-
-    const counts: Record<string, number> = {};
-    const ignored: string[] = [];
-    for (const option of options) {
-      const verdict = await judge(programs, option);
-      if (verdict.startsWith("ignored") && !(verdict in KNOWN)) ignored.push(verdict);
-      else counts[verdict] = (counts[verdict] ?? 0) + 1;
-    }
-    if (IS_SOAK) console.log(`${all.length} options of ${commands.size} commands:`, counts);
-    assertEquals(ignored, []);
+    const counts = await judgeAll(Array.from({ length: 25 }, () => all[draw(all.length)]!));
     assertGreater(counts["takes effect"] ?? 0, 2, JSON.stringify(counts));
   },
 });
+
+for (const command of IS_SOAK && IS_POSSIBLE ? Object.keys(COMMANDS).filter(hasManual) : []) {
+  ifAllowed.test(`no option of \`git ${command}\` is ignored (soak)`, async () => {
+    console.log(await judgeAll(manualOptions(command)));
+  });
+}
 
 ifAllowed.test({
   name: `the test of options finds one that is dropped${NEEDS}`,

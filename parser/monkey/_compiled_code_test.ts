@@ -43,9 +43,10 @@ for (const engine of IS_SOAK ? ENGINES : ["auto"]) {
       const monkey = new Monkey({ engine: "${engine}" });
       monkey.run("let total = fn(p) { p * 2 }");`,
       `if (monkey.run("total(" + i + ")") !== 2 * i) throw new Error("Wrong result");`,
-      IS_SOAK ? 1_000_000 : 20_000,
+      IS_SOAK ? 200_000 : 20_000,
     );
-    assertLess(bytes, IS_SOAK ? 2 : 100);
+    // The smallest leak, one pointer for each call, takes 8 bytes.
+    assertLess(bytes, IS_SOAK ? 4 : 100);
   });
 }
 

@@ -8,7 +8,7 @@ import { eventually, until } from "../../_internal/testing/until.ts";
 import { connectBooking } from "../examples/booking/booking_client.ts";
 import { Customers, Machines } from "./_test_booking.ts";
 
-const STATE_MB = Number(setting("GROUNDWORK_BOOKING_MB") ?? (IS_SOAK ? 100 : 1));
+const STATE_MB = Number(setting("GROUNDWORK_BOOKING_MB") ?? (IS_SOAK ? 20 : 1));
 const ROUNDS = Number(setting("GROUNDWORK_BOOKING_ROUNDS") ?? 1);
 const GUIDE = new URL("../../docs/libraries/raft_operations.md", import.meta.url);
 

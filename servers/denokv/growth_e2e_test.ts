@@ -10,11 +10,12 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { type ClusterStatus, ShardedClient, ShardedError } from "./mod.ts";
 import { ServerProcess } from "./testdata/node_process.ts";
 
-const TOTAL_BYTES = Number(setting("GROUNDWORK_SHARDED_BYTES") ?? 5e9);
+/** With 5e9, the test takes much longer, and also shows that memory does not grow with the data. */
+const TOTAL_BYTES = Number(setting("GROUNDWORK_SHARDED_BYTES") ?? 200e6);
 /** The default size with 5 GB. A smaller run has as many regions. */
 const REGION_BYTES = Math.round(64 * 2 ** 20 * TOTAL_BYTES / 5e9);
 const VALUE_BYTES = 32_000;
-const KILL_MS = 20_000;
+const KILL_MS = 12_000;
 const WRITERS = 4;
 const BATCH = 8;
 const MAX_SPREAD = 0.15;

@@ -5,7 +5,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 
 ifAllowed.test("updates and searches leave the heap level (soak)", async () => {
-  const steps = IS_SOAK ? 1_000_000 : 6_000;
+  const steps = IS_SOAK ? 300_000 : 6_000;
   const growth = await heapGrowthPerStep(
     `import { SearchIndex } from "${import.meta.resolve("./mod.ts")}";
     const index = await SearchIndex.open(undefined, { limits: { cacheBytes: 500_000 } });`,

@@ -8,7 +8,8 @@ import { ProcessCluster } from "../../raft/testdata/process_cluster.ts";
 import { pause, RAFT_COMMAND, spawn } from "../../raft/testdata/processes.ts";
 import { EtcdClient } from "./client.ts";
 
-const DATA_BYTES = 1e9;
+/** More than the limit, so a member that holds its data in memory fails. */
+const DATA_BYTES = 500e6;
 const MAX_RESIDENT_BYTES = 400e6;
 const etcdctl = findProgram("etcdctl");
 const obstacle = !IS_SOAK
@@ -33,7 +34,7 @@ async function run(...command: string[]): Promise<number> {
 }
 
 for (const valueBytes of [10_000, 1_000_000]) {
-  const name = `a member with 1 GB in values of ${valueBytes} bytes stays under 400 MB`;
+  const name = `a member with 500 MB in values of ${valueBytes} bytes stays under 400 MB`;
   ifAllowed.test(
     obstacle ? `${name} (ignored: ${obstacle})` : name,
     { ignore: !!obstacle },

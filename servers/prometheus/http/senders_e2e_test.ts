@@ -19,7 +19,9 @@ import { freePort } from "../../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { TimeSeriesServer } from "./server.ts";
 
-const [KILLS, BETWEEN_MS] = IS_SOAK ? [10, 60_000] : [2, 0];
+/** How long the server lives before each kill. The longest life includes a run of its maintenance. */
+const LIVES_MS = IS_SOAK ? [...Array(8).fill(2_000), 65_000, 2_000] : [0, 0];
+const KILLS = LIVES_MS.length;
 const SERIES = 50, SENDERS = ["prometheus", "vmagent"];
 const note = missing(...SENDERS);
 
@@ -73,8 +75,8 @@ ifAllowed.test(`Prometheus and vmagent write through ${KILLS} kills without a ga
       await sleep(100);
       return (await ask(server, "query", { query })).data.result.length === SENDERS.length;
     });
-  for (let kill = 0; kill < KILLS; kill++) {
-    await Promise.all([caughtUp(victim, Date.now()), sleep(BETWEEN_MS)]);
+  for (const lifeMs of LIVES_MS) {
+    await Promise.all([caughtUp(victim, Date.now()), sleep(lifeMs)]);
     await victim[Symbol.asyncDispose]();
     const before = scrapes;
     await until("scrapes while the server is down", () => scrapes >= before + 6);
