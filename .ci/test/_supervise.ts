@@ -13,7 +13,7 @@ let isListening = false;
 /** Never settles, since the program ends with it. */
 let stopping: Promise<never> | undefined;
 
-// A run under `nohup` must outlive its terminal.
+// A signal that the parent has us ignore stays ignored.
 noteIgnoredSignals();
 
 async function stop(exitCode: number): Promise<never> {
