@@ -24,7 +24,7 @@ import { Audience } from "./_test_audience.ts";
 import { psql, Server, startNginx, startPostgres, startRedis } from "./_test_servers.ts";
 
 const LISTENERS_OF_KIND = 200;
-const ROUNDS = setting("GROUNDWORK_ROUNDS") ?? (IS_SOAK ? "4" : undefined);
+const ROUNDS = setting("GROUNDWORK_ROUNDS") ?? (IS_SOAK ? "10" : undefined);
 const RELEASE = releaseOf(setting("GROUNDWORK_LIVE_RELEASE") ?? "now");
 const EXPORTS = ["web", "cache/redis_client", "orm/postgres"];
 /** Long enough for the writers to meet the outage. */

@@ -407,7 +407,7 @@ Deno.test("Containers also start without cloning V8, and from a long data folder
 });
 
 Deno.test("Many starts from a busy program, eight at a time, neither hang nor leave anything", async () => {
-  let left = IS_SOAK ? 1_500 : 24;
+  let left = IS_SOAK ? 5_000 : 24;
   const busy = async () => {
     for (; left > 0; await sleep(5)) {
       await crypto.subtle.digest("SHA-256", await Deno.readFile(`${rootfs}/etc/passwd`));

@@ -17,8 +17,8 @@ interface Restartable {
 }
 
 const nginx = succeeds("nginx", "-v");
-/** Restarts of each server. */
-const RESTARTS = IS_SOAK ? 200 : 20;
+/** Restarts of each server; all 500 take a few minutes. */
+const RESTARTS = IS_SOAK ? 500 : 20;
 const CLIENTS = 10;
 
 function stackOn(port: number, dataDir: string, count: Count): Restartable {

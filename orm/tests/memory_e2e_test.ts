@@ -16,7 +16,7 @@ ifAllowed.test("The code that reads rows is freed, however many shapes a program
     `await db.select({ ["key" + i]: items.id }).from(items).find();
     compileRow([{ name: "key" + i, binary: true, reader: { inline: "int4" } }], false);`,
     // The cache of selections starts anew every 10,000 steps. Soak measures twice when it is full.
-    IS_SOAK ? 40_000 : 12_000,
+    IS_SOAK ? 80_000 : 12_000,
   );
-  assertLess(bytes, IS_SOAK ? 80 : 400);
+  assertLess(bytes, IS_SOAK ? 40 : 400);
 });

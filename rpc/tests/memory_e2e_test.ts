@@ -27,7 +27,7 @@ ifAllowed.test("The generated code of a protobuf type goes with the type", async
     `import { parseProto } from "${import.meta.resolve("../protobuf/mod.ts")}";`,
     `const { M } = await parseProto(\`syntax = "proto3"; message M { int32 n = 1; string f\${i} = 2; }\`);
     if (M.decode(M.encode({ n: i })).n !== i) throw new Error("Wrong value");`,
-    IS_SOAK ? 25_000 : 4_000,
+    IS_SOAK ? 100_000 : 4_000,
   );
-  assertLess(bytes, IS_SOAK ? 80 : 800);
+  assertLess(bytes, IS_SOAK ? 20 : 800);
 });

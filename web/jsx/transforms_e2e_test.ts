@@ -8,7 +8,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { importJsx } from "./_test_compile.ts";
 import { HOSTILE_TEXTS } from "./_test_texts.ts";
 
-const PAGES = IS_SOAK ? 3_000 : 500;
+const PAGES = IS_SOAK ? 10_000 : 500;
 const TYPES = Deno.readTextFileSync(new URL("./html_elements.ts", import.meta.url));
 
 /** The standard's elements and attributes, as the types list them. */

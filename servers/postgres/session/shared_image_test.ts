@@ -69,15 +69,10 @@ async function compareForks(name: string): Promise<void> {
   }
 }
 
-const scripts = IS_SOAK
-  ? readdirSync(SCRIPTS).filter((name) => name.endsWith(".sql"))
-  : USUAL_SCRIPTS;
-for (const name of scripts) {
-  ifAllowed.test(
-    `A fork from shared pages answers ${name} as a fork on the same thread does`,
-    () => compareForks(name),
-  );
-}
+ifAllowed.test("A fork from shared pages answers as a fork on the same thread does", async () => {
+  const all = readdirSync(SCRIPTS).filter((name) => name.endsWith(".sql"));
+  for (const name of IS_SOAK ? all : USUAL_SCRIPTS) await compareForks(name);
+});
 
 Deno.test("A fork from shared pages has the databases, settings, slots and row order", async () => {
   await using original = await Engine.open(undefined, {
