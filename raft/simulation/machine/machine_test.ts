@@ -9,7 +9,7 @@ import {
   assertStrictEquals,
 } from "@std/assert";
 import { rounds } from "../../../_internal/testing/depth.ts";
-import { drawSeeds } from "../../../_internal/testing/seeds.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
 import { RaftError } from "../../errors.ts";
 import { FAULT_KINDS, simulate, SimulationError } from "../mod.ts";
 
@@ -56,6 +56,8 @@ const reading = (read) =>
     }
   };
 
+const AFTER_RESTORE =
+  /^snapshot\(\) and restore\(\) left something out at entry \d+, or the state machine is not deterministic: /;
 const NOT_DETERMINISTIC = /^The state machine is not deterministic: at entry \d+ on (a )?member/;
 const NOT_RESTORED = /^snapshot\(\) and restore\(\) do not bring back the state: /;
 let shared = 0;
@@ -226,10 +228,18 @@ for (const [fault, Machine, expected] of FAULTY) {
     for (const seed of drawSeeds(2, { first: 0 })) {
       const error = await failureOf(Machine, { seed });
       assertEquals(error.seed, seed);
-      assertMatch(error.violation, expected, `seed ${seed}: ${error.violation}`);
+      // Which member first meets a fault depends on the seed. CI's seeds have no restored one.
+      const isRestored = expected === NOT_DETERMINISTIC && !IS_SHORT_FORM &&
+        AFTER_RESTORE.test(error.violation);
+      if (!isRestored) assertMatch(error.violation, expected, `seed ${seed}: ${error.violation}`);
     }
   });
 }
+
+Deno.test("simulate() names both causes of a difference that a restored member shows first", async () => {
+  const [, Machine] = FAULTY.find(([fault]) => fault === "today's date");
+  assertMatch((await failureOf(Machine, { seed: 202_730_147 })).violation, AFTER_RESTORE);
+});
 
 Deno.test("simulate() passes a correct state machine, and restores its snapshots (seeded)", async () => {
   for (const seed of drawSeeds(rounds(3), { first: 0 })) {
