@@ -57,7 +57,7 @@ export const PROGRAMS = {
 } satisfies Record<string, Program>;
 
 /** `bench/whole_app.ts` compares this program with its peers. */
-const WHOLE_APP = { sizeBytes: 557_924, path: "bench/whole_app/groundwork.mjs" };
+const WHOLE_APP = { sizeBytes: 569_730, path: "bench/whole_app/groundwork.mjs" };
 
 export interface Weight {
   /** The minified bundle, without code splitting. */
