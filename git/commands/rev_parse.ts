@@ -146,7 +146,8 @@ class Transcript {
   refs(option: ByteString, negative = false): void {
     const shortens = this.style.naming === "typed" && !/^--(all|glob)/.test(option);
     for (const { id, name } of parseRevs(this.#cli, [...this.excludes.splice(0), option]).include) {
-      if (name !== "HEAD") {
+      // A walk also starts from the `HEAD` of each worktree, which this command leaves out.
+      if (name.startsWith("refs/")) {
         this.add("revision", { negative, id, name: shortens ? prettyRef(name) : name });
       }
     }
