@@ -16,11 +16,12 @@ import { unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, mustPeel, type ObjectStore, peelTo } from "../objects/object_store.ts";
-import { MODE_FILE } from "../objects/objects.ts";
+import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import {
   diffIndexWorktree,
   diffTreeIndex,
+  hashWorktreeFile,
   readWorktreeFile,
   worktreeMode,
 } from "../worktree/status.ts";
@@ -210,8 +211,24 @@ function compareWithTree(request: Request): number {
   const { cli, diff, diff: { cached }, operands, pathspec } = request;
   const tree = operands[0]?.id ?? headTree(cli);
 
+  const index = indexFor(request);
+  const pairs = diffTreeIndex(cli.repo, tree, index, { cached, pathspec });
+  const readsFiles = !cached && cli.config.bool("diff.autorefreshindex", true);
+
   diff.mnemonicPrefixes(cli, "c/", cached ? "i/" : "w/");
-  return showPairs(request, diffTreeIndex(cli.repo, tree, indexFor(request), { cached, pathspec }));
+  return showPairs(request, pairs.filter((pair) => !(readsFiles && isUndone(cli, index, pair))));
+}
+
+/** Whether a file has a change in the index, but is back to its old version on disk. */
+function isUndone({ repo }: Cli, index: GitIndex, { old, new: file }: DiffPair): boolean {
+  if (file.idKnown || file.mode !== old.mode || isGitlinkMode(file.mode)) return false;
+
+  // The file is known to differ from such an entry, so it need not be read again.
+  const entry = index.get(file.path);
+  if (entry?.id === old.id && entry.mode === old.mode && !entry.intentToAdd) return false;
+
+  const info = lstat(repo.worktreePath(file.path));
+  return info !== undefined && hashWorktreeFile(repo, file, info) === old.id;
 }
 
 function compareWithIndex(request: Request): number {
