@@ -170,7 +170,8 @@ function withFilesInTheWay(step: Case, result: Result, askGit = step.askGit): Re
 /** What Git does once the files in the way are gone or tracked again, with those files saved. */
 async function withObstaclesStashed(step: Case): Promise<Result> {
   const clearing = step.git.err.includes("could not reset --hard")
-    ? "git diff --cached --name-only -z --diff-filter=D | xargs -0r -n1 git update-index --add"
+    ? "git diff --cached --name-only -z --no-renames --diff-filter=D |" +
+      " xargs -0r -n1 git update-index --add"
     : ":";
   const script = around(step, `rm -rf ${quoted(displaced(step))}; ${clearing}`);
   const { state, askGit } = await step.gitInstead(script);

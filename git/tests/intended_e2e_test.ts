@@ -171,6 +171,7 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
   ["a merge needs no stash of the files added with -N", "!write d/n mine; add -N d/n; merge topic"],
   ["stash finishes after it has saved", "!write a/k mine; stash push -- a"],
   ["stash finishes after it has saved", "rm --cached b; rebase --autostash topic"],
+  ["stash finishes after it has saved", "mv b m; !write b mine; rebase --autostash topic"],
   [
     "stash --index merges staged changes",
     "!line a 2 x; add a; stash; !line a 4 y; commit -am y; stash pop --index",
