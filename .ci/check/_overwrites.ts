@@ -103,7 +103,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "made": "what a failed clone has put into an empty folder",
     "marker": SCRATCH,
   },
-  "verbs/cloning/supply.ts": { "source": OURS },
+  "verbs/cloning/supply.ts": { "source": OURS, "to + file": OURS },
   "verbs/fetching/fetch_from.ts": {
     "single": OURS,
     "`${directory}/commit-graph-chain`": OURS,

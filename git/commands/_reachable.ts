@@ -180,7 +180,7 @@ export function recentObjects(
 ): Set<ObjectId> {
   const isRecent = (path: ByteString | undefined) =>
     path !== undefined && (stat(path)?.mtime?.getTime() ?? Infinity) / 1000 >= since;
-  const packs = objects.packs().filter(({ path }) =>
+  const packs = objects.holdPacks().filter(({ path }) =>
     path.startsWith(`${objects.directory}/`) && isRecent(`${path}.pack`)
   );
   const roots = [

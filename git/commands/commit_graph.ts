@@ -73,7 +73,7 @@ function verify(cli: Cli, directory: ByteString): number {
 }
 
 function* packedCommits({ repo: { objects } }: Cli, names?: ByteString[]): Generator<ObjectId> {
-  const packs = objects.packs().filter(({ path }) => names?.includes(baseName(path)) ?? true);
+  const packs = objects.holdPacks().filter(({ path }) => names?.includes(baseName(path)) ?? true);
   for (const id of idsInPacks(packs)) if (objects.describe(id)?.type === "commit") yield id;
 }
 

@@ -17,7 +17,7 @@ function kibibytes(paths: ByteString[], bytesOf: (info: Deno.FileInfo) => number
 
 /** The figures that only `--verbose` shows, by their names in git-count-objects(1). */
 function packFigures({ repo: { objects } }: Cli, loose: string[]): Record<string, number> {
-  const packs = objects.packs();
+  const packs = objects.holdPacks();
   const local = packs.filter(({ path }) => path.startsWith(`${objects.directory}/`));
   return {
     "in-pack": local.reduce((sum, { index }) => sum + index.count, 0),

@@ -213,14 +213,19 @@ function compareWithTree(request: Request): number {
 
   const index = indexFor(request);
   const pairs = diffTreeIndex(cli.repo, tree, index, { cached, pathspec });
-  const readsFiles = !cached && cli.config.bool("diff.autorefreshindex", true);
 
   diff.mnemonicPrefixes(cli, "c/", cached ? "i/" : "w/");
-  return showPairs(request, pairs.filter((pair) => !(readsFiles && isUndone(cli, index, pair))));
+  return showPairs(request, withoutUnchanged(cli, index, pairs));
 }
 
-/** Whether a file has a change in the index, but is back to its old version on disk. */
-function isUndone({ repo }: Cli, index: GitIndex, { old, new: file }: DiffPair): boolean {
+/** Drops the files that differ from their old version only by what the index says of them. */
+function withoutUnchanged(cli: Cli, index: GitIndex, pairs: DiffPair[]): DiffPair[] {
+  if (!cli.config.bool("diff.autorefreshindex", true)) return pairs;
+  return pairs.filter((pair) => pair.status !== "M" || !isUnchangedOnDisk(cli, index, pair));
+}
+
+/** Whether a file with a staged change or a conflict has its old content on disk. */
+function isUnchangedOnDisk({ repo }: Cli, index: GitIndex, { old, new: file }: DiffPair): boolean {
   if (file.idKnown || file.mode !== old.mode || isGitlinkMode(file.mode)) return false;
 
   // The file is known to differ from such an entry, so it need not be read again.
@@ -242,11 +247,13 @@ function compareWithIndex(request: Request): number {
     stage,
     diff,
   );
-  const combines = diff.patch && stage === 0 && !flags.includes("-0") &&
+  const combines = diff.patch && !diff.quiet && stage === 0 && !flags.includes("-0") &&
     pairs.some(({ status }) => status === "U");
 
   diff.mnemonicPrefixes(cli, "i/", "w/");
-  return combines ? showUnmerged(cli, diff, pairs) : showPairs(request, pairs);
+  return combines
+    ? showUnmerged(cli, diff, pairs)
+    : showPairs(request, withoutUnchanged(cli, index, pairs));
 }
 
 /** The mode of a blob that is named as `<tree>:<path>` or `:[<stage>:]<path>`; else that of a file. */

@@ -127,14 +127,15 @@ class Audit {
     for (const directory of repo.objects.directories()) {
       yield* looseFindings(repo, directory, examiner(0, DAMAGE.object));
     }
+    const packs = this.#readsPacks ? repo.objects.holdPacks() : [];
     const promising = new Set(this.#promisorPacks().map(({ path }) => path));
-    for (const pack of this.#readsPacks ? repo.objects.packs() : []) {
+    for (const pack of packs) {
       const flags = promising.has(pack.path) ? PROMISED : 0;
       yield* packFindings(repo, pack, examiner(flags, DAMAGE.object | DAMAGE.pack));
     }
 
     // Only now is it known which blobs are special files, such as `.gitmodules`.
-    const isAway = (id: ObjectId) => census.has(id, PROMISED) && !repo.objects.hasLocally(id);
+    const isAway = (id: ObjectId) => census.has(id, PROMISED) && !repo.objects.has(id);
     const read = (id: ObjectId) => isAway(id) ? undefined : repo.objects.read(id);
     for (const { id, type, problem } of this.#checker.finish(read)) {
       if (!isAway(id)) yield problemFinding(type, id, problem);
@@ -254,7 +255,7 @@ class Audit {
     const target = census.numberOf(id);
     const fits = census.claim(target, type);
     const isLost = !census.table.has(target, REACHED | PRESENT | PROMISED) &&
-      !this.#cli.repo.objects.hasLocally(id);
+      !this.#cli.repo.objects.has(id);
     const name = this.#names.get(source);
     if (fits) this.#reach(target, name && extend(name));
     if (fits && !isLost) return undefined;

@@ -142,9 +142,7 @@ function prune(cli: Cli, o: Options): void {
       ...blobsBetween(cli, tips, pushed),
       ...tips.flatMap((tip) => [...flattenTree(repo, cli.treeOf(tip)).values()]),
       ...worktrees.flatMap(({ gitDir }) => readIndex(`${gitDir}/index`, repo.algorithm).entries),
-    ].map((file) => typeof file === "string" ? file : file.id).filter((id) =>
-      repo.objects.hasLocally(id)
-    ),
+    ].map((file) => typeof file === "string" ? file : file.id).filter((id) => repo.objects.has(id)),
   );
   const files = [...oidsOf(blobsBetween(cli, pushed, []))].filter((oid) => !inUse.has(oid))
     .map((oid) => lfsObjectPath(commonDir, oid)).filter(exists);

@@ -64,12 +64,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   const store = repo.objects;
   const directory = o.text("object-dir") ?? store.directory;
   const path = `${directory}/pack/multi-pack-index`;
-  const own = (): typeof packs =>
-    store.packs().filter((pack) => pack.path.startsWith(`${directory}/pack/`));
-  let packs = [...store.packs()];
+  const own = store.holdPacks().filter((pack) => pack.path.startsWith(`${directory}/pack/`));
   switch (command) {
     case "write": {
-      packs = own();
+      let packs = own;
       if (o.flag("stdin-packs")) {
         const wanted = new Set([...cli.stdinLines()].map((line) => line.replace(/\.idx$/, "")));
         packs = packs.filter((pack) => wanted.has(pack.name.replace(/\.pack$/, "")));
@@ -107,7 +105,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     case "verify":
       try {
         const problems = surveyPacks(cli, directory, (name, positions, index) => {
-          const pack = own().find((pack) => pack.name === `${name}.pack`);
+          const pack = own.find((pack) => pack.name === `${name}.pack`);
           const wrong = positions.filter((at) => pack?.find(index.id(at)) !== index.at(at).offset);
           return wrong.slice(0, pack ? undefined : 1).map((at) =>
             `${index.id(at)} in ${pack ? "" : "the missing "}${name}`

@@ -23,7 +23,7 @@ import { idsInPacks } from "./_pack_ids.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
-  const packs = new Map(cli.repo.objects.packs().map((pack) => [pack.name, pack]));
+  const packs = new Map(cli.repo.objects.holdPacks().map((pack) => [pack.name, pack]));
   const packOf = (name: ByteString) => packs.get(name) ?? die(`There is no pack '${name}'`);
   const offered = new Set(
     idsInPacks(lines.filter((line) => /^[^^]/.test(line)).sort().map(packOf)),
@@ -39,7 +39,7 @@ function leftOut(
   flag: (name: string) => boolean,
 ): ((id: ObjectId) => boolean) | undefined {
   const { objects } = cli.repo;
-  const packs = objects.packs();
+  const packs = objects.holdPacks();
   const isOwn = (pack: Pack): boolean => pack.path.startsWith(`${objects.directory}/`);
   const having = flag("incremental") || (flag("unpacked") && !flag("stdin-packs"))
     ? packs

@@ -17,8 +17,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git prune-packed [options]",
   );
   const { objects } = cli.repo;
+  const packs = objects.holdPacks();
   for (const id of [...objects.looseIds(true)]) {
-    if (!objects.packs().some((pack) => pack.find(id) >= 0)) continue;
+    if (!packs.some((pack) => pack.find(id) >= 0)) continue;
     const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
     if (o.flag("dry-run")) cli.out(`rm -f ${path}\n`);
     else removeFile(path);

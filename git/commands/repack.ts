@@ -44,7 +44,7 @@ function spillOrphans(
 ): void {
   const { objects } = cli.repo;
   const lastSeen = newestCopies(going, reachable);
-  const staying = objects.packs().filter((pack) => !going.includes(pack));
+  const staying = objects.holdPacks().filter((pack) => !going.includes(pack));
   const survives = (id: ObjectId) =>
     staying.some((pack) => pack.find(id) >= 0) || objects.loosePath(id) !== undefined;
   const hasExpired = [...lastSeen.values()].some((time) => time < spared);
@@ -143,7 +143,7 @@ function fateOf(pack: Pack, o: Options, directory: ByteString): "trusted" | "cop
 
 function planOf({ repo, config }: Cli, o: Options): Plan {
   const { objects } = repo;
-  const fates = Map.groupBy(objects.packs(), (pack) => fateOf(pack, o, objects.directory));
+  const fates = Map.groupBy(objects.holdPacks(), (pack) => fateOf(pack, o, objects.directory));
   const [trusted = [], replaced = []] = [fates.get("trusted"), fates.get("replaced")];
   if (o.flag("d") && config.bool("extensions.preciousobjects", false)) {
     die("Cannot delete objects: extensions.preciousObjects is set");

@@ -331,15 +331,45 @@ export class FileObjectStore implements ObjectStore {
     return this.#graph;
   }
 
-  #retained: Pack[] | undefined;
+  /** The packs that have been deleted, but may still be in use. */
+  readonly #retained: Pack[] = [];
+  #retainers = 0;
 
   /**
-   * Keeps deleted packs open until the store is closed, for a transfer that copies from them.
+   * Keeps deleted packs open, for work that goes on reading from them after other lookups. This
+   * lasts until the result is disposed of, or the store is closed.
    *
    * @internal
    */
-  retainPacks(): void {
-    this.#retained ??= [];
+  retainPacks(): Disposable {
+    this.#retainers++;
+    return {
+      [Symbol.dispose]: () => {
+        this.#retainers--;
+        this.#closeUnused();
+      },
+    };
+  }
+
+  #closeUnused(): void {
+    if (this.#retainers > 0) return;
+    for (const pack of this.#retained.splice(0)) pack.close();
+  }
+
+  /**
+   * The present packs, newest first, which no repack can take away until the store is closed.
+   *
+   * @internal
+   */
+  holdPacks(): readonly Pack[] {
+    this.retainPacks();
+    this.refresh();
+    const held = this.#lookUp(() => {
+      const packs = this.packs();
+      if (!packs.every((pack) => pack.hold())) this.#hasLostPack = true;
+      return this.#hasLostPack ? undefined : packs;
+    });
+    return held ?? this.packs();
   }
 
   /** The modification times of the folders of packs. */
@@ -377,10 +407,8 @@ export class FileObjectStore implements ObjectStore {
       known.delete(path);
     }
 
-    for (const gone of known.values()) {
-      if (this.#retained === undefined) gone.close();
-      else this.#retained.push(gone);
-    }
+    for (const gone of known.values()) this.#retained.push(gone);
+    this.#closeUnused();
     if (this.#lastPack !== undefined && !packs.includes(this.#lastPack)) this.#lastPack = undefined;
     packs.sort((a, b) => b.modified - a.modified);
     return this.#packs = packs;
@@ -661,13 +689,25 @@ export class FileObjectStore implements ObjectStore {
       const { type: number, size, dataAt } = file.header(packed.offset);
       const type = PACK_TYPES[number];
       if (type === undefined || size <= aboveBytes) return undefined;
-      const pieces = inflatePieces(file.source, dataAt, file.size - algorithm.rawSize, 0, size);
+      const stored = inflatePieces(file.source, dataAt, file.size - algorithm.rawSize, 0, size);
+      const pieces = this.#packedPieces(id, packed.pack, stored);
       return { type, size, pieces: verified(pieces, type, size, id, algorithm) };
     }
     const head = this.#looseHead(id);
     if (head === undefined || head.size <= aboveBytes) return undefined;
     const { type, size } = head;
     return { type, size, pieces: verified(this.#loosePieces(id, head), type, size, id, algorithm) };
+  }
+
+  /** Keeps a pack open from the first piece to the last: a stream that nobody reads holds nothing. */
+  *#packedPieces(id: ObjectId, pack: Pack, pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
+    using _packs = this.retainPacks();
+    const isGone = this.#packs?.includes(pack) === false && !this.#retained.includes(pack);
+    if (!isGone) return yield* pieces;
+
+    const object = this.#readAny(id);
+    if (object === undefined) throw new GitError("not_found", `Object ${id} has been pruned`);
+    yield object.data;
   }
 
   *#loosePieces(
@@ -799,11 +839,15 @@ export class FileObjectStore implements ObjectStore {
   locate(
     id: ObjectId,
   ): { diskSize: number; deltaBase: ObjectId; pack?: Pack; offset?: number } | undefined {
+    return this.#lookUp(() => this.#locateOnce(id));
+  }
+
+  #locateOnce(id: ObjectId): ReturnType<FileObjectStore["locate"]> {
     const packed = this.#findPacked(id);
     if (packed === undefined) {
       const path = this.loosePath(id);
-      if (path === undefined) return undefined;
-      return { diskSize: stat(path)?.size ?? 0, deltaBase: this.algorithm.zero };
+      const info = path === undefined ? undefined : stat(path);
+      return info && { diskSize: info.size, deltaBase: this.algorithm.zero };
     }
     const { pack, offset } = packed;
     const offsets = pack.index.offsets();
@@ -829,7 +873,7 @@ export class FileObjectStore implements ObjectStore {
     return this.#lookUp(() => this.hasLocally(id) || undefined) ?? false;
   }
 
-  /** Whether the object exists, without looking for new packs. */
+  /** Whether the object exists, without looking for new packs. It can miss one that a repack moves. */
   hasLocally(id: ObjectId): boolean {
     return this.#findPacked(id) !== undefined || this.loosePath(id) !== undefined;
   }
@@ -970,6 +1014,7 @@ export class FileObjectStore implements ObjectStore {
     yield* this.looseIds();
     // Loose objects that were packed meanwhile are in a pack that the last scan has not seen.
     this.refresh();
+    using _packs = this.retainPacks();
     this.packIndexes();
     for (const pack of this.packs()) {
       for (let at = 0; at < pack.index.count; at++) yield pack.index.id(at);
@@ -982,7 +1027,7 @@ export class FileObjectStore implements ObjectStore {
     this.#graph?.close();
     this.#graph = null;
     for (const pack of this.#packs ?? []) pack.close();
-    for (const pack of this.#retained?.splice(0) ?? []) pack.close();
+    for (const pack of this.#retained.splice(0)) pack.close();
     this.#packs = undefined;
     this.#lastPack = undefined;
   }

@@ -825,6 +825,8 @@ function* packChunksWithEntries(
   sizeLimit = Infinity,
   first?: Pack,
 ): Generator<Uint8Array, PackSummary> {
+  // The plan points into packs, which another process may delete at any moment.
+  using _packs = store instanceof FileObjectStore ? store.retainPacks() : undefined;
   const plan = new PackPlan(store, objects, options);
   yield* plan.locate(store, options);
   const found = new FoundDeltas();

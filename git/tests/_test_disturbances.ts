@@ -221,11 +221,73 @@ const CALLS = {
   },
 };
 
+/** Makes a call that runs a command, and then has Git read what it has left. */
+const running = (line, script) => async (git) => {
+  await git.run(line.split(" "));
+  return sh(git.directory, script);
+};
+
+const CHECK_COPY = "cd copy; git fsck --no-dangling; git rev-parse origin/side";
+const COUNT_SIDE = "git rev-list --objects side | wc -l";
+const SIDE = "git rev-parse side";
+
+/** Commands that copy or list whole packs, in the form of `CALLS`. They meet only housekeeping. */
+const PACK_CALLS = {
+  "clone of a folder": { ours: running("clone -q . copy", CHECK_COPY), git: SIDE },
+  "clone without links": { ours: running("clone -q --no-hardlinks . copy", CHECK_COPY), git: SIDE },
+  "clone by upload-pack": { ours: running("clone -q --no-local . copy", CHECK_COPY), git: SIDE },
+  "push onto a known commit": {
+    ours: async (git) => {
+      sh(
+        git.directory,
+        "git init -q --bare remote.git; git push -q remote.git side~:refs/heads/side",
+      );
+      await git.push(`${git.directory}/remote.git`, ["side"]);
+      return sh(git.directory, "git -C remote.git rev-parse side");
+    },
+    git: SIDE,
+  },
+  bundle: {
+    ours: running(
+      "bundle create -q all.bundle --branches",
+      `git clone -q all.bundle copy; ${CHECK_COPY}`,
+    ),
+    git: SIDE,
+  },
+  "pack-objects": {
+    ours: async (git) => {
+      await git.run(["pack-objects", "-q", "--revs", "out"], "side\n");
+      return sh(git.directory, "git show-index < $(ls out-*.idx) | wc -l");
+    },
+    git: COUNT_SIDE,
+  },
+  "cat-file of all objects": {
+    ours: async (git) => {
+      const format = "--batch-check=%(objecttype) %(objectsize:disk)";
+      const listing = await git.run(["cat-file", "--batch-all-objects", format]);
+      return listing.match(/^blob [1-9]/gm).length;
+    },
+    git: "git cat-file --batch-all-objects --batch-check | grep -c blob",
+  },
+  "count-objects": { ours: running("count-objects -v", TIP), git: TIP },
+  "commit-graph": {
+    ours: running("commit-graph write", `git commit-graph verify; ${TIP}`),
+    git: TIP,
+  },
+  fsck: { ours: (git) => git.run(["fsck", "--no-dangling"]), git: "git fsck --no-dangling" },
+  prune: { ours: running("prune --expire=2.weeks.ago", COUNT_SIDE), git: COUNT_SIDE },
+  "prune-packed": { ours: running("prune-packed", COUNT_SIDE), git: COUNT_SIDE },
+  repack: { ours: running("repack -Adq", COUNT_SIDE), git: COUNT_SIDE },
+};
+
+const ALL_CALLS = { ...CALLS, ...PACK_CALLS };
+
 /** The housekeeping of another process. A new commit gives the next pack a new name. */
 const NEW_COMMIT = "git update-ref refs/other/$$ $(git commit-tree -m $$ main^{tree})";
+const REPACK = `${NEW_COMMIT}; git repack -qad`;
 const HOUSEKEEPING = [
   `${NEW_COMMIT}; git gc -q`,
-  `${NEW_COMMIT}; git repack -qad`,
+  REPACK,
   `${NEW_COMMIT}; git repack -qAd; git multi-pack-index write`,
   "git repack -qd",
   "git prune --expire=2.weeks.ago",
@@ -241,6 +303,8 @@ const DAMAGE = {
 };
 
 const FILE_OPERATIONS = [
+  "copyFileSync",
+  "linkSync",
   "lstatSync",
   "mkdirSync",
   "openSync",
@@ -278,7 +342,7 @@ function copyOfTemplate() {
 function gitsResult(name) {
   if (!expectations.has(name)) {
     using copy = copyOfTemplate();
-    expectations.set(name, sh(copy.path, `git update-index -q --refresh; ${CALLS[name].git}`));
+    expectations.set(name, sh(copy.path, `git update-index -q --refresh; ${ALL_CALLS[name].git}`));
   }
   return expectations.get(name);
 }
@@ -286,7 +350,7 @@ function gitsResult(name) {
 /** Returns a call's result as text, or the code of its error. */
 async function outcomeOf(name, git, api) {
   try {
-    return String(await CALLS[name].ours(git, api, template.first)).trim();
+    return String(await ALL_CALLS[name].ours(git, api, template.first)).trim();
   } catch (error) {
     const isCorrupt = error instanceof api.GitError && error.code === "corrupt";
     return isCorrupt ? "corrupt" : `throws ${error.code ?? error.name}: ${error.message}`;
@@ -332,7 +396,7 @@ async function race(api, name, schedule) {
 /** Draws calls and moments for housekeeping, and lists the calls that did not give Git's result. */
 export async function faultsBesideHousekeeping(
   api,
-  { seed, names = namesOfCalls(api), cases = names.length },
+  { seed, names = [...namesOfCalls(api), ...Object.keys(PACK_CALLS)], cases = names.length },
 ) {
   const below = randomIntegers(seed);
   const lengths = new Map();
@@ -352,6 +416,21 @@ export async function faultsBesideHousekeeping(
 
     const { outcome } = await race(api, name, schedule);
     if (outcome !== expected) faults.push({ seed, name, outcome, schedule: [...schedule] });
+  }
+  return faults;
+}
+
+/** Repacks at evenly spaced moments of a call, one in each run, and lists the wrong outcomes. */
+export async function faultsAtEachMoment(api, name, maxMoments) {
+  const expected = gitsResult(name);
+  const { operations } = await race(api, name, new Map());
+  const moments = Math.min(maxMoments, operations);
+  const faults = [];
+
+  for (let moment = 0; moment < moments; moment++) {
+    const at = Math.floor(moment * operations / moments);
+    const { outcome } = await race(api, name, new Map([[at, REPACK]]));
+    if (outcome !== expected) faults.push({ at, outcome });
   }
   return faults;
 }

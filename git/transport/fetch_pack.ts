@@ -285,7 +285,7 @@ export class FetchSession {
     }
 
     const pack = await this.#download(state, deepens);
-    const missing = request.wants.find((id) => !repository.objects.hasLocally(id));
+    const missing = request.wants.find((id) => !repository.objects.has(id));
     if (missing) {
       throw new GitError("protocol", `The remote's history is incomplete: ${missing} is missing`);
     }
@@ -696,7 +696,7 @@ function hasHistory(
   tips: readonly ObjectId[],
   known: readonly ObjectId[],
 ): boolean {
-  const has = (id: ObjectId): boolean => store.hasLocally(id);
+  const has = (id: ObjectId): boolean => store.has(id);
   const walk = findUnconnected(store, tips, known, { has });
   for (let step = walk.next();; step = walk.next()) {
     if (step.done) return step.value === undefined;

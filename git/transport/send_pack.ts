@@ -234,7 +234,7 @@ export class PushSession {
       ...new Set(
         [...this.refs.map((ref) => ref.id), ...options.common ?? []].filter((
           id,
-        ): id is ObjectId => id !== undefined && store.hasLocally(id)),
+        ): id is ObjectId => id !== undefined && store.has(id)),
       ),
     ];
     const signal = options.signal === undefined ? {} : { signal: options.signal };

@@ -453,6 +453,8 @@ function* answerPack(
       ...request.shallow.filter((id) => store.has(id)),
     ]),
   );
+  // A clone's pack is chosen long before it is copied.
+  using _packs = store instanceof FileObjectStore ? store.retainPacks() : undefined;
   try {
     const offsetDeltas = request.capabilities.has("ofs-delta");
     const isFullClone = common.length === 0 && boundary === undefined &&

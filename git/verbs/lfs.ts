@@ -171,7 +171,7 @@ export function blobsBetween(
 ): Iterable<ObjectId> {
   return walkObjects(objects, { include: tips.map((id) => ({ id })), exclude: known }).filter((
     { type, id },
-  ) => type === "blob" && objects.hasLocally(id)).map(({ id }) => id);
+  ) => type === "blob" && objects.has(id)).map(({ id }) => id);
 }
 
 /** Uploads the objects of commits that are about to be pushed; with `lfs.locksVerify`, honours locks. */

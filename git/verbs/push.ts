@@ -330,9 +330,7 @@ async function deliver(
   const { options, remote, url } = run;
   const live = refs.filter(isLive);
   const tips = live.filter(({ source }) => source !== undefined).map(({ newId }) => newId);
-  const known = session.refs.flatMap(({ id }) =>
-    id && context.repo.objects.hasLocally(id) ? id : []
-  );
+  const known = session.refs.flatMap(({ id }) => id && context.repo.objects.has(id) ? id : []);
 
   const recurses = !options.plumbing || options.recurseSubmodules !== undefined;
   if (recurses && await pushSubmodules(context, options, tips, known) === "only") {

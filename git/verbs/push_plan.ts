@@ -167,7 +167,7 @@ function accompanyingTags(
   pushed: readonly Pairing[],
 ): Pairing[] {
   const commitsOf = (id: ObjectId | undefined): ObjectId[] => {
-    const commit = id && objects.hasLocally(id) && peelTo(objects, id, "commit");
+    const commit = id && objects.has(id) && peelTo(objects, id, "commit");
     return commit ? [commit] : [];
   };
   // A tag follows all that the remote has after the push, not only what is sent.

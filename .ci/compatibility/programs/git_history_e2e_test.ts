@@ -77,3 +77,53 @@ acrossReleases(
     ))
   ),
 );
+
+/** Makes a program that gets a working tree with one commit of the file `a`. */
+function inWorkingTree(program) {
+  return async (release) => {
+    using folder = temporaryFolder();
+    const { Git } = await release.load("git");
+    const git = await Git.init(`${folder.path}/main`, { env, initialBranch: "main" });
+    Deno.writeTextFileSync(`${git.directory}/a`, "old\n");
+    await git.stage(["a"]);
+    await git.commit("Start");
+    return await program(git);
+  };
+}
+
+corrected(
+  "`git diff COMMIT` listed a file whose staged change was undone on disk",
+  { "0.5.0": "a", now: "" },
+  inWorkingTree(async (git) => {
+    Deno.writeTextFileSync(`${git.directory}/a`, "staged\n");
+    await git.stage(["a"]);
+    Deno.writeTextFileSync(`${git.directory}/a`, "old\n");
+    return (await git.run(["diff", "--name-only", "HEAD"])).trim();
+  }),
+);
+
+corrected(
+  "`git diff` said too much about a conflict",
+  { "0.5.0": ["U\ta\nM\ta", true], now: ["U\ta", false] },
+  inWorkingTree(async (git) => {
+    await git.branch("side");
+    await git.commitFiles("Theirs", { a: "theirs\n" }, { branch: "side" });
+    Deno.writeTextFileSync(`${git.directory}/a`, "ours\n");
+    await git.run(["commit", "-am", "Ours"]);
+    await git.merge("side");
+    Deno.writeTextFileSync(`${git.directory}/a`, "ours\n");
+
+    const quiet = await git.run(["diff", "--quiet"]).catch((error) => error.message);
+    return [(await git.run(["diff", "--name-status"])).trim(), quiet.includes("diff --cc")];
+  }),
+);
+
+corrected(
+  "`rev-parse --all` listed the detached `HEAD` of another worktree",
+  { "0.5.0": ["refs/heads/main", "worktrees/other/HEAD"], now: ["refs/heads/main"] },
+  inWorkingTree(async (git) => {
+    await git.run(["worktree", "add", "--detach", "../other"]);
+    await git.run(["commit", "--allow-empty", "-m", "Next"]);
+    return (await git.run(["rev-parse", "--symbolic", "--all"])).trim().split("\n");
+  }),
+);

@@ -4,6 +4,7 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { env } from "../../../git/methods/_test_repositories.ts";
 import {
   faultsAfterDamage,
+  faultsAtEachMoment,
   faultsBesideHousekeeping,
 } from "../../../git/tests/_test_disturbances.ts";
 import { HAVE_GIT } from "../../../git/tests/_test_support.ts";
@@ -49,6 +50,21 @@ corrected(
       ...await faultsBesideHousekeeping(api, { seed: 1, cases: 20, names: ["commitFiles"] }),
     ];
     return [...new Set(faults.map(({ outcome }) => outcome.split(":")[0]))].sort();
+  },
+  withGit,
+);
+
+corrected(
+  "A push or a clone of a folder could fail while `git gc` ran",
+  { "0.5.0": [true, true], now: [false, false] },
+  async (release) => {
+    const api = await release.load("git");
+    const fails = async (name, moments) =>
+      (await faultsAtEachMoment(api, name, moments)).length > 0;
+    return [
+      await fails("push onto a known commit", Infinity),
+      await fails("clone of a folder", 24),
+    ];
   },
   withGit,
 );

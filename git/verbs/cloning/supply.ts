@@ -7,10 +7,12 @@ import { type ByteString, joinLines } from "../../_bytes.ts";
 import {
   absolutePath,
   isAbsolute,
+  isMissing,
   listDirectory,
   makeDirectories,
   nativePath,
   readTextIfAny,
+  removeFile,
   stat,
   writeFile,
 } from "../../_files.ts";
@@ -79,14 +81,44 @@ function inventory(root: ByteString): Record<"folders" | "files" | "links", Byte
 /** Temporary files, and the list whose relative paths would be wrong elsewhere. */
 const NOT_COPIED = /\.lock$|\/tmp_[^/]*$|^\/info\/alternates$/;
 
+/** Each try that fails has lost a race to a repack. */
+const MAX_TRIES = 100;
+
+/** Copies an object directory, and starts again whenever a repack has moved its objects. */
 function copyObjects(from: ByteString, to: ByteString, mayLink: boolean): void {
+  const earlier = new Set(inventory(to).files);
+  for (let tries = 0; tries < MAX_TRIES; tries++) {
+    if (tryToCopy(from, to, mayLink)) return;
+    for (const file of inventory(to).files) if (!earlier.has(file)) removeFile(to + file);
+  }
+  die("Cannot copy the repository: its packs keep changing; pass --no-local");
+}
+
+/** The files in the folder of packs, as one text. */
+function packNames(directory: ByteString): ByteString {
+  return listDirectory(`${directory}/pack`).map(({ name }) => name).sort().join("/");
+}
+
+/** Returns false if the copy may lack objects. */
+function tryToCopy(from: ByteString, to: ByteString, mayLink: boolean): boolean {
+  const packsBefore = packNames(from);
   const { folders, files, links: [link] } = inventory(from);
   if (link) {
     die(`Cannot copy the repository: '${link.slice(1)}' is a symbolic link; pass --no-local`);
   }
+  // An object may have moved from a folder that was listed late to one that was listed early.
+  if (packNames(from) !== packsBefore) return false;
 
   for (const folder of folders) makeDirectories(to + folder);
-  for (const file of files) if (!NOT_COPIED.test(file)) linkOrCopy(from + file, to + file, mayLink);
+  for (const file of files.filter((file) => !NOT_COPIED.test(file))) {
+    try {
+      linkOrCopy(from + file, to + file, mayLink);
+    } catch (error) {
+      if (isMissing(error)) return false;
+      throw error;
+    }
+  }
+  return true;
 }
 
 function linkOrCopy(source: ByteString, target: ByteString, mayLink: boolean): void {

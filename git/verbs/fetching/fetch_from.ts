@@ -122,7 +122,7 @@ async function receive(
   const cutOff = await downloader.download(selection.ids);
 
   const downloaded = selection.heads.length;
-  selection.followTags((id) => objects.hasLocally(id));
+  selection.followTags((id) => objects.has(id));
   for (const id of await downloader.complete(selection.ids.slice(downloaded))) cutOff.add(id);
 
   for (const { source: { name, id } } of selection.heads) {

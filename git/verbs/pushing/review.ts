@@ -99,7 +99,7 @@ function lossOf({ repo }: Context, { name, source, oldId, newId }: PushRef): Ref
   if (ends.includes(algorithm.zero)) return undefined;
 
   const isTag = name.startsWith("refs/tags/");
-  const isKnown = objects.hasLocally(oldId);
+  const isKnown = objects.has(oldId);
   if (!isTag && isKnown && isFastForward(objects, oldId, newId)) return undefined;
 
   // The update is refused; the most specific explanation is given.
@@ -126,7 +126,7 @@ function wasIntegrated(context: Context, { name, oldId }: PushRef): boolean {
   const { refs, objects, algorithm } = context.repo;
   const log = refs.readLog(name) ?? [];
   return oldId === algorithm.zero ||
-    log.some(({ newId: id }) => objects.hasLocally(id) && isAncestor(objects, oldId, id));
+    log.some(({ newId: id }) => objects.has(id) && isAncestor(objects, oldId, id));
 }
 
 function trackingLease(context: Context, remote: Remote, ifIncludes: boolean): Lease {
