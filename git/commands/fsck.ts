@@ -69,6 +69,8 @@ function result(text: ByteString, damage: number = DAMAGE.none): Finding {
   return { text, damage, isResult: true };
 }
 
+type RootList = ReturnType<typeof refRoots>;
+
 /** One check of a repository, as a series of findings. */
 class Audit {
   readonly #cli: Cli;
@@ -95,10 +97,13 @@ class Audit {
 
   *findings(): Generator<Finding> {
     const options = this.#options;
+    // Refs are read before objects, so that a commit made meanwhile does not seem to be missing.
+    // A failure to read them comes again after the findings about objects.
+    const early = options.rest.length === 0 ? unlessFailing(() => this.#defaultRoots()) : undefined;
     if (this.#readsContent) yield* this.#readStore();
     else this.#listStore();
 
-    const roots = yield* this.#gatherRoots();
+    const roots = yield* this.#gatherRoots(early);
     for (const root of roots) yield* this.#anchor(root);
 
     // Without a single ref, every object would be listed.
@@ -168,14 +173,26 @@ class Audit {
     }
   }
 
-  *#gatherRoots(): Generator<Finding, Root[]> {
+  /** The roots of a check without arguments. */
+  #defaultRoots(): RootList {
+    const { roots, findings } = refRoots(this.#cli.repo);
+    return { roots: roots.concat(this.#otherRoots()), findings };
+  }
+
+  /** The objects that reflogs and indexes name. */
+  #otherRoots(): Root[] {
+    const { repo } = this.#cli;
+    const skipsReflogs = this.#options.negated("reflogs") || this.#options.flag("lost-found");
+    return [...skipsReflogs ? [] : reflogRoots(repo), ...indexRoots(repo)];
+  }
+
+  *#gatherRoots(early: RootList | undefined): Generator<Finding, Root[]> {
     const { repo } = this.#cli;
     const options = this.#options;
     if (options.rest.length === 0) {
-      const { roots, findings } = refRoots(repo);
+      const { roots, findings } = early ?? refRoots(repo);
       yield* findings;
-      const skipsReflogs = options.negated("reflogs") || options.flag("lost-found");
-      return roots.concat(skipsReflogs ? [] : reflogRoots(repo), indexRoots(repo));
+      return early ? roots : roots.concat(this.#otherRoots());
     }
 
     const roots: Root[] = [];

@@ -6,6 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { removeFile, stat, writeFileAtomically } from "../_files.ts";
 import { GitError } from "../errors.ts";
+import type { Pack } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import {
   formatMultiPackIndex,
@@ -56,6 +57,25 @@ function surveyPacks(
   }
 }
 
+function packsIn({ repo }: Cli, directory: ByteString): Pack[] {
+  return repo.objects.holdPacks().filter(({ path }) => path.startsWith(`${directory}/pack/`));
+}
+
+/** How often a verification starts again because a repack has run meanwhile. */
+const MAX_RETRIES = 10;
+
+/** The entries of the stored index that disagree with the packs. */
+function misplacedObjects(cli: Cli, directory: ByteString): ByteString[] {
+  const packs = packsIn(cli, directory);
+  return surveyPacks(cli, directory, (name, positions, index) => {
+    const pack = packs.find((pack) => pack.name === `${name}.pack`);
+    const wrong = positions.filter((at) => pack?.find(index.id(at)) !== index.at(at).offset);
+    return wrong.slice(0, pack ? undefined : 1).map((at) =>
+      `${index.id(at)} in ${pack ? "" : "the missing "}${name}`
+    );
+  });
+}
+
 /** `git multi-pack-index` */
 export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, OPTIONS, MIDX_USAGE);
@@ -64,10 +84,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   const store = repo.objects;
   const directory = o.text("object-dir") ?? store.directory;
   const path = `${directory}/pack/multi-pack-index`;
-  const own = store.holdPacks().filter((pack) => pack.path.startsWith(`${directory}/pack/`));
   switch (command) {
     case "write": {
-      let packs = own;
+      let packs = packsIn(cli, directory);
       if (o.flag("stdin-packs")) {
         const wanted = new Set([...cli.stdinLines()].map((line) => line.replace(/\.idx$/, "")));
         packs = packs.filter((pack) => wanted.has(pack.name.replace(/\.pack$/, "")));
@@ -104,13 +123,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     case "verify":
       try {
-        const problems = surveyPacks(cli, directory, (name, positions, index) => {
-          const pack = own.find((pack) => pack.name === `${name}.pack`);
-          const wrong = positions.filter((at) => pack?.find(index.id(at)) !== index.at(at).offset);
-          return wrong.slice(0, pack ? undefined : 1).map((at) =>
-            `${index.id(at)} in ${pack ? "" : "the missing "}${name}`
-          );
-        });
+        let problems = misplacedObjects(cli, directory);
+        for (let retries = 0; retries < MAX_RETRIES; retries++) {
+          if (problems.length === 0 || !store.refresh()) break;
+          problems = misplacedObjects(cli, directory);
+        }
         for (const place of problems) cli.error(`The multi-pack-index misplaces ${place}`);
         return problems.length > 0 ? 1 : 0;
       } catch (error) {

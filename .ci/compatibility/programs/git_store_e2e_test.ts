@@ -70,6 +70,26 @@ corrected(
 );
 
 corrected(
+  "`fsck` reported a commit as missing if it was made during the check",
+  { "0.5.0": ["refused"], now: [""] },
+  inRepository(async (git) => {
+    const args = ["-c", "git update-ref HEAD $(git commit-tree -p HEAD -m Next HEAD^{tree})"];
+    const { readDirSync } = Deno;
+    using restore = new DisposableStack();
+    restore.defer(() => Deno.readDirSync = readDirSync);
+
+    // Another process commits while the last folder of loose objects is listed.
+    Deno.readDirSync = (path) => {
+      if (!String(path).endsWith("/objects/ff")) return readDirSync(path);
+      new Deno.Command("sh", { args, cwd: git.directory, env }).outputSync();
+      return [];
+    };
+    return await outcomes(() => git.run(["fsck", "--no-dangling"]));
+  }),
+  withGit,
+);
+
+corrected(
   "A deleted branch could come back if `git gc` ran at that moment",
   { "0.5.0": true, now: false },
   async (release) => {
