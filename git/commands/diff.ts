@@ -16,11 +16,12 @@ import { unlessFailing } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
 import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, mustPeel, type ObjectStore, peelTo } from "../objects/object_store.ts";
-import { MODE_FILE } from "../objects/objects.ts";
+import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import {
   diffIndexWorktree,
   diffTreeIndex,
+  hashWorktreeFile,
   readWorktreeFile,
   worktreeMode,
 } from "../worktree/status.ts";
@@ -210,8 +211,29 @@ function compareWithTree(request: Request): number {
   const { cli, diff, diff: { cached }, operands, pathspec } = request;
   const tree = operands[0]?.id ?? headTree(cli);
 
+  const index = indexFor(request);
+  const pairs = diffTreeIndex(cli.repo, tree, index, { cached, pathspec });
+
   diff.mnemonicPrefixes(cli, "c/", cached ? "i/" : "w/");
-  return showPairs(request, diffTreeIndex(cli.repo, tree, indexFor(request), { cached, pathspec }));
+  return showPairs(request, withoutUnchanged(cli, index, pairs));
+}
+
+/** Drops the files that differ from their old version only by what the index says of them. */
+function withoutUnchanged(cli: Cli, index: GitIndex, pairs: DiffPair[]): DiffPair[] {
+  if (!cli.config.bool("diff.autorefreshindex", true)) return pairs;
+  return pairs.filter((pair) => pair.status !== "M" || !isUnchangedOnDisk(cli, index, pair));
+}
+
+/** Whether a file with a staged change or a conflict has its old content on disk. */
+function isUnchangedOnDisk({ repo }: Cli, index: GitIndex, { old, new: file }: DiffPair): boolean {
+  if (file.idKnown || file.mode !== old.mode || isGitlinkMode(file.mode)) return false;
+
+  // The file is known to differ from such an entry, so it need not be read again.
+  const entry = index.get(file.path);
+  if (entry?.id === old.id && entry.mode === old.mode && !entry.intentToAdd) return false;
+
+  const info = lstat(repo.worktreePath(file.path));
+  return info !== undefined && hashWorktreeFile(repo, file, info) === old.id;
 }
 
 function compareWithIndex(request: Request): number {
@@ -225,11 +247,13 @@ function compareWithIndex(request: Request): number {
     stage,
     diff,
   );
-  const combines = diff.patch && stage === 0 && !flags.includes("-0") &&
+  const combines = diff.patch && !diff.quiet && stage === 0 && !flags.includes("-0") &&
     pairs.some(({ status }) => status === "U");
 
   diff.mnemonicPrefixes(cli, "i/", "w/");
-  return combines ? showUnmerged(cli, diff, pairs) : showPairs(request, pairs);
+  return combines
+    ? showUnmerged(cli, diff, pairs)
+    : showPairs(request, withoutUnchanged(cli, index, pairs));
 }
 
 /** The mode of a blob that is named as `<tree>:<path>` or `:[<stage>:]<path>`; else that of a file. */

@@ -69,6 +69,8 @@ function result(text: ByteString, damage: number = DAMAGE.none): Finding {
   return { text, damage, isResult: true };
 }
 
+type RootList = ReturnType<typeof refRoots>;
+
 /** One check of a repository, as a series of findings. */
 class Audit {
   readonly #cli: Cli;
@@ -95,10 +97,13 @@ class Audit {
 
   *findings(): Generator<Finding> {
     const options = this.#options;
+    // Refs are read before objects, so that a commit made meanwhile does not seem to be missing.
+    // A failure to read them comes again after the findings about objects.
+    const early = options.rest.length === 0 ? unlessFailing(() => this.#defaultRoots()) : undefined;
     if (this.#readsContent) yield* this.#readStore();
     else this.#listStore();
 
-    const roots = yield* this.#gatherRoots();
+    const roots = yield* this.#gatherRoots(early);
     for (const root of roots) yield* this.#anchor(root);
 
     // Without a single ref, every object would be listed.
@@ -127,14 +132,15 @@ class Audit {
     for (const directory of repo.objects.directories()) {
       yield* looseFindings(repo, directory, examiner(0, DAMAGE.object));
     }
+    const packs = this.#readsPacks ? repo.objects.holdPacks() : [];
     const promising = new Set(this.#promisorPacks().map(({ path }) => path));
-    for (const pack of this.#readsPacks ? repo.objects.packs() : []) {
+    for (const pack of packs) {
       const flags = promising.has(pack.path) ? PROMISED : 0;
       yield* packFindings(repo, pack, examiner(flags, DAMAGE.object | DAMAGE.pack));
     }
 
     // Only now is it known which blobs are special files, such as `.gitmodules`.
-    const isAway = (id: ObjectId) => census.has(id, PROMISED) && !repo.objects.hasLocally(id);
+    const isAway = (id: ObjectId) => census.has(id, PROMISED) && !repo.objects.has(id);
     const read = (id: ObjectId) => isAway(id) ? undefined : repo.objects.read(id);
     for (const { id, type, problem } of this.#checker.finish(read)) {
       if (!isAway(id)) yield problemFinding(type, id, problem);
@@ -167,14 +173,26 @@ class Audit {
     }
   }
 
-  *#gatherRoots(): Generator<Finding, Root[]> {
+  /** The roots of a check without arguments. */
+  #defaultRoots(): RootList {
+    const { roots, findings } = refRoots(this.#cli.repo);
+    return { roots: roots.concat(this.#otherRoots()), findings };
+  }
+
+  /** The objects that reflogs and indexes name. */
+  #otherRoots(): Root[] {
+    const { repo } = this.#cli;
+    const skipsReflogs = this.#options.negated("reflogs") || this.#options.flag("lost-found");
+    return [...skipsReflogs ? [] : reflogRoots(repo), ...indexRoots(repo)];
+  }
+
+  *#gatherRoots(early: RootList | undefined): Generator<Finding, Root[]> {
     const { repo } = this.#cli;
     const options = this.#options;
     if (options.rest.length === 0) {
-      const { roots, findings } = refRoots(repo);
+      const { roots, findings } = early ?? refRoots(repo);
       yield* findings;
-      const skipsReflogs = options.negated("reflogs") || options.flag("lost-found");
-      return roots.concat(skipsReflogs ? [] : reflogRoots(repo), indexRoots(repo));
+      return early ? roots : roots.concat(this.#otherRoots());
     }
 
     const roots: Root[] = [];
@@ -254,7 +272,7 @@ class Audit {
     const target = census.numberOf(id);
     const fits = census.claim(target, type);
     const isLost = !census.table.has(target, REACHED | PRESENT | PROMISED) &&
-      !this.#cli.repo.objects.hasLocally(id);
+      !this.#cli.repo.objects.has(id);
     const name = this.#names.get(source);
     if (fits) this.#reach(target, name && extend(name));
     if (fits && !isLost) return undefined;

@@ -4,6 +4,7 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { env } from "../../../git/methods/_test_repositories.ts";
 import {
   faultsAfterDamage,
+  faultsAtEachMoment,
   faultsBesideHousekeeping,
 } from "../../../git/tests/_test_disturbances.ts";
 import { HAVE_GIT } from "../../../git/tests/_test_support.ts";
@@ -50,6 +51,41 @@ corrected(
     ];
     return [...new Set(faults.map(({ outcome }) => outcome.split(":")[0]))].sort();
   },
+  withGit,
+);
+
+corrected(
+  "A push or a clone of a folder could fail while `git gc` ran",
+  { "0.5.0": [true, true], now: [false, false] },
+  async (release) => {
+    const api = await release.load("git");
+    const fails = async (name, moments) =>
+      (await faultsAtEachMoment(api, name, moments)).length > 0;
+    return [
+      await fails("push onto a known commit", Infinity),
+      await fails("clone of a folder", 24),
+    ];
+  },
+  withGit,
+);
+
+corrected(
+  "`fsck` reported a commit as missing if it was made during the check",
+  { "0.5.0": ["refused"], now: [""] },
+  inRepository(async (git) => {
+    const args = ["-c", "git update-ref HEAD $(git commit-tree -p HEAD -m Next HEAD^{tree})"];
+    const { readDirSync } = Deno;
+    using restore = new DisposableStack();
+    restore.defer(() => Deno.readDirSync = readDirSync);
+
+    // Another process commits while the last folder of loose objects is listed.
+    Deno.readDirSync = (path) => {
+      if (!String(path).endsWith("/objects/ff")) return readDirSync(path);
+      new Deno.Command("sh", { args, cwd: git.directory, env }).outputSync();
+      return [];
+    };
+    return await outcomes(() => git.run(["fsck", "--no-dangling"]));
+  }),
   withGit,
 );
 
