@@ -154,6 +154,8 @@ class Replay {
   /** The log, when it is the only one and writing can go on in it. */
   reusable: { number: number; sizeBytes: number } | undefined;
   count = 0;
+  /** Whether each log that is cut short ends before its first record. */
+  #isCutEmpty = false;
 
   constructor(engine: RecoveryTarget) {
     this.engine = engine;
@@ -167,8 +169,11 @@ class Replay {
     try {
       const end = readLog(file, (data, start, length, offset) => {
         if (isMark(data, start, length)) {
+          const marked = markedSequence(data, start);
+          // A log that could not be begun may stay behind. It had no batch if the next one misses none.
+          if (this.#isCutEmpty && marked <= engine.sequence) this.cut = undefined;
           // The numbers of undone writes are in no batch.
-          if (!this.cut) engine.sequence = Math.max(engine.sequence, markedSequence(data, start));
+          if (!this.cut) engine.sequence = Math.max(engine.sequence, marked);
           return;
         }
         // A power cut while logs are switched leaves a torn log and an empty newer one; batches
@@ -186,6 +191,7 @@ class Replay {
         throw new CorruptionError(name, end.end, end.damage);
       }
       this.count++;
+      this.#isCutEmpty = end.end === 0 && (this.cut === undefined || this.#isCutEmpty);
       this.cut = new CorruptionError(name, end.end, "the log is cut short and a newer one follows");
       engine.cuts.push({
         file: name,

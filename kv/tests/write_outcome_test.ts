@@ -52,6 +52,29 @@ Deno.test("a failed write is absent after a power cut, or its error says otherwi
   if (IS_SHORT_FORM) assertEquals([...seen].sort(), ["durable", "refused", "unknown", "written"]);
 });
 
+Deno.test("a database opens although a log that could not be begun could not be removed", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const value = new Uint8Array(300_000);
+  const db = await Database.open("/db", { fileSystem, memtableBytes: 700_000 });
+  const [first] = fileSystem.list("/db").filter((name) => name.endsWith(".log"));
+
+  fileSystem.fail = ({ name, path }) => {
+    if (!path.endsWith(".log") || path.endsWith(first)) return undefined;
+    return { append: "short", remove: "EIO" }[name];
+  };
+  const put = (key) => db.put(Uint8Array.of(key), value, { sync: true });
+  for (const key of [1, 2]) await put(key);
+  await assertRejects(() => put(0));
+  fileSystem.fail = undefined;
+
+  await put(3);
+  const left = fileSystem.crash((count) => count - 1);
+  await db.close();
+
+  await using reopened = await Database.open("/db", { fileSystem: left });
+  assertEquals([...reopened.keys()].map(([key]) => key), [1, 2, 3]);
+});
+
 const WRITERS = [
   [LogStore, (store) => store.write({ source: "a" }, ["line"]), (store) => store.stats().lines],
   [SearchIndex, (index) => index.put("a", {}), (index) => index.count()],

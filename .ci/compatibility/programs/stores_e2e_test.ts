@@ -35,6 +35,31 @@ corrected(
 );
 
 corrected(
+  "`kv` needed a repair if it could neither begin a new log nor remove it",
+  { now: 3, "0.5.0": "CorruptionError" },
+  async (release) => {
+    const { Database, MemoryFileSystem } = await release.load("kv");
+    const fileSystem = new MemoryFileSystem();
+    await using db = await Database.open("/db", { fileSystem, memtableBytes: 700_000 });
+    const put = (key: string) => db.put(bytes(key), new Uint8Array(300_000), { sync: true });
+    for (const key of "ab") await put(key);
+
+    fileSystem.fail = ({ name, path }: any) =>
+      path.endsWith("4.log") ? { append: "short", remove: "EIO" }[name as string] : undefined;
+    await put("x").catch(() => {});
+    await put("c");
+
+    const left = fileSystem.crash((count: number) => count - 1);
+    try {
+      await using reopened = await Database.open("/db", { fileSystem: left });
+      return [...reopened.keys()].length;
+    } catch (error) {
+      return (error as Error).name;
+    }
+  },
+);
+
+corrected(
   "Redis could not load its own snapshot if one key took over 42% of the heap",
   { now: ["60000", "60000"], "0.5.0": ["60000", "ERR_LOAD"] },
   async ({ flags }) => {
