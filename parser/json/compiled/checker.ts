@@ -16,6 +16,9 @@ import {
 } from "./_program.ts";
 import { isAmong, literalsOf, Unions } from "./_unions.ts";
 
+/** Only the schema `true` admits NaN, and not through a reference or a union. */
+const SKIP_NAN = "if (value !== value) return;";
+
 const BOUNDS = { minimum: ">=", maximum: "<=", exclusiveMinimum: ">", exclusiveMaximum: "<" };
 /** The evaluation keeps symbols where it only adds defaults. */
 const HAS_NO_SYMBOLS = "if (Object.getOwnPropertySymbols(value).length > 0) return;";
@@ -61,9 +64,9 @@ export class Checker {
       case "unsupported":
         return "";
       case "reference":
-        return `${LIMIT_DEPTH} return ${this.#call(form.target, "value")};`;
+        return `${LIMIT_DEPTH} ${SKIP_NAN} return ${this.#call(form.target, "value")};`;
       case "union":
-        return `${LIMIT_DEPTH}
+        return `${LIMIT_DEPTH} ${SKIP_NAN}
           ${this.#anyScalar(form.keywords, form.branches)}
           ${
           this.#unions.choose(form.keywords, form.branches, (branch) =>

@@ -160,3 +160,10 @@ Deno.test("A long list, which is copied, has the texts of its items (seeded)", (
   }
   if (IS_SHORT_FORM) assert(written > CASES, `${written} values were written`);
 });
+
+Deno.test("A compiled schema leaves NaN behind a reference or a union to the evaluation", () => {
+  for (const source of [{ $ref: "#/$defs/any", $defs: { any: true } }, { anyOf: [true] }]) {
+    const check = compileChecker(JsonSchema.strict(source)["~judge"]().reader);
+    assertEquals(check(NaN), undefined);
+  }
+});
