@@ -239,6 +239,7 @@ amqpTest(
     );
     await client.declare("q", { "x-max-length": 1 });
     await refused(client.declare("q"), "inequivalent arg 'x-max-length'");
+    await refused(client.declare("q", { "x-max-length": { a: 1 } }), "x-max-length");
     await refused(client.declare("amq.q"), "ACCESS_REFUSED");
     client.put("q", "", { userId: "admin" });
     await refused(client.next(), "user_id");

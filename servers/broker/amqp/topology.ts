@@ -114,7 +114,11 @@ function assertEquivalent<Kind extends ExchangeDefinition | QueueDefinition>(
       ]),
     ),
   });
-  const show = (value: unknown) => value === undefined ? "none" : `'${value}'`;
+  const show = (value: unknown) => {
+    if (value === undefined) return "none";
+    // A table has no prototype, and so no text.
+    return typeof value === "object" && value !== null ? "a compound value" : `'${value}'`;
+  };
   const given = comparable(received);
   for (const [name, value] of Object.entries(comparable(current))) {
     if (fingerprint(value as string) === fingerprint(given[name] as string)) continue;
