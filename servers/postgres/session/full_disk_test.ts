@@ -75,6 +75,8 @@ Deno.test("a rollback on a full disk spares the pages of other sessions (seeded)
     }
     limitRoom(files, random(300_000));
     await assertFails(filler.query(`insert into t ${wideRows(3_000)}`), "53100");
+    // A commit would share the fate of a checkpoint that began on the full disk.
+    await folderOf(db).flushed;
     files.fail = undefined;
     await db.query(`create table later as ${wideRows(300)}`);
 
