@@ -247,10 +247,10 @@ async function damageMemberNames(
   return failures;
 }
 
-/** Returns the format version that a JSON file states, or NaN. */
+/** Returns the format version that a file states, or NaN. */
 function versionIn(path: string): number {
   const text = fs.existsSync(path) ? fs.readFileSync(path, "latin1") : "";
-  return Number(/"version": ?(\d+)/.exec(text)?.[1]);
+  return Number(/(?:"(?:version|format)": ?|^groundwork \w+ )(\d+)/.exec(text)?.[1]);
 }
 
 /** Puts a file back, and checks that every record is there. */
@@ -281,7 +281,8 @@ async function damageBySeeds(subject: StoreSubject): Promise<void> {
 
     await checkNothingGone(subject, data, mayGoUnnoticed).catch((cause: Error) => {
       // A flipped digit can make it the folder of a later release, which even a repair must refuse.
-      if (version > versionIn(join(copy, name)) && cause.message.includes(`version ${version}`)) {
+      const namesIt = new RegExp(`(?:version|format|groundwork \\w+) ${version}\\b`);
+      if (version > versionIn(join(copy, name)) && namesIt.test(cause.message)) {
         return checkUnharmed(subject, data, copy, name);
       }
       throw new Error(`Seed ${seed}, ${name} ${how}: ${cause.message}`, { cause });

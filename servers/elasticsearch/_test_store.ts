@@ -10,8 +10,9 @@ export async function check(...args: string[]): Promise<boolean> {
 
 /** Runs the command that a refusal names. */
 export async function followAdvice(refusal: string): Promise<void> {
-  const [, words] = /check (--repair .*?)`/.exec(refusal)!;
-  if (!await check(...words!.split(" "))) throw new Error("The repair has failed");
+  const words = /check (--repair .*?)`/.exec(refusal)?.[1];
+  if (words === undefined) throw new Error(`The refusal names no repair: ${refusal}`);
+  if (!await check(...words.split(" "))) throw new Error("The repair has failed");
 }
 
 export function tearLog(folder: string): { path: string; sizeBytes: number } {
