@@ -108,6 +108,18 @@ beginTest("a connection that is lost at `BEGIN` leaves no doubt", async ({ db, w
   }
 });
 
+beginTest("a session that is ended at `BEGIN` gives the server's reason", async ({ db, wire }) => {
+  for (const name of ["a statement", "a savepoint", "a stream", "nothing"]) {
+    await db.transaction(async () => {});
+    // The server answers a message of an unknown type with a FATAL error, as it does a shutdown.
+    wire.edit = (text) => `?${text.slice(1)}`;
+    const { sqlState } = await assertRejects(() => db.transaction(STARTS[name]));
+    wire.edit = (text) => text;
+
+    assertEquals(sqlState, "08P01", name);
+  }
+});
+
 beginTest("a transaction begins while its function waits", async ({ db, url }) => {
   await using observer = new PostgresPool(url);
   const open =

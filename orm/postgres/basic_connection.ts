@@ -1154,7 +1154,13 @@ export class BasicConnection implements AsyncDisposable {
         operation.fail(operation.fatalError(fatal.fields, course.mayCommit && !isUndone));
       }
       isOpen = course.isOpen;
-      fatal = undefined;
+      // Nobody waits for an early BEGIN, so its first statement reports the reason too.
+      if (operation !== this.#begin) fatal = undefined;
+    }
+
+    if (fatal !== undefined && this.#begin?.sent) {
+      const heldBack = this.#queue.popFront();
+      heldBack?.fail(heldBack.fatalError(fatal.fields, false));
     }
   }
 
