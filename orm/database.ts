@@ -14,6 +14,7 @@ import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from
 import type { DriverValue } from "./dialect.ts";
 import type {
   Actor,
+  Combining,
   Driver,
   DriverConnection,
   DriverResult,
@@ -105,6 +106,11 @@ export class Database extends Session implements AsyncDisposable {
     const handle = new Database(driver.actAs(actor), undefined, this.#root);
     handle.#actor = actor;
     return handle;
+  }
+
+  /** @internal */
+  get combining(): Combining {
+    return this.#root.#driver.combining ?? "all";
   }
 
   #withDefault({ signal, timeoutMs = this.#timeoutMs }: DeadlineOptions = {}): DeadlineOptions {

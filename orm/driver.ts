@@ -112,6 +112,12 @@ export interface Actor {
 export interface Driver {
   /** The database's SQL dialect. */
   readonly dialect: Dialect;
+  /**
+   * The cheapest way to read relations, if it is not to combine them all.
+   *
+   * @internal
+   */
+  readonly combining?: Combining | undefined;
   /** Waits for a session of its own, first come first served. */
   acquire(signal?: AbortSignal): Promise<DriverConnection>;
   /** Runs one statement on any free session, at once if one is free. */
@@ -130,3 +136,10 @@ export interface Driver {
   /** Waits until all sessions are released, then closes. A second call does nothing. */
   close(): Promise<void>;
 }
+
+/**
+ * The relations that share the statement of their parents.
+ *
+ * @internal
+ */
+export type Combining = "none" | "joins" | "all";

@@ -1,6 +1,7 @@
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type {
   Actor,
+  Combining,
   Driver,
   DriverConnection,
   DriverQueryOptions,
@@ -50,6 +51,11 @@ export class PostgresDriver implements Driver {
       },
     });
     this.#driver = poolDriver(this.pool, dialect);
+  }
+
+  /** @internal */
+  get combining(): Combining | undefined {
+    return this.#driver.combining;
   }
 
   /** Waits for a session of its own. */

@@ -33,6 +33,9 @@ export function withReplicas(
   };
   return {
     dialect: primary.dialect,
+    get combining() {
+      return replicas.find(({ combining }) => combining !== undefined)?.combining;
+    },
     acquire: (signal) => primary.acquire(signal),
     actAs(actor) {
       const acting = replicas.map((replica) => replica.actAs!(actor));

@@ -1103,6 +1103,11 @@ export class BasicConnection implements AsyncDisposable {
     if (TOUCHES.test(tag)) this.#touched = true;
   }
 
+  /** @internal */
+  get keepsStatements(): boolean {
+    return this.#keepsStatements;
+  }
+
   /** Whether a command may have left something in the session; see {@linkcode takeTouched}. */
   get touched(): boolean {
     return this.#touched || (this.#called.size > 0 && !this.functions!.areHarmless(this.#called));

@@ -175,6 +175,8 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly connectionOptions: ConnectionOptions;
   /** Checks the statements that callers run without a session of their own. */
   readonly lone: LoneStatements;
+  /** Whether the newest connection keeps statements prepared, which it does not behind a pooler. */
+  keepsStatements = true;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
   readonly #max: number;
   readonly #slots = new Set<Slot<Connection>>();
@@ -472,6 +474,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     let connection: Connection | undefined;
     try {
       connection = await this.#connect(this.connectionOptions);
+      this.keepsStatements = connection.keepsStatements;
       await this.#setUp(connection);
     } catch (error) {
       connection?.destroy();

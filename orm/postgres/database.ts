@@ -57,6 +57,9 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
   const pool = new ConnectionPool(merged, connect);
   return poolDriver({
     prepares: merged.prepare !== false,
+    get keepsStatements() {
+      return pool.keepsStatements;
+    },
     check: (text) => pool.lone.check(text),
     query(text, values, how) {
       pool.lone.check(text);

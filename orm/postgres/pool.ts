@@ -327,6 +327,11 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   }
 
   /** @internal */
+  get keepsStatements(): boolean {
+    return this.#pool.keepsStatements;
+  }
+
+  /** @internal */
   openExtra(): Promise<Lease<PostgresConnection>> {
     return this.#pool.openExtra();
   }

@@ -51,7 +51,7 @@ export function toPoolOptions<Connection>(
 }
 
 /** The part of a pool that the ORM uses. */
-interface Pool extends Pick<BasicConnection, "query" | "close"> {
+interface Pool extends Pick<BasicConnection, "query" | "close" | "keepsStatements"> {
   readonly prepares: boolean;
   acquire(signal?: AbortSignal): Promise<Lease<BasicConnection>>;
   check(text: string): void;
@@ -85,6 +85,10 @@ export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
     new LeasedConnection(await pool.acquire(signal), pool);
   const driver: PoolDriver = {
     dialect,
+    // To plan a combined statement for each call costs the server more than the separate ones.
+    get combining() {
+      return pool.keepsStatements ? undefined : "none";
+    },
     acquire,
     actAs: (actor) => actingDriver(driver, actor),
     checkScript: (text) => pool.check(text),
