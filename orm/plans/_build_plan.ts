@@ -1,41 +1,42 @@
 /** Makes the plan of a call: chooses where each relation is read, and compiles the statements. */
 import { Column } from "../column.ts";
 import type { Dialect } from "../dialect.ts";
+import type { Combining } from "../driver.ts";
 import type { Executor } from "../execution/executor.ts";
 import { Select } from "../query.ts";
 import { selectedFields, unnamedStatement } from "../select/select_parts.ts";
-import { type ParameterList, Sql } from "../sql.ts";
+import { type Sql, value } from "../sql.ts";
 import { cellMapper, fieldsOf, type Selection } from "../statements/mapper.ts";
 import { type Row, unmapped } from "../statements/relation_keys.ts";
 import type { Fields, Query } from "../statements/relation_link.ts";
 import { primaryKeyOf, TABLE, type TableInfo } from "../table.ts";
-import { comparedColumns } from "../values/foreign_values.ts";
 import { combine, joinCondition, type Part, sectionCondition } from "./_combined_statement.ts";
+import { callsAreHarmless } from "./_harmless_calls.ts";
 import {
   type Branch,
   type Cells,
-  keyList,
   type KeyReader,
   type LinkedRelation,
   type Models,
   PARENT_KEYS,
   type Plan,
   type Route,
-  type Statement,
   type Step,
 } from "./_plan.ts";
+import { compile, isArgument, RelationStatement, type Template } from "./_relation_statement.ts";
 import { type Level, type Shape, UNPLANNED } from "./_shape.ts";
 
 /** Every row has all cells of its statement, so a statement this wide takes no further relation. */
 const MAX_WIDTH = 200;
+
+/** Marks the place of the condition on the parents' keys, which each call brings. */
+const AMONG_KEYS = value(0, "integer");
 
 /** A statement that is being put together. */
 interface Draft {
   readonly parts: Part[];
   sections: number;
   wide: boolean;
-  /** The parameter for the parents' keys, in the statement of a relation. */
-  readonly keys: ParameterList | undefined;
 }
 
 /** A select that has its place in a statement. */
@@ -67,15 +68,15 @@ class LevelFields {
 /** Mappers are made last, since any later select may make their statement wide. */
 type Later<T> = () => T;
 
-/** Returns the plan of a call. With `combines`, relations share the statement of their parents. */
+/** Returns the plan of a call. Throws if the call cannot be planned, or combined in this way. */
 export function buildPlan(
   models: Models,
   session: Executor,
   name: string,
   shape: Shape,
-  combines: boolean,
+  combining: Combining,
 ): Plan {
-  return new PlanBuilder(models, session, shape, combines).build(name);
+  return new PlanBuilder(models, session, shape, combining).build(name);
 }
 
 class PlanBuilder {
@@ -83,15 +84,15 @@ class PlanBuilder {
   readonly #session: Executor;
   readonly #dialect: Dialect;
   readonly #shape: Shape;
-  readonly #combines: boolean;
+  readonly #combining: Combining;
   readonly #tables = new Set<TableInfo>();
 
-  constructor(models: Models, session: Executor, shape: Shape, combines: boolean) {
+  constructor(models: Models, session: Executor, shape: Shape, combining: Combining) {
     this.#models = models;
     this.#session = session;
     this.#dialect = session.dialect;
     this.#shape = shape;
-    this.#combines = combines;
+    this.#combining = combining;
   }
 
   build(name: string): Plan {
@@ -108,12 +109,13 @@ class PlanBuilder {
       offset,
     }).from(this.#models.table(name)).where(where);
 
-    const draft: Draft = { parts: [], sections: 1, wide: false, keys: undefined };
+    const draft: Draft = { parts: [], sections: 1, wide: false };
     const placed = place(draft, query as Query, 0);
     const step = this.#step(name, level, fields, keys, placed)();
     const joins = [...this.#tables].map((source) => ({ source }));
     const tables = { fields: undefined, source: joins.shift()!.source, joins };
-    return { statement: this.#compile(draft), step, tables };
+    const statement = compile(this.#template(draft), this.#dialect, this.#shape.arguments);
+    return { statement, step, tables };
   }
 
   #fields(name: string, { options, isCount }: Level): LevelFields {
@@ -185,7 +187,7 @@ class PlanBuilder {
 
     const parentKey = { column: link.from.columns[0]!, index: indexOf(parent, parentField) };
     const { draft } = parent;
-    const hasRoom = this.#combines && draft.parts.at(-1)!.end < MAX_WIDTH;
+    const hasRoom = this.#combining !== "none" && draft.parts.at(-1)!.end < MAX_WIDTH;
     let placed: Placed;
     let source: Later<Route["source"]>;
     if (hasRoom && this.#canJoin(relation, level, key)) {
@@ -193,23 +195,23 @@ class PlanBuilder {
         joinCondition({ column, index: indexOf(own, ownerField) }, parentKey, this.#dialect);
       placed = place(draft, select(undefined), parent.part.section, on);
       source = () => "join";
-    } else if (hasRoom && this.#dialect.name === "postgres") {
-      // SQLite has no round trips to save.
+    } else if (hasRoom && this.#combining === "all" && !level.isCount) {
+      // A section checks each row once more, which would make a large count three times slower.
       const section = draft.sections++;
       const among = sectionCondition(column, parent.part.section, parentKey.index);
       placed = place(draft, select(among), section);
       source = () => section;
     } else {
-      const list = keyList(column, []);
-      const own: Draft = { parts: [], sections: 1, wide: false, keys: list };
-      placed = place(own, select(new Sql([...column.chunks, list], "boolean")), 0);
-      source = () => this.#compile(own);
+      const own: Draft = { parts: [], sections: 1, wide: false };
+      placed = place(own, select(AMONG_KEYS), 0);
+      source = () => new RelationStatement(this.#template(own));
     }
 
     const step = this.#step(to, level, fields, keys, placed);
     return () => ({
       source: source(),
-      column,
+      related: { table: link.between ?? this.#models.table(to), columns: [column] },
+      parentCell: parentKey.index,
       isText: column.kind === "text" || parentKey.column.kind === "text",
       parentKeys: this.#mapper(parent, [["key", parentField]]) as KeyReader,
       ownerKeys: this.#mapper(placed, [["key", ownerField]]) as KeyReader,
@@ -217,11 +219,14 @@ class PlanBuilder {
     });
   }
 
-  /** Whether the models promise at most one row, and no option depends on the other parents' rows. */
+  /**
+   * Whether the models promise at most one row, and no option depends on the other parents' rows.
+   * A join may also evaluate an expression once for each parent, or for rows that have none.
+   */
   #canJoin({ to, kind, link }: LinkedRelation, level: Level, key: Column): boolean {
-    const { orderBy, computed } = level.options;
+    const { where, orderBy, computed } = level.options;
     if (kind !== "one" || level.isCount || link.between !== undefined) return false;
-    if ((orderBy ?? computed ?? level.range) !== undefined) return false;
+    if ((where ?? orderBy ?? computed ?? level.range) !== undefined) return false;
     return isUnique(this.#models.table(to)[TABLE], key);
   }
 
@@ -235,28 +240,28 @@ class PlanBuilder {
     return cellMapper(cells, draft.wide, this.#dialect) as (cells: Cells) => Row[];
   }
 
-  #compile({ parts, sections, wide, keys }: Draft): Statement {
+  #template({ parts, sections, wide }: Draft): Template {
     const isCombined = parts.length > 1;
-    const statement = isCombined ? combine(parts, this.#dialect) : parts[0]!.statement;
+    if (isCombined && !this.#mayRepeat(parts)) throw UNPLANNED;
+    const { chunks } = isCombined ? combine(parts, this.#dialect) : parts[0]!.statement;
 
-    const slots: number[] = [];
-    for (const chunk of statement.chunks) {
-      if (typeof chunk === "string" || chunk.type === "identifier" || chunk.type === "dialect") {
-        continue;
-      }
+    const pieces = chunks.map((chunk) => {
+      if (!isArgument(chunk)) return chunk;
+      if (chunk === AMONG_KEYS.chunks[0]) return PARENT_KEYS;
+
       // A value that the next call would not bring must not stay in the plan.
       const index = this.#shape.arguments.indexOf(chunk);
-      if (index < 0 && chunk !== keys) throw UNPLANNED;
-      slots.push(chunk === keys ? PARENT_KEYS : index);
-    }
+      if (index < 0) throw UNPLANNED;
+      return index;
+    });
+    const layout = isCombined ? { sections, width: parts.at(-1)!.end } : undefined;
+    return { pieces, wide, layout };
+  }
 
-    return {
-      text: statement.prepare(this.#dialect).text,
-      slots,
-      wide,
-      compared: comparedColumns(this.#dialect, statement.chunks),
-      layout: isCombined ? { sections, width: parts.at(-1)!.end } : undefined,
-    };
+  /** Whether selects can run again if their combined statement fails. A view may call anything. */
+  #mayRepeat(parts: readonly Part[]): boolean {
+    return [...this.#tables].every(({ view }) => view === undefined) &&
+      parts.every(({ statement }) => callsAreHarmless(statement.prepare(this.#dialect).text));
   }
 }
 

@@ -64,9 +64,13 @@ export function joinCondition(
   parent: { column: Column; index: number },
   dialect: Dialect,
 ): Sql {
-  // The sign makes SQLite convert the parent's key as it would convert a parameter.
-  const operator = dialect.name === "sqlite" ? " = +" : " = ";
-  return join([related, parent].map(({ column, index }) => cellFor(column, index)), operator);
+  const own = cellFor(related.column, related.index);
+  const other = cellFor(parent.column, parent.index);
+  if (dialect.name !== "sqlite") return join([own, other], " = ");
+
+  // The key gets the type that the program reads, and the sign has it converted like a parameter.
+  const type = raw(parent.column.kind === "text" ? "TEXT" : "INTEGER");
+  return join([own, sql`+CAST(${other} AS ${type})`], " = ");
 }
 
 /** The condition that a key is in a cell of a section, on PostgreSQL. */

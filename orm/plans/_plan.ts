@@ -1,13 +1,14 @@
 /** A plan: the statements of one form of call, and how their rows are put together. */
-import type { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { Executor } from "../execution/executor.ts";
-import type { ParameterList, StoredColumn } from "../sql.ts";
+import type { StoredColumn } from "../sql.ts";
 import type { Key, Row } from "../statements/relation_keys.ts";
 import type { Fields, RelationLink, Values } from "../statements/relation_link.ts";
 import type { AnyOptions, RelationRead } from "../statements/relation_options.ts";
+import type { Side } from "../statements/relation_pairing.ts";
 import type { SelectShape } from "../statements/select_hooks.ts";
 import type { TableBase } from "../table.ts";
+import type { RelationStatement } from "./_relation_statement.ts";
 
 /** Rows as a driver gives them. */
 export type Cells = DriverValue[][];
@@ -74,9 +75,11 @@ export interface Branch {
 /** How a plan finds the rows of a relation. */
 export interface Route {
   /** The rows are beside their parents, in a section of the parents' statement, or in their own. */
-  readonly source: "join" | number | Statement;
+  readonly source: "join" | number | RelationStatement;
   /** The related column that equals the parent's, without its mapping. */
-  readonly column: Column;
+  readonly related: Side;
+  /** The cell of the parent's key. */
+  readonly parentCell: number;
   /** Whether a collation or padding may make different keys equal. */
   readonly isText: boolean;
   readonly parentKeys: KeyReader;
@@ -89,9 +92,4 @@ export interface Plan {
   readonly step: Step;
   /** All tables that it reads, to look for hooks. */
   readonly tables: SelectShape;
-}
-
-/** The parameter that asks whether a column is among the parents' keys. */
-export function keyList(column: Column, values: readonly unknown[]): ParameterList {
-  return { type: "list", target: column, values, kind: column.kind, negated: false };
 }

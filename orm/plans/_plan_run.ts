@@ -1,16 +1,16 @@
 /** Runs a plan with the values of one call. */
 import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
 import type { Executor } from "../execution/executor.ts";
-import { bindAll, type CompiledQuery, type ParameterList } from "../sql.ts";
+import { inArray } from "../expressions.ts";
+import { bindAll, type CompiledQuery } from "../sql.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
 import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
-import { isPadded, mayCollide } from "../statements/relation_pairing.ts";
+import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
 import { attachCounts, attachRows, requireRelated } from "../statements/relation_rows.ts";
 import { MAX_SECTION_PARENTS, type Sections, sectionsOf } from "./_combined_statement.ts";
 import {
   type Branch,
   type Cells,
-  keyList,
   type Models,
   PARENT_KEYS,
   type Plan,
@@ -18,7 +18,7 @@ import {
   type Statement,
   type Step,
 } from "./_plan.ts";
-import type { Level, Shape } from "./_shape.ts";
+import type { Argument, Level, Shape } from "./_shape.ts";
 
 /** The failures that say nothing about a statement's text. */
 const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
@@ -29,6 +29,10 @@ const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
   "serialization",
   "unknown_outcome",
 ];
+
+/** PostgreSQL's SQLSTATEs for a cancellation or `statement_timeout`, and for `lock_timeout`. */
+const INTERRUPTED: readonly unknown[] = ["57014", "55P03"];
+const NO_KEYS: readonly Argument[] = [];
 
 /** The rows of one level, and the result that they came with. */
 interface Rows {
@@ -47,6 +51,8 @@ interface Related extends Rows {
 export class PlanRun {
   /** Whether a combined statement failed or repeated a row, so that the plan should not be kept. */
   isMisfit = false;
+  /** Whether the server cut a combined statement short. Its limits apply to each statement. */
+  wasInterrupted = false;
   readonly #models: Models;
   readonly #session: Executor;
   readonly #shape: Shape;
@@ -61,7 +67,7 @@ export class PlanRun {
 
   /** Returns `undefined` if nothing was read, and the whole call has to do without the plan. */
   async read({ statement, step }: Plan): Promise<Row[] | undefined> {
-    const result = await this.#fetch(statement, undefined);
+    const result = await this.#fetch(statement, NO_KEYS);
     if (result === undefined) return undefined;
 
     const cells = result.rows[0]!;
@@ -73,7 +79,7 @@ export class PlanRun {
 
   async #fetch(
     statement: Statement,
-    keys: ParameterList | undefined,
+    keys: readonly Argument[],
   ): Promise<Sections | undefined> {
     const query = this.#bind(statement, keys);
     if (query === undefined) return undefined;
@@ -88,17 +94,24 @@ export class PlanRun {
       this.isMisfit ||= result.hasRepeats;
       return result;
     } catch (error) {
+      if (statement.layout === undefined || !(error instanceof DatabaseError)) throw error;
+      if (error.code !== "aborted" && INTERRUPTED.includes(error.sqlState)) {
+        this.wasInterrupted = true;
+        throw error;
+      }
+      if (NOT_OF_THE_STATEMENT.includes(error.code)) throw error;
+
       // Separate statements tell which select fails, and whether it has to run at all.
-      const isOfStatement = error instanceof DatabaseError &&
-        !NOT_OF_THE_STATEMENT.includes(error.code);
-      if (statement.layout === undefined || !isOfStatement) throw error;
       this.isMisfit = true;
       return undefined;
     }
   }
 
-  #bind({ text, slots, layout }: Statement, keys?: ParameterList): CompiledQuery | undefined {
-    const given = slots.map((slot) => slot === PARENT_KEYS ? keys! : this.#shape.arguments[slot]!);
+  #bind({ text, slots, layout }: Statement, keys: readonly Argument[]): CompiledQuery | undefined {
+    let nextKey = 0;
+    const given = slots.map((slot) =>
+      slot === PARENT_KEYS ? keys[nextKey++]! : this.#shape.arguments[slot]!
+    );
     try {
       return { text, parameters: bindAll(this.#session.dialect, given, this.#values) };
     } catch (error) {
@@ -172,15 +185,23 @@ export class PlanRun {
     if (route.isText && this.#mayBeEqual([...byKey.keys()])) return undefined;
 
     if (typeof source === "object") {
-      if (byKey.size > MAX_KEYS) return undefined;
-      return this.#fetch(source, keyList(route.column, [...byKey.keys()])).then((own) => {
+      const { dialect } = this.#session;
+      const distinct = [...byKey.keys()] as (string | number | bigint)[];
+      if (distinct.length > MAX_KEYS) return undefined;
+      if (dialect.name !== "sqlite" && isOutOfRange(distinct.map((key) => [key]), route.related)) {
+        return undefined;
+      }
+
+      const among = inArray(route.related.columns[0]!, distinct);
+      const { statement, keys } = source.for(among, dialect, this.#shape.arguments);
+      return this.#fetch(statement, keys).then((own) => {
         const related = own && pairSection(route, own, 0, byKey, groups);
         // The column has a collation that the models lack: later calls would waste this statement.
         if (own !== undefined && related === undefined) branch.route = undefined;
         return related;
       });
     }
-    if (result.hasRepeats) return undefined;
+    if (result.hasRepeats || isRespelled(route, parents.cells, parentKeys)) return undefined;
     if (source === "join") return pairJoined(route, parents, parentKeys, groups);
     if (result.rows[section]!.length > MAX_SECTION_PARENTS) return undefined;
     return pairSection(route, result, source, byKey, groups);
@@ -192,6 +213,19 @@ export class PlanRun {
     if (dialect.name !== "sqlite" && keys.some(isPadded)) return true;
     return mayCollide(keys.map((key) => [key]), dialect);
   }
+}
+
+/** Whether the database compared a text, such as "05", that the model reads as another key. */
+function isRespelled(
+  { parentCell }: Route,
+  parents: Cells,
+  parentKeys: readonly { key: unknown }[],
+): boolean {
+  for (let at = 0; at < parents.length; at++) {
+    const cell = parents[at]![parentCell];
+    if (typeof cell === "string" && cell !== String(parentKeys[at]!.key)) return true;
+  }
+  return false;
 }
 
 /** Gives each row of a section to its parents, unless one has a spelling that no parent has. */

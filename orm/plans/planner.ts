@@ -1,4 +1,5 @@
 /** Keeps the plans of a schema, and chooses how each call is read. */
+import type { Combining } from "../driver.ts";
 import type { DeadlineOptions } from "../execution/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
 import type { Row } from "../statements/relation_keys.ts";
@@ -12,10 +13,7 @@ import { Shape } from "./_shape.ts";
 import { TokenStore } from "./_token_store.ts";
 
 /** The plans of one shape. Each is made at its first use, and is `null` if that is impossible. */
-interface Plans {
-  combined: Plan | null | undefined;
-  separate: Plan | null | undefined;
-}
+type Plans = Record<Combining, Plan | null | undefined>;
 
 /** A call, which may be read any number of times. */
 export interface FindRequest {
@@ -49,7 +47,7 @@ export class Planner {
 
     let plans = this.#store.get(shape.tokens);
     if (plans === undefined) {
-      plans = { combined: undefined, separate: undefined };
+      plans = { none: undefined, joins: undefined, all: undefined };
       this.#store.set(shape.tokens, plans);
     }
     return { session, name, options, planned: { shape, plans } };
@@ -69,32 +67,46 @@ export class Planner {
     }
 
     const run = new PlanRun(this.#models, session, planned.shape, values);
-    const rows = await run.read(plan) ?? await this.#models.readAll(session, name, options, values);
-    // A call that fails either way does not come here, so wrong input cannot cost others their plan.
-    if (run.isMisfit) planned.plans.combined = null;
-    return rows;
+    try {
+      const rows = await run.read(plan) ??
+        await this.#models.readAll(session, name, options, values);
+      // A call that fails either way does not come here, so wrong input cannot cost others their plan.
+      if (run.isMisfit) stopCombining(planned.plans);
+      return rows;
+    } catch (error) {
+      if (run.wasInterrupted) stopCombining(planned.plans);
+      throw error;
+    }
   }
 
   #choose({ session, name }: FindRequest, shape: Shape, plans: Plans): Plan | null {
-    // On PostgreSQL, a failed statement would end its transaction before the separate ones could run.
-    if (session.dialect.name === "sqlite" || isDatabase(session)) {
-      if (plans.combined === undefined) plans.combined = this.#build(session, name, shape, true);
-      if (plans.combined !== null) return plans.combined;
-    }
-    if (plans.separate === undefined) plans.separate = this.#build(session, name, shape, false);
-    return plans.separate;
+    const planFor = (combining: Combining) => {
+      if (plans[combining] === undefined) {
+        plans[combining] = this.#build(session, name, shape, combining);
+      }
+      return plans[combining];
+    };
+    return planFor(combiningFor(session)) ?? planFor("none");
   }
 
-  #build(session: Executor, name: string, shape: Shape, combines: boolean): Plan | null {
+  #build(session: Executor, name: string, shape: Shape, combining: Combining): Plan | null {
     try {
-      return buildPlan(this.#models, session, name, shape, combines);
+      return buildPlan(this.#models, session, name, shape, combining);
     } catch {
       return null;
     }
   }
 }
 
-/** Tells a database from a transaction without importing its class, which a browser cannot load. */
-function isDatabase(session: Executor): boolean {
-  return "reserve" in session;
+function stopCombining(plans: Plans): void {
+  plans.joins = null;
+  plans.all = null;
+}
+
+/** The cheapest way to read on a session. */
+function combiningFor(session: Executor): Combining {
+  // SQLite has no round trips to save.
+  if (session.dialect.name === "sqlite") return "joins";
+  // In a transaction, a failed statement would end it before the separate ones could run.
+  return session.combining ?? "none";
 }

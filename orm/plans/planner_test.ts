@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
+import { pooledTest } from "../postgres/_test_pooled.ts";
 import { FIND_RULES } from "../statements/relation_options.ts";
 import { Choices } from "../testdata/column_mappings.ts";
 import {
@@ -16,6 +17,7 @@ import {
   TABLES,
   TENANTS,
 } from "../testdata/random_finds.ts";
+import { RelationStatement } from "./_relation_statement.ts";
 
 const { eq, integer, many, one, placeholder, Schema, table, text } = orm;
 
@@ -36,13 +38,30 @@ function loggedTest(name, run, register = serverTest) {
   register(`${name} (PostgreSQL)`, async () => runOn(await cluster.createDatabase()));
 }
 
-/** Counts the plans that are made: the SQL of a statement is written only for a new one. */
+/**
+ * Counts the plans that are made: the SQL of a statement is written only for a new one, except that
+ * a relation's is written for each number of keys.
+ */
 function countPlans() {
   const { prepare } = orm.Sql.prototype;
-  const counter = { written: 0, [Symbol.dispose]: () => orm.Sql.prototype.prepare = prepare };
+  const { for: forKeys } = RelationStatement.prototype;
+  const counter = {
+    written: 0,
+    [Symbol.dispose]() {
+      orm.Sql.prototype.prepare = prepare;
+      RelationStatement.prototype.for = forKeys;
+    },
+  };
+
   orm.Sql.prototype.prepare = function (dialect) {
     counter.written++;
     return prepare.call(this, dialect);
+  };
+  RelationStatement.prototype.for = function (...given) {
+    const { written } = counter;
+    const result = forKeys.apply(this, given);
+    counter.written = written;
+    return result;
   };
   return counter;
 }
@@ -134,6 +153,8 @@ loggedTest(
         else if (round > 0 && plans.written === 0) seen.reused++;
         if (texts.some((text) => text.includes("LEFT JOIN"))) seen.joins++;
         if (texts.some((text) => text.includes("UNION ALL"))) seen.sections++;
+
+        assertEquals(await outcomeOf(() => ways[way](user)), expected, `seed ${seed}, repeated`);
       }
     }
 
@@ -160,6 +181,61 @@ loggedTest(
   postgresTest,
 );
 
+/** The kinds of keys that plans pair, each with a type that holds it and the text of a key. */
+const KEY_KINDS = {
+  integer: { type: "integer", spell: String },
+  bigint: { type: "bigint", spell: String },
+  text: { type: "text", spell: String },
+  uuid: { type: "uuid", spell: (key) => `00000000-0000-4000-8000-00000000000${key}` },
+};
+const KEY_TYPES = [...Object.values(KEY_KINDS).map(({ type }) => type), "varchar(40)", "numeric"];
+
+loggedTest("A key's real type may differ from its model's (seeded)", async (db) => {
+  for (const seed of drawSeeds(30)) {
+    const choices = new Choices(seed, new Set());
+    const kind = choices.pick(Object.keys(KEY_KINDS));
+    const isUuid = kind === "uuid" || (kind === "text" && choices.oneIn(3));
+    const { spell } = KEY_KINDS[isUuid ? "uuid" : kind];
+    const types = KEY_TYPES.filter((type) =>
+      /text|char/.test(type) || isUuid === (type === "uuid")
+    );
+    const [parentType, childType] = [choices.pick(types), choices.pick(types)];
+    await db.script(`DROP TABLE IF EXISTS parents; DROP TABLE IF EXISTS children;
+      CREATE TABLE parents (id integer, link ${parentType});
+      CREATE TABLE children (id integer, link ${childType} UNIQUE);
+      INSERT INTO parents VALUES (1, '${spell(5)}'), (2, '${spell(6)}'), (3, NULL);
+      INSERT INTO children VALUES (8, '${spell(5)}'), (9, '${spell(7)}')`);
+
+    const parents = table("parents", { id: integer(), link: orm[kind]() });
+    const link = choices.oneIn(3) ? orm[kind]().unique() : orm[kind]().primaryKey();
+    const children = table("children", { id: integer(), link });
+    const keys = { from: "link", to: "link" };
+    const schema = new Schema({ parents, children }, {
+      parents: { first: one("children", keys), all: many("children", keys) },
+    });
+    const columns = ["id"];
+    const relation = choices.pick(["first", "all"]);
+    const read = (session, limit) =>
+      schema.find(session, "parents", {
+        columns,
+        orderBy: [parents.id],
+        limit,
+        with: { [relation]: { columns } },
+        count: { all: true },
+      });
+
+    for (const limit of [3, 1, 3]) {
+      const remove = db.hook("before", "select", parents, () => {});
+      const expected = await outcomeOf(() => read(db, limit));
+      remove();
+
+      const label = `seed ${seed}: ${kind} on ${parentType} and ${childType}`;
+      assertEquals(await outcomeOf(() => read(db, limit)), expected, label);
+      assertEquals(await outcomeOf(() => db.transaction((tx) => read(tx, limit))), expected, label);
+    }
+  }
+});
+
 const authors = table("authors", { id: integer().primaryKey(), name: text() });
 const books = table("books", { id: integer().primaryKey(), authorId: integer(), title: text() });
 const newSchema = () =>
@@ -170,6 +246,7 @@ const newSchema = () =>
 
 const ADA = { id: 1, name: "Ada" };
 const BOB = { id: 2, name: "Bob" };
+const WITH_AUTHOR = { with: { author: true } };
 
 async function addBooks(db) {
   await db.createTables(authors, books);
@@ -199,7 +276,7 @@ loggedTest("A second caller gets the first one's plan, but not its values", asyn
     [{ id: 3, author: null }],
   ]);
   assertEquals(plans.written, 0);
-  assertEquals(sent().map((text) => text.includes("LEFT JOIN")), [true, true]);
+  assertEquals(sent().length, db.dialect.name === "sqlite" ? 4 : 2);
 });
 
 loggedTest("A hook that is added after planning runs for each table and caller", async (db) => {
@@ -284,6 +361,109 @@ loggedTest("`Schema.prepare()` checks and copies its options", async (db) => {
     await codeOf(() => byId.find({ id: 1 }, { signal: AbortSignal.abort() })),
     "aborted",
   );
+});
+
+loggedTest("A relation is found after its key's column has become text", async (db) => {
+  await addBooks(db);
+  const schema = newSchema();
+  const read = () =>
+    schema.first(db, "books", { columns: ["id"], where: eq(books.id, 3), with: { author: true } });
+  assertEquals(await read(), { id: 3, author: BOB });
+
+  await db.script(`DROP TABLE authors; CREATE TABLE authors (id text, name text);
+    INSERT INTO authors VALUES ('2', 'Bob')`);
+  for (let call = 0; call < 3; call++) assertEquals(await read(), { id: 3, author: BOB });
+});
+
+loggedTest("A key that is stored as text is compared as its model reads it", async (db) => {
+  await db.script(`CREATE TABLE authors (id text, name text);
+    CREATE TABLE books (id integer, "authorId" text, title text);
+    INSERT INTO authors VALUES ('2', 'Bob'); INSERT INTO books VALUES (1, '02', 'Rye')`);
+  const read = (session) => outcomeOf(() => newSchema().find(session, "books", WITH_AUTHOR));
+
+  const planned = await read(db);
+  db.hook("before", "select", books, () => {});
+  assertEquals(planned, await read(db));
+});
+
+loggedTest(
+  "A relation with a condition is not joined, and a count stays apart",
+  async (db, sent) => {
+    await addBooks(db);
+    const schema = newSchema();
+    const where = schema.some("authors", "books", eq(books.title, "Rye"));
+
+    sent();
+    const rows = await schema.find(db, "books", {
+      with: { author: { where } },
+      orderBy: [books.id],
+    });
+    assertEquals(rows.map(({ author }) => author), [null, null, BOB]);
+    assertEquals(sent().filter((text) => text.includes("LEFT JOIN")), []);
+
+    await schema.find(db, "books", { with: { author: { count: { books: true } } } });
+    assertEquals(sent().map((text) => text.includes("GROUP BY")), [false, true]);
+  },
+);
+
+serverTest("A function with an effect runs once, even if a relation fails", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  await addBooks(db);
+  await db.script("CREATE SEQUENCE calls");
+
+  const read = newSchema().find(db, "authors", {
+    where: orm.sql`nextval('calls') > 0`,
+    with: { books: { where: orm.sql`1 / (${books.id} - 1) > 0` } },
+  });
+  assertEquals((await assertRejects(() => read)).sqlState, "22012");
+  assertEquals(await db.query(orm.sql`SELECT last_value::int AS calls FROM calls`), [{ calls: 2 }]);
+});
+
+serverTest("A read that times out is not repeated, and later ones are separate", async () => {
+  const url = await cluster.createDatabase();
+  await using owner = orm.open(url);
+  await addBooks(owner);
+
+  for (const [setting, sqlState] of [["statement_timeout", "57014"], ["lock_timeout", "55P03"]]) {
+    const texts = [];
+    const schema = newSchema();
+    await using limited = orm.open(url, {
+      postgres: { settings: { [setting]: "200" } },
+      log: ({ text }) => texts.push(text),
+    });
+
+    await owner.transaction(async (tx) => {
+      await tx.run(orm.sql`LOCK TABLE books`);
+      for (const isJoined of [true, false]) {
+        const error = await assertRejects(() => schema.find(limited, "books", WITH_AUTHOR));
+        assertEquals(error.sqlState, sqlState);
+        assertEquals(texts.splice(0).map((text) => text.includes("LEFT JOIN")), [isJoined]);
+      }
+    });
+  }
+});
+
+/** The number of statements for a joined relation and one to many rows. */
+async function countStatements(url) {
+  let statements = 0;
+  await using db = orm.open(url, { log: () => statements++ });
+  await addBooks(db);
+
+  statements = 0;
+  await newSchema().find(db, "books", { with: { author: { with: { books: true } } } });
+  return statements;
+}
+
+serverTest("A server gets one statement", async () => {
+  assertEquals(await countStatements(await cluster.createDatabase()), 1);
+});
+
+Deno.test("The engine in this process gets only joins", async () => {
+  assertEquals(await countStatements("engine::memory:"), 2);
+});
+
+pooledTest("Statements that cannot stay prepared are separate", async (url) => {
+  assertEquals(await countStatements(url), 3);
 });
 
 postgresTest(

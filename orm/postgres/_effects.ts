@@ -1,6 +1,6 @@
 /** Tells from the tokens of SQL what it may do to its transaction and its session. */
 import { commentEnd, Nesting, tokenPattern } from "../sql_text/statements.ts";
-import { KEYWORDS, READING_FUNCTIONS, WRITING_FUNCTIONS } from "./_known_calls.ts";
+import { KEYWORDS, READING_FUNCTIONS, WRITING_FUNCTIONS } from "../sql_text/known_calls.ts";
 import { addUses, type Use } from "./_parameter_uses.ts";
 
 /**
