@@ -1103,6 +1103,11 @@ export class BasicConnection implements AsyncDisposable {
     if (TOUCHES.test(tag)) this.#touched = true;
   }
 
+  /** @internal */
+  get keepsStatements(): boolean {
+    return this.#keepsStatements;
+  }
+
   /** Whether a command may have left something in the session; see {@linkcode takeTouched}. */
   get touched(): boolean {
     return this.#touched || (this.#called.size > 0 && !this.functions!.areHarmless(this.#called));
@@ -1154,7 +1159,13 @@ export class BasicConnection implements AsyncDisposable {
         operation.fail(operation.fatalError(fatal.fields, course.mayCommit && !isUndone));
       }
       isOpen = course.isOpen;
-      fatal = undefined;
+      // Nobody waits for an early BEGIN, so its first statement reports the reason too.
+      if (operation !== this.#begin) fatal = undefined;
+    }
+
+    if (fatal !== undefined && this.#begin?.sent) {
+      const heldBack = this.#queue.popFront();
+      heldBack?.fail(heldBack.fatalError(fatal.fields, false));
     }
   }
 
