@@ -33,7 +33,7 @@ import { type CallKind, CallQueue } from "./methods/call_queue.ts";
 import { dateOf, idOf, literal, nameOf, refNames, uncheckedIdOf } from "./methods/names.ts";
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
 import { storeSetting, textEntries } from "./methods/settings.ts";
-import { checkCall, type ConfigValue, misuse } from "./methods/signatures.ts";
+import { checkCall, type ConfigValue, holdsOptions, misuse } from "./methods/signatures.ts";
 import { type GitTransferOptions, push, transferOf } from "./methods/transfer.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { readBlob } from "./objects/object_store.ts";
@@ -897,6 +897,9 @@ export class Git {
    * Other work runs during a long search. With `paths`, the commit-graph's changed-path filters make
    * it much faster.
    *
+   * An end of `A..B` that is the zero id, or an id that a shallow clone lacks, stands for no commits.
+   * Write `A^{commit}..B` to demand that `A` is there. Any other unknown id is `not_found`.
+   *
    * @example
    * ```ts
    * import { Git } from "@groundwork/std/git";
@@ -1631,10 +1634,13 @@ export class Git {
    * as `refs/groundwork/aborted`, with a warning. Unlike Git's `--abort`, it keeps your work in
    * other files, staged or not.
    *
-   * Throws `GitError`: "conflict" if an unstaged change is in the way, and "usage" if nothing is in
-   * progress.
+   * An unstaged edit in the way of a rebase, and the edit that `checkout -m` has put in conflict, are
+   * also saved there and discarded.
+   *
+   * Throws `GitError`: "conflict" if any other unstaged change is in the way, and "usage" if nothing
+   * is in progress.
    */
-  async abort(options: {
+  abort(options?: {
     /**
      * Whether work in other files stays. With false, it is saved as `refs/groundwork/aborted`, and
      * Git's `--abort` or `reset --merge` then discards all that is staged.
@@ -1642,8 +1648,12 @@ export class Git {
      * @default {true}
      */
     keepWork?: boolean;
-  } = {}): Promise<void> {
-    const { keepWork } = checkCall("abort", arguments, options);
+  }): Promise<void>;
+  /** Aborts as a callback, which ignores the event, error or value that it is given. */
+  abort(): Promise<void>;
+  async abort(options?: { keepWork?: boolean }): Promise<void> {
+    const hasOptions = holdsOptions("abort", options);
+    const { keepWork } = hasOptions ? checkCall("abort", arguments, options) : {};
     const abort = keepWork === false ? abortWithWork : abortOperation;
     return await this.#perform("reset", abort);
   }

@@ -326,6 +326,8 @@ interface Operator {
   apply(repository: Repository, id: ObjectId): ObjectId | undefined;
   /** The path that it looks up, if it does. */
   readonly path?: ByteString;
+  /** Whether it goes past the end of a shallow clone, where objects may be absent. */
+  leavesClone?(repository: Repository, id: ObjectId): boolean;
 }
 
 /** A revision, taken apart from left to right. */
@@ -366,17 +368,34 @@ function operatorOn(type: ObjectType, apply: Operator["apply"]): Operator {
   };
 }
 
-/** Goes to the parent with a number, some times over. */
+/** Goes to the parent with a number, some times over. A shallow clone's oldest commit names one too. */
 function ancestry(parent: number, generations: number): Operator {
-  return operatorOn("commit", ({ objects }, start) => {
+  const { expects, apply } = operatorOn("commit", ({ objects }, start) => {
     let id: ObjectId | undefined = start;
+    let isPastEnd = false;
     for (let left = generations; left > 0 && id !== undefined; left--) {
-      id = shallowCommits(objects).has(id)
-        ? undefined
-        : readCommit(objects, id).parents[parent - 1];
+      if (isPastEnd && !objects.has(id)) {
+        throw new GitError(
+          "not_found",
+          `The clone is shallow, and lacks ${id}. Fetch more history.`,
+        );
+      }
+      isPastEnd ||= shallowCommits(objects).has(id);
+      id = readCommit(objects, id).parents[parent - 1];
     }
     return id;
   });
+
+  function leavesClone({ objects }: Repository, start: ObjectId): boolean {
+    const ends = shallowCommits(objects);
+    let id = ends.size > 0 ? peelTo(objects, start, "commit") : undefined;
+    for (let left = generations; left > 0 && id !== undefined; left--) {
+      if (ends.has(id)) return true;
+      id = readCommit(objects, id).parents[parent - 1];
+    }
+    return false;
+  }
+  return { expects, apply, leavesClone };
 }
 
 function compileOperator({ groups }: RegExpMatchArray, prefix: ByteString): Operator | undefined {
@@ -465,9 +484,11 @@ export function throwIfDamaged(
   const isPromised = isRef && position === undefined;
   if (id === undefined || !(isPromised || repository.objects.has(id))) return;
 
-  for (const { apply, expects, path } of operators) {
+  for (const { apply, expects, path, leavesClone } of operators) {
     const from: ObjectId = id;
     followingLinks([], () => mustPeel(repository.objects, from, expects === "treeish"));
+    if (followingLinks([], () => leavesClone?.(repository, from))) return;
+
     id = followingLinks([], () => apply(repository, from));
     if (id === undefined) return;
 
@@ -483,8 +504,9 @@ export function throwIfDamaged(
 /**
  * The object a name means, or `undefined`.
  *
- * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog, and
- * "corrupt" if the name leads through a damaged ref or a lost object.
+ * Throws `GitError`: "conflict" for an ambiguous prefix, "not_found" past the end of a reflog or
+ * past the parent of a shallow clone's oldest commit, and "corrupt" if the name leads through a
+ * damaged ref or a lost object.
  *
  * @see {@linkcode Repository} for an example.
  *

@@ -38,6 +38,14 @@ export interface MergeFileOptions extends LineDiffOptions {
    * @default {true only if a label has a character that a byte string cannot have}
    */
   textLabels?: boolean;
+  /**
+   * Whether a file with a NUL in its first 8,000 bytes is binary, and is taken whole. If both sides
+   * have changed it, each in its own way, the result is `ours` with one conflict, unless `favor`
+   * names a side.
+   *
+   * @default {false}
+   */
+  detectBinary?: boolean;
   /** The style of conflict markers. @default {"merge"} */
   style?: "merge" | "diff3" | "zdiff3";
   /** Resolve conflicts by taking one side or both. @default {conflicts are marked} */
@@ -112,8 +120,8 @@ const CARRIAGE_RETURN = 13;
 /**
  * Merges `ours` and `theirs`, which both come from `base`.
  *
- * A file with a NUL in its first 8,000 bytes is binary, and is taken whole. If both sides have changed
- * it, each in its own way, the result is `ours` with one conflict, unless `favor` names a side.
+ * It merges any bytes by lines. Pass `detectBinary: true` if a file may be binary, such as an upload:
+ * otherwise two versions of an image can merge cleanly into a broken one.
  *
  * @throws {GitError} With the code `usage` if a version is not bytes, or an option has an unknown value.
  *
@@ -136,7 +144,8 @@ export function mergeFile(
   options: MergeFileOptions = {},
 ): MergeFileResult {
   checkArguments({ base, ours, theirs }, options);
-  if ([base, ours, theirs].some(looksBinary)) return mergeWhole(base, ours, theirs, options);
+  const isBinary = options.detectBinary && [base, ours, theirs].some(looksBinary);
+  if (isBinary) return mergeWhole(base, ours, theirs, options);
 
   const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
   const { level, agreement = level ? AGREEMENT_OF_LEVEL[level] : "lines" } = options;

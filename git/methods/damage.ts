@@ -4,7 +4,10 @@
  * @module
  */
 import { type ByteString, encodeText, toByteString } from "../_bytes.ts";
-import { corrupt, GitError, MissingObjectError } from "../errors.ts";
+import { corrupt, GitError, MissingObjectError, unlessFailing } from "../errors.ts";
+import { shallowCommits } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { Repository } from "../repository.ts";
 import { throwIfDamaged } from "../revision.ts";
 
@@ -35,14 +38,29 @@ function damageBehind(directory: string, words: readonly string[]): GitError | u
   }
 }
 
+/** Whether a commit is the parent of an oldest commit of a shallow clone, which `HEAD~N` can name. */
+function isCutOff(directory: string, id: ObjectId): boolean {
+  return unlessFailing(() => {
+    using repository = Repository.open(directory);
+    const { objects } = repository;
+    return [...shallowCommits(objects)].some((end) =>
+      readCommit(objects, end).parents.includes(id)
+    );
+  }) ?? false;
+}
+
 /** The error for a damaged file among an error's causes, or for an object that `words` do not name. */
-function damageAmong(error: unknown, words: readonly string[]): GitError | undefined {
+function damageAmong(
+  error: unknown,
+  directory: string,
+  words: readonly string[],
+): GitError | undefined {
   if (error instanceof MissingObjectError) {
     const isNamed = words.some((word) => word.toLowerCase().includes(error.id));
-    return isNamed ? undefined : corrupt(error.message);
+    return isNamed || isCutOff(directory, error.id) ? undefined : corrupt(error.message);
   }
   if (error instanceof GitError && error.code === "corrupt") return error;
-  return error instanceof Error ? damageAmong(error.cause, words) : undefined;
+  return error instanceof Error ? damageAmong(error.cause, directory, words) : undefined;
 }
 
 /**
@@ -59,7 +77,7 @@ export function blameDamage(
 
   const isVague = error.is("not_found") || error.code === "invalid" ||
     (error.code === "refused" && error.reason === undefined);
-  const damage = damageAmong(error, [...words, toByteString(input)]) ??
+  const damage = damageAmong(error, directory, [...words, toByteString(input)]) ??
     (isVague ? damageBehind(directory, words) : undefined);
   if (damage === undefined) return error;
 

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertNotEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Git } from "../git.ts";
 import { env, scene } from "./_test_repositories.ts";
@@ -45,6 +45,16 @@ ifAllowed.test("an id that names nothing is `not_found` in each method", async (
   }
 });
 
+ifAllowed.test("a partial clone does not fetch the zero id of a range", async () => {
+  using place = await scene();
+  const { git, root } = place;
+  await git.setConfig("uploadpack.allowFilter", true);
+  await git.run(["clone", "--filter=blob:none", `file://${git.directory}`, `${root}/partial`]);
+
+  const partial = await Git.open(`${root}/partial`, { env });
+  assertEquals(await partial.log(`${"0".repeat(40)}..HEAD`), await git.log());
+});
+
 ifAllowed.test("a submodule's commit and a shallow clone's past are not damage", async () => {
   using place = await scene();
   const { git, root } = place;
@@ -58,6 +68,27 @@ ifAllowed.test("a submodule's commit and a shallow clone's past are not damage",
   for (const revision of ["HEAD~1", "HEAD~2"]) {
     assertEquals(await causeOf(shallow.readFile(revision, "a")), "not_found");
   }
+
+  const commands = [
+    "blame",
+    "checkout",
+    "diff",
+    "log",
+    "ls-tree",
+    "merge",
+    "rebase",
+    "reset",
+    "show",
+  ];
+  const calls = ["HEAD~1", "HEAD~1..HEAD", "HEAD~1:a", "HEAD~2"].flatMap((revision) => [
+    ...commands.map((command) => [command, revision]),
+    ["cat-file", "-p", revision],
+    ["cherry-pick", revision],
+  ]);
+  for (const args of calls) {
+    assertNotEquals(await causeOf(shallow.run(args)), "corrupt", args.join(" "));
+  }
+  assertNotEquals(await causeOf(shallow.diff({ from: "HEAD~1..HEAD" })), "corrupt");
 });
 
 ifAllowed.test("a damaged branch can be left and repaired", async () => {

@@ -12,7 +12,7 @@ import type { Repository } from "../repository.ts";
 import { FollowedFile } from "../history/followed_file.ts";
 import { PathFilter } from "../history/path_filter.ts";
 import type { Steps } from "../history/steps.ts";
-import { commitLinks } from "../merge_base.ts";
+import { commitLinks, shallowCommits } from "../merge_base.ts";
 import { commitSteps, type WalkedCommit } from "../rev_list.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import type { Context } from "../verbs/context.ts";
@@ -139,10 +139,14 @@ export function* listCommits(
 ): Steps<LoggedCommit[]> {
   if (revision === "HEAD" && context.tryRevision("HEAD") === undefined) return [];
 
+  // An end of a range may be a push's zero id, or lie beyond a shallow clone. It reaches no commit.
+  const { algorithm, objects } = context.repo;
+  context.mayBeAbsent = (id) => id === algorithm.zero || shallowCommits(objects).size > 0;
+
   const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
-  const commitOf = (id: ObjectId) => context.tryCommit(id) ?? [];
+  const commitOf = (id: ObjectId) => id === algorithm.zero ? [] : context.tryCommit(id) ?? [];
   const pathspec = paths && makePathspec(context, literal(paths));
-  const walk = commitSteps(context.repo.objects, {
+  const walk = commitSteps(objects, {
     include: include.flatMap(({ id }) => commitOf(id)),
     exclude: exclude.flatMap(commitOf),
     pathspec: follow ? undefined : pathspec,

@@ -267,6 +267,16 @@ function checkFile(owner: string, name: string, value: unknown, policy: OptionPo
   if (!isUpdate) checkValue(owner, name, value, CONTENT, policy);
 }
 
+function isFilledPlainObject(value: unknown): boolean {
+  return value?.constructor === Object && Object.keys(value).length > 0;
+}
+
+/** Tells a method's options from the event, error or other value that a callback is given. */
+export function holdsOptions(method: string, value: unknown): boolean {
+  const names = Object.keys(SIGNATURES[method]!.options ?? {});
+  return isFilledPlainObject(value) || names.some((name) => name in Object(value));
+}
+
 /**
  * Checks the arguments of a call, and returns its options, converted.
  *
@@ -297,9 +307,7 @@ export function checkCall<Options extends object>(
 
   // Other surplus arguments pass, such as the index that `map()` adds.
   const surplus = args[entries.length + (rules ? 1 : 0)];
-  if (surplus?.constructor === Object && Object.keys(surplus).length > 0) {
-    throw misuse(method, "it takes no options in that place");
-  }
+  if (isFilledPlainObject(surplus)) throw misuse(method, "it takes no options in that place");
 
   const checked = checkOptions(owner, given, rules ?? {}, policyOf(method, "usage"));
   for (const [first, second] of exclusive) {

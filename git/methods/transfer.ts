@@ -76,6 +76,9 @@ export function push(
   const chosen = (refspecs ?? fallback).map(nameOf);
   if (tags) chosen.push("refs/tags/*:refs/tags/*");
 
+  // The zero id deletes a ref, so a hook can pass on the commands that it has received.
+  context.mayBeAbsent = (id) => id === context.repo.algorithm.zero;
+
   // A lease rests on a remote-tracking ref, which neither a tag nor a URL has.
   const isTracked = readRemote(context.repo, name).fetch.length > 0;
   const sent = force ? chosen.map((refspec) => forcingTags(context, refspec)) : chosen;

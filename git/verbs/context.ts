@@ -158,6 +158,8 @@ export class Context {
    * The command line takes any whole id, and passes over a damaged ref.
    */
   checksRevisions = false;
+  /** The exceptions to {@linkcode Context.checksRevisions}: ids that need not name an object. */
+  mayBeAbsent: (id: ObjectId) => boolean = () => false;
   /** LFS pointers that were checked out as they are: a checkout cannot wait for the network. */
   missingLfsBlobs: ObjectId[] = [];
   /** Called before a partial clone blocks to fetch objects. It may throw to prevent that. */
@@ -463,7 +465,7 @@ export class Context {
       });
       if (!this.checksRevisions || (id !== undefined && this.#hasObject(id))) return id;
       throwIfDamaged(this.repo, name, { prefix: this.prefix });
-      return undefined;
+      return id !== undefined && this.mayBeAbsent(id) ? id : undefined;
     } catch (error) {
       if (error instanceof AmbiguousIdError) {
         this.err(`error: ${error.message}\n${this.#candidates(error)}`);
@@ -475,6 +477,8 @@ export class Context {
 
   #hasObject(id: ObjectId): boolean {
     const { objects, algorithm } = this.repo;
+    // A partial clone would ask its remote for the zero id.
+    if (id === algorithm.zero) return false;
     return id === algorithm.emptyBlob || objects.has(id) || objects.describe(id) !== undefined;
   }
 

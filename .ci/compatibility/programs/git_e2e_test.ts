@@ -57,26 +57,75 @@ const UNRECORDED = {
 };
 
 for (const [name, script] of Object.entries(UNRECORDED)) {
-  acrossReleases(
-    `\`Git.abort()\` cleans up after ${name}`,
+  corrected(
+    "`Git.abort()` threw where 0.4.0 had cleaned up",
     { "0.4.0": "", "0.5.0": "throws usage", now: "" },
     inRepository(async (git, sh) => {
       await sh(script);
       return await statusAfterAbort(git, sh);
     }),
-    withGit,
+    (title, run) => withGit(`${title}, after ${name}`, run),
   );
 }
 
-acrossReleases(
-  "`Git.abort()` ends a rebase after an unstaged edit of one of its files",
-  { "0.4.0": "", "0.5.0": "throws conflict", now: "" },
+corrected(
+  "`Git.abort()` threw where 0.4.0 had cleaned up",
+  { "0.4.0": ["", ""], "0.5.0": ["throws conflict", ""], now: ["", "mine"] },
   inRepository(async (git, sh) => {
     await git.rebase("side");
     await sh("echo mine > g");
-    return await statusAfterAbort(git, sh);
+    const status = await statusAfterAbort(git, sh);
+    return [status, await sh("git show groundwork/aborted:g 2> /dev/null || true")];
+  }),
+  (title, run) => withGit(`${title}, after an unstaged edit in a rebase`, run),
+);
+
+/** What events and promises pass to a callback. */
+const CALLBACK_ARGUMENTS = [
+  [new Event("click")],
+  [new Error("Failed")],
+  [Object.assign(new Error("Failed"), { code: "EPIPE" })],
+  ["SIGINT", 2],
+  [null],
+  [["f"]],
+  [1, { detail: "more" }],
+];
+
+acrossReleases(
+  "`Git.abort()` ignores the arguments that it gets as a callback",
+  { "0.5.0": CALLBACK_ARGUMENTS.map(() => ""), now: CALLBACK_ARGUMENTS.map(() => "") },
+  inRepository(async (git, sh) => {
+    const results = [];
+    for (const args of CALLBACK_ARGUMENTS) {
+      await git.merge("side");
+      await git.abort(...args);
+      results.push(await sh("git status --short"));
+    }
+    return results;
   }),
   withGit,
+);
+
+const CALLBACKS = `import type { Git } from "@groundwork/std/git";
+declare const git: Git;
+new EventTarget().addEventListener("click", git.abort.bind(git));
+await Promise.resolve("value").then(git.abort.bind(git));
+export const none: Parameters<Git["abort"]>["length"] extends 0 ? true : false = true;
+export const fake: Pick<Git, "abort"> = { abort: () => Promise.resolve() };
+`;
+
+acrossReleases(
+  "`Git.abort()` has the type of a callback",
+  { "0.5.0": "", now: "" },
+  async (release) => {
+    using folder = temporaryFolder();
+    const file = `${folder.path}/callbacks.ts`;
+    Deno.writeTextFileSync(file, CALLBACKS);
+
+    const args = ["check", "--quiet", ...release.flags, file];
+    const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    return new TextDecoder().decode(stderr);
+  },
 );
 
 async function stageDuringMerge(git, sh) {

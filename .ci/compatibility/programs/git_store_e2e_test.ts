@@ -196,16 +196,6 @@ corrected(
 );
 
 corrected(
-  "`HEAD~1` named an absent commit at the end of a shallow clone",
-  { "0.5.0": [40], now: ["not_found"] },
-  inRepository(async (git, { Git }, root) => {
-    await git.commitFiles("Next", { a: "" });
-    const copy = await Git.clone(git.directory, `${root}/copy`, { env, depth: 1 });
-    return await outcomes(async () => (await copy.resolve("HEAD~1")).length);
-  }),
-);
-
-corrected(
   "One leftover pack made sound files unreadable",
   { "0.5.0": ["corrupt"], now: ["Hello"] },
   inRepository(async (git) => {
@@ -232,14 +222,23 @@ corrected(
   }),
 );
 
-corrected(
-  "`mergeFile()` merged binary files by lines",
+async function mergeWithNul(release, options) {
+  const { mergeFile } = await release.load("git");
+  const versions = ["a\n\0\nb\n", "A\n\0\nb\n", "a\n\0\nB\n"].map(bytes);
+  const { data, conflicts } = mergeFile(...versions, options);
+  return [text(data), conflicts];
+}
+
+acrossReleases(
+  "`mergeFile()` merges a text with a NUL by lines",
+  { "0.5.0": ["A\n\0\nB\n", 0], now: ["A\n\0\nB\n", 0] },
+  mergeWithNul,
+);
+
+acrossReleases(
+  "`detectBinary` makes `mergeFile()` take it whole",
   { "0.5.0": ["A\n\0\nB\n", 0], now: ["A\n\0\nb\n", 1] },
-  async (release) => {
-    const { mergeFile } = await release.load("git");
-    const { data, conflicts } = mergeFile(...["a\n\0\nb\n", "A\n\0\nb\n", "a\n\0\nB\n"].map(bytes));
-    return [text(data), conflicts];
-  },
+  (release) => mergeWithNul(release, { detectBinary: true }),
 );
 
 const VERSIONS = ["1\n", "2\n", "3\n"].map(bytes);
