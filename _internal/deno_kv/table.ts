@@ -49,9 +49,9 @@ export type Expected = Pick<Reading, "versionstamp" | "entries">;
 
 /** Tells a `Deno.Kv`, or a wrapper of one, from other stores with `get()` and `set()`. */
 export function isDenoKv(store: object): store is DenoKv {
-  return ["atomic", "getMany", "enqueue"].every((name) =>
-    typeof (store as Record<string, unknown>)[name] === "function"
-  );
+  const has = (name: string) => name in store && typeof Reflect.get(store, name) === "function";
+  // A proxy, such as the client of a remote store, may have a method of every name.
+  return ["atomic", "getMany", "enqueue"].every(has) && !has("~noSuchMethod");
 }
 
 /** Refuses the result of a `Deno.openKv()`, or of another store's opening, that lacks its `await`. */

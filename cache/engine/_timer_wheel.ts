@@ -80,7 +80,8 @@ export class TimerWheel {
     if (deadlineMs === Infinity) return this.cancel(slot);
 
     const bucket = this.#bucketFor(deadlineMs);
-    if (bucket !== this.#bucket[slot]) {
+    // A bucket expires its newest slot first, and listeners see that order.
+    if (this.#heads[bucket] !== slot) {
       this.cancel(slot);
       this.#link(slot, bucket);
     }
@@ -140,7 +141,8 @@ export class TimerWheel {
 
     this.#lastBucket = bucketAt(wheel, deadlineMs);
     this.#lastFromMs = deadlineMs;
-    this.#lastUntilMs = (Math.floor(deadlineMs / tickMs(wheel)) + 1) * tickMs(wheel);
+    const tickEndMs = (Math.floor(deadlineMs / tickMs(wheel)) + 1) * tickMs(wheel);
+    this.#lastUntilMs = Math.min(tickEndMs, this.#nowMs + tickMs(wheel) * BUCKETS);
     return this.#lastBucket;
   }
 
