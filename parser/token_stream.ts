@@ -100,6 +100,18 @@ export class TokenStream<K extends string = string> {
     },
   };
 
+  static readonly #KIND_ACCESSOR: PropertyDescriptor & ThisType<TokenStream> = {
+    configurable: true,
+    enumerable: true,
+    get(): number {
+      this.#undecided = undefined;
+      return this.#kind;
+    },
+    set(kind: number): void {
+      this.#kind = kind;
+    },
+  };
+
   /** The text that is parsed. */
   readonly source: SourceText;
   /** The lexer that the kinds belong to. */
@@ -114,8 +126,9 @@ export class TokenStream<K extends string = string> {
   // The constructor makes it an accessor. Its type is a field's, which a subclass may redeclare.
   /** Index of the current token. Read it before an attempt, to {@linkcode TokenStream.rewind} later. */
   declare index: number;
+  // An accessor too, since a parser may try a token by comparing its kind.
   /** Kind of the current token. */
-  kind: number;
+  declare kind: number;
   /** True between an error and the next {@linkcode TokenStream.synchronize}. */
   panicking = false;
   /** The number of diagnostics beyond `maxDiagnostics`. */
@@ -129,6 +142,7 @@ export class TokenStream<K extends string = string> {
   readonly #closers: Map<number, number> = new Map();
   readonly #describe: (kind: string, text: string) => string;
   #position = 0;
+  #kind = END_TOKEN;
   /** Whether `index` was checked for a subclass's field, which is defined after our constructor. */
   #ownsIndex = false;
   #brackets: Brackets | undefined;
@@ -141,9 +155,9 @@ export class TokenStream<K extends string = string> {
   #suppressedWarnings = 0;
   /** The token whose index the parser holds, and may rewind to. It needs no reading to know 0. */
   #savedAt = 0;
-  /** The saved token, if a recovery has stopped there without moving. */
-  #stalledAt = NOWHERE;
-  /** The report before such a recovery, while `index` was read again but no token was tried. */
+  /** Whether the attempt that began at the saved token has been rewound. */
+  #isRewound = false;
+  /** The report that a reading of `index` came after, until a token is tried. */
   #undecided: Report | undefined;
   /** Whether the text is lexed, so that findings are the parser's. */
   #reads = false;
@@ -160,6 +174,7 @@ export class TokenStream<K extends string = string> {
       describe: "function",
     }, POLICY);
     Object.defineProperty(this, "index", TokenStream.#INDEX_ACCESSOR);
+    Object.defineProperty(this, "kind", TokenStream.#KIND_ACCESSOR);
     this.lexer = lexer;
     this.source = typeof source === "string" ? new SourceText(source) : source;
     this.#maxDiagnostics = options.maxDiagnostics ?? 100;
@@ -200,15 +215,17 @@ export class TokenStream<K extends string = string> {
   /** Returns the index to the parser, which may begin an attempt with it. */
   #saveIndex(): number {
     const index = this.#index;
-    if (this.#savedAt === index) return index;
+    const isFirstReading = this.#savedAt !== index;
+    this.#savedAt = index;
+    this.#isRewound = false;
 
     // A number cannot tell rewind() which reports at this token came before the attempt.
-    this.#savedAt = index;
     const last = this.#reports.at(-1);
-    if (last?.index === index && !last.precedesAttempt) {
+    if (last?.index !== index) return index;
+    if (isFirstReading && !last.precedesAttempt) {
       last.precedesAttempt = true;
-      if (this.#stalledAt === index) this.#undecided = last;
-    }
+      this.#undecided = last;
+    } else if (this.panicking) this.#undecided = last;
     return index;
   }
 
@@ -259,6 +276,7 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   text(index: number = this.#index): string {
+    this.#undecided = undefined;
     return this.source.text.slice(this.#starts[index]!, this.#ends[index]!);
   }
 
@@ -385,6 +403,7 @@ export class TokenStream<K extends string = string> {
    * last diagnostic at the token where recovery has stopped.
    */
   error(message: string, details: ErrorDetails = {}): void {
+    this.#undecided = undefined;
     if (this.panicking) return;
     this.panicking = true;
     const { code = "syntax", span = this.span(), ...rest } = details;
@@ -443,12 +462,12 @@ export class TokenStream<K extends string = string> {
   synchronize(
     before: readonly K[],
     after: readonly K[] = [],
-    from: number = this.#index,
+    from?: number,
   ): void {
     this.panicking = false;
     /** The tokens that would close the brackets that the construct has left open. */
     const left: number[] = [];
-    for (let i = from; i < this.#index; i++) {
+    for (let i = from ?? this.#index; i < this.#index; i++) {
       const kind = this.#kinds[i]!;
       const closer = this.#closers.get(kind);
       if (closer !== undefined) left.push(closer);
@@ -481,8 +500,9 @@ export class TokenStream<K extends string = string> {
       this.advance();
     }
     this.#synchronizedAt.push(this.#index);
-    this.#stalledAt = this.#savedAt === this.#index ? this.#index : NOWHERE;
-    this.#savedAt = NOWHERE;
+    // A recovery that has not moved may be part of the attempt that began at this token.
+    const isInAttempt = this.#savedAt === this.#index && !this.#isRewound && from === undefined;
+    if (!isInAttempt) this.#savedAt = NOWHERE;
   }
 
   /** Moves to the bracket that ends a group. Returns false if an unpaired token stops it before. */
@@ -526,17 +546,19 @@ export class TokenStream<K extends string = string> {
   #scoped<T>(rule: () => T): T {
     const from = this.#index;
     const savedAt = this.#savedAt;
+    const wasRewound = this.#isRewound;
     const reports = this.#reports;
     const count = reports.length;
     const last = reports.at(-1);
     const precededAttempt = last?.precedesAttempt === true;
     this.#savedAt = NOWHERE;
-    this.#forgetStall();
+    this.#undecided = undefined;
     try {
       return rule();
     } finally {
       this.#savedAt = savedAt;
-      this.#forgetStall();
+      this.#isRewound = wasRewound;
+      this.#undecided = undefined;
       if (last !== undefined) last.precedesAttempt = precededAttempt;
       for (let i = count; i < reports.length && reports[i]!.index === from; i++) {
         reports[i]!.precedesAttempt = false;
@@ -622,10 +644,13 @@ export class TokenStream<K extends string = string> {
    * Backtracks to a token whose {@linkcode TokenStream.index} was read earlier. Discards the
    * diagnostics that were reported since, and leaves panic mode.
    *
+   * If no token was tried since `index` was read, as in `rewind(stream.index)`, the error at the
+   * current token is discarded too.
+   *
    * If the index of one token is read both before and after an error at that token, the number
    * stands for the first reading, unless the statement with the error ended between the two. A
-   * call of `synchronize()` ends it only if the parser tries a token after the second reading.
-   * {@linkcode TokenStream.backtracking} has no such ambiguity.
+   * `synchronize()` that does not move ends it only if it is given `from`, or follows a `rewind()`
+   * to that token. {@linkcode TokenStream.backtracking} has no such ambiguity.
    *
    * @throws {RangeError} If `index` is negative or ahead of the current token.
    *
@@ -646,15 +671,16 @@ export class TokenStream<K extends string = string> {
       throw new RangeError(`Cannot rewind to token ${index}: the stream is at ${this.#index}`);
     }
 
-    // A reading that nothing has followed began no attempt: the number stands for the one before.
+    // A reading that nothing has followed began no attempt, so it protects no report.
     const undecided = this.#undecided;
     if (undecided?.index === this.#index && undecided === this.#reports.at(-1)) {
       undecided.precedesAttempt = false;
     }
-    this.#forgetStall();
+    this.#undecided = undefined;
 
     this.#moveTo(index);
     this.#savedAt = index;
+    this.#isRewound = true;
     this.panicking = false;
 
     for (let last = this.#reports.at(-1); last !== undefined; last = this.#reports.at(-1)) {
@@ -663,11 +689,6 @@ export class TokenStream<K extends string = string> {
     }
     // A recovery that stopped at this very token stays on record, so that the next one moves on.
     while ((this.#synchronizedAt.at(-1) ?? NOWHERE) > index) this.#synchronizedAt.pop();
-  }
-
-  #forgetStall(): void {
-    this.#stalledAt = NOWHERE;
-    this.#undecided = undefined;
   }
 
   #moveTo(index: number): void {

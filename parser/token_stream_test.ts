@@ -174,19 +174,31 @@ Deno.test("`TokenStream.rewind()` keeps an error if a token was tried after the 
   const attempts: ((stream: TokenStream<Kind>) => unknown)[] = [
     (stream) => stream.accept("{"),
     (stream) => stream.peek(),
+    (stream) => stream.kind,
+    (stream) => stream.atEnd,
+    (stream) => stream.text(),
     (stream) => stream.advance(),
     (stream) => stream.error("abandoned"),
   ];
+  const statements: ((stream: TokenStream<Kind>) => unknown)[] = [
+    (stream) => stream.expect(";") || stream.synchronize(["word"]),
+    (stream) => stream.recovering(() => stream.index > 0 && stream.expect(";"), ["word"]),
+    (stream) => {
+      const from = stream.index;
+      if (!stream.expect(";")) stream.synchronize(["word"], [], from);
+    },
+  ];
   for (const attempt of attempts) {
-    const stream = new TokenStream(lexer, "a b");
-    stream.advance();
-    assertEquals(stream.index, 1);
-    if (!stream.expect(";")) stream.synchronize(["word"]);
+    for (const statement of statements) {
+      const stream = new TokenStream(lexer, "a b");
+      stream.advance();
+      statement(stream);
 
-    const start = stream.index;
-    attempt(stream);
-    stream.rewind(start);
-    assertEquals(messagesOf(stream), ["expected ';', found 'b'"]);
+      const start = stream.index;
+      attempt(stream);
+      stream.rewind(start);
+      assertEquals(messagesOf(stream), ["expected ';', found 'b'"]);
+    }
   }
 });
 

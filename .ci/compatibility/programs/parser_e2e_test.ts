@@ -86,6 +86,39 @@ acrossReleases(
   }),
 );
 
+const FAILURES = {
+  "a failed `expect()`": (stream) => stream.expect("="),
+  "a look at the token": (stream) => stream.expect("=") || stream.text(stream.index),
+  "`synchronize()`": (stream) => stream.expect("=") || stream.synchronize(["name"]),
+  "`recovering()`": (stream) => stream.recovering(() => stream.expect("="), ["name"]),
+};
+
+for (const [name, fail] of Object.entries(FAILURES)) {
+  acrossReleases(
+    `\`rewind(stream.index)\` discards the error at the current token after ${name}`,
+    { "0.5.0": [[], true], now: [[], true] },
+    onText("a b", (stream) => {
+      stream.advance();
+      fail(stream);
+      stream.rewind(stream.index);
+      stream.expect("name");
+      return [messagesOf(stream), stream.expectEnd()];
+    }),
+  );
+}
+
+acrossReleases(
+  "`rewind()` discards an attempt that recovers at its first token, and goes on",
+  { "0.5.0": [], now: [] },
+  onText("a b", (stream) => {
+    stream.advance();
+    const start = stream.index;
+    if (!stream.expect("number")) stream.synchronize(["name"]);
+    if (stream.index === start && !stream.accept("=")) stream.rewind(start);
+    return messagesOf(stream);
+  }),
+);
+
 acrossReleases(
   "A stray closing bracket has one diagnostic in a parser that rewinds",
   { "0.5.0": ["expected 'name', found ')'"], now: ["expected 'name', found ')'"] },
