@@ -3,6 +3,7 @@ import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
 import { prefixed } from "./routing/prefixed.ts";
+import { redirectFormOf, withRedirectForm } from "./routing/redirect_form.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
   checkNotJoined,
@@ -522,7 +523,9 @@ function onlyFor(features: Features, scope: Scope, inner: Middleware): Middlewar
     return withRest(context, rest, () => inner(context, next));
   };
   scopes.set(wrapper, { ...scope, inner });
-  return wrapper;
+
+  const form = redirectFormOf(inner);
+  return withRedirectForm(wrapper, form && onlyFor(features, scope, form));
 }
 
 /** Runs a middleware with the parameters of its own pattern, which the layers below it do not see. */

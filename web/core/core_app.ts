@@ -4,6 +4,7 @@ import { callSafely } from "../../_internal/call_safely.ts";
 import { APP_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../routing/compose.ts";
+import { redirectFormOf } from "../routing/redirect_form.ts";
 import { linkToMount, mountPrefixOf } from "../routing/mount.ts";
 import {
   checkNotJoined,
@@ -321,12 +322,13 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
       return this.#run(compose(this.chainOfMiddleware(), handler), context);
     }
     // Without a route, the parameters are filled from the patterns whose middleware runs.
+    const routed = match?.redirect === undefined ? match : undefined;
     const context: Context = new Context(
       this,
       request,
       info,
-      match?.params ?? {},
-      match?.route.pattern,
+      routed?.params ?? {},
+      routed?.route.pattern,
       path,
       features,
     );
@@ -341,16 +343,15 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     return this.#run(match.route.value.chain, context);
   }
 
-  /** Redirects a trailing slash, behind the application's middleware and that of the route's groups. */
+  /** Redirects a trailing slash, behind the application's middleware and the route's `cors()`. */
   #redirect(
     context: Context,
     match: RouteMatch<Endpoint>,
     location: string,
   ): Response | Promise<Response> {
-    const ofGroups = this.#table.groups.flatMap((group) => group.middleware());
-    const ofRoute = match.route.value.middleware.filter((entry) => ofGroups.includes(entry));
     const outer = this.chainOfMiddleware();
-    const middleware = [...outer, ...ofRoute.filter((entry) => !outer.includes(entry))];
+    const inner = match.route.value.middleware.filter((entry) => !outer.includes(entry));
+    const middleware = [...outer, ...inner.flatMap((entry) => redirectFormOf(entry) ?? [])];
     return this.#run(compose(middleware, (c) => c.redirect(location, 308)), context);
   }
 

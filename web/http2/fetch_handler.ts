@@ -103,9 +103,14 @@ export class FetchExchange implements ConnectionInfo {
     try {
       let response: Response;
       try {
-        const given = handler(request, this);
+        const running = RunningHandlers.open(host.signal);
+        const handle = () => handler(request, this);
+        const given = running === undefined ? handle() : running.enter(handle);
         // The connection does not wait for the handler of a stream that its client has reset.
-        if (given instanceof Promise) RunningHandlers.of(host.signal)?.add(given);
+        if (given instanceof Promise) {
+          running?.noteWork();
+          running?.add(given);
+        }
         response = given instanceof Response ? given : await given;
         checkResponse(response);
         if (response === this.#upgrade?.response) return await this.#handOver(this.#upgrade);

@@ -9,6 +9,7 @@ import {
 import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../request/headers.ts";
 import { requestField } from "../request/request_field.ts";
+import { withRedirectForm } from "../routing/redirect_form.ts";
 
 const RULES: OptionRules<CorsOptions> = {
   origin: either("string", LIST, "function"),
@@ -123,14 +124,19 @@ export function cors(options: CorsOptions = {}): Middleware {
     return isPreflight ? preflight(c, options, methods, mayRead) : next();
   };
 
-  return (c, next) => {
+  const asking = (test: typeof isAllowed): Middleware => (c, next) => {
     const asked = requestField(c.lazyReq, "origin");
     if (origin !== "*") c.header("vary", "Origin", "append");
 
-    const verdict = asked !== null && isAllowed(asked, c);
+    const verdict = asked !== null && test(asked, c);
     if (typeof verdict === "boolean") return Promise.resolve(answer(c, next, asked, verdict));
     return Promise.resolve(verdict).then((settled) => answer(c, next, asked, settled));
   };
+
+  // An origin function may need middleware that a redirect skips. A real failure recurs at the route.
+  const isAllowedOnRedirect = (asked: string, c: Context) =>
+    new Promise((resolve) => resolve(isAllowed(asked, c))).catch(() => false);
+  return withRedirectForm(asking(isAllowed), asking(isAllowedOnRedirect));
 }
 
 function preflight(c: Context, options: CorsOptions, methods: string, mayRead: boolean): Response {

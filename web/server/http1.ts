@@ -60,8 +60,9 @@ export interface ServeOptions {
    * How long a shutdown waits for the callbacks of streams and the handlers of WebSockets once all
    * connections have ended, in milliseconds. The wait is repeated while they work through queued
    * messages, and never outlasts `shutdownTimeoutMs`. With `Infinity`, only that limit applies.
+   * A handler that awaits the shutdown is not waited for.
    *
-   * @default {3000}
+   * @default {3000 while a handler has an unanswered message or request; else 250, without a warning}
    */
   handlerGraceMs?: number;
   /**

@@ -46,7 +46,6 @@ const REQUESTS = [
   ["/page", { headers: { authorization: CREDENTIALS.bearer, "if-none-match": "*" } }],
   ["/page", { method: "HEAD" }],
   ["/page", { method: "PUT" }],
-  ["/page/?a=1"],
   ["/open"],
   ["/fails"],
   ["/missing"],
@@ -216,22 +215,36 @@ ifAllowed.test("`staticFiles()` warns once of a file that only a relative prefix
   for (const prefix of ["", "./"]) assertEquals(await warningsFor({ prefix }, "/admin/app.js"), []);
 });
 
-Deno.test("middleware sees the route that a trailing slash is redirected to", async () => {
-  const seen = [];
-  const app = newApp();
-  app.group("/t/:team").use((c, next) => {
-    seen.push([c.pattern, { ...c.params }]);
-    return next();
-  }).get("/items/:id", (c) => c.text("")).get("/lists/:id/", (c) => c.text(""));
+Deno.test("the redirect of a trailing slash stays below its prefix, and has its CORS headers", async () => {
+  const origin = "https://a.test";
+  const cors = () => web.cors({ origin: (asked) => asked === origin });
+  const uses = [
+    (app) => app.use(cors()),
+    (app) => app.use("/page", cors()).use("/open", web.cors()),
+    (app) => app.use(every(cors(), web.requestId())),
+    (app) => app.use(except("./open", cors())),
+  ];
+  for (const use of uses) {
+    for (const [name, [prefix, build]] of Object.entries(PLACES)) {
+      const app = build((app) => addRoutes(use(app)));
+      const [{ status, headers }] = await observe(app, prefix, [["/page/?a=1", {
+        headers: { origin },
+      }]]);
+      const seen = [status, headers.location, headers["access-control-allow-origin"]];
+      assertEquals(seen, [308, "/page?a=1", origin], name);
+    }
+  }
+});
 
-  assertEquals(await texts(app, "/t/red/items/7/", "/t/red/lists/8"), [
-    "/t/red/items/7",
-    "/t/red/lists/8/",
-  ]);
-  assertEquals(seen, [
-    ["/t/:team/items/:id", { team: "red", id: "7" }],
-    ["/t/:team/lists/:id/", { team: "red", id: "8" }],
-  ]);
+Deno.test("no other middleware of a group runs for the redirect of a trailing slash", async () => {
+  const redirectOf = (...middleware) => {
+    const app = newApp();
+    addRoutes(app.group("/admin").use((_, next) => next(), ...middleware));
+    return observe(app, "/admin", [["/page/"]]);
+  };
+  for (const [name, make] of Object.entries(MIDDLEWARE)) {
+    if (name !== "cors") assertEquals(await redirectOf(make(true)), await redirectOf(), name);
+  }
 });
 
 ifAllowed.test("the prefix itself goes to its route or the fallback, and else to the index", async () => {

@@ -4,7 +4,8 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
-import { App, connectWebSocket, serve } from "../mod.ts";
+import { http2 } from "../http2/mod.ts";
+import { App, connectWebSocket, HttpClient, serve } from "../mod.ts";
 
 const PATIENT = { port: 0, shutdownTimeoutMs: Infinity, handlerGraceMs: Infinity };
 
@@ -125,14 +126,65 @@ ifAllowed.test("a shutdown gives up on a handler that never ends, and says so", 
   ];
   for (const limit of limits) {
     const entries = [];
-    const app = new App().ws("/", () => new Promise(() => {}));
+    const app = new App().ws("/", (socket) => socket.receive().then(() => new Promise(() => {})));
     const server = serve({ port: 0, log: (entry) => entries.push(entry), ...limit }, app);
 
     await using socket = await connectWebSocket(server.url);
+    socket.send("a");
     await socket.ping();
     await server.close();
     assertEquals(entries.map(({ level, handlers }) => [level, handlers]), [["warn", 1]]);
   }
+});
+
+ifAllowed.test("a shutdown waits for a handler that starts it without waiting for it", async () => {
+  for (const stop of [() => {}, (c, closed) => c.waitUntil(closed)]) {
+    const events = [];
+    const app = new App().get("/", (c) =>
+      c.sse(async () => {
+        stop(c, server.close());
+        await afterConnections(server);
+        events.push("saved");
+      }));
+    const server = serve(PATIENT, app);
+
+    await (await fetch(server.url)).text();
+    await server.finished;
+    assertEquals(events, ["saved"]);
+  }
+});
+
+ifAllowed.test("a handler that awaits the shutdown goes on after the others have ended", async () => {
+  const events = [];
+  const app = new App().ws("/", (socket) =>
+    socket.onMessage(async (message) => {
+      await (message === "stop" ? server.close() : afterConnections(server));
+      events.push(message);
+    }));
+  const server = serve(PATIENT, app);
+
+  await using saver = await connectWebSocket(server.url);
+  await using stopper = await connectWebSocket(server.url);
+  saver.send("save");
+  await saver.ping();
+  stopper.send("stop");
+  await until(() => events.length === 2);
+  assertEquals(events, ["save", "stop"]);
+});
+
+ifAllowed.test("a shutdown does not wait for an HTTP/2 request that waits for it", async () => {
+  const left = new AbortController();
+  const server = serve({ ...PATIENT, http2: http2() }, async () => {
+    left.abort();
+    await server.close();
+    return new Response("Stopped");
+  });
+
+  const client = new HttpClient({ http2: true });
+  await client.request(server.url, { signal: left.signal }).catch(() => {});
+  await client.close();
+  await server.finished;
+  assertEquals(server.stats().requests, 1);
 });
 
 ifAllowed.test("a handler that fails during a shutdown is logged, and ends the wait", async () => {
@@ -153,15 +205,16 @@ ifAllowed.test("a handler that fails during a shutdown is logged, and ends the w
 });
 
 Deno.test("`RunningHandlers.wait()` outlasts its grace while messages are taken", async () => {
-  const handlers = new RunningHandlers(new AbortController().signal);
+  const { signal } = new AbortController();
+  const handlers = new RunningHandlers(signal);
   const handler = Promise.withResolvers();
-  handlers.add(handler.promise);
+  RunningHandlers.open(signal).add(handler.promise);
 
   let turns = 0;
-  await handlers.wait(1, () => {
+  const left = await handlers.wait(1, () => {
     if (++turns < 10) queueMicrotask(() => handlers.noteProgress());
     else handler.resolve();
     return Infinity;
   });
-  assertEquals(handlers.count, 0);
+  assertEquals(left, 0);
 });

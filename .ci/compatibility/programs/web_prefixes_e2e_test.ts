@@ -103,6 +103,103 @@ acrossReleases("A shutdown ends although a handler never does", both("closed"), 
   return await server.close().then(() => "closed");
 });
 
+const sleepLong = () => new Promise(() => {});
+
+/** Starts a server, lets `connect` reach it, and returns what it has logged by the end of its shutdown. */
+async function warningsOf(release, options, define, connect) {
+  const web = await release.load("web");
+  const warnings = [];
+  const log = ({ level, message }) => level === "warn" && warnings.push(message);
+  const app = new web.App();
+  const server = web.serve({ ...PATIENT, ...options, log }, app);
+  define(app, server);
+
+  await connect(server, web);
+  await server.finished;
+  return warnings;
+}
+
+async function sendMessage(server, { connectWebSocket }) {
+  const socket = await connectWebSocket(server.url);
+  socket.send("a");
+  await socket.receive();
+}
+
+const readStream = async (server) => await (await fetch(server.url)).text();
+
+const STOPPERS = {
+  "a WebSocket's handler": [sendMessage, (app, server) =>
+    app.ws("/", async (socket) => {
+      await socket.receive();
+      await server.close();
+    })],
+  "a listener that returns the promise": [
+    sendMessage,
+    (app, server) => app.ws("/", (socket) => socket.onMessage(() => server.close())),
+  ],
+  "a listener that awaits `finished`": [
+    sendMessage,
+    (app, server) =>
+      app.ws("/", (socket) =>
+        socket.onMessage(async () => {
+          void server.close();
+          await server.finished;
+        })),
+  ],
+  "an event stream's callback": [
+    readStream,
+    (app, server) => app.get("/", (c) => c.sse(async () => await server.close())),
+  ],
+  "an event stream's generator": [readStream, (app, server) =>
+    app.get("/", (c) => {
+      async function* events() {
+        yield { data: 1 };
+        await server.close();
+      }
+      return c.sse(events());
+    })],
+};
+
+for (const [name, [connect, define]] of Object.entries(STOPPERS)) {
+  acrossReleases(
+    `A shutdown does not wait for ${name}, which waits for it`,
+    both([]),
+    (release) => {
+      // With this option, every handler that is given up on causes a warning.
+      const options = release.version === "now" ? { handlerGraceMs: 3_000 } : {};
+      return warningsOf(release, options, define, connect);
+    },
+  );
+}
+
+acrossReleases(
+  "A shutdown does not warn of an event stream that sleeps between sends",
+  both([]),
+  (release) =>
+    warningsOf(
+      release,
+      {},
+      (app) => app.get("/", (c) => c.sse((stream) => stream.send({ data: 1 }).then(sleepLong))),
+      async (server) => await Promise.all([(await fetch(server.url)).text(), server.close()]),
+    ),
+);
+
+acrossReleases(
+  "A shutdown does not warn of a WebSocket that sleeps between sends",
+  both([]),
+  (release) =>
+    warningsOf(
+      release,
+      {},
+      (app) =>
+        app.ws("/", async (socket) => {
+          socket.send(await socket.receive());
+          await sleepLong();
+        }),
+      (server, web) => sendMessage(server, web).then(() => server.close()),
+    ),
+);
+
 /** Changes a session after its response, and returns the user that the cookie then stands for. */
 async function afterLateChange(release, change) {
   const { App, session } = await release.load("web");
@@ -244,7 +341,7 @@ corrected(
 );
 
 corrected(
-  "The redirect of a trailing slash skipped its group's middleware, so it lacked the CORS headers",
+  "The redirect of a trailing slash lacked the headers of its group's `cors()`",
   { now: ["*", 308], "0.5.0": [null, 308] },
   async (release) => {
     const { App, basicAuth, cors } = await release.load("web");
@@ -256,6 +353,43 @@ corrected(
       headers: { origin: "https://a.test" },
     });
     return [headers.get("access-control-allow-origin"), status];
+  },
+);
+
+acrossReleases(
+  "A group's middleware runs once for a redirected slash, and the root's sees no route at first",
+  both([[undefined, {}], ["/a/:id", { id: "7" }], "group"]),
+  async (release) => {
+    const { App, cors, every } = await release.load("web");
+    const seen = [];
+    const noting = (describe) => (c, next) => {
+      seen.push(describe(c));
+      return next();
+    };
+    const app = new App({ trailingSlash: "redirect" });
+    app.use(noting((c) => [c.pattern, { ...c.params }]));
+    app.group("/a").use(every(cors(), noting(() => "group"))).get("/:id", (c) => c.text(""));
+
+    const { headers } = await app.request("/a/7/");
+    await app.request(headers.get("location"));
+    return seen;
+  },
+);
+
+acrossReleases(
+  "A slash is redirected although the origin function of `cors()` needs its group's middleware",
+  both(308),
+  async (release) => {
+    const { App, cors } = await release.load("web");
+    const app = new App({ trailingSlash: "redirect" });
+    app.group("/a")
+      .use((c, next) => {
+        c.set("origins", ["https://a.test"]);
+        return next();
+      })
+      .use(cors({ origin: (origin, c) => c.get("origins").includes(origin) }))
+      .get("/items", (c) => c.text(""));
+    return (await app.request("/a/items/", { headers: { origin: "https://a.test" } })).status;
   },
 );
 
