@@ -3,7 +3,7 @@ import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
 import { prefixed } from "./routing/prefixed.ts";
-import { redirectFormOf, withRedirectForm } from "./routing/redirect_form.ts";
+import { redirectForms } from "./routing/redirect_forms.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
   checkNotJoined,
@@ -524,8 +524,9 @@ function onlyFor(features: Features, scope: Scope, inner: Middleware): Middlewar
   };
   scopes.set(wrapper, { ...scope, inner });
 
-  const form = redirectFormOf(inner);
-  return withRedirectForm(wrapper, form && onlyFor(features, scope, form));
+  const form = redirectForms.get(inner);
+  if (form) redirectForms.set(wrapper, onlyFor(features, scope, form));
+  return wrapper;
 }
 
 /** Runs a middleware with the parameters of its own pattern, which the layers below it do not see. */

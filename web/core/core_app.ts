@@ -4,7 +4,7 @@ import { callSafely } from "../../_internal/call_safely.ts";
 import { APP_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../routing/compose.ts";
-import { redirectFormOf } from "../routing/redirect_form.ts";
+import { redirectForms } from "../routing/redirect_forms.ts";
 import { linkToMount, mountPrefixOf } from "../routing/mount.ts";
 import {
   checkNotJoined,
@@ -351,7 +351,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
   ): Response | Promise<Response> {
     const outer = this.chainOfMiddleware();
     const inner = match.route.value.middleware.filter((entry) => !outer.includes(entry));
-    const middleware = [...outer, ...inner.flatMap((entry) => redirectFormOf(entry) ?? [])];
+    const middleware = [...outer, ...inner.flatMap((entry) => redirectForms.get(entry) ?? [])];
     return this.#run(compose(middleware, (c) => c.redirect(location, 308)), context);
   }
 

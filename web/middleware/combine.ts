@@ -4,7 +4,7 @@ import { HttpError } from "../http_error.ts";
 import type { ProvidedBy } from "../routing/route_types.ts";
 import { hasPrefixedForm, prefixed, withPrefixedForm } from "../routing/prefixed.ts";
 import { Router } from "../router.ts";
-import { redirectFormOf, withRedirectForm } from "../routing/redirect_form.ts";
+import { redirectForms } from "../routing/redirect_forms.ts";
 import { withEffects } from "./effects.ts";
 
 /**
@@ -138,8 +138,8 @@ export function every<List extends MiddlewareOrCondition[]>(
     return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
   };
   const combined: Middleware = (c, next) => run(c, 0, next);
-  const forms = middleware.flatMap((entry) => redirectFormOf(entry) ?? []);
-  if (forms.length > 0) withRedirectForm(combined, every(...forms));
+  const forms = middleware.flatMap((entry) => redirectForms.get(entry) ?? []);
+  if (forms.length > 0) redirectForms.set(combined, every(...forms));
 
   const effects = { every: middleware, statuses: refusalsOf(middleware) };
   return combining(middleware, every, withEffects(effects, combined)) as MiddlewareWith<
@@ -212,8 +212,8 @@ function exceptBelow(
   );
 
   // A condition of the application's may count requests, so a redirect does not ask it.
-  const form = tests.length === 0 ? redirectFormOf(inner) : undefined;
-  withRedirectForm(combined, form && exceptBelow(prefix, given, form));
+  const form = tests.length === 0 ? redirectForms.get(inner) : undefined;
+  if (form) redirectForms.set(combined, exceptBelow(prefix, given, form));
 
   if (!given.some(isRelative) && !hasPrefixedForm(inner)) return combined;
   return withPrefixedForm(

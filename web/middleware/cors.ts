@@ -9,7 +9,7 @@ import {
 import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../request/headers.ts";
 import { requestField } from "../request/request_field.ts";
-import { withRedirectForm } from "../routing/redirect_form.ts";
+import { redirectForms } from "../routing/redirect_forms.ts";
 
 const RULES: OptionRules<CorsOptions> = {
   origin: either("string", LIST, "function"),
@@ -136,7 +136,9 @@ export function cors(options: CorsOptions = {}): Middleware {
   // An origin function may need middleware that a redirect skips. A real failure recurs at the route.
   const isAllowedOnRedirect = (asked: string, c: Context) =>
     new Promise((resolve) => resolve(isAllowed(asked, c))).catch(() => false);
-  return withRedirectForm(asking(isAllowed), asking(isAllowedOnRedirect));
+  const middleware = asking(isAllowed);
+  redirectForms.set(middleware, asking(isAllowedOnRedirect));
+  return middleware;
 }
 
 function preflight(c: Context, options: CorsOptions, methods: string, mayRead: boolean): Response {
