@@ -2,8 +2,7 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
-import { prefixed } from "./routing/prefixed.ts";
-import { redirectForms } from "./routing/redirect_forms.ts";
+import { prefixed, redirectForms } from "./routing/prefixed.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
   checkNotJoined,

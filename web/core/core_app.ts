@@ -4,7 +4,7 @@ import { callSafely } from "../../_internal/call_safely.ts";
 import { APP_RULES } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Chain, checkResponse, compose, responseOf } from "../routing/compose.ts";
-import { redirectForms } from "../routing/redirect_forms.ts";
+import { redirectForms } from "../routing/prefixed.ts";
 import { linkToMount, mountPrefixOf } from "../routing/mount.ts";
 import {
   checkNotJoined,

@@ -2,9 +2,8 @@ import { withSlashesDecoded } from "../routing/route_table.ts";
 import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import type { ProvidedBy } from "../routing/route_types.ts";
-import { hasPrefixedForm, prefixed, withPrefixedForm } from "../routing/prefixed.ts";
+import { hasPrefixedForm, prefixed, redirectForms, withPrefixedForm } from "../routing/prefixed.ts";
 import { Router } from "../router.ts";
-import { redirectForms } from "../routing/redirect_forms.ts";
 import { withEffects } from "./effects.ts";
 
 /**

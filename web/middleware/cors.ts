@@ -9,7 +9,7 @@ import {
 import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../request/headers.ts";
 import { requestField } from "../request/request_field.ts";
-import { redirectForms } from "../routing/redirect_forms.ts";
+import { redirectForms } from "../routing/prefixed.ts";
 
 const RULES: OptionRules<CorsOptions> = {
   origin: either("string", LIST, "function"),

@@ -1,4 +1,11 @@
-/** Middleware that needs to know the prefix that `group()` or `route()` puts it below. */
+/** The other forms that middleware takes when `group()` or `route()` puts it below a prefix. */
+import type { Middleware } from "../context.ts";
+
+/**
+ * The form of a group's middleware that runs for the redirect of a trailing slash. Only `cors()` and
+ * its wrappers have such a form, so that all other middleware runs once, for the route.
+ */
+export const redirectForms: WeakMap<object, Middleware> = new WeakMap();
 
 /** Gives a middleware the function that makes its form for a further prefix, and returns it. */
 export function withPrefixedForm<Given extends object>(
