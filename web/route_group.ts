@@ -2,7 +2,7 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { type Features, lacks } from "./features/features.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
-import { prefixed } from "./routing/prefixed.ts";
+import { prefixed, redirectForms } from "./routing/prefixed.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
   checkNotJoined,
@@ -522,6 +522,9 @@ function onlyFor(features: Features, scope: Scope, inner: Middleware): Middlewar
     return withRest(context, rest, () => inner(context, next));
   };
   scopes.set(wrapper, { ...scope, inner });
+
+  const form = redirectForms.get(inner);
+  if (form) redirectForms.set(wrapper, onlyFor(features, scope, form));
   return wrapper;
 }
 

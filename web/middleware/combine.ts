@@ -2,7 +2,7 @@ import { withSlashesDecoded } from "../routing/route_table.ts";
 import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import type { ProvidedBy } from "../routing/route_types.ts";
-import { hasPrefixedForm, prefixed, withPrefixedForm } from "../routing/prefixed.ts";
+import { hasPrefixedForm, prefixed, redirectForms, withPrefixedForm } from "../routing/prefixed.ts";
 import { Router } from "../router.ts";
 import { withEffects } from "./effects.ts";
 
@@ -137,6 +137,9 @@ export function every<List extends MiddlewareOrCondition[]>(
     return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
   };
   const combined: Middleware = (c, next) => run(c, 0, next);
+  const forms = middleware.flatMap((entry) => redirectForms.get(entry) ?? []);
+  if (forms.length > 0) redirectForms.set(combined, every(...forms));
+
   const effects = { every: middleware, statuses: refusalsOf(middleware) };
   return combining(middleware, every, withEffects(effects, combined)) as MiddlewareWith<
     ProvidedBy<List>
@@ -206,6 +209,10 @@ function exceptBelow(
       return await inner(c, next);
     },
   );
+
+  // A condition of the application's may count requests, so a redirect does not ask it.
+  const form = tests.length === 0 ? redirectForms.get(inner) : undefined;
+  if (form) redirectForms.set(combined, exceptBelow(prefix, given, form));
 
   if (!given.some(isRelative) && !hasPrefixedForm(inner)) return combined;
   return withPrefixedForm(
