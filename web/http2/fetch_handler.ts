@@ -103,11 +103,11 @@ export class FetchExchange implements ConnectionInfo {
     try {
       let response: Response;
       try {
-        const running = RunningHandlers.open(host.signal);
-        const handle = () => handler(request, this);
-        const given = running === undefined ? handle() : running.enter(handle);
+        // It gets no async context of its own, which would slow every request on Node.js 20 and 22.
+        const given = handler(request, this);
         // The connection does not wait for the handler of a stream that its client has reset.
         if (given instanceof Promise) {
+          const running = RunningHandlers.open(host.signal);
           running?.noteWork();
           running?.add(given);
         }

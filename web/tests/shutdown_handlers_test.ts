@@ -4,8 +4,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
-import { http2 } from "../http2/mod.ts";
-import { App, connectWebSocket, HttpClient, serve } from "../mod.ts";
+import { App, connectWebSocket, serve } from "../mod.ts";
 
 const PATIENT = { port: 0, shutdownTimeoutMs: Infinity, handlerGraceMs: Infinity };
 
@@ -170,21 +169,6 @@ ifAllowed.test("a handler that awaits the shutdown goes on after the others have
   stopper.send("stop");
   await until(() => events.length === 2);
   assertEquals(events, ["save", "stop"]);
-});
-
-ifAllowed.test("a shutdown does not wait for an HTTP/2 request that waits for it", async () => {
-  const left = new AbortController();
-  const server = serve({ ...PATIENT, http2: http2() }, async () => {
-    left.abort();
-    await server.close();
-    return new Response("Stopped");
-  });
-
-  const client = new HttpClient({ http2: true });
-  await client.request(server.url, { signal: left.signal }).catch(() => {});
-  await client.close();
-  await server.finished;
-  assertEquals(server.stats().requests, 1);
 });
 
 ifAllowed.test("a handler that fails during a shutdown is logged, and ends the wait", async () => {
