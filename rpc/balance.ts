@@ -12,8 +12,8 @@ export interface Candidate {
   /** The number of calls in progress there. */
   readonly active: number;
   /**
-   * Whether its last five calls of this method, or more, all threw or were given up. It is false
-   * again for a trial call every 1 to 10 s.
+   * Whether this method has thrown there five times in a row, while it gave five results in a row
+   * elsewhere. It is false again for a trial call, after 1 s or 50 calls.
    */
   readonly failing?: boolean;
 }

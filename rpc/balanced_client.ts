@@ -10,12 +10,14 @@ import {
 } from "./balancing/balance_options.ts";
 import { isStream } from "./connection/call_frame.ts";
 import { copyArguments } from "./codecs/copy_arguments.ts";
+import { latestChannels } from "./calls/base_client.ts";
 import { methodErrors } from "./calls/errors.ts";
 import { Latencies } from "./calls/latencies.ts";
 import { connectedWithin, eitherSignal, outerCall } from "./balancing/outer_call.ts";
 import { CLIENT_RULES } from "./connection/dial.ts";
 import { CALL_RULES, FEATURE, NON_NEGATIVE, POSITIVE } from "./_options.ts";
 import { ErrorStreaks } from "./balancing/error_streaks.ts";
+import { HangDetector } from "./balancing/hang_detector.ts";
 import { Resolution } from "./balancing/resolution.ts";
 import { StreamReceiver } from "./connection/streams.ts";
 import { createStub } from "./connection/stub.ts";
@@ -63,9 +65,10 @@ export interface BalancedClientOptions extends RpcClientOptions {
    */
   idempotent?: readonly string[];
   /**
-   * Tries after the first one.
+   * Tries after the first one, each after a pause. Unless you set this, a call that an endpoint
+   * turns away also moves on at once, through up to 16 endpoints, and again after a pause.
    *
-   * @default {2, and more while endpoints turn the call away and others are untried, up to 16 tries}
+   * @default {2}
    */
   retries?: number;
   /** Limits retries to a fraction of the calls. @default {on, with its own defaults} */
@@ -108,7 +111,7 @@ class Member implements Candidate {
   /** When its latest call began. */
   calledMs = -Infinity;
   endpoint: Endpoint;
-  readonly streaks = new ErrorStreaks();
+  readonly #hangs = new HangDetector();
   readonly breaker: CircuitBreaker;
   readonly #options: RpcClientOptions;
   #client: Promise<RpcClient> | undefined;
@@ -128,6 +131,12 @@ class Member implements Candidate {
       this.#client.then((client) => this.connected = client, () => this.#client = undefined);
     }
     return this.#client;
+  }
+
+  /** Whether a call that began at `startMs`, and whose signal has timed out, met a silent server. */
+  isHung(startMs: number): boolean {
+    const channel = this.connected && latestChannels.get(this.connected);
+    return this.#hangs.timedOut(channel, startMs, systemClock.monotonic());
   }
 
   /** A call has ended. */
@@ -158,6 +167,8 @@ interface Attempt {
   wasTurnedAway: boolean;
   /** Whether the latest try went to a resting endpoint. */
   isLastResort: boolean;
+  /** Whether the latest try only went on through endpoints that have refused this call before. */
+  isRepeatedMove: boolean;
   /** Whether any try may have reached the method. */
   mayHaveRun: boolean;
 }
@@ -250,11 +261,12 @@ class Race {
  * Calls a service that runs on several servers. It chooses one for each call, retries on another
  * where that is safe, and avoids those that fail.
  *
- * By default, a server's circuit breaker opens for 10 s after five failures in a row. Timeouts
- * count, also those of `AbortSignal.timeout()`, and so does a `NotHereError`. A call that no other
- * server takes still tries those whose breaker is open. A method's other errors open no breaker,
- * but the default policy avoids a server where that method keeps failing. While a resolver's source
- * is unreachable, the last list stays in use.
+ * By default, a server's circuit breaker opens for 10 s after five failures in a row. `timeoutMs`
+ * counts, and so does a `NotHereError`. `AbortSignal.timeout()` counts only if the server does not
+ * answer a ping either. A call that no other server takes still tries those whose breaker is open.
+ * A method's other errors open no breaker, but the default policy avoids a server where a method
+ * keeps failing while it works at the others. While a resolver's source is unreachable, the last
+ * list stays in use.
  *
  * @example
  * ```ts
@@ -278,6 +290,7 @@ export class BalancedClient implements AsyncDisposable {
   readonly #retryBudget: RetryBudget;
   readonly #hedgeBudget: RetryBudget;
   readonly #outliers: OutlierEjection;
+  readonly #streaks = new ErrorStreaks();
   readonly #idempotent: ReadonlySet<string>;
   /** Whether the program has its own circuit breaker, which then shields strained servers. */
   #shedsLoad = false;
@@ -357,6 +370,7 @@ export class BalancedClient implements AsyncDisposable {
       } else known.endpoint = endpoint;
     }
     this.#outliers.keep(urls);
+    this.#streaks.keep(urls);
     this.#list = [...this.#members.values()];
   }
 
@@ -398,7 +412,9 @@ export class BalancedClient implements AsyncDisposable {
     if (candidates.length === 1) return candidates[0]!;
 
     const nowMs = systemClock.monotonic();
-    for (const member of candidates) member.failing = member.streaks.isFailing(name, nowMs);
+    for (const member of candidates) {
+      member.failing = this.#streaks.isFailing(member.endpoint.url, name, nowMs);
+    }
     return this.#policy(candidates, key === undefined ? {} : { key });
   }
 
@@ -466,6 +482,7 @@ export class BalancedClient implements AsyncDisposable {
       deadlineMs: systemClock.monotonic() + timeoutMs,
       wasTurnedAway: false,
       isLastResort: false,
+      isRepeatedMove: false,
       mayHaveRun: false,
     };
   }
@@ -475,10 +492,12 @@ export class BalancedClient implements AsyncDisposable {
     const { retries = DEFAULT_RETRIES, hedging } = this.#options;
     const idempotent = this.#idempotent.has(name) ||
       this.#idempotent.has(`${name.slice(0, name.lastIndexOf("."))}.*`);
+    const isLimited = this.#options.retries !== undefined;
     // What was read from a stream can't be sent again.
     const repeatable = !args.some(isStream);
     this.#retryBudget.deposit();
 
+    let hasStartedOver = false;
     for (let retry = 0;;) {
       const triedBefore = attempt.tried.size;
       try {
@@ -495,26 +514,29 @@ export class BalancedClient implements AsyncDisposable {
         // A first look at a resting endpoint must not use up the retries for the others.
         const isFree = attempt.wasTurnedAway && attempt.isLastResort &&
           attempt.tried.size > triedBefore;
-        const hasRetry = retry < retries;
-        if (
-          this.#canMoveOn(attempt) && (isFree || hasRetry || this.#options.retries === undefined)
-        ) {
-          if (!isFree) retry++;
-          continue;
-        }
+        const canMoveOn = this.#canMoveOn(attempt);
+        const isMove = canMoveOn && (isFree || !isLimited);
+        attempt.isRepeatedMove = isMove && hasStartedOver;
+        if (isMove) continue;
 
         const pauseMs = backoffMs(retry++, this.#options.backoff);
         const inTime = systemClock.monotonic() + pauseMs < attempt.deadlineMs;
-        if (!hasRetry || !inTime || !this.#retryBudget.withdraw()) {
-          throw this.#finalError(attempt, error);
+        const mayRetry = retry <= retries &&
+          (canMoveOn || inTime && this.#retryBudget.withdraw());
+        if (!mayRetry) throw this.#finalError(attempt, error);
+
+        // Any of the endpoints may be the first to come back.
+        if (!isLimited && attempt.wasTurnedAway && attempt.tried.size >= this.#eligible().length) {
+          attempt.tried.clear();
+          hasStartedOver = true;
         }
-        await sleep(pauseMs, { signal: options.signal });
+        if (inTime) await sleep(pauseMs, { signal: options.signal });
         options.signal!.throwIfAborted();
       }
     }
   }
 
-  /** Whether a call that was turned away has somewhere new to go. That repeats no work, so it needs no pause or budget. */
+  /** Whether a call that was turned away has somewhere new to go. That repeats no work, so it needs no budget. */
   #canMoveOn({ wasTurnedAway, tried, deadlineMs }: Attempt): boolean {
     return wasTurnedAway && tried.size < MAX_ENDPOINTS_TRIED &&
       systemClock.monotonic() < deadlineMs &&
@@ -537,12 +559,13 @@ export class BalancedClient implements AsyncDisposable {
   /** One call to one endpoint. */
   async #once(member: Member, attempt: Attempt, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted();
-    const { name } = attempt;
+    const { name, isRepeatedMove } = attempt;
+    const { url } = member.endpoint;
     const { key: _, ...options } = attempt.options;
     const startMs = member.calledMs = systemClock.monotonic();
     member.active++;
     member.breaker.begin();
-    member.streaks.begin(name, startMs);
+    this.#streaks.begin(url, name, startMs);
     try {
       const client = member.connected ??
         await connectedWithin(member.client(), attempt.deadlineMs - startMs, signal);
@@ -555,19 +578,25 @@ export class BalancedClient implements AsyncDisposable {
         // A stream is load, and keeps a retired endpoint connected, until it ends.
         member.active++;
         value.whenEnded((failed) => {
-          member.streaks.end(name, failed, systemClock.monotonic());
+          if (!failed) this.#streaks.succeeded(url, name);
+          else if (!signal.aborted) this.#streaks.failed(url, name, systemClock.monotonic());
           member.done();
         });
-      } else member.streaks.end(name, false, endMs);
+      } else this.#streaks.succeeded(url, name);
       this.#measure(endMs - startMs);
       member.breaker.succeeded();
-      this.#outliers.add(member.endpoint.url, false);
+      this.#outliers.add(url, false);
       return value;
     } catch (error) {
       const wasSent = member.connected !== undefined;
       if (wasSent && !(error instanceof RpcError && error.notStarted)) attempt.mayHaveRun = true;
-      member.streaks.end(name, true, systemClock.monotonic());
-      this.#judge(member, error, signal);
+      if (!signal.aborted) this.#streaks.failed(url, name, systemClock.monotonic());
+
+      const isExcused = signal.aborted
+        ? !(hasTimedOut(signal) && member.isHung(startMs))
+        : isRepeatedMove && isTurnedAway(error);
+      if (isExcused) member.breaker.abandoned();
+      else this.#judge(member, error, signal);
       throw error;
     } finally {
       member.done();
@@ -576,8 +605,6 @@ export class BalancedClient implements AsyncDisposable {
 
   /** Counts a failed call against its endpoint, if the endpoint is to blame. */
   #judge(member: Member, error: unknown, signal: AbortSignal): void {
-    if (signal.aborted && !hasTimedOut(signal)) return member.breaker.abandoned();
-
     const isFault = !signal.aborted && error instanceof RpcError && !methodErrors.has(error) &&
       ENDPOINT_FAULTS.includes(error.code);
     const failed = isFault || signal.aborted;

@@ -12,7 +12,7 @@ import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer
 import { App, type Context } from "../web/app.ts";
 import { bearerAuth, bodyLimit } from "../web/middleware/internal.ts";
 import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
-import { withSenderHost } from "./balancing/wildcard_host.ts";
+import { hasWildcardHost, withSenderHost } from "./balancing/wildcard_host.ts";
 import { type Deadline, Deadlines } from "./calls/deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
@@ -140,6 +140,8 @@ const POLICY = { guards: ["password", "token"] };
 
 class Lease implements Deadline {
   slot?: Set<Deadline> | undefined;
+  /** The URL that was registered, if its host has been replaced by the sender's. */
+  wildcardUrl: string | undefined;
   constructor(readonly endpoint: Endpoint, readonly text: string, readonly expire: () => void) {}
 }
 
@@ -294,7 +296,7 @@ export class RpcRegistry implements AsyncDisposable {
       throw new RangeError("There is no memory left for the endpoint");
     }
     name = detach(name);
-    const lease = new Lease(checked, text, () => this.remove(name, url));
+    const lease = new Lease(checked, text, () => this.#removeLease(name, url));
     const lastsMs = Math.min(ttlMs, this.#limits.ttlMs);
     if (before === undefined) this.#count++;
     else this.#deadlines.remove(before);
@@ -307,8 +309,21 @@ export class RpcRegistry implements AsyncDisposable {
     return lastsMs;
   }
 
-  /** Takes an endpoint out; false if it is not there. */
+  /**
+   * Takes an endpoint out, by the URL that is listed or that was registered; false if it is not
+   * there. A URL with the host `0.0.0.0` or `[::]` stands for all endpoints that registered it.
+   */
   remove(name: string, url: string): boolean {
+    let isRemoved = this.#removeLease(name, url);
+    if (!hasWildcardHost(url)) return isRemoved;
+
+    for (const [listed, { wildcardUrl }] of this.#services.get(name)?.leases ?? []) {
+      if (wildcardUrl === url) isRemoved = this.#removeLease(name, listed);
+    }
+    return isRemoved;
+  }
+
+  #removeLease(name: string, url: string): boolean {
     const service = this.#services.get(name);
     const lease = service?.leases.get(url);
     if (lease === undefined) return false;
@@ -402,10 +417,11 @@ export class RpcRegistry implements AsyncDisposable {
   async #put(c: Context, name: string): Promise<Response> {
     try {
       const { ttlMs, ...endpoint } = await c.lazyReq.json();
-      if (typeof endpoint.url === "string") {
-        endpoint.url = withSenderHost(endpoint.url, c.info?.remoteAddr);
-      }
+      const { url } = endpoint;
+      if (typeof url === "string") endpoint.url = withSenderHost(url, c.info?.remoteAddr);
       const lastsMs = this.register(name, endpoint, ttlMs);
+      const lease = this.#services.get(name)?.leases.get(endpoint.url);
+      if (lease !== undefined && endpoint.url !== url) lease.wildcardUrl = url;
       return c.json({ ttlMs: lastsMs, revision: this.endpoints(name).revision });
     } catch (error) {
       if (error instanceof RangeError) return c.text(`${error.message}\n`, 507);
@@ -419,8 +435,9 @@ export class RpcRegistry implements AsyncDisposable {
   #delete(c: Context, name: string): Response {
     const url = c.query("url", "");
     try {
-      const removed = this.remove(name, url) ||
-        this.remove(name, withSenderHost(url, c.info?.remoteAddr));
+      // Other machines may have registered the same URL, and a server that leaves must not remove them.
+      const removed = this.#removeLease(name, url) ||
+        this.#removeLease(name, withSenderHost(url, c.info?.remoteAddr));
       return removed ? c.body(null, 204) : c.text("There is no such endpoint\n", 404);
     } catch (error) {
       if (error instanceof TypeError) return c.text(`${error.message}\n`, 400);

@@ -3,6 +3,11 @@ const WILDCARD_URL =
   /^(?<head>[a-z][a-z\d+.-]*:\/\/(?:[^/]*@)?)?(?<host>0\.0\.0\.0|\[[0:]+\])(?<tail>[:/?].*)?$/i;
 const IPV4_IN_IPV6 = /^::ffff:(?=\d+\.)/i;
 
+/** Whether a URL's host is `0.0.0.0` or `[::]`. */
+export function hasWildcardHost(url: string): boolean {
+  return WILDCARD_URL.test(url);
+}
+
 /**
  * Replaces the host `0.0.0.0` or `[::]`, which to a client would mean its own machine, with the
  * address that a request came from. Other URLs stay as they are.

@@ -54,6 +54,9 @@ export interface RpcClientStats {
   active: number;
 }
 
+/** The channel of each client's latest connection, on which a `BalancedClient` pings its server. */
+export const latestChannels: WeakMap<object, FrameChannel> = /* @__PURE__ */ new WeakMap();
+
 /**
  * The part of a client that is the same on every transport. All calls share one connection. If it
  * is lost, calls in progress fail with `unavailable`, and the next call reconnects. To retry failed
@@ -167,6 +170,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
       timer.cancel();
     }
     this.#connection = connection;
+    latestChannels.set(this, connection.channel);
     this.#keepAlive.start();
     return connection;
   }

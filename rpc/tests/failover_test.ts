@@ -91,7 +91,7 @@ ifAllowed.test("a NotHereError sends any call to another server, and puts its ow
 });
 
 ifAllowed.test("a call that every server turns away has not started, and obeys retries", async () => {
-  for (const [options, calls] of [[{}, [1, 1, 1, 1]], [{ retries: 1 }, [1, 1, 0, 0]]]) {
+  for (const [options, calls] of [[{}, [3, 3, 3, 3]], [{ retries: 1 }, [1, 1, 0, 0]]]) {
     await using all = await startAll(Array(4).fill(notHere), { policy, ...options });
     const error = await assertRejects(all.run, RpcError, "was removed");
     assertEquals([error.code, error.notStarted, all.calls], ["unavailable", true, calls]);
@@ -167,7 +167,7 @@ ifAllowed.test("a method's errors move no call under a policy that ignores load"
   assertEquals(all.calls, [20, 20]);
 });
 
-ifAllowed.test("a server that hangs rests if calls end by AbortSignal.timeout(), but not if they are canceled", async () => {
+ifAllowed.test("a server that answers pings does not rest if calls are canceled or end by AbortSignal.timeout()", async () => {
   await using all = await startAll([never, ok], { policy });
   for (let call = 0; call < 6; call++) {
     const running = all.run();
@@ -179,8 +179,7 @@ ifAllowed.test("a server that hangs rests if calls end by AbortSignal.timeout(),
   for (let call = 0; call < 5; call++) {
     await assertRejects(() => all.run({ signal: AbortSignal.timeout(20) }), DOMException);
   }
-  assertEquals(all.client.endpoints.length, 1);
-  assertEquals(await all.run(), "ok");
+  assertEquals(all.client.endpoints.length, 2);
 });
 
 Deno.test("a CodecError says whether its call was sent", async () => {

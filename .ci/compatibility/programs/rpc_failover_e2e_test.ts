@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it imports the source of earlier releases.
+import { connect, createServer } from "node:net";
 import { acrossReleases, corrected, releaseOf } from "./releases.ts";
 
 /** A policy that takes the endpoints in their order. */
@@ -24,6 +25,30 @@ async function startAll(rpc, methods, options, servers = rpc) {
   };
 }
 
+/** Starts a server behind a relay that can stop passing on requests, as if the process were stopped. */
+async function startFreezable(rpc) {
+  const server = await rpc.RpcServer.start({ port: 0, services: { S: { run: ok } } });
+  const links = [];
+  const relay = createServer((near) => {
+    const far = connect(server.port, "127.0.0.1");
+    for (const socket of [near, far]) socket.on("error", () => {});
+    near.pipe(far).pipe(near);
+    links.push({ near, far });
+  });
+  await new Promise((resolve) => relay.listen(0, "127.0.0.1", resolve));
+
+  return {
+    url: `tcp://127.0.0.1:${relay.address().port}`,
+    freeze: () => links.forEach(({ near, far }) => near.unpipe(far)),
+    thaw: () => links.forEach(({ near, far }) => near.pipe(far)),
+    async [Symbol.asyncDispose]() {
+      for (const socket of links.flatMap(Object.values)) socket.destroy();
+      await new Promise((resolve) => relay.close(resolve));
+      await server.close();
+    },
+  };
+}
+
 corrected(
   "`BalancedClient` failed calls without trying a server that was up",
   { "0.5.0": ["unavailable", "unavailable"], now: ["ok", "ok"] },
@@ -42,14 +67,21 @@ corrected(
 
 corrected(
   "`BalancedClient` kept calling a server that hung, if calls ended by `AbortSignal.timeout()`",
-  { "0.5.0": 2, now: 1 },
+  { "0.5.0": 1, now: 0 },
   async (release) => {
-    const hang = () => new Promise(() => {});
-    await using all = await startAll(await release.load("rpc"), [hang, ok], { policy });
-    for (let call = 0; call < 5; call++) {
-      await outcomeOf(all.run({ signal: AbortSignal.timeout(20) }));
-    }
-    return all.client.endpoints.length;
+    const rpc = await release.load("rpc");
+    await using hung = await startFreezable(rpc);
+    await using client = await rpc.BalancedClient.connect([hung.url], { keepAliveMs: 3_600_000 });
+    await client.call("S.run");
+
+    hung.freeze();
+    const call = (ms) => outcomeOf(client.call("S.run", [], { signal: AbortSignal.timeout(ms) }));
+    await call(10);
+    // These calls wait for longer than a server may take to answer a ping.
+    await Promise.all(Array(5).fill(1_200).map(call));
+    const { length } = client.endpoints;
+    hung.thaw();
+    return length;
   },
 );
 
@@ -57,15 +89,121 @@ corrected(
   "`powerOfTwo()` and `leastLoaded()` gave most calls to the server that failed fastest",
   { "0.5.0": "the failing server", now: "the working server" },
   async (release) => {
+    const rpc = await release.load("rpc");
+    const [held, isHeld] = [Promise.withResolvers(), Promise.withResolvers()];
+    let isHolding = true;
     const fail = () => Promise.reject(new Error("Removed"));
-    const work = () => new Promise((resolve) => setTimeout(resolve, 300));
-    await using all = await startAll(await release.load("rpc"), [fail, work]);
+    const work = () => {
+      isHeld.resolve();
+      return isHolding ? held.promise : "ok";
+    };
+    let choose = (candidates) => candidates[1];
+    await using all = await startAll(rpc, [fail, work], { policy: (...args) => choose(...args) });
+
+    // The working server has a call in progress, so the failing one always looks less loaded.
+    const running = all.run();
+    await isHeld.promise;
+    isHolding = false;
+    choose = rpc.roundRobin();
+    for (let call = 0; call < 20; call++) await outcomeOf(all.run());
+
+    choose = rpc.leastLoaded();
     let failures = 0;
-    let calls = 0;
-    await Promise.all(Array.from({ length: 8 }, async () => {
-      while (calls++ < 80) await all.run().catch(() => failures++);
-    }));
-    return failures > 40 ? "the failing server" : "the working server";
+    for (let call = 0; call < 40; call++) await all.run().catch(() => failures++);
+    held.resolve();
+    await running;
+    return failures > 20 ? "the failing server" : "the working server";
+  },
+);
+
+acrossReleases(
+  "a call outlasts an outage of all servers, whichever comes back",
+  { "0.5.0": ["ok", "ok", "ok"], now: ["ok", "ok", "ok"] },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    const outcomes = [];
+    for (const [count, options] of [[3, {}], [3, { retries: 2 }], [4, { retries: 3 }]]) {
+      // Each pause draws a random number, and the last server is back for the last retry.
+      let pauses = 0;
+      const random = () => {
+        pauses++;
+        return 0;
+      };
+      const refuse = () => {
+        throw new rpc.RpcError("unavailable", "Starting", { notStarted: true });
+      };
+      const start = (_, at) =>
+        rpc.RpcServer.start({
+          port: 0,
+          services: { S: { run: ok } },
+          interceptors: [(_call, next) => at === count - 1 && pauses >= at ? next() : refuse()],
+        });
+
+      await using stack = new AsyncDisposableStack();
+      const servers = await Promise.all(Array.from({ length: count }, start));
+      const urls = servers.map((server) => stack.use(server).url);
+      const settings = { ...options, policy, backoff: { random } };
+      await using client = await rpc.BalancedClient.connect(urls, settings);
+      outcomes.push(await outcomeOf(client.call("S.run")));
+    }
+    return outcomes;
+  },
+);
+
+acrossReleases(
+  "errors that every server gives take none out of use",
+  { "0.5.0": [0, 1, 2], now: [0, 1, 2] },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    let isKnown = false;
+    const finds = [0, 1, 2].map((at) => () => isKnown ? at : Promise.reject(new Error("No user")));
+    const avoided = [];
+    const choose = rpc.powerOfTwo();
+    const watch = (candidates, context) => {
+      avoided.push(...candidates.filter(({ failing }) => failing));
+      return choose(candidates, context);
+    };
+    await using all = await startAll(rpc, finds, { policy: watch });
+    for (let call = 0; call < 30; call++) await outcomeOf(all.run());
+
+    isKnown = true;
+    const used = new Set();
+    for (let call = 0; call < 100; call++) used.add(await all.run());
+    return [...used, ...avoided.slice(0, 1).map(() => "avoided")].sort();
+  },
+);
+
+acrossReleases(
+  "a long poll that ends by `AbortSignal.timeout()` leaves a key at its server",
+  { "0.5.0": [true, 3], now: [true, 3] },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    const polls = [0, 1, 2].map((at) => (waits) => waits ? new Promise(() => {}) : at);
+    await using all = await startAll(rpc, polls, { policy: rpc.consistentHash() });
+    const key = "room";
+    const first = await all.run({ key });
+
+    const poll = (signal) => outcomeOf(all.client.call("S.run", [true], { key, signal }));
+    for (let call = 0; call < 5; call++) await poll(AbortSignal.timeout(15));
+    const shared = AbortSignal.timeout(15);
+    await Promise.all(Array.from({ length: 6 }, () => poll(shared)));
+    return [await all.run({ key }) === first, all.client.endpoints.length];
+  },
+);
+
+acrossReleases(
+  "`RpcRegistry.remove()` takes the URL that was registered",
+  { "0.5.0": [true, false, true, false, {}], now: [true, false, true, false, {}] },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    await using registry = await rpc.RpcRegistry.start({ port: 0 });
+    const results = [];
+    for (const url of ["tcp://0.0.0.0:4000", "tcp://[::]:4000"]) {
+      const body = JSON.stringify({ url, ttlMs: 3_600_000 });
+      await (await fetch(`${registry.url}/services/S`, { method: "PUT", body })).text();
+      results.push(registry.remove("S", url), registry.remove("S", url));
+    }
+    return [...results, registry.services()];
   },
 );
 
