@@ -56,7 +56,7 @@ import {
 import { INT64, MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
 import { type Outcome, type Position, Replica } from "./replica/replica.ts";
-import { isDurable, lackOf } from "./replica/machine_checks.ts";
+import { isDurable, lackOf, type Lifecycle, lifecycleOf } from "./replica/machine_checks.ts";
 import { SnapshotPacer } from "./replica/snapshot_pacer.ts";
 import { chunksOf, exportState, importState, paced } from "./replica/snapshot_stream.ts";
 import type { DurableStateMachine, SnapshotPosition, StateExport } from "./state_machine.ts";
@@ -226,6 +226,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly #options: RaftNodeOptions<Result>;
   /** The state machine, if it has storage of its own. */
   readonly #durable: DurableStateMachine<Result> | undefined;
+  readonly #lifecycle: Lifecycle | undefined;
   readonly #pacer: SnapshotPacer | undefined;
   readonly #clock: Clock;
   /** That of `start()`, for the functions in the options. */
@@ -279,6 +280,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#finish.promise.catch(() => {});
+    this.#lifecycle = lifecycleOf(stateMachine);
     if (isDurable(stateMachine)) this.#durable = stateMachine;
     else this.#pacer = this.#createPacer();
 
@@ -408,7 +410,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Why nothing can be written at the moment, such as a full disk. */
   get diskError(): Error | undefined {
-    return this.#replica.diskError ?? this.#durable?.diskError;
+    return this.#replica.diskError ?? this.#lifecycle?.diskError;
   }
 
   /** Whether a member was heard from within the longest election timeout. Only a leader hears from all. */
@@ -561,6 +563,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         sendSavedSnapshot: this.#durable ? undefined : (sent) => this.#sendSnapshot(sent, true),
         snapshotFailed: (error) =>
           this.#alert("error", `snapshot() has failed, trying again: ${error.message}`, error),
+        strict: this.#options.strict === true,
         warn: (message) => this.#alert("warn", message),
         failed: (error) => this.#fail(error),
         changed: () => this.#changed(),
@@ -823,7 +826,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     };
   }
 
-  get #state(): NodeStatus["state"] {
+  get #state(): NonNullable<NodeStatus["state"]> {
     if (this.#failure !== undefined) return "stopped";
     if (this.#closed) return "closed";
     return this.#identity.isRemoved ? "removed" : "running";
@@ -1047,7 +1050,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of
    * range, a malformed address or a new voter whose address the transport lacks; and with
    * `invalid_change` where the change does not fit. That includes a voter at the address of another
-   * running member, and the removal or update of an id that is not a member. A removal may be repeated.
+   * running member, and with `strict`, the removal or update of an id that never was a member.
    *
    * Start new voters first. After `outcome_unknown`, keep the old voters running until
    * `status().members` shows the new `voters` and no `votersOutgoing`.
@@ -1100,6 +1103,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       // A transport of the program's own may reach several members through one address.
       addresses: () =>
         this.#transport instanceof RpcTransport ? this.#addressBook.addresses : new Map(),
+      isStrict: this.#options.strict === true,
       wasRemoved: (id) => this.#identity.roster.seats.get(id)?.isRemoved ?? false,
       catchUp: () => this.#read(deadline),
       isRunning: (id) => this.#isRunning(id, deadline),
@@ -1592,8 +1596,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     await this.#transport.close();
     await this.#identity?.close();
     await this.#importing?.catch(() => {});
-    if (this.#durable !== undefined) {
-      await (async () => await this.#durable!.close?.())().catch((error) =>
+    if (this.#lifecycle !== undefined) {
+      await (async () => await this.#lifecycle!.close?.())().catch((error) =>
         this.#failure ??= error
       );
     }

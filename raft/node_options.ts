@@ -10,7 +10,7 @@ import type { TransportTls } from "./transport_tls.ts";
 import type { ConfState, MemberId } from "./types.ts";
 
 /**
- * A member as it sees itself.
+ * A member as it sees itself. `status()` and `onStatus` give every field, even the optional ones.
  *
  * @category Members and state machines
  */
@@ -21,9 +21,9 @@ export interface NodeStatus {
    * Whether it can serve. One that is `removed` from its cluster runs until you close it, but refuses
    * reads and writes. One that is `stopped` has failed.
    */
-  state: "running" | "removed" | "stopped" | "closed";
+  state?: "running" | "removed" | "stopped" | "closed";
   /** Why it has stopped. */
-  error: Error | undefined;
+  error?: Error | undefined;
   /**
    * Its role. A pre-candidate asks whether it could win before it starts a term. A member that is
    * stopped or closed is a follower.
@@ -40,11 +40,11 @@ export interface NodeStatus {
   /** The last entry of its log. */
   lastIndex: number;
   /** The last entry that its newest snapshot covers, or 0. */
-  snapshotIndex: number;
+  snapshotIndex?: number;
   /** The members. */
   members: ConfState;
   /** The address of each member for which this one knows any. */
-  addresses: ReadonlyMap<MemberId, string>;
+  addresses?: ReadonlyMap<MemberId, string>;
   /** On the leader, the last entry that each member has, itself included. Empty elsewhere. */
   progress: ReadonlyMap<MemberId, number>;
   /** Why nothing can be written at the moment, such as a full disk. */
@@ -121,6 +121,12 @@ export interface RaftNodeOptions<Result> {
    */
   leaseReads?: boolean;
   /**
+   * Refuses two likely mistakes. The member stops if `apply()` returns fewer results than entries,
+   * and `changeMembership()` rejects the removal or update of an id that never was a member.
+   * Default: false.
+   */
+  strict?: boolean;
+  /**
    * Selects the preferred leaders, for example by region. Any other leader hands over to a
    * preferred voter that is up to date. Default: no preference.
    */
@@ -160,6 +166,7 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   maxUncommittedBytes: numeric("nonNegative"),
   maxProposalBytes: numeric("positive"),
   leaseReads: truthy,
+  strict: "boolean",
   isPreferredLeader: "function",
   transport: "object",
   // The transport checks it, so that `null` is refused and does not mean plain text.

@@ -28,8 +28,8 @@ export interface StateMachine<Result = unknown> {
    * entries of the log are not proposals. It must be synchronous, like `restore()`: a promise stops the member.
    * It may keep an entry's `data`, but must not change it, since the log shares it.
    *
-   * Too few results stop the member, except none: then each result is `undefined`. Extra results
-   * are ignored, with one warning.
+   * Each entry gets the result at its own position, or `undefined`. Too few or too many results
+   * cause one warning, unless there are none. With the option `strict`, too few stop the member.
    */
   apply(entries: readonly Entry[]): readonly Result[];
   /** Called in the order of the log when a change of membership has come into force. */
@@ -40,7 +40,11 @@ export interface StateMachine<Result = unknown> {
    * or rejects, the member goes on and calls it again later.
    */
   snapshot(): Uint8Array | Promise<Uint8Array>;
-  /** Replaces the whole state, at the start or when the member has fallen too far behind. */
+  /**
+   * Replaces the whole state, at the start or when the member has fallen too far behind. If the
+   * machine has an `async open()`, or both `open()` and `close()`, the member opens it before this,
+   * and closes it at the end, as it does a `DurableStateMachine`.
+   */
   restore(data: Uint8Array, at: SnapshotPosition): void;
 }
 

@@ -25,6 +25,35 @@ export function isDurable<Result>(
   return missingMethods(machine, DURABLE_METHODS).length === 0;
 }
 
+/** The methods that a member calls when it starts and when it ends. */
+export type Lifecycle =
+  & Pick<DurableStateMachine, "open" | "diskError">
+  & Partial<Pick<DurableStateMachine, "close">>;
+
+/**
+ * Returns a machine that is to be opened and closed. One with `restore()` may be too, but a lone
+ * synchronous `open()` is the program's own business, such as opening a sale.
+ */
+export function lifecycleOf(machine: StateMachine | DurableStateMachine): Lifecycle | undefined {
+  if (!hasMethod(machine, "open")) return undefined;
+
+  const isAsync = Reflect.get(machine, "open")[Symbol.toStringTag] === "AsyncFunction";
+  const isOpened = isAsync || hasMethod(machine, "close") || isDurable(machine);
+  return isOpened ? machine as Lifecycle : undefined;
+}
+
+/** Checks the result of `open()`. Without a promise, it may be a method that was not meant for us. */
+export function checkOpened(
+  machine: StateMachine | DurableStateMachine,
+  returned: Promise<void>,
+): Promise<void> {
+  if (typeof returned?.then === "function" || isDurable(machine)) return Promise.resolve(returned);
+
+  const reason = "A state machine's open() and close() are called when its member starts and " +
+    "ends, and open() must return a promise. If they mean something else, rename them";
+  throw new RaftError("invalid_argument", reason);
+}
+
 /** Names the methods that a machine lacks for its kind, if any. */
 export function lackOf(machine: StateMachine | DurableStateMachine): string | undefined {
   const [kind, names] = isDurable(machine)
@@ -42,10 +71,10 @@ export function refusePromise(method: string, returned: unknown): void {
   throw new RaftError("invalid_argument", reason);
 }
 
-/** Checks the results of `apply()`. With some missing, callers would get each other's; with none, nobody does. */
-export function checkResults(results: unknown, entries: readonly Entry[]): void {
+/** Checks the results of `apply()`. A short list is right if only its last results are missing, so only `isStrict` refuses it. */
+export function checkResults(results: unknown, entries: readonly Entry[], isStrict: boolean): void {
   const count = typeof results === "object" ? (results as unknown[] | null)?.length : undefined;
-  if (count !== undefined && (count >= entries.length || count === 0)) return;
+  if (count !== undefined && (!isStrict || count >= entries.length || count === 0)) return;
 
   refusePromise("apply", results);
   const found = count === undefined

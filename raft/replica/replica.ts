@@ -7,7 +7,14 @@ import { backoffMs } from "../../_internal/backoff.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "../conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "../core.ts";
-import { checkResults, checkSnapshot, isDurable, refusePromise } from "./machine_checks.ts";
+import {
+  checkOpened,
+  checkResults,
+  checkSnapshot,
+  isDurable,
+  lifecycleOf,
+  refusePromise,
+} from "./machine_checks.ts";
 import type { Settled } from "./deadline.ts";
 import type { SnapshotPacer } from "./snapshot_pacer.ts";
 import { Membership } from "../protocol/membership.ts";
@@ -78,6 +85,8 @@ export interface ReplicaOptions<Result> {
   snapshotFailed?: (error: Error) => void;
   /** Takes a mistake of the state machine with which the member can go on. */
   warn?: (message: string) => void;
+  /** Whether too few results of `apply()` stop the member. */
+  strict?: boolean;
   /** Called when the member had to stop: nothing more comes from it. */
   failed: (error: Error) => void;
   /** Called when the role, the term or the leader changed. */
@@ -226,8 +235,9 @@ export class Replica<Result> {
         done(error as Error);
       };
       try {
-        if (!isDurable(machine)) return begin(store);
-        Promise.resolve(machine.open({ snapshot: store.restored, isNew: store.isNew }))
+        const lifecycle = lifecycleOf(machine);
+        if (lifecycle === undefined) return begin(store);
+        checkOpened(machine, lifecycle.open({ snapshot: store.restored, isNew: store.isNew }))
           .then(() => begin(store)).catch(fail);
       } catch (error) {
         fail(error);
@@ -735,14 +745,16 @@ export class Replica<Result> {
     let results: readonly Result[];
     try {
       results = this.#machine.apply(entries);
-      checkResults(results, entries);
+      checkResults(results, entries, this.#options.strict ?? false);
     } catch (error) {
       const [first, last] = [entries[0]!.index, entries.at(-1)!.index];
       this.failedAt = first === last ? ` (at entry ${first})` : ` (in entries ${first} to ${last})`;
       this.#applied = { index: first - 1, term: this.#applied.term };
       throw error;
     }
-    if (results.length > entries.length) this.#warnOfResults(results.length, entries.length);
+    if (results.length > 0 && results.length !== entries.length) {
+      this.#warnOfResults(results.length, entries.length);
+    }
     for (let i = 0; i < entries.length; i++) this.#finish(entries[i]!, results[i]!);
   }
 
@@ -752,7 +764,7 @@ export class Replica<Result> {
     this.#hasWarnedOfResults = true;
     this.#options.warn?.(
       `apply() returned ${resultCount} results for a batch of ${entryCount}. Each entry gets the ` +
-        "result at its own position, and the rest are ignored",
+        "result at its own position, so return one for each",
     );
   }
 

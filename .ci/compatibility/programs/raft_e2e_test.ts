@@ -128,7 +128,7 @@ acrossReleases(
 );
 
 corrected(
-  "A state machine that lacked a method, or returned too many results, got no warning",
+  "A state machine that lacked a method, or returned too few or too many results, got no warning",
   {
     "0.5.0": [],
     now: [
@@ -136,6 +136,7 @@ corrected(
       "Raft member 1: stateMachine lacks restore() to be a StateMachine",
       "Raft member 1: stateMachine lacks exportState(), importState() to be a DurableStateMachine",
       "Raft member 1: apply() returned 64 results for a batch of 1",
+      "apply() returned 2 results for a batch of 3",
     ],
   },
   async (release) => {
@@ -143,6 +144,8 @@ corrected(
     for (const machine of [...INCOMPLETE, REUSING]) {
       lines.push(...(await runOn(release, machine)).lines);
     }
+    const log = ({ level, message }) => level === "warn" && lines.push(message);
+    await resultsOf(release, (entries) => textsOf(entries).slice(1), { log });
     return lines.map((line) => line.split(". ")[0]);
   },
 );
@@ -160,9 +163,28 @@ acrossReleases(
   },
 );
 
-async function resultsOf(release, apply) {
+acrossReleases(
+  "a state machine with `restore()` is opened and closed, if it has such methods",
+  { "0.5.0": Array(2).fill(["open", "close"]), now: Array(2).fill(["open", "close"]) },
+  async (release) => {
+    const start = await starterOf(release);
+    const results = [];
+    for (const declare of [(run) => async () => await run(), (run) => () => run()]) {
+      const calls = [];
+      const [open, close] = ["open", "close"]
+        .map((name) => declare(() => Promise.resolve(calls.push(name))));
+      await (await start({ ...IDLE, open, close })).close();
+      results.push(calls);
+    }
+    return results;
+  },
+);
+
+const textsOf = (entries) => entries.map(({ data }) => new TextDecoder().decode(data));
+
+async function resultsOf(release, apply, options) {
   const start = await starterOf(release);
-  await using node = await start({ ...IDLE, apply }, { log() {} });
+  await using node = await start({ ...IDLE, apply }, { log() {}, ...options });
   await node.readIndex(PATIENT);
 
   const propose = (text) => node.propose(new TextEncoder().encode(text), PATIENT);
@@ -172,19 +194,25 @@ async function resultsOf(release, apply) {
 
 const UNKNOWN = Array(3).fill("outcome_unknown");
 corrected(
-  "Callers got each other's results if `apply()` returned too few",
-  {
-    "0.5.0": [["ada", "bob", undefined], [undefined, "ada", undefined], ["s", "o", "l"]],
-    now: [UNKNOWN, UNKNOWN, UNKNOWN],
-  },
+  "Callers got single characters if `apply()` returned a string",
+  { "0.5.0": ["s", "o", "l"], now: UNKNOWN },
+  (release) => resultsOf(release, () => "sold"),
+);
+
+const PARTIAL = [[undefined, "ada", undefined], ["tick", undefined, undefined]];
+acrossReleases(
+  "`apply()` may set the results of only some entries",
+  { "0.5.0": PARTIAL, now: PARTIAL },
   async (release) => {
-    const textsOf = (entries) => entries.map(({ data }) => new TextDecoder().decode(data));
-    return [
-      await resultsOf(release, (entries) => textsOf(entries).filter((text) => text !== "tick")),
-      await resultsOf(release, (entries) => Object.assign([], { 1: textsOf(entries)[1] })),
-      await resultsOf(release, () => "sold"),
-    ];
+    const only = (at) => (entries) => Object.assign([], { [at]: textsOf(entries)[at] });
+    return [await resultsOf(release, only(1)), await resultsOf(release, only(0))];
   },
+);
+
+acrossReleases(
+  "with `strict`, too few results stop the member",
+  { now: UNKNOWN },
+  (release) => resultsOf(release, (entries) => textsOf(entries).slice(1), { strict: true }),
 );
 
 const NONE = Array(3).fill(undefined);
@@ -293,11 +321,11 @@ corrected(
 );
 
 /** Runs a change on member 1 of two, which speak TCP. Member 3 is a learner that is dead. */
-async function outcomeOf(release, changesOf) {
+async function outcomeOf(release, changesOf, options) {
   const { RaftNode } = await release.load("raft");
   const [first, second, third] = [1, 2, 3].map(() => `127.0.0.1:${freePort()}`);
   const members = new Map([[1n, first], [2n, second]]);
-  const start = (id) => RaftNode.start({ id, members, stateMachine: IDLE, log() {} });
+  const start = (id) => RaftNode.start({ id, members, stateMachine: IDLE, log() {}, ...options });
   await using node = await start(1n);
   await using _other = await start(2n);
   await eventually(() => node.changeMembership([learner(3n, third)], PATIENT));
@@ -310,16 +338,14 @@ async function outcomeOf(release, changesOf) {
 }
 
 corrected(
-  "`changeMembership()` accepted a malformed address, a running member's address, and an id that is not a member",
+  "`changeMembership()` accepted a malformed address, or a running member's",
   {
-    "0.5.0": Array(5).fill("accepted"),
-    now: ["invalid_argument", ...Array(4).fill("invalid_change")],
+    "0.5.0": Array(3).fill("accepted"),
+    now: ["invalid_argument", "invalid_change", "invalid_change"],
   },
   (release) =>
     outcomeOf(release, ({ first, second, third }) => [
       learner(4n, `tcp://${third}`),
-      removal(9n),
-      { type: "ConfChangeUpdateNode", nodeId: 8n, address: third },
       { type: "ConfChangeAddNode", nodeId: 5n, address: second },
       { type: "ConfChangeAddNode", nodeId: 6n, address: first },
     ]),
@@ -334,6 +360,46 @@ acrossReleases(
       removal(3n),
       removal(3n),
     ]),
+);
+
+const changeStrangers = ({ third }) => [
+  removal(9n),
+  { type: "ConfChangeUpdateNode", nodeId: 8n, address: third },
+  learner(9n, third),
+  removal(9n),
+  removal(9n),
+];
+
+acrossReleases(
+  "an id that is not a member may be removed or updated, and then added",
+  { "0.5.0": Array(5).fill("accepted"), now: Array(5).fill("accepted") },
+  (release) => outcomeOf(release, changeStrangers),
+);
+
+acrossReleases(
+  "with `strict`, an id that never was a member cannot be removed or updated",
+  { now: ["invalid_change", "invalid_change", "accepted", "accepted", "accepted"] },
+  (release) => outcomeOf(release, changeStrangers, { strict: true }),
+);
+
+acrossReleases(
+  "a program may write a `NodeStatus` as a literal",
+  { "0.5.0": "", now: "" },
+  async ({ flags }) => {
+    using folder = temporaryFolder();
+    const file = `${folder.path}/status.ts`;
+    await Deno.writeTextFile(
+      file,
+      `import type { ConfState, NodeStatus } from "@groundwork/std/raft";
+      export const statusOf = (members: ConfState): NodeStatus => ({
+        id: 1n, role: "leader", leader: 1n, term: 1, commit: 1, applied: 1, lastIndex: 1,
+        members, progress: new Map(), diskError: undefined,
+      });`,
+    );
+    const args = ["check", "--quiet", ...flags, file];
+    const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    return new TextDecoder().decode(stderr);
+  },
 );
 
 const previous = releaseOf("0.5.0");
