@@ -110,8 +110,7 @@ export class Table {
   readonly lines: readonly number[];
   readonly #rows: readonly (readonly string[])[];
   readonly #options: TableOptions;
-  /** For a table of objects, whether each cell was a string. */
-  #areStrings: readonly (readonly boolean[])[] | undefined;
+  #isOfObjects = false;
 
   private constructor(columns: string[], rows: string[][], lines: number[], options: TableOptions) {
     this.name = options.name ?? "the table";
@@ -172,9 +171,7 @@ export class Table {
     const rows = records.map((record) => columns.map((column) => cellOf(record[column], column)));
     const lines = rows.map((_, index) => index + 1);
     const table = new Table(columns, rows, lines, { name: "the records", decimal: "." });
-    table.#areStrings = records.map((record) =>
-      columns.map((column) => typeof record[column] === "string")
-    );
+    table.#isOfObjects = true;
     return table;
   }
 
@@ -215,18 +212,11 @@ export class Table {
     cells: readonly string[],
     known: Decimal | undefined,
   ): (row: number) => Decimal {
-    const areStrings = this.#areStrings;
-    if (areStrings === undefined || known !== ",") {
-      const decimal = this.#options.decimal ?? decimalOf(cells) ??
-        this.#decimalFor(column, cells, known);
-      return () => decimal;
-    }
+    if (this.#isOfObjects && known === ",") return (row) => decimalOfValue(cells[row]!);
 
-    // An object's strings are spelled as in a file, but its numbers always have a point.
-    const index = this.#indexOf(column);
-    const isString = (row: number) => areStrings[row]![index];
-    const decimal = decimalOf(cells.filter((_, row) => isString(row))) ?? known;
-    return (row) => isString(row) ? decimal : ".";
+    const decimal = this.#options.decimal ?? decimalOf(cells) ??
+      this.#decimalFor(column, cells, known);
+    return () => decimal;
   }
 
   /** Chooses the separator of a column that does not show it, as with 1,234: by the other columns, or as it is known. */
@@ -235,11 +225,21 @@ export class Table {
       /[.,]/.test(cell) && Math.abs(readNumber(cell, ".") - readNumber(cell, ",")) > 0
     );
     if (row < 0) return ".";
-    const decimal = decimalOf(this.#rows.flat()) ?? known;
+    const decimal = decimalOf(this.#rows.flat());
     if (decimal !== undefined) return decimal;
     if (this.#options.delimiter === "," && cells[row]!.includes(".")) return ".";
+    if (known !== undefined) return known;
     const reason = `"${cells[row]}" in column "${column}" may have a decimal or a thousands ` +
       'separator. Name the decimal one with --decimal, or the option "decimal"';
     throw tableError(this.name, reason, { line: this.lines[row]!, column });
   }
+}
+
+/**
+ * Returns the separator of an object's value, for a model that knows decimal commas. A lone point
+ * stays a decimal point, since programs write numbers that way.
+ */
+function decimalOfValue(cell: string): Decimal {
+  const [likely, other]: [Decimal, Decimal] = cell.includes(",") ? [",", "."] : [".", ","];
+  return Number.isNaN(readNumber(cell, likely)) ? other : likely;
 }

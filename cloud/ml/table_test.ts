@@ -222,13 +222,14 @@ Deno.test("a saved model reads one row as it read its training table", async () 
   }
 });
 
-Deno.test("a model reads an object's strings with its decimal comma, and numbers as they are", async () => {
+Deno.test("a model reads a comma in an object's string as its decimal comma, whatever the batch", async () => {
   const lines = Array.from({ length: 240 }, (_, i) => `${i * 10},5 km;${i > 60 ? "far" : "near"}`);
   const { model } = await train(["x;y", ...lines].join("\n"), { target: "y" });
   const predict = (...cells) => model.predict(cells.map((x) => ({ x }))).map(({ value }) => value);
 
   assertEquals(predict("1,234"), ["near"]);
-  assertEquals(predict("1.234"), ["far"]);
-  assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "far", "far"]);
+  assertEquals(predict("1.234"), ["near"]);
+  assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "near", "far"]);
+  assertEquals(predict("1.234,5", "1,234.5", "1.234.567"), ["far", "far", "far"]);
   assertEquals(predict("2.5", "1.234"), ["near", "near"]);
 });

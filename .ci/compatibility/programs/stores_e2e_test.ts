@@ -250,6 +250,23 @@ corrected(
   },
 );
 
+const ALL_SMALL = Array(6).fill("small");
+acrossReleases(
+  "A model that was trained on decimal commas reads a program's `1.125` as it is, in any batch",
+  { now: ALL_SMALL, "0.5.0": ALL_SMALL },
+  async (release) => {
+    const { Table, TableModel } = await release.load("kv/ml");
+    const lines = Array.from({ length: 240 }, (_, i) => `${i},5;${i > 100 ? "large" : "small"}`);
+    const table = Table.parse(["x;y", ...lines].join("\n"));
+    const { model } = await TableModel.train(table, { target: "y" });
+
+    const batches = [["1.125"], ["1.125", "1.5"], ["1.125", 2]]
+      .map((values) => values.map((x) => ({ x })));
+    return [...batches, Table.parse("x,note\n1.125,a")]
+      .flatMap((rows) => model.predict(rows).map(({ value }) => value));
+  },
+);
+
 corrected(
   "`accessRules()` refused the first user after a byte order mark",
   { now: true, "0.5.0": "challenge" },
