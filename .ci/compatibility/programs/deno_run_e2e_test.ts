@@ -6,7 +6,7 @@ import {
   runDenoProject,
   withKit,
 } from "../../../cloud/parallel/_test_deno_project.ts";
-import { corrected } from "./releases.ts";
+import { acrossReleases, corrected } from "./releases.ts";
 
 async function exitCodeOf(release, args, files) {
   const start = [...release.flags, release.fileOf("cli")];
@@ -34,5 +34,61 @@ corrected(
       "compose.yaml": composeWith({ "redis:7": [`${port}:6379`] }),
       "a.js": withKit(`same(await redis(${port}, "PING"), "+PONG");`),
     });
+  },
+);
+
+/** A test file that changes variables, and reads them once `other` has too, if that runs beside it. */
+const changingVariables = (name, other) =>
+  withKit(`Deno.test("has its own variables", async () => {
+    const url = Deno.env.get("REDIS_URL");
+    same(Deno.env.has("MODE"), false);
+    Deno.env.set("MODE", "${name}");
+    process.env.LEVEL = "${name}";
+    Deno.env.delete("REDIS_URL");
+    Deno.writeTextFileSync("${name}.ready", "");
+    const isParallel = Deno.args.includes("parallel");
+    while (isParallel && !process.getBuiltinModule("node:fs").existsSync("${other}.ready")) {
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+
+    const line = 'echo "$MODE $LEVEL $REDIS_URL."';
+    const { stdout } = await new Deno.Command("sh", { args: ["-c", line] }).output();
+    const { execSync, spawnSync } = await import("node:child_process");
+    const code = 'postMessage(Deno.env.get("MODE"))';
+    const worker = new Worker("data:text/javascript," + code, { type: "module" });
+    const { data } = await new Promise((resolve) => worker.onmessage = resolve);
+    worker.terminate();
+
+    same([process.env.MODE, Deno.env.toObject().LEVEL, data].join(), "${name},${name},${name}");
+    same(new TextDecoder().decode(stdout).trim(), "${name} ${name} .");
+    same(String(execSync(line)).trim(), "${name} ${name} .");
+    same(String(spawnSync("sh", ["-c", line]).stdout).trim(), "${name} ${name} .");
+    Deno.env.delete("MODE");
+    Deno.env.set("REDIS_URL", url);
+  });`);
+
+acrossReleases(
+  "under `run --parallel`, files of `deno test` may set and restore the same variable",
+  { "0.5.0": 0, now: 0 },
+  (release) => {
+    // 0.5.0 runs one file after the other, so neither can wait for the other there.
+    const words = release.version === "now" ? ["--", "parallel"] : [];
+    return exitCodeOf(release, ["redis", "--parallel=2", "--", "deno", "test", "-A", ...words], {
+      "a_test.js": changingVariables("a", "b"),
+      "b_test.js": changingVariables("b", "a"),
+    });
+  },
+);
+
+acrossReleases(
+  "under `run --parallel`, a file of `deno test` that changes the working folder is told the risk",
+  { now: [0, true] },
+  async (release) => {
+    const { code, output } = await runDenoProject({
+      args: ["redis", "--parallel=2", "--", "deno", "test", "-A"],
+      files: { "a_test.js": 'Deno.test("moves", () => Deno.chdir("."));' },
+      start: [...release.flags, release.fileOf("cli")],
+    });
+    return [code, /chdir\(\) also moves .* leave out --parallel/.test(output)];
   },
 );

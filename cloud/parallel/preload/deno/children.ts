@@ -4,11 +4,12 @@
  */
 import childProcess, { ChildProcess } from "node:child_process";
 import { syncBuiltinESMExports } from "node:module";
-import { readVariable } from "../permissions.ts";
+import { isPermitted, readVariable } from "../permissions.ts";
 import { withPreload, WORKER_VARIABLE } from "../variables.ts";
 import { wrapConstructor, wrapMethod } from "../wrappers.ts";
 import type { Variables } from "./client_targets.ts";
 import { type Clients, type Command, nameOf } from "./clients.ts";
+import type { Environment } from "./environment.ts";
 
 type Env = Record<string, string | undefined>;
 
@@ -18,6 +19,8 @@ interface Heritage {
   readonly additions: (command: Command, variables: Variables) => Env;
   /** Present if another program has the port of a service. */
   readonly clients: Clients | undefined;
+  /** Present if this test file has its own variables. */
+  readonly environment: Environment | undefined;
 }
 
 interface Options {
@@ -51,11 +54,12 @@ function printsVariables([program, ...args]: Command): boolean {
 }
 
 /** Deno adds `env` to the variables of this process. */
-function changeDenoCall(call: Call, { additions, clients }: Heritage): Call {
-  const { env, clearEnv } = call.options;
+function changeDenoCall(call: Call, { additions, clients, environment }: Heritage): Call {
+  const given = { ...call.options, ...environment?.passOn(call.options) };
+  const { env, clearEnv } = given;
   const variables: Variables = (name) => env?.[name] ?? (clearEnv ? undefined : readVariable(name));
   const command = commandOf(call);
-  const options = { ...call.options, env: { ...env, ...additions(command, variables) } };
+  const options = { ...given, env: { ...env, ...additions(command, variables) } };
 
   const led = clients?.lead(command, variables) ?? command;
   if (led === command) return { ...call, options };
@@ -109,7 +113,20 @@ function followNodeChildren({ additions, clients }: Heritage): void {
     });
 }
 
-function followSyncChildren({ additions, clients }: Heritage): void {
+/** Deno adds the process's variables to a synchronous child's `env`, so a shell or `env` must remove those that were deleted. */
+function withoutVariables(args: unknown[], isLine: boolean, deleted: readonly string[]): unknown[] {
+  const { program, words, options } = readCall(args);
+  const names = deleted.filter((name) => /^\w+$/.test(name) && options.env?.[name] === undefined);
+  if (names.length === 0 || Deno.build.os === "windows") return args;
+
+  if (isLine || options.shell) return [`unset ${names.join(" ")}; ${program}`, ...args.slice(1)];
+  if (!isPermitted({ name: "run" })) return args;
+
+  const flags = names.flatMap((name) => ["-u", name]);
+  return ["/usr/bin/env", [...flags, program, ...words ?? []], options];
+}
+
+function followSyncChildren({ additions, clients, environment }: Heritage): void {
   const change = (call: Call, isLine: boolean): unknown[] => {
     const env = call.options.env ?? globalThis.process.env;
     const variables: Variables = (name) => env[name];
@@ -130,7 +147,10 @@ function followSyncChildren({ additions, clients }: Heritage): void {
 
   for (const name of ["spawnSync", "execSync", "execFileSync"]) {
     const isLine = name === "execSync";
-    wrapMethod(childProcess, name, (run) => (...args) => run(...change(readCall(args), isLine)));
+    wrapMethod(childProcess, name, (run) => (...args) => {
+      const changed = change(readCall(args), isLine);
+      return run(...withoutVariables(changed, isLine, environment?.deleted ?? []));
+    });
   }
 }
 
@@ -138,6 +158,7 @@ export function followChildren(
   nodeOption: string,
   worker: string | undefined,
   clients: Clients | undefined,
+  environment: Environment | undefined,
 ): void {
   const additions = (command: Command, variables: Variables): Env =>
     printsVariables(command) ? {} : {
@@ -145,7 +166,7 @@ export function followChildren(
       ...worker !== undefined && { [WORKER_VARIABLE]: worker },
     };
 
-  const heritage = { additions, clients };
+  const heritage = { additions, clients, environment };
   followCommands(heritage);
   followNodeChildren(heritage);
   followSyncChildren(heritage);

@@ -108,7 +108,7 @@ function startThread(): Thread {
 }
 
 /** Outside `deno test` and `deno bench`, the function is an empty one of another name. */
-function isTestFile(): boolean {
+export function isTestFile(): boolean {
   return Deno.test.name === "test";
 }
 

@@ -9,12 +9,14 @@ import { readVariable } from "../permissions.ts";
 import { WORKER_VARIABLE } from "../variables.ts";
 import { followChildren } from "./children.ts";
 import { Clients, type ClientScripts } from "./clients.ts";
-import { Line, type RelayAddress } from "./line.ts";
+import { type Changes, Environment } from "./environment.ts";
+import { isTestFile, Line, type RelayAddress } from "./line.ts";
 import { separateListeners } from "./listeners.ts";
 import { Router } from "./router.ts";
 import { redirectConnections } from "./connections.ts";
 import { redirectRequests } from "./requests.ts";
 import { followWorkers } from "./workers.ts";
+import { warnOfChdir } from "./working_folder.ts";
 
 /** The tasks of the preload under Deno. */
 export interface DenoSettings {
@@ -30,6 +32,8 @@ export interface DenoSettings {
   readonly clients?: ClientScripts | undefined;
   /** In a `Worker`, the worker of the run to which its parent belongs. */
   readonly worker?: string | undefined;
+  /** In a `Worker` of a test file, the changes that its parent has made to the variables. */
+  readonly variables?: Changes | undefined;
 }
 
 /** Returns the line to the run, if this isolate is a test file or belongs to one. */
@@ -65,13 +69,20 @@ export function install(settings: DenoSettings, source: string): void {
     redirectRequests(router);
   }
 
+  const isBesideOthers = worker !== undefined && (isTestFile() || settings.variables !== undefined);
+  const environment = isBesideOthers ? new Environment(settings.variables) : undefined;
+  if (isBesideOthers) warnOfChdir();
+
   const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
   const clients = takenPorts.length > 0 && settings.clients
     ? new Clients(settings.clients, takenPorts)
     : undefined;
   const isNeeded = worker !== undefined || takenPorts.length > 0;
-  if (isNeeded) followChildren(nodeOption, worker, clients);
+  if (isNeeded) followChildren(nodeOption, worker, clients, environment);
   if (isNeeded || detours !== undefined) {
-    followWorkers(`(${source})(${JSON.stringify({ ...settings, worker })});`);
+    followWorkers(() => {
+      const inherited = { ...settings, worker, variables: environment?.changes };
+      return `(${source})(${JSON.stringify(inherited)});`;
+    });
   }
 }

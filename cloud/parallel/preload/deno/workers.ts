@@ -105,10 +105,14 @@ function startOf(url: URL, preloadUrl: string): string {
   return moduleOf([...firsts.map((first) => `import "${first}";`), own].join("\n"));
 }
 
-/** @param preload The statement that installs the preload. */
-export function followWorkers(preload: string): void {
-  let preloadUrl: string | undefined;
-  const start = (url: URL): string => startOf(url, preloadUrl ??= moduleOf(preload));
+/** @param preload Returns the statement that installs the preload. */
+export function followWorkers(preload: () => string): void {
+  const preloadUrls = new Map<string, string>();
+  const start = (url: URL): string => {
+    const code = preload();
+    if (!preloadUrls.has(code)) preloadUrls.set(code, moduleOf(code));
+    return startOf(url, preloadUrls.get(code)!);
+  };
 
   wrapConstructor(globalThis, "Worker", ([script, ...rest], construct) => {
     const url = URL.parse(String(script), globalThis.location?.href);
@@ -120,7 +124,7 @@ export function followWorkers(preload: string): void {
     if ((rest[0] as threads.WorkerOptions | undefined)?.eval) {
       // A directive such as "use strict" must stay first.
       const code = String(script).replace(/^(?:\s*(["'])use strict\1;?)?/, (start) => {
-        return `${start};(0, eval)(${JSON.stringify(preload)});`;
+        return `${start};(0, eval)(${JSON.stringify(preload())});`;
       });
       return construct([code, ...rest]);
     }
