@@ -312,7 +312,7 @@ corrected(
 );
 
 corrected(
-  "On the SQL engine, a write that waited for `ALTER COLUMN … TYPE` read its values as the old type.",
+  "On the SQL engine, a write that waited for `ALTER COLUMN … TYPE` read its values as the old type",
   { "0.5.0": [{ v: "1.5" }], now: [{ v: "01.50" }] },
   async (release) => {
     const { open, sql } = await release.load("orm");

@@ -50,3 +50,18 @@ acrossReleases(
     return await rpc.RpcClient.connect(server.url);
   }, inheriting),
 );
+
+corrected(
+  "An RPC method got a string in place of a `URL`, with no warning",
+  { "0.5.0": ["string", false], now: ["string", true] },
+  async ({ flags }) => {
+    const code = `import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+      await using server = new RpcServer({ services: { S: { kindOf: (value) => typeof value } } });
+      await using client = await RpcClient.connect(server);
+      console.log(await client.call("S.kindOf", [new URL("http://localhost/")]));`;
+    const args = ["eval", ...flags, code];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    const [printed, warnings] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+    return [printed.trim(), warnings.includes("GROUNDWORK_SENT_AS_JSON")];
+  },
+);
