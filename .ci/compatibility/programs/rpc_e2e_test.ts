@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it imports the source of earlier releases.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { acrossReleases } from "./releases.ts";
+import { acrossReleases, corrected } from "./releases.ts";
 
 const user = new AsyncLocalStorage();
 const services = { Session: { name: () => user.getStore() ?? "nobody" } };
