@@ -41,7 +41,7 @@ corrected(
 const changingVariables = (name, other) =>
   withKit(`Deno.test("has its own variables", async () => {
     const url = Deno.env.get("REDIS_URL");
-    same(Deno.env.has("MODE"), false);
+    const hadMode = Deno.env.has("MODE");
     Deno.env.set("MODE", "${name}");
     process.env.LEVEL = "${name}";
     Deno.env.delete("REDIS_URL");
@@ -59,6 +59,7 @@ const changingVariables = (name, other) =>
     const { data } = await new Promise((resolve) => worker.onmessage = resolve);
     worker.terminate();
 
+    same(hadMode, false);
     same([process.env.MODE, Deno.env.toObject().LEVEL, data].join(), "${name},${name},${name}");
     same(new TextDecoder().decode(stdout).trim(), "${name} ${name} .");
     same(String(execSync(line)).trim(), "${name} ${name} .");
