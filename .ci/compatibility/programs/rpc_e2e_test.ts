@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it imports the source of earlier releases.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { acrossReleases } from "./releases.ts";
+import { acrossReleases, corrected } from "./releases.ts";
 
 const user = new AsyncLocalStorage();
 const services = { Session: { name: () => user.getStore() ?? "nobody" } };
@@ -49,4 +49,19 @@ acrossReleases(
     await server.listen({ port: 0 });
     return await rpc.RpcClient.connect(server.url);
   }, inheriting),
+);
+
+corrected(
+  "An RPC method got a string in place of a `URL`, with no warning",
+  { "0.5.0": ["string", false], now: ["string", true] },
+  async ({ flags }) => {
+    const code = `import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+      await using server = new RpcServer({ services: { S: { kindOf: (value) => typeof value } } });
+      await using client = await RpcClient.connect(server);
+      console.log(await client.call("S.kindOf", [new URL("http://localhost/")]));`;
+    const args = ["eval", ...flags, code];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+    const [printed, warnings] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+    return [printed.trim(), warnings.includes("GROUNDWORK_SENT_AS_JSON")];
+  },
 );
