@@ -4,7 +4,7 @@ import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./columns/column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./statements/missing_members.ts";
 import { BAD_QUERY, REFERENCE_RULES } from "./_options.ts";
-import { roundedFor } from "./values/stored_rounding.ts";
+import { UNIT_NAMES } from "./values/mappings.ts";
 import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
@@ -209,8 +209,11 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * Gives the column a type of the program's, in rows, conditions and defaults:
    * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
    *
-   * Arithmetic and aggregates on a mapped number use the program's unit, or fail with code
-   * `bad_query`. To find that unit, they call `read` and `write` with a few samples.
+   * `unit` names the unit of the program's numbers, such as `"euro"`. Columns with the same unit are
+   * converted into each other, and `cast()`, `round()`, `divide()`, `value()` and range frames use it.
+   * Without it, these use the stored values, with the warning `GROUNDWORK_MIXED_UNITS`.
+   *
+   * To find the scale of a mapped number, arithmetic calls `read` and `write` with a few samples.
    *
    * @example
    * ```ts
@@ -227,7 +230,11 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.url?.protocol, "a:");
    * ```
    */
-  mapped<U>(codec: Codec<U, NonNullable<T>>): ColumnBuilder<U | Extract<T, null>, M> {
+  mapped<U>(
+    codec: Codec<U, NonNullable<T>>,
+    options: { unit?: string } = {},
+  ): ColumnBuilder<U | Extract<T, null>, M> {
+    const { unit } = checkOptions("mapped()", options, { unit: "string" }, BAD_QUERY);
     const { codec: earlier, default: preset, makeDefault } = this.definition;
     if (typeof codec?.read !== "function" || typeof codec.write !== "function") {
       throw new DatabaseError("bad_query", "mapped() takes the functions read and write");
@@ -235,7 +242,10 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     if ((earlier ?? preset ?? makeDefault) !== undefined) {
       throw new DatabaseError("bad_query", "mapped() is called once, before any default");
     }
-    return this.#with({ codec: { read: codec.read.bind(codec), write: codec.write.bind(codec) } });
+
+    const bound = { read: codec.read.bind(codec), write: codec.write.bind(codec) };
+    if (unit !== undefined) UNIT_NAMES.set(bound, [unit]);
+    return this.#with({ codec: bound });
   }
 
   /**
@@ -534,9 +544,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
       BAD_QUERY,
     );
     return this.#with({
-      generated: expression instanceof Sql
-        ? roundedFor(this.definition.kind, expression)
-        : expression,
+      generated: expression instanceof Sql ? expression : expression,
       stored,
     });
   }

@@ -11,7 +11,6 @@ import {
 } from "./statements/assignments.ts";
 import type { DeadlineOptions } from "./execution/deadline.ts";
 import { typed } from "./values/kinds.ts";
-import { roundedFor } from "./values/stored_rounding.ts";
 import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./statements/conditions.ts";
@@ -218,7 +217,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       const column = this.#info.columns.get(key);
       if (column === undefined) return field;
       const constant = constantIn(column, field);
-      return constant ? typed(constant) : roundedFor(column.definition.kind, field);
+      return constant ? typed(constant) : field;
     }) ?? given;
     const withDigits = FRACTION_QUERIES.get(source)?.(
       [...this.#info.columns].flatMap(([key, { definition }]) =>

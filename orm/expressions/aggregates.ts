@@ -8,6 +8,7 @@ import { type Codec, expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.t
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";
 import { comparable, text } from "./operands.ts";
 import { writeDecimal } from "../values/decimal.ts";
+import { markDerived } from "../values/definition_constants.ts";
 import {
   decimalCodec,
   type Mapping,
@@ -18,6 +19,7 @@ import {
 } from "../values/mappings.ts";
 import {
   additiveMapping,
+  isNonlinear,
   markPlain,
   ordered,
   refuseMapped,
@@ -149,10 +151,12 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   const mapping = mappingOf(expressionOf(expression));
   const mean = isExact ? exactMean(expression) : aggregate("avg", expression, "real");
   if (mapping === undefined) return mean;
-  if (mapping.line) return new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact)));
+  if (mapping.line) {
+    return markDerived(new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact))));
+  }
 
-  additiveMapping("average", expression);
-  if (!isExact) return new Sql(mean.chunks, "real", scaledCodec(mapping, "real"));
+  if (isNonlinear(additiveMapping("average", expression))) return mean;
+  if (!isExact) return markDerived(new Sql(mean.chunks, "real", scaledCodec(mapping, "real")));
 
   // FILTER and OVER must follow the aggregate, so it is the terms that are converted.
   const { chunks } = exactMean(rescaled(expression, 1 / mapping.perUnit, true));

@@ -6,8 +6,23 @@ import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
 import type { Coalesced, Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { codecAs, decimalCodec, mappingOf, scaledCodec, type Unit } from "../values/mappings.ts";
-import { CHOICES, constantIn, markPlain, rescaled, warnOfStoredValues } from "../values/units.ts";
+import {
+  codecAs,
+  decimalCodec,
+  hasNamedUnit,
+  mappingOf,
+  scaledCodec,
+  type Unit,
+} from "../values/mappings.ts";
+import {
+  CHOICES,
+  constantIn,
+  DECLARED_KINDS,
+  markPlain,
+  rescaled,
+  USE_JAVASCRIPT,
+  warnOfStoredValues,
+} from "../values/units.ts";
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
@@ -102,10 +117,14 @@ export function cast<T = unknown>(
 ): Sql<T> {
   const source = value<unknown>(expression);
   const mapping = mappingOf(source);
-  if (mapping?.shape === "curved") return castCurved(source, kind) as Sql<T>;
-  const keepsUnit = mapping?.shape === "scaled" && (kind === "integer" || kind === "real");
+  const isNamed = hasNamedUnit(source);
+  if (mapping?.shape === "curved") {
+    return (isNamed ? castCurved(source, kind) : castStored(source, kind)) as Sql<T>;
+  }
+  const keepsUnit = isNamed && mapping?.shape === "scaled" &&
+    (kind === "integer" || kind === "real");
   if (mapping !== undefined && (keepsUnit || mapping.perUnit !== 1)) {
-    return castScaled(source, mapping, kind) as Sql<T>;
+    return (isNamed ? castScaled(source, mapping, kind) : castStored(source, kind)) as Sql<T>;
   }
 
   const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
@@ -113,10 +132,13 @@ export function cast<T = unknown>(
   return markPlain(new Sql<T>([part(0), ...given.chunks, part(1)], kind), [source]);
 }
 
-/** A cast to a kind that cannot carry the mapping. */
+/** A cast of the stored values: the unit has no name, or the kind cannot carry the mapping. */
 function castStored(source: Sql, kind: ValueKind): Sql {
-  warnOfStoredValues(`A cast to ${kind} gives`, source);
-  return cast(new Sql(source.chunks, source.kind), kind);
+  const isConvertible = !hasNamedUnit(source) && ["integer", "real", "numeric"].includes(kind);
+  warnOfStoredValues(`A cast to ${kind} gives`, source, isConvertible ? undefined : USE_JAVASCRIPT);
+  // A fraction in plain SQL is cast by the database's own rule, as it is beside a plain column.
+  const from = kind === "integer" ? DECLARED_KINDS.get(source.chunks) : undefined;
+  return cast(new Sql(source.chunks, from ?? source.kind), kind);
 }
 
 /** The database cannot compute such a mapping, so the stored values must survive the cast. */

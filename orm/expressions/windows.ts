@@ -8,7 +8,7 @@ import { comparable, type Operand, text } from "./operands.ts";
 import { Order, orderList } from "./order.ts";
 import type { NullableBy } from "./nulls.ts";
 import { mappingOf, tidy } from "../values/mappings.ts";
-import { additiveMapping, refuseMapped, withValuesOf } from "../values/units.ts";
+import { additiveMapping, refuseMapped, usesStoredUnit, withValuesOf } from "../values/units.ts";
 
 /**
  * Where a window's frame begins or ends.
@@ -112,7 +112,7 @@ function storedFrame(frame: WindowFrame, order: Sql | Order | undefined): Window
   const stored = (given: FrameBound): FrameBound => {
     if (typeof given !== "object") return given;
     const perUnit = Math.abs(additiveMapping("measure", key)?.perUnit ?? 1);
-    if (perUnit === 1) return given;
+    if (perUnit === 1 || usesStoredUnit("A range frame measures", key)) return given;
 
     const distance = tidy(Object.values(given)[0]! * perUnit);
     if (!Number.isInteger(distance)) {

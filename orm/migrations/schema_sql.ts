@@ -1,4 +1,5 @@
 import { activeGuards, FORCED, ROW_SECURITY } from "./declared_guards.ts";
+import { forDefinition } from "../values/definition_constants.ts";
 import { fit } from "../statements/assignments.ts";
 import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
@@ -41,7 +42,8 @@ export function inline(dialect: Dialect, content: Sql): string {
   return withLiterals({ ...dialect, timeTemplate }, content.unqualified());
 }
 
-function withLiterals(dialect: Dialect, content: Sql): string {
+function withLiterals(dialect: Dialect, given: Sql): string {
+  const content = forDefinition(given);
   const { parameters } = content.compile(dialect);
   const placeholder = (number: number) => dialect.literal(parameters[number - 1]!);
   // Other programs evaluate a schema too, and SQLite's own functions cannot sort the keys of JSON.

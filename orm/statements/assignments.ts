@@ -24,7 +24,6 @@ import {
   valueFor,
 } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
-import { roundedFor } from "../values/stored_rounding.ts";
 import { constantFor, inUnitOf } from "../values/units.ts";
 
 /** The column behind a property. */
@@ -54,7 +53,7 @@ export function cell(column: Column, operand: unknown): Sql {
   if (!(content instanceof Sql || content instanceof SqlSource)) return given;
 
   const result = assigned(column, hasMilliseconds(kind) ? withNow(given, "stored") : given);
-  if (precision === undefined || kind !== "numeric") return roundedFor(kind, result);
+  if (precision === undefined || kind !== "numeric") return result;
   const part = (index: 0 | 1) =>
     dialectText((dialect) => dialect.fitting?.(precision, scale)[index] ?? "").chunks;
   return new Sql([...part(0), ...result.chunks, ...part(1)], kind);

@@ -25,6 +25,7 @@ import {
   type Row,
   unmapped,
 } from "./relation_keys.ts";
+import { keysForRelated, partsMappedApart } from "./relation_mappings.ts";
 import {
   isOutOfRange,
   isPadded,
@@ -102,6 +103,7 @@ export class RelationLink {
   readonly #keyFields: Fields;
   /** Whether the models give no reason why equal keys should be spelt differently. */
   readonly #isPlain: boolean;
+  #partsApart: readonly number[] | undefined;
 
   constructor(
     from: ParentKeys,
@@ -116,7 +118,16 @@ export class RelationLink {
     this.#mapped = [...new Set(keys)].filter(({ codec }) => codec !== undefined);
     this.#through = through;
     this.#keyFields = Object.fromEntries(this.#keys.map((key, at) => [PARENT_KEY + at, key]));
-    this.#isPlain = keys.every((key, at) => isPlainPair(key, from.columns[at]!));
+    this.#isPlain = this.#isPlainWith(from);
+  }
+
+  #isPlainWith({ columns }: Side): boolean {
+    return this.#related.columns.every((key, at) => isPlainPair(key, columns[at]!));
+  }
+
+  /** Found at the first read, since a reference may name a table that is declared later. */
+  get #mappedApart(): readonly number[] {
+    return this.#partsApart ??= partsMappedApart(this.from, this.#related);
   }
 
   /** The table between the two, of a many-to-many relation. */
@@ -127,7 +138,7 @@ export class RelationLink {
   /** The column that equals the parent's, if the key is one number or text that JavaScript can pair. */
   plainKey({ name }: Dialect): Column | undefined {
     const [key, more] = this.#related.columns;
-    if (!this.#isPlain || more !== undefined) return undefined;
+    if (!this.#isPlain || more !== undefined || this.#mappedApart.length > 0) return undefined;
 
     // Another program may have given SQLite its UUIDs in capitals.
     const kinds = ["integer", "bigint", "text", ...name === "sqlite" ? [] : ["uuid"]];
@@ -279,8 +290,16 @@ export class RelationLink {
     parents: readonly (Key | undefined)[],
     reader: Reader,
   ): Promise<Row[][]> {
+    const own = { side: this.from, keys: parents };
+    const { side, keys: given } = keysForRelated(
+      own,
+      this.#related,
+      this.#mappedApart,
+      session.dialect,
+    );
+
     const distinct = new Map<unknown, Key>();
-    const identities = parents.map((key) => {
+    const identities = given.map((key) => {
       if (key === undefined) return undefined;
       const identity = identityOf(key);
       distinct.set(identity, key);
@@ -291,7 +310,7 @@ export class RelationLink {
     const groups: Groups = new Map();
     const step = this.#keys.length === 1 ? MAX_KEYS : MAX_COMPOSITE_KEYS;
     for (let at = 0; at < keys.length; at += step) {
-      const found = await this.#pair(session, keys.slice(at, at + step), reader);
+      const found = await this.#pair(session, side, keys.slice(at, at + step), reader);
       if (keys.length <= step) return identities.map((identity) => found.get(identity) ?? []);
       for (const [identity, rows] of found) groups.set(identity, rows);
     }
@@ -299,13 +318,18 @@ export class RelationLink {
   }
 
   /** Takes the cheapest way that gives the pairs of a join. Ordinary keys need one statement. */
-  async #pair(session: Executor, keys: readonly Key[], reader: Reader): Promise<Groups> {
+  async #pair(
+    session: Executor,
+    parent: Side,
+    keys: readonly Key[],
+    reader: Reader,
+  ): Promise<Groups> {
     const { dialect } = session;
     const isSqlite = dialect.name === "sqlite";
     const mayBeCollated = this.#keys.some(({ kind }) =>
       kind === "text" || (kind === "uuid" && isSqlite)
     );
-    const isPlain = this.#isPlain &&
+    const isPlain = this.#isPlainWith(parent) &&
       (isSqlite || !(keys.some((key) => key.some(isPadded)) || isOutOfRange(keys, this.#related)));
 
     if (isPlain && !(mayBeCollated && mayCollide(keys, dialect))) {
@@ -313,12 +337,18 @@ export class RelationLink {
       if (groups !== undefined) return groups;
     } else if (isPlain && !isSqlite) {
       // The parent's type matters only if the related one turns out to ignore a difference.
-      const { groups, isExact } = await this.#byJoin(keys, reader, typesOf(this.#related), dialect);
+      const { groups, isExact } = await this.#byJoin(
+        parent,
+        keys,
+        reader,
+        typesOf(this.#related),
+        dialect,
+      );
       if (isExact) return groups;
     }
 
-    const types = await joinedTypes(session, this.from, this.#related);
-    return (await this.#byJoin(keys, reader, types, dialect)).groups;
+    const types = await joinedTypes(session, parent, this.#related);
+    return (await this.#byJoin(parent, keys, reader, types, dialect)).groups;
   }
 
   /** Pairs in JavaScript. Gives up if the database finds a spelling that no parent has. */
@@ -351,13 +381,15 @@ export class RelationLink {
 
   /** Lets the database pair. `isExact` says that each row has its parent's spelling. */
   async #byJoin(
+    parent: Side,
     keys: readonly Key[],
     { values, query }: Reader,
     types: readonly Sql[],
     dialect: Dialect,
   ): Promise<{ groups: Groups; isExact: boolean }> {
-    const { table, on, index } = keyList(keys, this.from, this.#related, types, dialect);
-    const spellings = this.#isPlain ? this.#keyFields : {};
+    const { table, on, index } = keyList(keys, parent, this.#related, types, dialect);
+    const isPlain = this.#isPlainWith(parent);
+    const spellings = isPlain ? this.#keyFields : {};
     const fields = { ...spellings, [PARENT_INDEX]: index };
     const rows = await query({
       fields,
@@ -369,7 +401,7 @@ export class RelationLink {
     const helpers = Object.keys(fields).toReversed();
     const identities = keys.map(identityOf);
     const groups: Groups = new Map(identities.map((identity) => [identity, []]));
-    let isExact = this.#isPlain;
+    let isExact = isPlain;
     for (const row of rows) {
       const identity = identities[row[PARENT_INDEX] as number];
       isExact &&= identity === identityIn(row, names);

@@ -23,6 +23,8 @@ import { familyOf, type Key, unmapped } from "./relation_keys.ts";
 export interface Side {
   readonly table: TableBase;
   readonly columns: readonly Column[];
+  /** The table of each column, if some are not in `table`. */
+  readonly tables?: readonly TableBase[];
 }
 
 /** A list of keys to join. */
@@ -116,8 +118,8 @@ function nullOf(table: TableBase, column: Sql): Sql {
 }
 
 /** For each column of a key, an expression with the type of that side. */
-export function typesOf({ table, columns }: Side): Sql[] {
-  return columns.map((column) => nullOf(table, column));
+export function typesOf({ table, tables, columns }: Side): Sql[] {
+  return columns.map((column, at) => nullOf(tables?.[at] ?? table, column));
 }
 
 /** Whether the models show that PostgreSQL compares two columns, so that it need not be asked. */

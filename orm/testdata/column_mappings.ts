@@ -43,7 +43,7 @@ const scaled = (step, read, write, traits) =>
  * The mappings of numbers, as functions of the stored number. The program's numbers are multiples of
  * `step`. `toNumber` and `fromNumber` convert a program's value that is not a number, and with
  * `mayRefuse` there are expressions that the database cannot compute. Two that have `isConvertible`
- * are converted into each other.
+ * are converted into each other, if their columns name the same unit.
  */
 export const NUMBER_MAPPINGS = {
   same: plain(1, (n) => n, (n) => n),

@@ -11,7 +11,6 @@ const QUANTITIES = [2, 2, 3, 1, 5, 4];
 const IDS = QUANTITIES.map((_, index) => index + 1);
 const EXPRESSIONS_PER_CASE = 20;
 const NOISE = 1e-9;
-const WHOLE_TYPES = ["integer", "bigint"];
 
 /**
  * An expression. `make(t, db)` builds it for a table, `of(row, rows)` computes it for a row, and
@@ -62,15 +61,21 @@ class Arithmetic {
   #choices;
   /** The functions in the expression that was drawn last. */
   used = [];
-  /** Whether that expression goes into a column of integers. */
-  #isForIntegers = false;
 
   constructor(orm, choices) {
     this.#orm = orm;
     this.#choices = choices;
     const column = (name, mapping = choices.pick(Object.keys(NUMBER_MAPPINGS))) => {
       const type = choices.pick(Object.keys(NUMBER_TYPES));
-      return { name, type, mapping, ...NUMBER_MAPPINGS[mapping] };
+      // One column in four stores the same unit as the others, and shows another.
+      const isShared = NUMBER_MAPPINGS[mapping].isConvertible && !choices.oneIn(4);
+      return {
+        name,
+        type,
+        mapping,
+        unit: isShared ? "euro" : mapping,
+        ...NUMBER_MAPPINGS[mapping],
+      };
     };
     this.a = column("a");
     this.b = choices.pick([{ ...this.a, name: "b" }, column("b", this.a.mapping), column("b")]);
@@ -78,7 +83,8 @@ class Arithmetic {
 
   table() {
     const { integer, table } = this.#orm;
-    const declare = (column) => this.#orm[column.type]().mapped(numberCodec(column.type, column));
+    const declare = (column) =>
+      this.#orm[column.type]().mapped(numberCodec(column.type, column), { unit: column.unit });
     const mapped = { a: declare(this.a), b: declare(this.b), target: declare(this.a) };
     return table("amounts", { id: integer().primaryKey(), qty: integer(), ...mapped });
   }
@@ -132,7 +138,7 @@ class Arithmetic {
   /** Whether `b` has the unit of `a`, or is converted to it. */
   #sharesUnit() {
     const { a, b } = this;
-    return a.mapping === b.mapping || (a.isConvertible && b.isConvertible);
+    return a.mapping === b.mapping || a.unit === b.unit;
   }
 
   /** `b` as a column that is not converted: its stored values count as those of `a`. */
@@ -157,10 +163,7 @@ class Arithmetic {
       ])();
     }
 
-    if (!a.isConvertible || a.precision || !WHOLE_TYPES.includes(a.type)) return ["select", column];
-    const product = this.#call("multiply", strict((x, y) => x * y), column, this.#literal(1.19));
-    // The tolerance of an update is that of rounding to the stored unit.
-    return ["update", this.#call("round", (number) => number, product)];
+    return ["select", column];
   }
 
   #product(left) {
@@ -206,8 +209,7 @@ class Arithmetic {
     // Another type holds only what its column can, so it is rounded after every step.
     const isFine = this.a.precision === undefined;
     if (isFine) {
-      const isInDoubt = this.#isForIntegers && depth > 1 && this.a.isConvertible;
-      const digits = this.#literal(this.#choices.pick(isInDoubt ? [1, -1] : [0, 1, -1]));
+      const digits = this.#literal(this.#choices.pick([0, 1, -1]));
       forms.push(
         () => this.#call("multiply", times, QUANTITY, inner()),
         () => this.#call("round", strict(rounded), inner(), digits),
@@ -341,17 +343,13 @@ class Arithmetic {
   /** An expression, and the place in which it is used. */
   draw() {
     this.used = [];
-    this.#isForIntegers = false;
     const pick = (list) => this.#choices.pick(list);
     const number = () => this.#choices.oneIn(4) ? this.#quotient() : this.scalar(pick([1, 2]));
     const amounts = ["sum", "min", "max", ...this.a.fromNumber ? [] : ["avg"]];
     const forms = [
       () => ["select", number()],
       () => ["subquery", number()],
-      () => {
-        this.#isForIntegers = WHOLE_TYPES.includes(this.a.type);
-        return ["update", number()];
-      },
+      () => ["update", number()],
       () => this.#doubtful(),
       () => ["union", this.#united()],
       () => ["copy", this.#choices.oneIn(2) ? this.#peerColumn() : this.scalar(1)],
@@ -420,7 +418,7 @@ export async function checkArithmetic(orm, db, choices) {
   const t = drawer.table();
   const copies = orm.table("copies", {
     id: orm.integer(),
-    target: orm[a.type]().mapped(numberCodec(a.type, a)),
+    target: orm[a.type]().mapped(numberCodec(a.type, a), { unit: a.unit }),
   });
   const rows = drawer.numbers();
   await db.script("DROP TABLE IF EXISTS amounts; DROP TABLE IF EXISTS copies");

@@ -110,13 +110,23 @@ function declare(orm, { type, args, isArray, collation, isDeclared, mapping, isF
   return column.mapped(WRAPPERS[mapping] ?? numberCodec(type, NUMBER_MAPPINGS[mapping]));
 }
 
-/** A table as it is stored, and its model. */
-function tablesOf(orm, name, keys) {
+/** Whether two mappings give values that may be equal in the program, though not as they are stored. */
+function needsReference([first, second]) {
+  return first.mapping !== second.mapping &&
+    [first, second].some(({ mapping, type }) => mapping === "rounded" || type === "json");
+}
+
+/** A table as it is stored, and its model, whose keys refer to the columns in `targets`. */
+function tablesOf(orm, name, keys, targets = []) {
+  const keyAt = (at, isModel) => {
+    const column = declare(orm, keys[at], isModel);
+    return isModel && targets[at] ? column.references(() => targets[at]) : column;
+  };
   return [false, true].map((isModel) =>
     orm.table(name, {
       id: orm.integer().primaryKey(),
       other: orm.integer(),
-      ...Object.fromEntries(keys.map((column, at) => [`key${at}`, declare(orm, column, isModel)])),
+      ...Object.fromEntries(keys.map((_, at) => [`key${at}`, keyAt(at, isModel)])),
     })
   );
 }
@@ -144,7 +154,7 @@ const ascending = (numbers) => numbers.toSorted((a, b) => a - b);
  * The ways to read a relation, by the functions that they use. Each gives an answer for every parent,
  * which `of` computes from the children that the join finds for it.
  */
-function waysToRead(orm, db, schema, parents, children) {
+export function waysToRead(orm, db, schema, parents, children) {
   const orderBy = [parents.id];
   const all = { orderBy: [children.id] };
   const find = async (options, answer) =>
@@ -270,6 +280,19 @@ const describe = ({ type, args, isArray, collation, isDeclared, mapping }) =>
     mapping,
   ].filter(Boolean).join(" ");
 
+/** The relations that {@linkcode waysToRead} follows, by the keys with these names. */
+export function schemaOf(orm, parents, children, names) {
+  const keys = { from: names, to: names };
+  const through = { through: "children", throughFrom: names, throughTo: "other", to: "id" };
+  return new orm.Schema({ parents, children, others: orm.alias(children, "others") }, {
+    parents: {
+      children: orm.many("children", keys),
+      child: orm.one("children", keys),
+      others: orm.manyThrough("others", { from: names, ...through }),
+    },
+  });
+}
+
 /** Runs one case with the functions of `orm`, and returns the ways that differ from the join. */
 export async function checkRelations(orm, db, choices) {
   const pairs = Array.from(
@@ -278,7 +301,8 @@ export async function checkRelations(orm, db, choices) {
   );
   const [own, related] = [0, 1].map((side) => pairs.map((pair) => pair[side]));
   const [storedParents, parents] = tablesOf(orm, "parents", own);
-  const [storedChildren, children] = tablesOf(orm, "children", related);
+  const targets = pairs.map((pair, at) => needsReference(pair) && parents[`key${at}`]);
+  const [storedChildren, children] = tablesOf(orm, "children", related, targets);
   await db.script("DROP TABLE IF EXISTS parents; DROP TABLE IF EXISTS children");
   await fill(orm, db, choices, storedParents, own);
   await fill(orm, db, choices, storedChildren, related);
@@ -295,16 +319,7 @@ export async function checkRelations(orm, db, choices) {
   if (joined === undefined) return [];
   const parentIds = ids(await db.select().from(storedParents).orderBy(storedParents.id).find());
 
-  const keys = { from: names, to: names };
-  const through = { through: "children", throughFrom: names, throughTo: "other", to: "id" };
-  const schema = new orm.Schema({ parents, children, others: orm.alias(children, "others") }, {
-    parents: {
-      children: orm.many("children", keys),
-      child: orm.one("children", keys),
-      others: orm.manyThrough("others", { from: names, ...through }),
-    },
-  });
-
+  const schema = schemaOf(orm, parents, children, names);
   const faults = [];
   for (const { uses, needsKeys, of, read } of waysToRead(orm, db, schema, parents, children)) {
     // Earlier releases run this too.

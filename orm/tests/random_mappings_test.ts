@@ -9,6 +9,7 @@ import * as relations from "../schema.ts";
 import { Choices, NUMBER_MAPPINGS, WRAPPERS } from "../testdata/column_mappings.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { ARITHMETIC_SEEDS, checkArithmetic } from "../testdata/random_arithmetic.ts";
+import { checkKeyForms, KEY_FORM_SEEDS, KEY_FORMS } from "../testdata/random_key_forms.ts";
 import {
   addCollations,
   checkRelations,
@@ -59,6 +60,20 @@ databaseTest("A relation gives the rows that a join finds (seeded)", async (db) 
     ...COLLATIONS[db.dialect.name],
   ]);
 }, { onEngine: false });
+
+databaseTest(
+  "A relation pairs keys that store one value in different ways (seeded)",
+  async (db) => {
+    const covered = new Set();
+    for (const seed of drawSeeds(KEY_FORM_SEEDS)) {
+      const [fault] = await checkKeyForms(orm, db, new Choices(seed, covered));
+      assertEquals(fault?.actual, fault?.expected, `seed ${seed}: ${fault?.text}`);
+    }
+
+    assertCovered(covered, KEY_FORMS.flatMap(({ forms }) => forms.map(({ name }) => name)));
+  },
+  { onEngine: false },
+);
 
 databaseTest("An expression on a mapped column gives the program's values (seeded)", async (db) => {
   const covered = new Set();

@@ -1,4 +1,5 @@
 import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
+import { isDerived, markDerived } from "./definition_constants.ts";
 import {
   containsSum,
   DECIMAL_FRACTIONS,
@@ -28,8 +29,7 @@ import {
 } from "../sql.ts";
 import { calculateMapped, hasMapping, readLike } from "./mapped_arithmetic.ts";
 import { isProgramValue, mappingOf, programUnit, tidy } from "./mappings.ts";
-import { noteRounding } from "./stored_rounding.ts";
-import { additiveMapping, markPlain, rescaled } from "./units.ts";
+import { additiveMapping, markPlain, rescaled, usesStoredUnit } from "./units.ts";
 
 /**
  * An arithmetic operator.
@@ -166,12 +166,15 @@ function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql
   const field = given instanceof SqlSource ? onlyFieldOf(given) : undefined;
   const isMappedQuery = field !== undefined && hasMapping(expressionOf(left), field);
   const right = isMappedQuery ? value(given, field.kind) : given;
-  return hasMapping(expressionOf(left), right)
-    ? calculateMapped(left, operator, right, calculateStored)
-    : markPlain(
-      calculateStored(left, operator, right),
-      right instanceof Sql ? [left, right] : [left],
-    );
+  if (!hasMapping(expressionOf(left), right)) {
+    const operands = right instanceof Sql ? [left, right] : [left];
+    return markPlain(calculateStored(left, operator, right), operands);
+  }
+
+  const result = calculateMapped(left, operator, right, calculateStored);
+  const isWidened = right instanceof Sql && kindOf(right) !== undefined &&
+    result.kind !== left.kind;
+  return left.codec === undefined || isDerived(left) || isWidened ? markDerived(result) : result;
 }
 
 function calculateStored<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
@@ -397,21 +400,13 @@ export function round<T, E extends Sql<T> = Sql<T>>(
   const shift = mappingOf(given)?.shift ?? NaN;
   const isInStep = Number.isInteger(tidy(shift * 10 ** digits));
   const mapping = isInStep ? undefined : additiveMapping("round", given);
-  if (mapping === undefined || mapping.perUnit === 1) {
+  if (mapping === undefined || mapping.perUnit === 1 || usesStoredUnit("round() rounds", given)) {
     return markPlain(roundStored<T>(given, kind, digits), [given]);
   }
 
   const inUnits = rescaled(given, 1 / mapping.perUnit, kind !== "real");
   const rounded = roundStored(inUnits, inUnits.kind!, digits);
-  // A product of another type than `number` has the kind of its column, whatever its factor.
-  const mayBeFraction = !(given instanceof Column) && !(isInteger(given) && mapping.isNumber);
-  if (digits !== 0 || !mayBeFraction) {
-    return readLike(given, rounded, programUnit(mapping)) as Sql<T>;
-  }
-
-  const result = rescaled(rounded, mapping.perUnit, kind !== "real");
-  noteRounding(result, roundStored(given, kind, 0));
-  return readLike(given, result, mapping) as Sql<T>;
+  return readLike(given, rounded, programUnit(mapping)) as Sql<T>;
 }
 
 function roundStored<T>(given: Sql, kind: ValueKind, digits: number): Sql<T> {

@@ -1,8 +1,10 @@
 /** Arithmetic on mapped numbers: the database computes with stored values, and the unit is kept. */
 import type { ArithmeticOperator } from "./arithmetic.ts";
 import { DECIMAL_FRACTIONS, isFractionFor, isInteger, markFraction } from "./integer_sums.ts";
+import { kindOf } from "./kinds.ts";
 import {
   codecAs,
+  hasNamedUnit,
   IDENTITY,
   isProgramValue,
   type Mapping,
@@ -15,14 +17,20 @@ import {
 } from "./mappings.ts";
 import {
   additiveMapping,
+  allowStored,
   constantFor,
+  contentFor,
+  DECLARED_KINDS,
   inUnitOf,
+  isNonlinear,
   isPlainNumber,
   leftInUnitOf,
   markPlain,
   refuseMapped,
   rescaled,
   scaledMapping,
+  usesStoredUnit,
+  warnOfStoredValues,
 } from "./units.ts";
 import { cast } from "../expressions.ts";
 import { Sql, value, valueFor } from "../sql.ts";
@@ -65,10 +73,20 @@ function rounding(number: Sql, to: string): Sql {
 
 function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Calculate): Sql {
   const other = right instanceof Sql ? right : undefined;
-  const distance = constantFor(left, right) ?? right;
+  const distance = contentFor(left, right) ?? right;
   if (mappingOf(left)?.shift !== undefined && typeof distance === "number") {
     const { chunks, kind } = calculate(stored(left), operator, distance);
     return new Sql(chunks, kind, codecAs(left, kind!));
+  }
+
+  // Two numbers with one offset are as far apart as their stored values.
+  const { shift, line } = mappingOf(left) ?? {};
+  if (operator === "-" && shift !== undefined && other && mappingOf(other)?.shift === shift) {
+    return calculate(stored(left), operator, stored(other));
+  }
+  // The mapping would add its offset to the number, which is never meant.
+  if (line !== undefined && typeof right === "number") {
+    refuseMapped(ACTION, left, "its mapping does more than multiply by a constant");
   }
 
   // A distance can be added to a shifted number, and plain SQL to any.
@@ -78,10 +96,15 @@ function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Ca
   if (isDistance && mappingOf(left)?.shape !== "scaled") return calculate(left, operator, other);
 
   const [first, second] = [additiveMapping(ACTION, left), other && additiveMapping(ACTION, other)];
+  if ([first, second].some(isNonlinear)) return calculate(left, operator, right);
+
   const result = calculate(stored(left), operator, stored(termFor(left, right)));
   if (first !== undefined) return readLike(left, result, first);
   // A column without a mapping counts in the stored unit.
   if (isPlainNumber(left) && second?.perUnit !== 1) return markPlain(result);
+  if (unitOf(second) !== 1 && usesStoredUnit("A sum that starts without a mapping has", other!)) {
+    return result;
+  }
   return readLike(
     second?.isNumber || left.kind === "numeric" ? left : other!,
     result,
@@ -109,12 +132,16 @@ function factorFor(left: Sql, right: unknown): unknown {
     return isOwnUnit ? valueFor(left, right) : value(right, mapping.isNumber ? "real" : left.kind);
   }
 
-  const given = constantFor(left, right) ?? right;
+  const content = contentFor(left, right);
+  // Without a named unit, a number in `value()` keeps the SQL that it has beside a plain column.
+  const given = typeof content === "number" && !hasNamedUnit(left) ? right : content ?? right;
   if (given instanceof Sql || typeof given === "number" || typeof given === "bigint") return given;
   if (isOwnUnit) return valueFor(left, given);
   const number = numberIn(given);
   if (!Number.isNaN(number)) return typeof given === "string" ? given : number;
-  refuseMapped(ACTION, left, "its factor must be a number");
+
+  allowStored(ACTION, left, "its factor must be a number");
+  return valueFor(left, given);
 }
 
 /** The unit of a product or a quotient. */
@@ -122,7 +149,7 @@ function combinedUnit(first: Unit, operator: "*" | "/", second: Unit): Unit {
   const combined = (a: number, b: number) => tidyRatio(operator === "*" ? a * b : a / b);
   return {
     perUnit: combined(first.perUnit, second.perUnit),
-    isConvertible: first.isConvertible || second.isConvertible,
+    names: [...new Set([...first.names, ...second.names])],
     rescaledBy: combined(first.rescaledBy, second.rescaledBy),
   };
 }
@@ -141,9 +168,34 @@ function withoutTick(product: Sql): Sql {
   return new Sql(product.chunks, product.kind, codec);
 }
 
+/** Whether a number without a mapping counts in the stored unit of its divisor. */
+function dividesAsStored(divisor: Sql | undefined): boolean {
+  if (divisor === undefined || hasNamedUnit(divisor)) return false;
+  const mapping = mappingOf(divisor);
+  const changesNothing = mapping?.shape === "scaled" && mapping.perUnit === 1;
+  return !changesNothing && usesStoredUnit("A number without a mapping is divided by", divisor);
+}
+
+/** Whether a quotient is left as SQL has it, which a program may want for whole stored units. */
+function dropsRemainder(dividend: Sql, divisor: unknown): boolean {
+  if (!(divisor instanceof Sql) || isPlaceholder(divisor) || hasNamedUnit(dividend)) return false;
+  if (hasNamedUnit(divisor)) return false;
+
+  const kind = kindOf(divisor);
+  const isWhole = kind !== "real" && kind !== "numeric" && !showsFraction(divisor);
+  if (isWhole && isInteger(dividend)) {
+    warnOfStoredValues("divide() drops the remainder of", dividend);
+  }
+  return true;
+}
+
 function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculate: Calculate): Sql {
   const right = factorFor(left, given);
   const other = right instanceof Sql && right.codec ? right : undefined;
+  if (operator === "/" && left.codec === undefined && dividesAsStored(other)) {
+    return calculate(left, operator, stored(other));
+  }
+
   // Two units are multiplied, and one below the line is inverted: both need their size.
   const examine = other && (left.codec || operator === "/") ? scaledMapping : additiveMapping;
   const [first, second] = [examine(ACTION, left), other && examine(ACTION, other)];
@@ -153,17 +205,24 @@ function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculat
     scaledMapping(ACTION, left);
   }
 
+  if ([first, second].some(isNonlinear)) {
+    const { chunks, kind } = calculate(stored(left), operator, stored(right));
+    return new Sql(chunks, kind, kind === left.kind ? left.codec : undefined);
+  }
+
   const unit = combinedUnit(first ?? IDENTITY, operator, second ?? IDENTITY);
   // The program's numbers have fractions, so a division must not drop the remainder.
   const hasFractions = [first, second].some((mapping) => Math.abs(unitOf(mapping)) > 1) &&
     (first?.isNumber ?? true);
   const isExact = operator === "/" &&
-    (hasFractions || first?.isNumber && Math.abs(unit.perUnit) < 1);
+    (hasFractions || first?.isNumber && Math.abs(unit.perUnit) < 1) &&
+    !dropsRemainder(left, given);
   const dividend = isExact && left.kind !== "numeric" && left.kind !== "real"
     ? cast(stored(left), "real")
     : stored(left);
   let result = calculate(dividend, operator, stored(right));
   if (isInteger(result) && showsFraction(right)) {
+    DECLARED_KINDS.set(result.chunks, result.kind!);
     result = new Sql(result.chunks, "real");
     DECIMAL_FRACTIONS.set(result, undefined);
   }

@@ -16,10 +16,10 @@ export interface Unit {
   /** The stored number for the program's 1, of a scaled mapping; otherwise 1. */
   readonly perUnit: number;
   /**
-   * Whether it comes from a mapping that gives plain numbers in another unit than the stored one.
-   * Any other may only wrap the stored unit, as a branded number of cents does.
+   * The names that the mappings of its columns give to the program's unit. Without one, a number
+   * that a program writes beside the expression may as well be in the stored unit.
    */
-  readonly isConvertible: boolean;
+  readonly names: readonly string[];
   /** The factor that has been applied to the stored values of its columns. */
   readonly rescaledBy: number;
 }
@@ -60,7 +60,7 @@ const COMPARED_DIGITS = 12;
 export const IDENTITY: Mapping = {
   shape: "scaled",
   perUnit: 1,
-  isConvertible: false,
+  names: [],
   rescaledBy: 1,
   isNumber: true,
   isFalling: false,
@@ -73,6 +73,14 @@ export const INTEGER_IN_UNITS: Codec = { read: Number, write: (number) => number
 
 const MAPPINGS = new WeakMap<Codec, Mapping>();
 
+/** The names of each codec's unit, which are known without any sample. */
+export const UNIT_NAMES: WeakMap<Codec, readonly string[]> = new WeakMap();
+
+/** Whether the program has named the unit of an expression, and so always means that one. */
+export function hasNamedUnit({ codec }: Sql): boolean {
+  return codec !== undefined && Boolean(UNIT_NAMES.get(codec)?.length);
+}
+
 /** Whether a kind is one of numbers. */
 export function isNumberKind(kind: ValueKind | undefined): boolean {
   return kind === "integer" || kind === "bigint" || kind === "real" || kind === "numeric";
@@ -81,7 +89,10 @@ export function isNumberKind(kind: ValueKind | undefined): boolean {
 /** The mapping of an expression of numbers; `undefined` if it has none, or is of another kind. */
 export function mappingOf({ codec, kind }: Sql): Mapping | undefined {
   if (codec === undefined || !isNumberKind(kind)) return undefined;
-  return getOrInsert(MAPPINGS, codec, () => examine(codec, kind!));
+  return getOrInsert(MAPPINGS, codec, () => ({
+    ...examine(codec, kind!),
+    names: UNIT_NAMES.get(codec) ?? [],
+  }));
 }
 
 /** A double without the noise in its last digits. */
@@ -130,10 +141,14 @@ function storedAs(kind: ValueKind | undefined): (number: number) => unknown {
 
 /** The codec of a mapped number, for its stored values in another kind of numbers. */
 export function codecAs({ codec, kind: from }: Sql, to: ValueKind): Codec | undefined {
-  return from === to ? codec : {
+  if (from === to) return codec;
+
+  const converting: Codec = {
     read: (stored) => codec!.read(storedAs(from)(stored as number)),
     write: (given) => storedAs(to)(codec!.write(given) as number),
   };
+  UNIT_NAMES.set(converting, UNIT_NAMES.get(codec!) ?? []);
+  return converting;
 }
 
 /** The unit of a mapping that multiplies by a constant and then rounds, as `Math.round(n / 100)` does. */
@@ -173,8 +188,7 @@ function examine(codec: Codec, kind: ValueKind): Mapping {
   const isExact = !isUnknown && points.every(([stored, number]) => isSame(number * ratio, stored));
   const perUnit = isExact ? ratio : isNumber ? roundedUnit(codec, asStored) : undefined;
   if (perUnit !== undefined) {
-    const isConvertible = isNumber && perUnit !== 1;
-    return { ...IDENTITY, perUnit, isConvertible, isNumber, isFalling: perUnit < 0 };
+    return { ...IDENTITY, perUnit, isNumber, isFalling: perUnit < 0 };
   }
 
   if (isUnknown) {
@@ -206,12 +220,13 @@ function examine(codec: Codec, kind: ValueKind): Mapping {
 export function withMapping(codec: Codec, mapping: Mapping): Codec {
   const copy = { ...codec };
   MAPPINGS.set(copy, mapping);
+  UNIT_NAMES.set(copy, mapping.names);
   return copy;
 }
 
 /** The unit of an expression, once its values have been divided by its `perUnit`. */
-export function programUnit({ perUnit, isConvertible, rescaledBy }: Unit): Unit {
-  return { perUnit: 1, isConvertible, rescaledBy: tidyRatio(rescaledBy / perUnit) };
+export function programUnit({ perUnit, names, rescaledBy }: Unit): Unit {
+  return { perUnit: 1, names, rescaledBy: tidyRatio(rescaledBy / perUnit) };
 }
 
 /** The codec of a decimal that has been brought from `unit` into the program's. It changes nothing. */
@@ -222,8 +237,8 @@ export function decimalCodec(unit: Unit): Codec {
 }
 
 /** The codec of a result in `unit`, which is read as a number. */
-export function scaledCodec({ perUnit, isConvertible, rescaledBy }: Unit, kind: ValueKind): Codec {
-  const mapping = { ...IDENTITY, perUnit, isConvertible, rescaledBy, isFalling: perUnit < 0 };
+export function scaledCodec({ perUnit, names, rescaledBy }: Unit, kind: ValueKind): Codec {
+  const mapping = { ...IDENTITY, perUnit, names, rescaledBy, isFalling: perUnit < 0 };
   if (perUnit === 1 && kind === "integer") return withMapping(INTEGER_IN_UNITS, mapping);
 
   const codec: Codec = {

@@ -2,9 +2,9 @@
  * Keeps expressions on mapped columns in the program's unit.
  *
  * An expression's SQL always gives stored values, and its codec says how they are read. Where two
- * expressions meet, one is converted to the other's unit if both units are beyond doubt. Otherwise
- * their stored values meet, with a warning. Plain SQL has no known unit, and counts as stored values
- * of whatever it meets.
+ * expressions meet, one is converted to the other's unit if their mappings name the same unit, or
+ * both give `Date`s. Otherwise their stored values meet, with a warning. Plain SQL has no known unit,
+ * and counts as stored values of whatever it meets.
  *
  * @module
  */
@@ -26,6 +26,8 @@ import {
 } from "../sql.ts";
 import { writeDecimal } from "./decimal.ts";
 import {
+  attempt,
+  hasNamedUnit,
   IDENTITY,
   isNumberKind,
   isProgramValue,
@@ -38,11 +40,21 @@ import {
 /** A longer factor is the rounded inverse of a whole number, such as 1/60. */
 const MAX_FACTOR_LENGTH = 12;
 
+const NAME_THE_UNIT = 'For the mapped ones, name their unit: mapped(mapping, { unit: "euro" })';
+const NAME_ONE_UNIT =
+  'To convert them, give both columns one unit: mapped(mapping, { unit: "euro" })';
+
+/** The advice where the database cannot compute the mapped values. */
+export const USE_JAVASCRIPT = "For the mapped ones, compute in JavaScript";
+
 /** Expressions other than columns whose numbers the program reads as they are. */
 const PLAIN_NUMBERS = new WeakSet<Sql>();
 
 /** The choices among plain values, each with a function that gives it in the unit of a target. */
 export const CHOICES: WeakMap<Sql, (target: Sql) => Sql | undefined> = new WeakMap();
+
+/** By their chunks, the kinds of integers that were multiplied by a fraction in plain SQL. */
+export const DECLARED_KINDS: WeakMap<readonly SqlChunk[], ValueKind> = new WeakMap();
 
 /** Gives the expression that a select is to have for one of its fields. */
 export type FieldChange = (key: string, field: Sql) => Sql;
@@ -85,13 +97,24 @@ function nameOf({ chunks }: Sql): string {
 }
 
 /** Warns where a program may well mean the stored values, so that they are not refused. */
-export function warnOfStoredValues(action: string, mapped: Sql): void {
+export function warnOfStoredValues(
+  action: string,
+  mapped: Sql,
+  advice: string = NAME_THE_UNIT,
+): void {
   const subject = `${action} the stored values of ${nameOf(mapped)}`;
   const kind = isColumn(mapped) ? `"${mapped.kind}"` : "kind";
   getOrInsert(WARNINGS, subject, () => warnOnce("GROUNDWORK_MIXED_UNITS"))(
     `${subject}, and not its mapped ones. If you mean those, write .reads(${kind}) ` +
-      "after the mapped column",
+      `after the mapped column. ${advice}`,
   );
+}
+
+/** Whether an expression that may mean either unit is in the stored one, of which this warns. */
+export function usesStoredUnit(action: string, mapped: Sql): boolean {
+  if (hasNamedUnit(mapped)) return false;
+  warnOfStoredValues(action, mapped);
+  return true;
 }
 
 /** Refuses what cannot be given in the program's unit. */
@@ -103,28 +126,44 @@ export function refuseMapped(action: string, expression: Sql, reason: string): n
   );
 }
 
-/** The mapping of an operand of arithmetic. It must keep sums, as far as that can be seen. */
+/** Where only the stored values can be computed: refuses if the unit is named, and otherwise warns. */
+export function allowStored(action: string, expression: Sql, reason: string): void {
+  if (hasNamedUnit(expression)) refuseMapped(action, expression, reason);
+  warnOfStoredValues(`To ${action} it, the database uses`, expression, USE_JAVASCRIPT);
+}
+
+/** Whether a mapping does more to numbers than multiply them by a constant. */
+export function isNonlinear(mapping: Mapping | undefined): boolean {
+  return mapping?.shape === "curved" || mapping?.shape === "scrambled";
+}
+
+/** The mapping of an operand of arithmetic, which should keep sums. */
 export function additiveMapping(action: string, expression: Sql): Mapping | undefined {
   const mapping = mappingOf(expression);
-  if (mapping?.shape !== "curved" && mapping?.shape !== "scrambled") return mapping;
-  refuseMapped(action, expression, "its mapping does more than multiply by a constant");
+  if (isNonlinear(mapping)) {
+    allowStored(action, expression, "its mapping does more than multiply by a constant");
+  }
+  return mapping;
 }
 
-/** Like {@linkcode additiveMapping}, where the size of the unit must be known as well. */
+/** Like {@linkcode additiveMapping}, where the size of the unit should be known as well. */
 export function scaledMapping(action: string, expression: Sql): Mapping | undefined {
   const mapping = additiveMapping(action, expression);
-  if (mapping?.shape !== "opaque") return mapping;
-  refuseMapped(action, expression, "its mapping does not show how large its unit is");
+  if (mapping?.shape === "opaque") {
+    allowStored(action, expression, "its mapping does not show how large its unit is");
+  }
+  return mapping;
 }
 
-/** Returns an expression that is compared by size, unless its mapping reverses the order. */
+/** Returns an expression that is compared by size, unless its named unit has the reverse order. */
 export function ordered<T extends Sql>(expression: T): T {
-  if (!(expression instanceof Sql) || !mappingOf(expression)?.isFalling) return expression;
+  const isNamed = expression instanceof Sql && hasNamedUnit(expression);
+  if (!isNamed || !mappingOf(expression)?.isFalling) return expression;
   refuseMapped("compare", expression, "its stored values are in the opposite order");
 }
 
-/** The content of a plain `value()`, if it is a value of the program's for `target`. */
-export function constantFor(target: Sql, given: unknown): unknown {
+/** The content of a plain `value()`, if it has the type of the program's values for `target`. */
+export function contentFor(target: Sql, given: unknown): unknown {
   const { codec, kind } = target;
   if (codec === undefined || !(given instanceof Sql) || given.chunks.length !== 1) return undefined;
   const [only] = given.chunks;
@@ -139,6 +178,28 @@ export function constantFor(target: Sql, given: unknown): unknown {
     : undefined;
   if (mapping?.shape === "scaled" && mapping.perUnit === 1) return undefined;
   return isProgramValue(codec, only.value) ? only.value ?? undefined : undefined;
+}
+
+/** Whether a value of the program's type has that of the stored ones too. */
+function couldBeStored(kind: ValueKind | undefined, content: unknown, stored: unknown): boolean {
+  if (isNumberKind(kind)) return typeof content !== "object" && !Number.isNaN(Number(content));
+  return Object.getPrototypeOf(content) === Object.getPrototypeOf(stored ?? content);
+}
+
+/** The content of a plain `value()`, if it can only be a value of the program's for `target`. */
+export function constantFor(target: Sql, given: unknown): unknown {
+  const content = contentFor(target, given);
+  if (content === undefined || hasNamedUnit(target)) return content;
+
+  const stored = attempt(() => target.codec!.write(content));
+  if (!couldBeStored(target.kind, content, stored)) return content;
+  const isAlike = isNumberKind(target.kind)
+    ? Number(stored) === Number(content)
+    : stored === content;
+  if (!isAlike) {
+    warnOfStoredValues("A value() meets", target, "For a mapped one, leave out value()");
+  }
+  return undefined;
 }
 
 /** The stored values times a factor: exactly if it is whole or `asDecimal` is set, else as doubles. */
@@ -175,14 +236,17 @@ function factorBetween(target: Sql, given: Sql): number {
   );
   if (to === undefined || from === undefined) return 1;
   if (to.tickMs && from.tickMs) return tidyRatio(from.tickMs / to.tickMs);
-  if (to.isConvertible && from.isConvertible) return tidyRatio(to.perUnit / from.perUnit);
+  const areScaled = to.shape === "scaled" && from.shape === "scaled";
+  const sharesUnit = to.names.some((name) => from.names.includes(name));
+  if (areScaled && sharesUnit) return tidyRatio(to.perUnit / from.perUnit);
   // Without numbers to go by, one side is taken for a copy of the other, as a foreign key is.
   if ([to, from].some(({ shape }) => shape === "opaque" || shape === "scrambled")) return 1;
 
   const factor = tidyRatio(to.rescaledBy / from.rescaledBy);
   if (to.signature !== from.signature || factor !== tidyRatio(to.perUnit / from.perUnit)) {
     const other = to === IDENTITY || from === IDENTITY ? "without a" : "with another";
-    warnOfStoredValues(`A number ${other} mapping meets`, to === IDENTITY ? given : target);
+    const advice = areScaled ? NAME_ONE_UNIT : USE_JAVASCRIPT;
+    warnOfStoredValues(`A number ${other} mapping meets`, to === IDENTITY ? given : target, advice);
   }
   return factor;
 }

@@ -6,6 +6,7 @@ import { cluster, postgresTest } from "../../../orm/postgres/_test_cluster.ts";
 import { Choices, Sealed, WRAPPERS } from "../../../orm/testdata/column_mappings.ts";
 import { readsPrelude } from "../../../orm/testdata/conditional_reads.ts";
 import { ARITHMETIC_SEEDS, checkArithmetic } from "../../../orm/testdata/random_arithmetic.ts";
+import { checkKeyForms, KEY_FORM_SEEDS } from "../../../orm/testdata/random_key_forms.ts";
 import { checkRelations, RELATION_SEEDS } from "../../../orm/testdata/random_relations.ts";
 import { refusedLines } from "../../../orm/testdata/refused_lines.ts";
 import { acrossReleases, corrected } from "./releases.ts";
@@ -42,9 +43,9 @@ async function notesOfUsers(orm, db, [userKey, noteKey], userKeys, noteKeys) {
  * Makes a program on two items, whose `x` has a mapping. `expressionsOf` gives functions that make
  * an expression or a query, and the program returns the first value of each or the error's code.
  */
-function onItems(mapping, [first, second], expressionsOf) {
+function onItems(mapping, [first, second], expressionsOf, options) {
   return onSqlite(async (orm, db) => {
-    const t = orm.table("items", { x: orm.integer().mapped(mapping), qty: orm.integer() });
+    const t = orm.table("items", { x: orm.integer().mapped(mapping, options), qty: orm.integer() });
     await db.createTables(t);
     await db.insert(t).values([{ x: first, qty: 4 }, { x: second, qty: 4 }]).run();
 
@@ -110,30 +111,17 @@ corrected(
 );
 
 corrected(
-  "`avg()`, `cast()`, `round()`, `value()`, a range frame and the right side of a product used a mapped column's stored unit",
-  { "0.5.0": [200, 150, 1.5, 250, false, 1, 1600], now: [2, 1.5, 2, 2.5, true, 2, 16] },
+  "`avg()`, `value()` of a query and the right side of a product gave a mapped column's stored unit",
+  { "0.5.0": [200, 250, 1600], now: [2, 2.5, 16] },
   onItems(CENTS, [1.5, 2.5], (orm, t, db) => [
     () => orm.avg(t.x),
-    () => orm.cast(t.x, "real"),
-    () => orm.round(t.x),
     () => orm.value(db.select({ x: orm.max(t.x) }).from(t)),
-    () => orm.lt(t.x, orm.value(2)),
-    () => {
-      const frame = { unit: "range", start: "current row", end: { following: 1 } };
-      return orm.over(orm.count(), { orderBy: [t.x], frame });
-    },
     () => orm.sum(orm.multiply(t.qty, t.x)),
   ]),
 );
 
 corrected(
-  "`divide()` of a column that is mapped to fractions dropped the remainder",
-  { "0.5.0": [0.37], now: [0.375] },
-  onItems(CENTS, [1.5, 2.5], ({ divide }, t) => [() => divide(t.x, t.qty)]),
-);
-
-corrected(
-  "A mapped column and a plain one mixed their stored values, without a warning",
+  "An expression used a mapped column's stored values, without a warning",
   { "0.5.0": 0, now: 1 },
   onSqlite((orm) => {
     using warnings = collectWarnings();
@@ -145,31 +133,13 @@ corrected(
 );
 
 corrected(
-  "A sum, comparison or assignment of columns with different mappings mixed their stored values",
-  { "0.5.0": { sum: 11.5, isLess: true }, now: { sum: 2.5, isLess: false } },
-  onSqlite(async (orm, db) => {
-    const mills = { read: (n) => n / 1_000, write: (n) => Math.round(n * 1_000) };
-    const t = orm.table("t", { a: orm.integer().mapped(CENTS), b: orm.integer().mapped(mills) });
-    await db.createTables(t);
-    await db.insert(t).values({ a: 1.5, b: 1 }).run();
-    return await db.select({ sum: orm.add(t.a, t.b), isLess: orm.lt(t.a, t.b) }).from(t).first();
-  }),
-);
-
-corrected(
-  "Arithmetic gave wrong numbers if a mapping does more than multiply by a constant",
-  { "0.5.0": [303, 288, 288], now: ["bad_query", 15, 15] },
-  onItems(CELSIUS, [10, 20], ({ add, avg, sum }, t) => [
-    () => sum(t.x),
+  "Arithmetic gave wrong numbers if a mapping adds an offset",
+  { "0.5.0": [288, 288, -273], now: [15, 15, 0] },
+  onItems(CELSIUS, [10, 20], ({ add, avg, subtract }, t) => [
     () => avg(t.x),
     () => add(t.x, 5),
+    () => subtract(t.x, t.x),
   ]),
-);
-
-corrected(
-  "`lt()`, `gt()`, `min()` and `max()` gave the opposite if a mapping reverses the order",
-  { "0.5.0": [false, 1], now: ["bad_query", "bad_query"] },
-  onItems(NEGATED, [1, 2], ({ lt, max }, t) => [() => lt(t.x, 2), () => max(t.x)]),
 );
 
 const same = (results) => ({ "0.5.0": results, now: results });
@@ -334,10 +304,11 @@ onBoth(
 );
 
 onBoth(
-  "`value()` has the program's unit in a choice and in the select of an insert",
-  { "0.5.0": [5, 7, 5], now: [500, 700, 500] },
+  "`value()` has a named unit in a choice and in the select of an insert",
+  { now: [500, 700, 500] },
   async (orm, db) => {
-    const t = await tableOf(orm, db, "t", { price: orm.integer().mapped(CENTS) }, "(1999)");
+    const price = orm.integer().mapped(CENTS, { unit: "euro" });
+    const t = await tableOf(orm, db, "t", { price }, "(1999)");
     const choice = (limit) => orm.caseWhen([[orm.gt(t.price, limit), orm.value(5)]], orm.value(7));
     const results = [
       await storedBy(db, t, "price", choice(10)),
@@ -346,6 +317,230 @@ onBoth(
     const inserted = await db.insert(t).select(db.select({ price: orm.value(5) }).from(t))
       .returning({ stored: t.price.reads("integer") }).first();
     return [...results, inserted.stored];
+  },
+);
+
+const STATES = ["draft", "live"];
+const BY_POSITION = { read: (n) => STATES[n], write: (name) => STATES.indexOf(name) };
+
+onBoth(
+  "a relation pairs the program's values of keys that are stored in different ways",
+  same([[[1], [0], []], [[1], [0]], [[0], [1]], [[0], []], [[]]]),
+  async (orm, db) => {
+    const fromZero = orm.integer().mapped({ read: (n) => n + 1, write: (n) => n - 1 });
+    const upper = { read: (text) => text.toUpperCase(), write: (text) => text.toLowerCase() };
+    const position = orm.integer().mapped(BY_POSITION);
+    const cases = [
+      [[orm.text(), position], ["live", "draft", "gone"], ["draft", "live"]],
+      [[position, orm.text()], ["live", "draft"], ["draft", "live"]],
+      [[orm.integer(), fromZero], [1, 2], [1, 2]],
+      [[orm.text(), orm.text().mapped(upper)], ["US", "us"], ["US"]],
+      [[orm.text(), position], ["gone"], ["live"]],
+    ];
+
+    const results = [];
+    for (const each of cases) {
+      await db.script("DROP TABLE IF EXISTS users; DROP TABLE IF EXISTS notes");
+      results.push(await notesOfUsers(orm, db, ...each));
+    }
+    return results;
+  },
+);
+
+acrossReleases(
+  "random keys that are stored in different ways are paired",
+  same([]),
+  onSqlite(async (orm, db) => {
+    const faults = [];
+    for (let seed = 1; seed <= KEY_FORM_SEEDS; seed++) {
+      faults.push(...await checkKeyForms(orm, db, new Choices(seed, new Set())));
+    }
+    return faults;
+  }),
+);
+
+acrossReleases(
+  "a foreign key pairs the stored values of keys with different mappings",
+  { now: [[1], [1], [1]] },
+  onSqlite(async (orm, db) => {
+    const users = await tableOf(orm, db, "users", {
+      id: orm.integer().mapped(CELSIUS).primaryKey(),
+    }, "(1), (274)");
+    const notes = orm.table("notes", {
+      a: orm.integer().references(() => users.id),
+      b: orm.integer(),
+    }, (t) => ({ foreignKeys: [{ columns: [t.b], references: () => [users.id] }] }));
+    await db.createTables(notes);
+    await db.insert(notes).values({ a: 274, b: 274 }).run();
+
+    const schema = new orm.Schema({ users, notes, copies: orm.alias(users, "copies") }, {
+      notes: {
+        first: orm.many("users", { from: "a", to: "id" }),
+        second: orm.many("users", { from: "b", to: "id" }),
+        third: orm.many("copies", { from: "a", to: "id" }),
+      },
+    });
+    const note = await schema.first(db, "notes", {
+      with: { first: true, second: true, third: true },
+    });
+    return [note.first, note.second, note.third].map((rows) => rows.map(({ id }) => id));
+  }),
+);
+
+const per = (size) => ({ read: (n) => n / size, write: (n) => n * size });
+
+/** Makes a program on two columns with the scales 1,000 and 10, and these options of `mapped()`. */
+function onScales(...options) {
+  return async (orm, db) => {
+    const [a, b] = [1_000, 10].map((size, at) => orm.integer().mapped(per(size), options[at]));
+    const t = await tableOf(orm, db, "t", { a, b }, "(2000, 500)");
+    const row = await db.select({ isMore: orm.gt(t.b, t.a), rest: orm.subtract(t.a, t.b) })
+      .from(t).first();
+    return [row.isMore, row.rest, await storedBy(db, t, "b", t.a)];
+  };
+}
+
+onBoth(
+  "columns that show one stored unit in two scales meet as they are",
+  same([false, 1.5, 2_000]),
+  onScales(),
+);
+onBoth(
+  "columns that name different units meet as they are",
+  { now: [false, 1.5, 2_000] },
+  onScales({ unit: "kB" }, { unit: "daB" }),
+);
+onBoth(
+  "columns that name one unit are converted",
+  { now: [true, -48, 20] },
+  onScales({ unit: "euro" }, { unit: "euro" }),
+);
+
+/** The expressions that may mean the stored unit or the program's. */
+const inEitherUnit = (orm, t) => [
+  () => orm.cast(t.x, "integer"),
+  () => orm.cast(t.x, "real"),
+  () => orm.round(t.x),
+  () => orm.lt(t.x, orm.value(2)),
+  () => orm.add(t.x, orm.value(2)),
+  () => orm.divide(t.x, t.qty),
+  () => orm.divide(t.qty, t.x),
+  () => {
+    const frame = { unit: "range", start: "current row", end: { following: 1 } };
+    return orm.over(orm.count(), { orderBy: [t.x], frame });
+  },
+];
+
+acrossReleases(
+  "an expression that may mean either unit has the stored one",
+  same([150, 150, 1.5, false, 1.52, 0.37, 0, 1]),
+  onItems(CENTS, [1.5, 2.5], inEitherUnit),
+);
+
+acrossReleases(
+  "an expression that may mean either unit has the one that is named",
+  { now: [1.5, 1.5, 2, true, 3.5, 0.375, 4 / 1.5, 2] },
+  onItems(CENTS, [1.5, 2.5], inEitherUnit, { unit: "euro" }),
+);
+
+acrossReleases(
+  "an expression that may mean either unit warns, unless the unit is named",
+  { now: [Array(8).fill(1), Array(8).fill(0)] },
+  onSqlite((orm) =>
+    [{}, { unit: "euro" }].map((options) =>
+      inEitherUnit(orm).map((_, at) => {
+        using warnings = collectWarnings();
+        const columns = { x: orm.integer().mapped(CENTS, options), qty: orm.integer() };
+        inEitherUnit(orm, orm.table(`either${at}${options.unit}`, columns))[at]();
+        return warnings.messages.filter((message) => message.includes("either")).length;
+      })
+    )
+  ),
+);
+
+acrossReleases(
+  "a mapping that limits its numbers is calculated with",
+  same([4.5, 2, 4, 5]),
+  onItems({ read: (n) => Math.min(5, Math.max(1, n)), write: (n) => n }, [4, 5], (orm, t) => [
+    () => orm.avg(t.x),
+    () => orm.divide(t.x, 2),
+    () => orm.round(t.x),
+    () => orm.add(t.x, 1),
+  ]),
+);
+
+acrossReleases(
+  "a difference of numbers with an offset, and their sum, can be cast",
+  same([0, 576]),
+  onItems(CELSIUS, [10, 20], ({ cast, subtract, sum }, t) => [
+    () => cast(subtract(t.x, t.x), "integer"),
+    () => cast(sum(t.x), "integer"),
+  ]),
+);
+
+const bySize = ({ between, max }, t) => [() => between(t.x, 3, 0), () => max(t.x)];
+
+acrossReleases(
+  "a mapping that reverses the order is compared as it is stored",
+  same([true, 1]),
+  onItems(NEGATED, [1, 2], bySize),
+);
+
+acrossReleases(
+  "a named unit in the reverse order is not compared",
+  { now: ["bad_query", "bad_query"] },
+  onItems(NEGATED, [1, 2], bySize, { unit: "debt" }),
+);
+
+acrossReleases(
+  "a comparison, `min()` and `max()` read no other values than those of the rows",
+  same([1, 2]),
+  async (release) => {
+    const seen = [];
+    const read = (n) => {
+      seen.push(n);
+      return `#${n}`;
+    };
+    await onItems({ read, write: (text) => Number(text.slice(1)) }, ["#1", "#2"], (orm, t) => [
+      () => orm.gt(t.x, "#1"),
+      () => orm.between(t.x, "#1", "#2"),
+      () => orm.min(t.x),
+      () => orm.max(t.x),
+    ])(release);
+    return seen;
+  },
+);
+
+acrossReleases(
+  "checks that count in the stored unit need no migration",
+  same([
+    'CHECK ("price" <= 10000)',
+    'CHECK (("qty" * "price") <= 10000)',
+    'CHECK (("price" * "rate") <= 10000)',
+    'CHECK (("price" * 1.5) <= 10000)',
+    'CHECK (("price" / "qty") > 100)',
+    'CHECK ("price" > "mills")',
+  ]),
+  async (release) => {
+    const orm = await release.load("orm");
+    const { divide, gt, lte, multiply, value } = orm;
+    const items = orm.table("items", {
+      price: orm.integer().mapped(CENTS),
+      mills: orm.integer().mapped(per(1_000)),
+      qty: orm.integer(),
+      rate: orm.real(),
+    }, (t) => ({
+      checks: {
+        a: lte(t.price, value(10_000)),
+        b: lte(multiply(t.qty, t.price), 10_000),
+        c: lte(multiply(t.price, t.rate), 10_000),
+        d: lte(multiply(t.price, value(1.5)), 10_000),
+        e: gt(divide(t.price, t.qty), 1),
+        f: gt(t.price, t.mills),
+      },
+    }));
+    const { up } = await orm.generateMigration([], [items], "start");
+    return up.match(/CHECK \(.*\)/g);
   },
 );
 
