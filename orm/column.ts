@@ -232,7 +232,10 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    */
   mapped<U>(
     codec: Codec<U, NonNullable<T>>,
-    options: { unit?: string } = {},
+    options: {
+      /** The name of the unit of the program's numbers. @default {undefined} */
+      unit?: string;
+    } = {},
   ): ColumnBuilder<U | Extract<T, null>, M> {
     const { unit } = checkOptions("mapped()", options, { unit: "string" }, BAD_QUERY);
     const { codec: earlier, default: preset, makeDefault } = this.definition;

@@ -3,7 +3,7 @@
 import { Money, NUMBER_MAPPINGS, NUMBER_TYPES, numberCodec } from "./column_mappings.ts";
 
 /** The number of cases that a test draws outside of a soak. */
-export const ARITHMETIC_SEEDS = 90;
+export const ARITHMETIC_SEEDS = 120;
 
 /** The columns' numbers, in steps of their mappings. None is 0, since they also divide. */
 const STEPS = { a: [6, 10, -3, 41, null, 10], b: [2, 10, 7, null, 5, -9] };

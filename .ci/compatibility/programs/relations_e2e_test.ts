@@ -439,7 +439,7 @@ acrossReleases(
 
 acrossReleases(
   "an expression that may mean either unit has the one that is named",
-  { now: [1.5, 1.5, 2, true, 3.5, 0.375, 4 / 1.5, 2] },
+  { now: [1.5, 1.5, 2, true, 3.5, 0.375, 4 / 150 * 100, 2] },
   onItems(CENTS, [1.5, 2.5], inEitherUnit, { unit: "euro" }),
 );
 
