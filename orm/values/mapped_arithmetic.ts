@@ -79,10 +79,12 @@ function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Ca
     return new Sql(chunks, kind, codecAs(left, kind!));
   }
 
-  // Two numbers with one offset are as far apart as their stored values.
+  // Two numbers with one offset are as far apart as their stored values. A named unit is
+  // refused below, since the difference could be assigned to a column that has the offset.
   const { shift, line } = mappingOf(left) ?? {};
-  if (operator === "-" && shift !== undefined && other && mappingOf(other)?.shift === shift) {
-    return calculate(stored(left), operator, stored(other));
+  const hasOneShift = shift !== undefined && other && mappingOf(other)?.shift === shift;
+  if (operator === "-" && hasOneShift && !hasNamedUnit(left)) {
+    return markPlain(calculate(stored(left), operator, stored(other)));
   }
   // The mapping would add its offset to the number, which is never meant.
   if (line !== undefined && typeof right === "number") {
