@@ -39,7 +39,7 @@ const schema = new orm.Schema({ customers, products, orders, items }, {
 });
 
 const autoPipelining = process.argv.includes("--auto-pipelining");
-const db = orm.open(process.env.DATABASE_URL, { autoPipelining });
+const db = orm.open(process.env.DATABASE_URL, { postgres: { autoPipelining } });
 
 function firstOrders() {
   const withProduct = { with: { product: true }, orderBy: [items.id] };
