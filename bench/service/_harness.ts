@@ -16,7 +16,7 @@ const PACKAGES = [
 ];
 const CONNECTIONS = 16;
 const WARM_UP_REQUESTS = 8_000;
-const MEASURED_REQUESTS = 4_000;
+const MEASURED_REQUESTS = 12_000;
 const POLL_MS = 25;
 const TOKEN_SECONDS = 86_400;
 

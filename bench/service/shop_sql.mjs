@@ -20,12 +20,11 @@ export function listOrders() {
   return sql`
     SELECT orders.id, customer_id AS "customerId", note, to_json(customers) AS customer,
       to_json(ARRAY(
-        SELECT json_build_object(
-          'id', items.id, 'orderId', order_id, 'productId', product_id, 'quantity', quantity,
-          'product', products
-        )
-        FROM items JOIN products ON products.id = product_id
-        WHERE order_id = orders.id ORDER BY items.id
+        SELECT item FROM (
+          SELECT id, order_id AS "orderId", product_id AS "productId", quantity,
+            (SELECT products FROM products WHERE id = product_id) AS product
+          FROM items WHERE order_id = orders.id ORDER BY id
+        ) item
       )) AS items
     FROM orders JOIN customers ON customers.id = customer_id
     ORDER BY orders.id LIMIT 20`;
