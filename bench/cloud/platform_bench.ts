@@ -14,7 +14,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { setting } from "../../_internal/testing/settings.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { freePorts } from "../../_internal/testing/pebble.ts";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { sleep } from "../../_internal/time.ts";
 import {
@@ -77,7 +77,7 @@ function start([program, ...args]: string[]): AsyncDisposable & { pid: number } 
 
 /** A cluster of one node. */
 async function startNode(folder: string, driver: string) {
-  const [port, httpPort] = freePorts(2).map(String) as [string, string],
+  const [port, httpPort] = [String(freePort()), String(freePort())],
     data = ["--data", `${folder}/node`];
   const cli = (command: string, ...args: string[]) => run(...CLI, command, ...data, ...args);
   const node = start([
@@ -169,7 +169,8 @@ async function memoryOf(pid: number): Promise<number> {
 }
 
 async function memory(folder: string): Promise<void> {
-  const [clientPort, peerPort, apiPort] = freePorts(3), etcdUrl = `http://127.0.0.1:${clientPort}`;
+  const [clientPort, peerPort, apiPort] = [freePort(), freePort(), freePort()];
+  const etcdUrl = `http://127.0.0.1:${clientPort}`;
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
   Deno.writeTextFileSync(`${folder}/key`, `${privateKey.export({ type: "pkcs1", format: "pem" })}`);
   Deno.writeTextFileSync(`${folder}/tokens`, "test,admin,1,system:masters\n");
@@ -231,7 +232,8 @@ async function requests(folder: string): Promise<void> {
     "-A",
     "main.js",
   );
-  const { address } = (await node.status()).apps[0]!.replicas[0]!, [port] = freePorts(1);
+  const { address } = (await node.status()).apps[0]!.replicas[0]!;
+  const port = freePort();
   await using _proxy = start([
     ...DENO,
     pathOf("web/cli.ts"),

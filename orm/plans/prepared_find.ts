@@ -4,7 +4,18 @@ import { requireRow } from "../statements/outcome.ts";
 /**
  * A read with relations that was prepared once and runs often.
  *
- * @see {@linkcode Schema.prepare} for an example.
+ * @example
+ * ```ts
+ * import { integer, open, Schema, table } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const notes = table("notes", { id: integer().primaryKey() });
+ * await using db = open("sqlite::memory:");
+ * await db.createTables(notes);
+ *
+ * const anyNote = new Schema({ notes }, {}).prepare(db, "notes", { limit: 1 });
+ * assertEquals(await anyNote.first(), undefined);
+ * ```
  *
  * @category Relations
  */
@@ -27,7 +38,24 @@ export class PreparedFind<Row> {
     this.#table = table;
   }
 
-  /** Returns all rows with their relations, for the values of the named placeholders. */
+  /**
+   * Returns all rows with their relations, for the values of the named placeholders.
+   *
+   * @example
+   * ```ts
+   * import { gt, integer, open, placeholder, Schema, table } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const notes = table("notes", { id: integer().primaryKey() });
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(notes);
+   * await db.insert(notes).values([{ id: 1 }, { id: 2 }]).run();
+   *
+   * const where = gt(notes.id, placeholder<number>("after"));
+   * const later = new Schema({ notes }, {}).prepare(db, "notes", { where });
+   * assertEquals(await later.find({ after: 1 }), [{ id: 2 }]);
+   * ```
+   */
   find(values: Readonly<Record<string, unknown>> = {}, options?: DeadlineOptions): Promise<Row[]> {
     return this.#read(values, options);
   }
