@@ -9,16 +9,11 @@ import { decodeLastEventId, sseBody } from "../sse.ts";
 import { adding, type Exchange, type Features } from "./features.ts";
 
 export const STREAMING: Features = {
-  stream: (source, exchange) =>
-    markStreaming(ownedBody(exchange, (owner) => bodyFromSource(source, owner))),
+  stream: (source, exchange) => markStreaming(bodyFromSource(source, ownerOf(exchange))),
   sse(source, options, exchange) {
     const field = exchange.request.headers.get("last-event-id");
     const lastEventId = field === null ? undefined : decodeLastEventId(field);
-    const body = ownedBody(
-      exchange,
-      (owner) =>
-        sseBody(source, lastEventId, options, { ...owner, closing: exchange.info.closing }),
-    );
+    const body = sseBody(source, lastEventId, options, ownerOf(exchange, exchange.info.closing));
 
     const headers = {
       "content-type": exchange.chosen("content-type") ?? "text/event-stream; charset=utf-8",
@@ -33,22 +28,17 @@ export const STREAMING: Features = {
   watchDisconnect: (info) => isOfDenoServe(info) ? new DisconnectWatch() : undefined,
 };
 
-/** Makes a body whose producer the server's shutdown knows of. */
-function ownedBody(
-  exchange: Exchange,
-  make: (owner: BodyOwner) => ReadableStream<Uint8Array>,
-): ReadableStream<Uint8Array> {
-  const running = RunningHandlers.open(exchange.info.closing);
-  const owner: BodyOwner = {
+function ownerOf(exchange: Exchange, closing?: AbortSignal): BodyOwner {
+  return {
     clientSignal: exchange.signal(),
+    closing,
     onError(error) {
       exchange.report(error);
       // The stream fails with it, and the server would tell it once more.
       markReported(error);
     },
-    waitUntil: (work) => running?.add(work),
+    waitUntil: (work) => void RunningHandlers.of(exchange.info.closing)?.add(work),
   };
-  return running === undefined ? make(owner) : running.enter(() => make(owner));
 }
 
 /**

@@ -103,14 +103,9 @@ export class FetchExchange implements ConnectionInfo {
     try {
       let response: Response;
       try {
-        // It gets no async context of its own, which would slow every request on Node.js 20 and 22.
         const given = handler(request, this);
         // The connection does not wait for the handler of a stream that its client has reset.
-        if (given instanceof Promise) {
-          const running = RunningHandlers.open(host.signal);
-          running?.noteWork();
-          running?.add(given);
-        }
+        if (given instanceof Promise) RunningHandlers.of(host.signal)?.add(given);
         response = given instanceof Response ? given : await given;
         checkResponse(response);
         if (response === this.#upgrade?.response) return await this.#handOver(this.#upgrade);

@@ -60,9 +60,8 @@ export interface ServeOptions {
    * How long a shutdown waits for the callbacks of streams and the handlers of WebSockets once all
    * connections have ended, in milliseconds. The wait is repeated while they work through queued
    * messages, and never outlasts `shutdownTimeoutMs`. With `Infinity`, only that limit applies.
-   * A stream or a WebSocket whose code awaits the shutdown is not waited for.
    *
-   * @default {3000 while a handler has an unanswered message or request; else 250, without a warning}
+   * @default {3000}
    */
   handlerGraceMs?: number;
   /**

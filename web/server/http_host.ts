@@ -71,6 +71,8 @@ const LAST_TURNS = 20;
 /** The same for one that only has to read what is there. */
 const QUICK_TURNS = 3;
 const MIN_HANDSHAKES = 1_024;
+/** Well below the ten seconds after which Docker kills a process, since an endless handler uses it up. */
+const HANDLER_GRACE_MS = 3_000;
 
 const BUSY = new TextEncoder().encode(
   "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 1\r\n" +
@@ -155,7 +157,7 @@ export class HttpHost implements ConnectionHost {
     this.#log = options.log;
     this.#onError = options.onError;
     this.finished = this.#done.promise
-      .then(() => this.#awaitHandlers(options.handlerGraceMs))
+      .then(() => this.#awaitHandlers(options.handlerGraceMs ?? HANDLER_GRACE_MS))
       .then(() => this.#awaitBackgroundWork())
       .then(() => this.#quic?.close());
   }
@@ -234,24 +236,16 @@ export class HttpHost implements ConnectionHost {
   }
 
   waitUntil(work: Promise<unknown>): void {
-    // `Promise.resolve()` would count as the caller's waiting for the shutdown.
-    if (ShutdownPromise.waitsFor(this, work)) return void work.catch(reportCallback("waitUntil"));
-
     const watched: Promise<unknown> = Promise.resolve(work)
       .catch(reportCallback("waitUntil"))
       .finally(() => this.#backgroundWork.delete(watched));
-    this.#backgroundWork.add(watched);
-  }
-
-  /** Notes that the running code waits for the shutdown, which therefore must not wait for it. */
-  noteWaiter(): void {
-    this.#handlers.releaseCaller();
+    if (!ShutdownPromise.waitsFor(this, work)) this.#backgroundWork.add(watched);
   }
 
   /** Waits for the callbacks of streams and WebSockets, whose connections have ended. */
-  async #awaitHandlers(graceMs: number | undefined): Promise<void> {
-    const leftMs = () => this.#deadlineMs - this.#time.monotonic();
-    const count = await this.#handlers.wait(graceMs, leftMs);
+  async #awaitHandlers(graceMs: number): Promise<void> {
+    await this.#handlers.wait(graceMs, () => this.#deadlineMs - this.#time.monotonic());
+    const { count } = this.#handlers;
     if (count === 0 || graceMs === 0) return;
     this.warn("the shutdown timed out on handlers whose clients are gone", { handlers: count });
   }

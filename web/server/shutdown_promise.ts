@@ -1,23 +1,18 @@
 /** Recognizes work that waits for a server's shutdown, so that the shutdown does not wait for it. */
 
-interface Server {
-  /** Called in the context of each piece of code that waits for the shutdown. */
-  noteWaiter(): void;
-}
-
 /** A promise that settles only after a shutdown, as do those that `then()` derives from it. */
 export class ShutdownPromise<Value> extends Promise<Value> {
-  #server: Server | undefined;
+  #server: object | undefined;
 
   /** Returns a promise that follows `finished`, the end of a server's shutdown. */
-  static of(server: Server, finished: Promise<void>): Promise<void> {
+  static of(server: object, finished: Promise<void>): Promise<void> {
     const promise = new ShutdownPromise<void>((resolve) => resolve(finished));
     promise.#server = server;
     return promise;
   }
 
   /** Whether some work cannot end before this server's shutdown has. */
-  static waitsFor(server: Server, work: unknown): boolean {
+  static waitsFor(server: object, work: unknown): boolean {
     return work instanceof ShutdownPromise && work.#server === server;
   }
 
@@ -25,9 +20,6 @@ export class ShutdownPromise<Value> extends Promise<Value> {
     onFulfilled?: ((value: Value) => Result | PromiseLike<Result>) | null,
     onRejected?: ((reason: unknown) => Recovered | PromiseLike<Recovered>) | null,
   ): Promise<Result | Recovered> {
-    // A mere `catch()`, as in `c.waitUntil()`, does not wait.
-    if (onFulfilled) this.#server?.noteWaiter();
-
     const derived = super.then(onFulfilled, onRejected) as ShutdownPromise<Result | Recovered>;
     derived.#server = this.#server;
     return derived;

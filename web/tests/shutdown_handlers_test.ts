@@ -125,50 +125,14 @@ ifAllowed.test("a shutdown gives up on a handler that never ends, and says so", 
   ];
   for (const limit of limits) {
     const entries = [];
-    const app = new App().ws("/", (socket) => socket.receive().then(() => new Promise(() => {})));
+    const app = new App().ws("/", () => new Promise(() => {}));
     const server = serve({ port: 0, log: (entry) => entries.push(entry), ...limit }, app);
 
     await using socket = await connectWebSocket(server.url);
-    socket.send("a");
     await socket.ping();
     await server.close();
     assertEquals(entries.map(({ level, handlers }) => [level, handlers]), [["warn", 1]]);
   }
-});
-
-ifAllowed.test("a shutdown waits for a handler that starts it without waiting for it", async () => {
-  for (const stop of [() => {}, (c, closed) => c.waitUntil(closed)]) {
-    const events = [];
-    const app = new App().get("/", (c) =>
-      c.sse(async () => {
-        stop(c, server.close());
-        await afterConnections(server);
-        events.push("saved");
-      }));
-    const server = serve(PATIENT, app);
-
-    await (await fetch(server.url)).text();
-    await server.finished;
-    assertEquals(events, ["saved"]);
-  }
-});
-
-ifAllowed.test("a handler that awaits the shutdown goes on after the others have ended", async () => {
-  const events = [];
-  const app = new App().ws("/", (socket) =>
-    socket.onMessage(async (message) => {
-      await (message === "stop" ? server.close() : afterConnections(server));
-      events.push(message);
-    }));
-  const server = serve(PATIENT, app);
-
-  await using saver = await connectWebSocket(server.url);
-  await using stopper = await connectWebSocket(server.url);
-  saver.send("save");
-  await saver.ping();
-  stopper.send("stop");
-  await until(() => events.length === 2);
-  assertEquals(events, ["save", "stop"]);
 });
 
 ifAllowed.test("a handler that fails during a shutdown is logged, and ends the wait", async () => {
@@ -189,16 +153,15 @@ ifAllowed.test("a handler that fails during a shutdown is logged, and ends the w
 });
 
 Deno.test("`RunningHandlers.wait()` outlasts its grace while messages are taken", async () => {
-  const { signal } = new AbortController();
-  const handlers = new RunningHandlers(signal);
+  const handlers = new RunningHandlers(new AbortController().signal);
   const handler = Promise.withResolvers();
-  RunningHandlers.open(signal).add(handler.promise);
+  handlers.add(handler.promise);
 
   let turns = 0;
-  const left = await handlers.wait(1, () => {
+  await handlers.wait(1, () => {
     if (++turns < 10) queueMicrotask(() => handlers.noteProgress());
     else handler.resolve();
     return Infinity;
   });
-  assertEquals(left, 0);
+  assertEquals(handlers.count, 0);
 });

@@ -57,7 +57,7 @@ Deno.test("a shutdown gives up on a stream's callback at its limit", async () =>
     }));
   const warnings: string[] = [];
   const log = ({ message }: { message: string }) => void warnings.push(message);
-  const server = serve({ port: 0, shutdownTimeoutMs: 20, handlerGraceMs: Infinity, log }, app);
+  const server = serve({ port: 0, shutdownTimeoutMs: 20, log }, app);
   const reader = (await fetch(server.url)).body!.getReader();
   await reader.read();
   await reader.cancel();

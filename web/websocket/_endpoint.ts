@@ -7,7 +7,7 @@ import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
-import type { RunningHandler } from "../request/running_handlers.ts";
+import type { RunningHandlers } from "../request/running_handlers.ts";
 import { Input } from "../server/http1_input.ts";
 import { MessageDeflate } from "./_deflate.ts";
 import { formatExtension } from "./_extension.ts";
@@ -55,12 +55,12 @@ export class Endpoint implements WebSocketConnection {
   #readable: ReadableStream<WebSocketMessage> | undefined;
   #writable: WritableStream<WebSocketMessage> | undefined;
 
-  constructor(stream: ByteStream, terms: Terms, running?: RunningHandler) {
+  constructor(stream: ByteStream, terms: Terms, handlers?: RunningHandlers) {
     const { isServer, compression, limits } = terms;
     const lose = (error: unknown): void => this.#end(messageOf(error));
     this.#stream = stream;
     this.#terms = terms;
-    this.#inbox = new Inbox((error) => this.fail(error), running);
+    this.#inbox = new Inbox((error) => this.fail(error), handlers);
     this.#input = new Input(stream, () => {});
     this.#deflate = compression && new MessageDeflate(compression, isServer);
     this.#writer = new FrameWriter(stream, !isServer, this.#deflate, lose);
@@ -171,7 +171,6 @@ export class Endpoint implements WebSocketConnection {
   // Sending.
 
   send(message: WebSocketMessage): boolean {
-    this.#inbox.noteSend();
     if (this.isOpen && this.#isBehind) {
       this.#end(`The peer is over ${this.#terms.limits.maxBufferedBytes} bytes behind`);
     }

@@ -1,7 +1,7 @@
 /** Received messages, on their way to a listener or a reader. */
 import { bindContext } from "../../_internal/async_context.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
-import type { RunningHandler } from "../request/running_handlers.ts";
+import type { RunningHandlers } from "../request/running_handlers.ts";
 import type { WebSocketMessage } from "./types.ts";
 
 /** Beyond either, the connection is not read until the application takes a message. */
@@ -15,7 +15,7 @@ type Listener = (message: WebSocketMessage) => unknown;
 
 export class Inbox {
   readonly #onError: (error: unknown) => void;
-  readonly #running: RunningHandler | undefined;
+  readonly #handlers: RunningHandlers | undefined;
   readonly #messages: WebSocketMessage[] = [];
   readonly #readers: ((message: WebSocketMessage | null) => void)[] = [];
   #length = 0;
@@ -28,9 +28,9 @@ export class Inbox {
   #unreadBeats = 0;
   #isDiscarding = false;
 
-  /** `onError` gets what a listener throws, and `running` counts a listener while it is busy. */
-  constructor(onError: (error: unknown) => void, running?: RunningHandler) {
-    this.#running = running;
+  /** `onError` gets what a listener throws, and `handlers` counts a listener while it is busy. */
+  constructor(onError: (error: unknown) => void, handlers?: RunningHandlers) {
+    this.#handlers = handlers;
     this.#onError = onError;
   }
 
@@ -50,18 +50,12 @@ export class Inbox {
   /** Returns a promise where the next message has to wait for it. */
   put(message: WebSocketMessage): Promise<void> | undefined {
     if (this.#hasEnded || this.#isDiscarding) return undefined;
-    if (this.#wasEverRead) this.#running?.noteWork();
     if (this.#readers.length > 0) return void this.#readers.shift()!(message);
     if (this.#listener !== undefined && !this.#isBusy) return void this.#call(message);
     this.#messages.push(message);
     this.#length += message.length;
     this.#discardIfIgnored();
     return this.#hasRoom() ? undefined : (this.#room = Promise.withResolvers()).promise;
-  }
-
-  /** Notes that a message is sent. Unless more are queued, that answers the last one received. */
-  noteSend(): void {
-    if (!this.hasBacklog) this.#running?.noteSend();
   }
 
   /** Counts a heartbeat. */
@@ -87,8 +81,7 @@ export class Inbox {
 
   listen(listener: Listener): void {
     this.#startReading();
-    const bind = () => outsideTrace(() => bindContext(listener));
-    this.#listener = this.#running?.enter(bind) ?? bind();
+    this.#listener = outsideTrace(() => bindContext(listener));
     this.#callWithQueued();
   }
 
@@ -117,8 +110,7 @@ export class Inbox {
   #shift(): WebSocketMessage {
     const message = this.#messages.shift()!;
     this.#length -= message.length;
-    this.#running?.noteWork();
-    this.#running?.server.noteProgress();
+    this.#handlers?.noteProgress();
     if (this.#hasRoom()) this.#resume();
     return message;
   }
@@ -137,7 +129,7 @@ export class Inbox {
         this.#callWithQueued();
       }, this.#onError);
       // Second, so that the next message is counted before this one is done.
-      this.#running?.add(result);
+      this.#handlers?.add(result);
     } catch (error) {
       // A listener that failed gets no further messages.
       this.#isBusy = true;

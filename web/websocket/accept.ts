@@ -129,11 +129,10 @@ async function run(
   onOpen: OnOpen,
   closing: AbortSignal | undefined,
 ): Promise<void> {
-  const running = RunningHandlers.open(closing);
-  const socket = new Endpoint(connection, terms, running);
-  const handle = () => Promise.resolve(socket).then(onOpen).catch((error) => socket.fail(error));
-  if (running === undefined) handle();
-  else running.add(running.enter(handle));
+  const handlers = RunningHandlers.of(closing);
+  const socket = new Endpoint(connection, terms, handlers);
+  const handled = Promise.resolve(socket).then(onOpen).catch((error) => socket.fail(error));
+  handlers?.add(handled);
 
   const open = closing && socketsOf(closing).add(socket);
   if (closing?.aborted) socket.goAway();

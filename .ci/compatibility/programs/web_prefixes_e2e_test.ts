@@ -103,101 +103,23 @@ acrossReleases("A shutdown ends although a handler never does", both("closed"), 
   return await server.close().then(() => "closed");
 });
 
-const sleepLong = () => new Promise(() => {});
-
-/** Starts a server, lets `connect` reach it, and returns what it has logged by the end of its shutdown. */
-async function warningsOf(release, options, define, connect) {
-  const web = await release.load("web");
-  const warnings = [];
-  const log = ({ level, message }) => level === "warn" && warnings.push(message);
-  const app = new web.App();
-  const server = web.serve({ ...PATIENT, ...options, log }, app);
-  define(app, server);
-
-  await connect(server, web);
-  await server.finished;
-  return warnings;
-}
-
-async function sendMessage(server, { connectWebSocket }) {
-  const socket = await connectWebSocket(server.url);
-  socket.send("a");
-  await socket.receive();
-}
-
-const readStream = async (server) => await (await fetch(server.url)).text();
-
-const STOPPERS = {
-  "a WebSocket's handler": [sendMessage, (app, server) =>
-    app.ws("/", async (socket) => {
+acrossReleases(
+  "A shutdown ends although a WebSocket's handler awaits it",
+  both("closed"),
+  async (release) => {
+    const { App, connectWebSocket, serve } = await release.load("web");
+    const outcome = Promise.withResolvers();
+    const app = new App().ws("/", async (socket) => {
       await socket.receive();
       await server.close();
-    })],
-  "a listener that returns the promise": [
-    sendMessage,
-    (app, server) => app.ws("/", (socket) => socket.onMessage(() => server.close())),
-  ],
-  "a listener that awaits `finished`": [
-    sendMessage,
-    (app, server) =>
-      app.ws("/", (socket) =>
-        socket.onMessage(async () => {
-          void server.close();
-          await server.finished;
-        })),
-  ],
-  "an event stream's callback": [
-    readStream,
-    (app, server) => app.get("/", (c) => c.sse(async () => await server.close())),
-  ],
-  "an event stream's generator": [readStream, (app, server) =>
-    app.get("/", (c) => {
-      async function* events() {
-        yield { data: 1 };
-        await server.close();
-      }
-      return c.sse(events());
-    })],
-};
+      outcome.resolve("closed");
+    });
+    const server = serve({ ...PATIENT, log() {} }, app);
 
-for (const [name, [connect, define]] of Object.entries(STOPPERS)) {
-  acrossReleases(
-    `A shutdown does not wait for ${name}, which waits for it`,
-    both([]),
-    (release) => {
-      // With this option, every handler that is given up on causes a warning.
-      const options = release.version === "now" ? { handlerGraceMs: 3_000 } : {};
-      return warningsOf(release, options, define, connect);
-    },
-  );
-}
-
-acrossReleases(
-  "A shutdown does not warn of an event stream that sleeps between sends",
-  both([]),
-  (release) =>
-    warningsOf(
-      release,
-      {},
-      (app) => app.get("/", (c) => c.sse((stream) => stream.send({ data: 1 }).then(sleepLong))),
-      async (server) => await Promise.all([(await fetch(server.url)).text(), server.close()]),
-    ),
-);
-
-acrossReleases(
-  "A shutdown does not warn of a WebSocket that sleeps between sends",
-  both([]),
-  (release) =>
-    warningsOf(
-      release,
-      {},
-      (app) =>
-        app.ws("/", async (socket) => {
-          socket.send(await socket.receive());
-          await sleepLong();
-        }),
-      (server, web) => sendMessage(server, web).then(() => server.close()),
-    ),
+    await using socket = await connectWebSocket(server.url);
+    socket.send("stop");
+    return await outcome.promise;
+  },
 );
 
 /** Changes a session after its response, and returns the user that the cookie then stands for. */
