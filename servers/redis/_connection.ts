@@ -305,6 +305,7 @@ export class Connection implements Transport {
     closeStream(this.#conn);
     this.#engine.now = this.#engine.clock.now();
     this.#engine.drop(this.client);
+    this.client.debugger?.leave();
     this.#onEnd(this);
     this.#engine.finish();
   }

@@ -43,6 +43,7 @@ export class Debugger {
   readonly #source: string[];
   readonly #breakpoints = new Set<number>();
   readonly #commands: string[][] = [];
+  readonly #left = new AbortController();
   #output: string[] = [];
   #at: LuaLine = { line: 0, variables: new Map<string, unknown>(), callers: [] };
   /** Why the script stops before its next statement, if it does. */
@@ -78,7 +79,13 @@ export class Debugger {
   };
 
   /** Waits until it is worth calling {@linkcode Debugger.serve} again. */
-  readonly wait = (): Promise<void> => this.#isStopped ? sleep(POLL_MS) : turn();
+  readonly wait = (): Promise<void> =>
+    this.#isStopped ? sleep(POLL_MS, { signal: this.#left.signal }) : turn();
+
+  /** Notes that the connection has ended, so that no timer outlives the server. */
+  leave(): void {
+    this.#left.abort();
+  }
 
   /** Runs the commands that have come; true when the script goes on. */
   serve(): boolean {
