@@ -13,6 +13,8 @@ export interface Pending {
   time: number;
   /** How often it was delivered. */
   count: number;
+  /** Orders the deliveries of one millisecond. It is 0 for all that come from a snapshot. */
+  turn: number;
 }
 
 /** A consumer of a group. */
@@ -38,9 +40,10 @@ export function deliveriesOf({ count }: Pending): number | bigint {
 }
 
 const ID_BITS = 128n;
+const TIME_SHIFT = ID_BITS + 64n;
 
-function deliveryKey(id: bigint, time: number): bigint {
-  return BigInt(Math.floor(time)) << ID_BITS | id;
+function deliveryKey(id: bigint, { time, turn }: Pending): bigint {
+  return BigInt(Math.floor(time)) << TIME_SHIFT | BigInt(turn) << ID_BITS | id;
 }
 
 /** A consumer group. */
@@ -53,8 +56,9 @@ export class Group {
   readonly nobody: Consumer = newConsumer("", 0);
   /** Those entries, in the order in which they were given back. */
   readonly released: Set<bigint> = new Set<bigint>();
-  /** The IDs of the entries that consumers hold, by time of delivery and then by ID. Only CLAIM needs it. */
+  /** The IDs of the entries that consumers hold, by time, turn and ID. Only CLAIM needs it. */
   #byDelivery: SortedMap<bigint> | undefined;
+  #lastTurn = 0;
 
   /**
    * @param lastId Last id delivered.
@@ -64,14 +68,19 @@ export class Group {
 
   /** Gives an entry to a consumer, whoever has had it. */
   assign(id: bigint, consumer: Consumer, time: number, count: number): Pending {
-    const old = this.pending.get(id);
-    if (old?.consumer === consumer) this.#byDelivery?.delete(deliveryKey(id, old.time));
-    else if (old !== undefined) this.#disown(id, old);
-    const pending = { consumer, time, count };
-    this.pending.set(id, pending);
-    consumer.pending.set(id, pending);
-    this.#byDelivery?.set(deliveryKey(id, time), id);
+    const pending = { consumer, time, count, turn: ++this.#lastTurn };
+    this.put(id, pending);
     return pending;
+  }
+
+  /** Like {@linkcode assign}, for a delivery that has its turn already. */
+  put(id: bigint, pending: Pending): void {
+    const old = this.pending.get(id);
+    if (old?.consumer === pending.consumer) this.#byDelivery?.delete(deliveryKey(id, old));
+    else if (old !== undefined) this.#disown(id, old);
+    this.pending.set(id, pending);
+    pending.consumer.pending.set(id, pending);
+    this.#byDelivery?.set(deliveryKey(id, pending), id);
   }
 
   /** Takes an entry off the pending list; false when it is not on it. */
@@ -85,14 +94,14 @@ export class Group {
   /** Leaves an entry pending without an owner, to be claimed before all others. */
   release(id: bigint, count: number): void {
     this.acknowledge(id);
-    this.pending.set(id, { consumer: this.nobody, time: 0, count });
+    this.pending.set(id, { consumer: this.nobody, time: 0, count, turn: 0 });
     this.released.add(id);
   }
 
   /** The time since which an entry that a consumer holds may have been idle, or Infinity. */
   get oldestDelivery(): number {
     const first = this.#deliveries().first();
-    return first === undefined ? Infinity : Number(first >> ID_BITS);
+    return first === undefined ? Infinity : Number(first >> TIME_SHIFT);
   }
 
   /** Returns up to `limit` entries that may be claimed: those given back, then those idle since `cutoff`, longest first. */
@@ -105,7 +114,7 @@ export class Group {
     const deliveries = this.#deliveries();
     const gone: bigint[] = [];
     for (const [key, id] of deliveries) {
-      if (ids.length === limit || Number(key >> ID_BITS) > cutoff) break;
+      if (ids.length === limit || Number(key >> TIME_SHIFT) > cutoff) break;
       if (exists(id)) ids.push(id);
       else gone.push(key);
     }
@@ -129,26 +138,27 @@ export class Group {
   /** Returns an independent copy. */
   clone(): Group {
     const copy = new Group(this.lastId, this.read);
+    copy.#lastTurn = this.#lastTurn;
     for (const { name, seen, active, pending } of this.consumers.values()) {
       const consumer = newConsumer(name, seen, active);
       copy.consumers.set(name, consumer);
-      for (const [id, { time, count }] of pending) copy.assign(id, consumer, time, count);
+      for (const [id, entry] of pending) copy.put(id, { ...entry, consumer });
     }
     for (const id of this.released) copy.release(id, this.pending.get(id)!.count);
     return copy;
   }
 
-  #disown(id: bigint, { consumer, time }: Pending): void {
-    if (consumer === this.nobody) return void this.released.delete(id);
-    consumer.pending.delete(id);
-    this.#byDelivery?.delete(deliveryKey(id, time));
+  #disown(id: bigint, pending: Pending): void {
+    if (pending.consumer === this.nobody) return void this.released.delete(id);
+    pending.consumer.pending.delete(id);
+    this.#byDelivery?.delete(deliveryKey(id, pending));
   }
 
   #deliveries(): SortedMap<bigint> {
     if (this.#byDelivery !== undefined) return this.#byDelivery;
     const deliveries = this.#byDelivery = new SortedMap<bigint>();
-    for (const [id, { consumer, time }] of this.pending) {
-      if (consumer !== this.nobody) deliveries.set(deliveryKey(id, time), id);
+    for (const [id, pending] of this.pending) {
+      if (pending.consumer !== this.nobody) deliveries.set(deliveryKey(id, pending), id);
     }
     return deliveries;
   }

@@ -276,7 +276,7 @@ function readStream(
         const id = reader.id();
         const entry = loose.get(id);
         if (entry === undefined) fail("consumer holds an entry that its group does not");
-        group.assign(id, consumer, entry!.time, entry!.count);
+        group.put(id, { consumer, time: entry!.time, count: entry!.count, turn: 0 });
       }
       if (group.consumers.has(consumerName)) fail("consumer twice in a group");
       group.consumers.set(consumerName, consumer);
