@@ -156,6 +156,8 @@ export class DurableLogStore implements LogStore {
   readonly #claim: Claim;
   /** The newest snapshots; a start can fall back on the one before the last. */
   #marks: SnapshotMark[] = [];
+  /** A stop between the saving of a snapshot and the next compaction leaves a file too many. */
+  #mayHaveLeftovers = true;
 
   private constructor(
     log: WriteAheadLog,
@@ -269,8 +271,16 @@ export class DurableLogStore implements LogStore {
 
   saveSnapshot(snapshot: Snapshot, done: Synced): void {
     const reason = this.vanished(true);
-    if (reason === undefined) this.#files.save(snapshot, done);
-    else done(new RaftError("disk", reason));
+    if (reason !== undefined) return done(new RaftError("disk", reason));
+    try {
+      // Later on, a file without a mark may be a snapshot that is being saved.
+      if (this.#mayHaveLeftovers) this.#files.prune([...this.#marks, snapshot]);
+    } catch (error) {
+      return done(error as Error);
+    } finally {
+      this.#mayHaveLeftovers = false;
+    }
+    this.#files.save(snapshot, done);
   }
 
   async readSnapshot(mark: SnapshotMark): Promise<Uint8Array> {

@@ -42,3 +42,24 @@ Deno.test("a write that is torn while a snapshot replaces the log commits none o
   }
   assertEquals([...outcomes], ["entry 1 of term 1", "entry 3 of term 2"]);
 });
+
+Deno.test("snapshots do not pile up if the member always stops before its log refers to them", async () => {
+  const disk = new SimulatedDisk(new Random(1), (_, run) => queueMicrotask(run));
+  const options = {
+    disk,
+    directory: "data",
+    metadata: { memberId: 1n, clusterId: 1n },
+    segmentBytes: 4096,
+  };
+  for (let index = 1; index <= 5; index++) {
+    const store = (await promisify(DurableLogStore.open)(options))!;
+    const snapshot = { index, term: 1, confState: EMPTY_CONF_STATE, data: NO_BYTES };
+    await promisify(store.saveSnapshot.bind(store))(snapshot);
+    if (index === 1) store.replaceLog(snapshot, { term: 1, vote: 0n, commit: 1 });
+    store.write();
+    store.close();
+  }
+
+  const names = disk.list("data/member/snap").sort();
+  assertEquals(names.map((name) => parseInt(name.split("-")[1]!, 16)), [1, 5]);
+});
