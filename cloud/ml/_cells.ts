@@ -125,13 +125,22 @@ export function dateOrderOf(cells: readonly string[]): DateOrder | undefined {
   return fitting.length === 1 ? fitting[0]![0] as DateOrder : undefined;
 }
 
-/** Reads dates as days since 1970. NaN stands for other cells, and for `01/02/2024` without an order. */
+/**
+ * Reads dates as days since 1970. NaN stands for other cells, and for `01/02/2024` without an order.
+ * A date that is impossible in the given order is read in the other.
+ */
 export function readDates(
   cells: readonly string[],
   order: DateOrder | undefined = dateOrderOf(cells),
 ): number[] {
-  const patterns = order === undefined ? DATES : [...DATES, UNCLEAR_DATES[order]];
-  return cells.map((cell) => readDate(cell, patterns));
+  if (order === undefined) return cells.map((cell) => readDate(cell, DATES));
+
+  const patterns = [...DATES, UNCLEAR_DATES[order]];
+  const otherOrder = [UNCLEAR_DATES[order === "day-first" ? "month-first" : "day-first"]];
+  return cells.map((cell) => {
+    const days = readDate(cell, patterns);
+    return Number.isNaN(days) ? readDate(cell, otherOrder) : days;
+  });
 }
 
 /** Whether a cell is a date in any common spelling, including those whose order is unclear. */

@@ -259,8 +259,18 @@ async function predictFirst(release: Release, saved: Uint8Array): Promise<unknow
 
 corrected(
   "A model forgot the order of its dates and its decimal separator",
-  { now: [11, 11, "refused"], "0.5.0": ["refused", 11, 3] },
+  { now: [11, 11, 11], "0.5.0": ["refused", 11, 3] },
   async (release) => await predictFirst(release, await trainOnDays(release)),
+);
+
+acrossReleases(
+  "A model reads a date that fits only the other order",
+  { now: [11, 12], "0.5.0": [11, 12] },
+  async (release) => {
+    const model = (await release.load("kv/ml")).TableModel.load(await trainOnDays(release));
+    return model.predict([{ day: "11/25/2024" }, { day: "12-13-2024" }])
+      .map(({ value }) => Math.round(value));
+  },
 );
 
 corrected(
