@@ -45,6 +45,8 @@ export interface DenoNeeds {
   readonly hasTests: boolean;
   /** Whether each test file gets forks. */
   readonly hasForks: boolean;
+  /** Whether its files must run one at a time, since one of them changes the working folder. */
+  readonly isSerial?: boolean;
   /** Why some of its test files do not run at the same time on forks. */
   readonly obstacle?: string | undefined;
   /** The lines that say how to remove the obstacle. */
@@ -86,23 +88,23 @@ export class ParallelRun implements Disposable {
    * @param detoursCopy The list in the file of `detours`.
    */
   async serveDeno(
-    { hasTests, hasForks, obstacle, advice }: DenoNeeds,
+    { hasTests, hasForks, isSerial = false, obstacle, advice }: DenoNeeds,
     detoursCopy: readonly Detour[],
   ): Promise<AsyncDisposable | undefined> {
     const folder = new RunFolder(this.settings.folder);
+    const workers = isSerial ? 1 : this.settings.workers;
     if (obstacle !== undefined) {
       const fate = hasForks ? "runs one file at a time" : "gets no forks from --parallel";
       console.error([`groundwork: ${DENO_RUNNER} ${fate}: ${obstacle}.`, ...advice].join("\n"));
       if (!hasForks) folder.record({ type: "unforked", name: DENO_RUNNER });
+      if (isSerial) folder.record({ type: "serial", reason: obstacle });
     }
     // A file that may not use the network never joins the run.
     if (hasTests && hasForks) folder.record({ type: "runner", name: DENO_RUNNER });
 
     const canListen = globalThis.process.env[PIPES_VARIABLE] === undefined;
-    const relay = hasForks && canListen
-      ? await DenoRelay.start(folder, this.settings.workers)
-      : undefined;
-    this.preload.tellDeno({ detoursCopy, relay: relay?.address });
+    const relay = hasForks && canListen ? await DenoRelay.start(folder, workers) : undefined;
+    this.preload.tellDeno({ detoursCopy, relay: relay?.address, isSerial: workers === 1 });
     return relay;
   }
 

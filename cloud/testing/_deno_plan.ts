@@ -13,6 +13,7 @@ import {
   readDenoCalls,
   type Reading,
 } from "./_deno_calls.ts";
+import { findChdir } from "./_deno_chdir.ts";
 
 const { process } = globalThis;
 
@@ -74,9 +75,36 @@ function adviseFlag(
   return offer(`Add ${flag} to that deno test, or run its line like this`, { ...args, child });
 }
 
-function canPreload({ launcher: [program, ...words], folder }: DenoCall): Promise<boolean> {
-  const PATH = [process.env["PATH"], resolve(folder, "node_modules/.bin")].join(delimiter);
-  return loadsPreload(program!, { PATH }, words);
+/** Returns the variables with which a call finds its Deno. */
+function searchPathOf({ folder }: DenoCall): Record<string, string> {
+  return { PATH: [process.env["PATH"], resolve(folder, "node_modules/.bin")].join(delimiter) };
+}
+
+function canPreload(call: DenoCall): Promise<boolean> {
+  const [program, ...words] = call.launcher;
+  return loadsPreload(program!, searchPathOf(call), words);
+}
+
+/** Returns a plan that runs one file at a time, if the files of some call would move each other. */
+async function planAroundChdir(
+  child: readonly string[],
+  calls: readonly DenoCall[],
+): Promise<DenoPlan | undefined> {
+  for (const call of calls) {
+    const path = await findChdir(call, searchPathOf(call));
+    if (path === undefined) continue;
+
+    return {
+      child,
+      hasTests: true,
+      hasForks: true,
+      isSerial: true,
+      obstacle: `${path} calls chdir(), and Deno's test files share one working folder`,
+      advice: [
+        `Use absolute paths, or give deno test its own ${PARALLEL} to run them together anyway.`,
+      ],
+    };
+  }
 }
 
 /**
@@ -121,7 +149,11 @@ export async function planDeno(args: RunArguments, isolatesFiles: boolean): Prom
   const serial = lacking.filter((call) =>
     call.script !== undefined && !reading.receivers.includes(call)
   );
-  const lifted = serial.length < lacking.length ? withFlag(child, reading, PARALLEL) : child;
+  const liftable = lacking.filter((call) => !serial.includes(call));
+  const aroundChdir = await planAroundChdir(child, liftable);
+  if (aroundChdir !== undefined) return aroundChdir;
+
+  const lifted = liftable.length > 0 ? withFlag(child, reading, PARALLEL) : child;
   if (serial.length === 0) return { child: lifted, hasTests: true, hasForks: true, advice: [] };
 
   return {

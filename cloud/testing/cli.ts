@@ -421,7 +421,7 @@ async function runServices(
     const code = await runChild(argv, {
       ...env,
       ...loading && sparesDeno ? preload!.hideFromDeno(loading) : loading,
-      ...parallel && { DENO_JOBS: String(parallel.settings.workers) },
+      ...parallel && { DENO_JOBS: String(deno!.isSerial ? 1 : parallel.settings.workers) },
     }, docker);
 
     const ending = {

@@ -81,13 +81,54 @@ acrossReleases(
   },
 );
 
+/** A test file that works in a folder of its own, and waits there for `other` if that runs beside it. */
+const movingTo = (name, other) =>
+  withKit(`import { enter } from "@/folders.js";
+  Deno.test("stays in its folder", async () => {
+    const root = Deno.cwd();
+    const { existsSync } = process.getBuiltinModule("node:fs");
+    enter("${name}");
+    Deno.writeTextFileSync(new URL("${name}.ready", import.meta.url), "");
+    const isParallel = Deno.args.includes("now") && Deno.env.get("DENO_JOBS") !== "1";
+    while (isParallel && !existsSync(new URL("${other}.ready", import.meta.url))) {
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+
+    same(Deno.readTextFileSync("name.txt"), "${name}");
+    if (Deno.args.includes("now")) same(await redis(Number(new URL(Deno.env.get("REDIS_URL")).port), "INCR files"), ":1");
+    enter(root);
+  });`);
+
 acrossReleases(
-  "under `run --parallel`, a file of `deno test` that changes the working folder is told the risk",
+  "under `run --parallel`, files of `deno test` may change the working folder",
+  { "0.5.0": [0, []], now: [0, ["deno test runs one file at a time: lib/folders.js"]] },
+  async (release) => {
+    const { code, errors } = await runDenoProject({
+      args: ["redis", "--parallel=2", "--", "deno", "test", "-A", "--", release.version],
+      files: {
+        "deno.json": JSON.stringify({ imports: { "@/": "./lib/" } }),
+        "lib/folders.js": "export const enter = (path) => process.chdir(path);",
+        "a/name.txt": "a",
+        "b/name.txt": "b",
+        "a_test.js": movingTo("a", "b"),
+        "b_test.js": movingTo("b", "a"),
+      },
+      start: [...release.flags, release.fileOf("cli")],
+    });
+    return [
+      code,
+      errors.match(/deno test runs one file at a time: \S+|also moves|never had two/g) ?? [],
+    ];
+  },
+);
+
+acrossReleases(
+  "under `run --parallel`, a change of the working folder that we could not foresee gets a warning",
   { now: [0, true] },
   async (release) => {
     const { code, output } = await runDenoProject({
       args: ["redis", "--parallel=2", "--", "deno", "test", "-A"],
-      files: { "a_test.js": 'Deno.test("moves", () => Deno.chdir("."));' },
+      files: { "a_test.js": 'Deno.test("moves", () => Deno["ch" + "dir"]("."));' },
       start: [...release.flags, release.fileOf("cli")],
     });
     return [code, /chdir\(\) also moves .* leave out --parallel/.test(output)];

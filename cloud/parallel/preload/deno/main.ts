@@ -30,6 +30,8 @@ export interface DenoSettings {
   readonly relay?: RelayAddress | undefined;
   /** The clients that replace installed ones. */
   readonly clients?: ClientScripts | undefined;
+  /** Whether the test files run one at a time. */
+  readonly isSerial?: boolean;
   /** In a `Worker`, the worker of the run to which its parent belongs. */
   readonly worker?: string | undefined;
   /** In a `Worker` of a test file, the changes that its parent has made to the variables. */
@@ -71,7 +73,7 @@ export function install(settings: DenoSettings, source: string): void {
 
   const isBesideOthers = worker !== undefined && (isTestFile() || settings.variables !== undefined);
   const environment = isBesideOthers ? new Environment(settings.variables) : undefined;
-  if (isBesideOthers) warnOfChdir();
+  if (isBesideOthers && !settings.isSerial) warnOfChdir();
 
   const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
   const clients = takenPorts.length > 0 && settings.clients
