@@ -18,7 +18,7 @@ export interface SnapshotPosition {
  * The replicated state. All members apply the same entries in the same order, so `apply` may depend
  * on nothing else: put times and random values in the proposal. Calls never overlap. An exception
  * in `apply()` or `restore()` stops the member, since it would differ from the others. Your class
- * may have any other methods and fields.
+ * may have any other methods and fields; for `open()` and `close()`, see `restore()`.
  *
  * @category Start here
  */
@@ -42,8 +42,9 @@ export interface StateMachine<Result = unknown> {
   snapshot(): Uint8Array | Promise<Uint8Array>;
   /**
    * Replaces the whole state, at the start or when the member has fallen too far behind. If the
-   * machine has an `async open()`, or both `open()` and `close()`, the member opens it before this,
-   * and closes it at the end, as it does a `DurableStateMachine`.
+   * machine has `open()`, the member calls that first and `close()` at the end, as it does for a
+   * `DurableStateMachine`. `open()` must then return a promise. It is left alone only if it is not
+   * `async`, its block returns no value, and the machine has no `close()`.
    */
   restore(data: Uint8Array, at: SnapshotPosition): void;
 }

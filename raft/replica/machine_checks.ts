@@ -10,6 +10,19 @@ function hasMethod(machine: object, name: string): boolean {
   return typeof Reflect.get(machine, name) === "function";
 }
 
+/** It asks `in` first, since a `Proxy` may answer every name with a function, or throw. */
+function hasOpen(machine: object): boolean {
+  return "open" in machine && hasMethod(machine, "open");
+}
+
+/** Whether a function may return a promise. It cannot if it is not `async` and its block returns no value. */
+function mayReturnPromise(method: () => unknown): boolean {
+  if (Reflect.get(method, Symbol.toStringTag) === "AsyncFunction") return true;
+
+  const source = Function.prototype.toString.call(method);
+  return !source.endsWith("}") || /\breturn\b(?!\s*[;}])|\[native code\]/.test(source);
+}
+
 function missingMethods(machine: object, names: readonly string[]): string[] {
   return names.filter((name) => !hasMethod(machine, name));
 }
@@ -21,8 +34,8 @@ function missingMethods(machine: object, names: readonly string[]): string[] {
 export function isDurable<Result>(
   machine: StateMachine<Result> | DurableStateMachine<Result>,
 ): machine is DurableStateMachine<Result> {
-  if (hasMethod(machine, "open") && !hasMethod(machine, "restore")) return true;
-  return missingMethods(machine, DURABLE_METHODS).length === 0;
+  if (!hasOpen(machine)) return false;
+  return missingMethods(machine, DURABLE_METHODS).length === 0 || !hasMethod(machine, "restore");
 }
 
 /** The methods that a member calls when it starts and when it ends. */
@@ -32,13 +45,13 @@ export type Lifecycle =
 
 /**
  * Returns a machine that is to be opened and closed. One with `restore()` may be too, but a lone
- * synchronous `open()` is the program's own business, such as opening a sale.
+ * `open()` that returns nothing is the program's own business, such as opening a sale.
  */
 export function lifecycleOf(machine: StateMachine | DurableStateMachine): Lifecycle | undefined {
-  if (!hasMethod(machine, "open")) return undefined;
+  if (!hasOpen(machine)) return undefined;
 
-  const isAsync = Reflect.get(machine, "open")[Symbol.toStringTag] === "AsyncFunction";
-  const isOpened = isAsync || hasMethod(machine, "close") || isDurable(machine);
+  const isOpened = mayReturnPromise(Reflect.get(machine, "open")) || hasMethod(machine, "close") ||
+    isDurable(machine);
   return isOpened ? machine as Lifecycle : undefined;
 }
 

@@ -180,6 +180,73 @@ acrossReleases(
   },
 );
 
+acrossReleases(
+  "a state machine with `restore()` and without `close()` is opened, if `open()` returns a promise",
+  { "0.5.0": Array(4).fill(true), now: Array(4).fill(true) },
+  async (release) => {
+    const start = await starterOf(release);
+    const forms = [
+      (load) => () => load(),
+      (load) => load.bind(null),
+      (load) => new Proxy(() => {}, { apply: load }),
+      (load) =>
+        function () {
+          return load();
+        },
+    ];
+
+    const results = [];
+    for (const declare of forms) {
+      let isOpen = false;
+      const open = declare(() => Promise.resolve().then(() => isOpen = true));
+      const node = await start({ ...IDLE, open });
+      results.push(isOpen);
+      // 0.5.0 misses the machine's `close()`, but a server that runs until it is killed never asks.
+      await node.close().catch(() => {});
+    }
+    return results;
+  },
+);
+
+acrossReleases(
+  "a state machine whose `open()` returns something other than a promise is refused",
+  { "0.5.0": "TypeError", now: "invalid_argument" },
+  async (release) => await codeOf((await starterOf(release))({ ...IDLE, open: () => "sale" })),
+);
+
+const PROXY_HANDLERS = {
+  forwarding: {},
+  lenient: { get: (target, name) => target[name] ?? (() => {}) },
+  strict: {
+    get(target, name) {
+      if (name in target || name === "changeMembership") return target[name];
+      throw new Error(`There is no ${String(name)}`);
+    },
+  },
+};
+const ALL_RESTORED = { forwarding: "taken", lenient: "taken", strict: "taken" };
+
+acrossReleases(
+  "a state machine may be a `Proxy`, whatever it answers for a name that it lacks",
+  { "0.5.0": ALL_RESTORED, now: ALL_RESTORED },
+  async (release) => {
+    const start = await starterOf(release);
+    const results = {};
+    for (const [name, handler] of Object.entries(PROXY_HANDLERS)) {
+      using folder = temporaryFolder();
+      const options = { dataDir: folder.path, snapshotEntries: 10 };
+      {
+        const seats = new Seats();
+        await using node = await start(new Proxy(seats, handler), options);
+        await sellPastSnapshot(node, seats);
+      }
+      await using node = await start(new Proxy(new Seats(), handler), options);
+      results[name] = (await node.propose(COMMAND, PATIENT)).result;
+    }
+    return results;
+  },
+);
+
 const textsOf = (entries) => entries.map(({ data }) => new TextDecoder().decode(data));
 
 async function resultsOf(release, apply, options) {
