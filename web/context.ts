@@ -1,4 +1,4 @@
-import { isForeign } from "./response/decoded_response.ts";
+import { isForeign, ownResponse } from "./response/decoded_response.ts";
 import { addValue, type Fields, isSharedField } from "./request/headers.ts";
 import { type DeclaredJson, jsonText } from "./response/json_text.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
@@ -16,6 +16,7 @@ import {
   type StagedHeader,
 } from "./features/features.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
+import { takeBody } from "../_internal/net/take_body.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { keepBody } from "./request/kept_body.ts";
 import { fieldsOf, TAKES_TEXT, TextResponse } from "./response/text_response.ts";
@@ -1178,10 +1179,13 @@ export class Context<
   ): Response {
     const { status = this.#status, statusText = "" } = init;
     const headers = new Headers(init.headers);
+    const isResponse = init instanceof Response;
+    // Its body may be the one that is sent.
+    if (isResponse) takeBody(init);
     // A response that is given as the options describes its own body, not this one.
-    if (contentType !== undefined && (init instanceof Response || !headers.has("content-type"))) {
+    if (contentType && (isResponse || !headers.has("content-type"))) {
       headers.set("content-type", this.#chosen("content-type") ?? contentType.type);
-      if (init instanceof Response) headers.delete("content-length");
+      if (isResponse) headers.delete("content-length");
     }
     if (extra !== undefined) this.#setAll(headers, extra);
 
@@ -1266,7 +1270,7 @@ function withHeaders(
     return change(response);
   } catch (error) {
     if (!(error instanceof TypeError)) throw error;
-    return change(new Response(response.body, response));
+    return change(ownResponse(response));
   }
 }
 

@@ -1,5 +1,6 @@
 import { errorPhrase } from "./response/error_phrase.ts";
 import { HEADERS } from "./_options.ts";
+import { takeBody } from "../_internal/net/take_body.ts";
 import { checkOptions, type OptionRules, truthy } from "../_internal/options.ts";
 
 const RULES: OptionRules<HttpErrorOptions> = { cause: "any", headers: HEADERS, expose: truthy };
@@ -98,7 +99,7 @@ export class HttpError extends Error {
   toResponse(): Response {
     const given = this.#response;
     if (given !== undefined) {
-      return new Response(given.body, { status: this.status, headers: given.headers });
+      return new Response(takeBody(given), { status: this.status, headers: given.headers });
     }
 
     const headers = new Headers(this.headers);

@@ -133,9 +133,9 @@ async function inTime<T>(step: Promise<T>, pace: Pace, late: () => void): Promis
   }
 }
 
-/** The chunks of a body that comes at a pace. */
-async function* paced(body: ReadableStream<Uint8Array>, pace: Pace): AsyncGenerator<Uint8Array> {
-  const reader = body.getReader();
+/** The chunks of a body that comes at a pace. Node.js would cancel it if its response were dropped before the first read. */
+async function* paced(response: Response, pace: Pace): AsyncGenerator<Uint8Array> {
+  const reader = response.body!.getReader();
   let started = systemClock.monotonic();
   let size = 0;
   let ended = false;
@@ -377,7 +377,7 @@ export class HttpTransport implements Transport {
   #stream(response: Response): PacketStream {
     if (response.body === null) return new PacketStream(bodyChunks(new Uint8Array(0)));
     return new PacketStream(
-      this.#pace === undefined ? response.body : paced(response.body, this.#pace),
+      this.#pace === undefined ? response.body : paced(response, this.#pace),
     );
   }
 

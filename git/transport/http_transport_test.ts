@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { collectAndFinalize } from "../../_internal/testing/finalizers.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/server/mod.ts";
 import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
@@ -70,4 +71,18 @@ ifAllowed.test("an LFS download that ends early is retried", async () => {
   cuts = Infinity;
   const error = await assertRejects(() => clone("always"), GitError, "100 of 6000 bytes");
   assertEquals(error.code, "corrupt");
+});
+
+ifAllowed.test("a response outlives a garbage collection before its first packet is read", async () => {
+  await using server = serve({ port: 0 }, () => new Response("0009Hello"));
+
+  for (const options of [{}, { lowSpeed: { bytesPerSecond: 1, seconds: 600 } }]) {
+    const transport = new HttpTransport(`${server.url}/a.git`, options);
+    const packets = await transport.request("git-upload-pack", new Uint8Array(4));
+    await collectAndFinalize();
+
+    assertEquals(await packets.next(), new TextEncoder().encode("Hello"));
+    assertEquals(await packets.next(), undefined);
+    await transport.close();
+  }
 });

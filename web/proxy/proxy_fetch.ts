@@ -13,9 +13,6 @@ const RULES: OptionRules<ProxyOptions> = {
   fetch: "function",
 };
 
-/** Node.js cancels an unread body when it collects the response that `fetch()` gave with it. */
-const responseOfBody = new WeakMap<object, Response>();
-
 /**
  * Options of {@linkcode proxy}.
  *
@@ -134,7 +131,6 @@ export async function proxy(
   try {
     const response = await (options.fetch ?? tracedFetch)(new Request(url, init));
     const { status, statusText, body, headers: given } = ownResponse(response);
-    if (body !== null) responseOfBody.set(body, response);
     return new Response(body, { status, statusText, headers: withoutHopByHop(given) });
   } catch (error) {
     if (signal.aborted) throw signal.reason;

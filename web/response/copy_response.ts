@@ -20,8 +20,6 @@ const BODY_MEMBERS = [
 ] as const;
 
 const upgrades = new WeakSet<Response>();
-/** Node.js cancels an unread body when it collects the response that `fetch()` gave with it. */
-const originals = new WeakMap<Response, Response>();
 
 /** Marks a response that stands for one connection's upgrade, and that its server must get back. */
 export function markUpgrade(response: Response): Response {
@@ -97,7 +95,6 @@ function copyPlatformResponse(response: Response): Response {
 function shareStream(original: Response, copy: Response): Response {
   const value = () => cloneThrough(original, copy);
   Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
-  originals.set(copy, original);
   return copy;
 }
 

@@ -3,6 +3,7 @@
  * `Content-Length` still describe what came over the wire: whoever sends the response on, or copies
  * it, would state a length and a coding that its body does not have.
  */
+import { takeBody } from "../../_internal/net/take_body.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
 
 /** Deno's internal state of a response. No public member exposes `bodyDecoded`. */
@@ -20,9 +21,9 @@ let innerSymbol: symbol | undefined;
 
 /** Whether the response came from `fetch()` with a body that was decoded on the way. */
 export function isDecoded(response: Response): boolean {
-  if (response.type === "default" || response.body === null) return false;
+  if (response.type === "default" || !response.body) return false;
   const coding = response.headers.get("content-encoding");
-  if (coding === null) return false;
+  if (!coding) return false;
   innerSymbol ??= Object.getOwnPropertySymbols(response)
     .find((symbol) => symbol.description === "response");
   const inner = innerSymbol === undefined
@@ -55,7 +56,7 @@ export function isForeign(response: Response): boolean {
 
 /** A response of `fetch()` as one of our own: its headers can be changed, and fit its body. */
 export function ownResponse(response: Response): Response {
-  const copy = new Response(response.body, response);
+  const copy = new Response(takeBody(response), response);
   if (isDecoded(response)) {
     copy.headers.delete("content-encoding");
     copy.headers.delete("content-length");

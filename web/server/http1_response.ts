@@ -5,6 +5,7 @@
  * sorted copy. Deno keeps a static body and the list of fields behind symbols; they are used where
  * a check at first use shows that they say what the public interface says, and only then.
  */
+import { takeBody } from "../../_internal/net/take_body.ts";
 import { isDecoded, isOfCodedBody } from "../response/decoded_response.ts";
 import { TextResponse, type UnreadText } from "../response/text_response.ts";
 import { FieldList } from "../request/field_list.ts";
@@ -128,7 +129,7 @@ export function readPublic(response: Response): Outgoing {
     status: response.status,
     statusText: response.statusText,
     fields: isDecoded(response) ? fields.filter(([name]) => !isOfCodedBody(name)) : fields,
-    body: response.body,
+    body: takeBody(response),
   };
 }
 
@@ -239,7 +240,7 @@ export function hidesWholeBodies(): boolean {
 export function bodyOf(response: Response): Outgoing["body"] {
   const unread = TextResponse.unread(response);
   if (unread !== undefined) return unread.body;
-  return hidesWholeBodies() ? response.body : readResponse(response).body;
+  return hidesWholeBodies() ? takeBody(response) : readResponse(response).body;
 }
 
 /** The length that a response states, -1 where it states none. */
