@@ -103,13 +103,17 @@ export class Pathspec {
   }
 
   /**
-   * Paths at or below which everything lies that is meant; `undefined` if a pattern allows others.
+   * Paths at or below which everything lies that is meant; `undefined` if a pattern allows others,
+   * as a subclass may.
    *
    * @internal
    */
-  get roots(): ByteString[] | undefined {
-    const arePlain = this.#positive.length > 0 && this.#positive.every(({ isPlain }) => isPlain);
-    return arePlain ? this.#positive.map(({ rooted }) => rooted) : undefined;
+  static rootsOf(pathspec: Pathspec): ByteString[] | undefined {
+    if (pathspec.constructor !== Pathspec) return undefined;
+
+    const positive = pathspec.#positive;
+    const arePlain = positive.length > 0 && positive.every(({ isPlain }) => isPlain);
+    return arePlain ? positive.map(({ rooted }) => rooted) : undefined;
   }
 
   /** Whether a path matches. Set `directory` if it is a directory. */

@@ -11,7 +11,7 @@ import { runSteps, type Steps } from "./history/steps.ts";
 import { AncestryWalk, commitLinks, TimeQueue } from "./merge_base.ts";
 import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, readTag } from "./objects/object_store.ts";
-import type { Pathspec } from "./pathspec.ts";
+import { Pathspec } from "./pathspec.ts";
 
 /**
  * The commits to walk, and their order.
@@ -369,7 +369,7 @@ export function* commitSteps(
     isExcluded: range?.isExcluded ?? (() => false),
   });
   const parentsOf = (id: ObjectId) => (limit?.verdict(id) ?? commitLinks(store, id)).parents;
-  const roots = hasOutside ? undefined : pathspec?.roots;
+  const roots = hasOutside ? undefined : pathspec && Pathspec.rootsOf(pathspec);
   const shortcut = filter && roots && ((id: ObjectId) => filter.skipUnchanged(id, roots, since));
   const graph: Subgraph = { has: isInWindow, parentsOf, shortcut };
 

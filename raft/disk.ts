@@ -56,8 +56,6 @@ export interface Disk {
   list(path: string): string[];
   /** The contents of a file. */
   read(path: string): Uint8Array;
-  /** Like `read()`, without blocking. It is used for a snapshot that another member needs. */
-  readAsync?(path: string): Promise<Uint8Array>;
   /** Creates an empty file, in place of one that exists. */
   create(path: string): DiskFile;
   /** Opens a file that exists. */
@@ -193,10 +191,6 @@ export class RealDisk implements Disk {
   /** The contents of a file. */
   read(path: string): Uint8Array {
     return Deno.readFileSync(path);
-  }
-  /** The contents of a file, read without blocking. */
-  readAsync(path: string): Promise<Uint8Array> {
-    return Deno.readFile(path);
   }
   /** Creates an empty file, in place of one that exists. */
   create(path: string): DiskFile {

@@ -230,9 +230,16 @@ export class RpcTransport implements Transport {
     return this.#links.has(id);
   }
 
-  /** Throws a `RaftError` (`invalid_argument`) for an address that cannot be dialled, unless `connect` is given. */
-  checkAddress(address: string): void {
-    if (this.#options.connect === undefined) placeOf(address);
+  /**
+   * Throws a `RaftError` (`invalid_argument`) for an address that a transport cannot dial. One with a
+   * program's own `connect` or `setAddress()` may take any text.
+   *
+   * @internal
+   */
+  static checkAddress(transport: Transport, address: string): void {
+    const isPlain = #options in transport && transport.#options.connect === undefined &&
+      transport.setAddress === RpcTransport.prototype.setAddress;
+    if (isPlain) placeOf(address);
   }
 
   /** Sets a member's address; `undefined` for one that has left. */

@@ -42,8 +42,6 @@ export interface Transport {
   setAddress(id: MemberId, address: string | undefined): void;
   /** Whether a member's address is known. A transport that needs no addresses leaves this out. */
   hasAddress?(id: MemberId): boolean;
-  /** Throws for a text that can never be a member's address. A transport that takes any leaves this out. */
-  checkAddress?(address: string): void;
   /** Ends all connections. */
   close(): Promise<void>;
 }

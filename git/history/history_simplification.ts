@@ -10,7 +10,7 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks, independentOf } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
-import type { Pathspec } from "../pathspec.ts";
+import { Pathspec } from "../pathspec.ts";
 import type { PathFilter } from "./path_filter.ts";
 import type { Steps } from "./steps.ts";
 
@@ -53,7 +53,7 @@ export class PathLimit {
   constructor(store: ObjectStore, walk: LimitedWalk) {
     this.#store = store;
     this.#walk = walk;
-    this.#roots = walk.pathspec.roots;
+    this.#roots = Pathspec.rootsOf(walk.pathspec);
   }
 
   verdict(id: ObjectId): Verdict {

@@ -8,7 +8,7 @@ import type { ByteString } from "../_bytes.ts";
 import { directoriesAbove } from "../_files.ts";
 import { trustedGraph } from "../merge_base.ts";
 import { FilterKey } from "../objects/changed_paths.ts";
-import type { CommitGraph } from "../objects/commit_graph.ts";
+import { CommitGraph } from "../objects/commit_graph.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import type { Steps } from "./steps.ts";
@@ -31,7 +31,9 @@ export class PathFilter {
   /** Loads the filters of a store. Without any, no commit is ruled out. */
   static *open(store: ObjectStore): Steps<PathFilter> {
     const graph = trustedGraph(store);
-    return new PathFilter(graph !== undefined && (yield* graph.loadFilters()) ? graph : undefined);
+    // A subclass may use the names of the filters' methods for members of its own.
+    const hasFilters = graph?.constructor === CommitGraph && (yield* graph.loadFilters());
+    return new PathFilter(hasFilters ? graph : undefined);
   }
 
   /** Returns true only if a file or folder is the same in a commit as in its first parent. */

@@ -468,6 +468,11 @@ export class FileObjectStore implements ObjectStore {
    * @internal
    */
   packIndexes(): PackIndex[] {
+    return this.#packIndexes();
+  }
+
+  /** A subclass may use the public name for a member of its own. */
+  #packIndexes(): PackIndex[] {
     const open = () =>
       this.packs().flatMap((pack) => {
         try {
@@ -976,7 +981,7 @@ export class FileObjectStore implements ObjectStore {
   #withPrefixOnce(prefix: string, limit: number): ObjectId[] {
     const found = new Set<ObjectId>();
     const even = prefix.slice(0, prefix.length & ~1);
-    for (const index of this.packIndexes()) {
+    for (const index of this.#packIndexes()) {
       let at = index.lowerBound(fromHex(even.length >= 2 ? even : `${prefix}0`));
       for (; at < index.count && found.size < limit; at++) {
         const id = index.id(at);
@@ -1015,7 +1020,7 @@ export class FileObjectStore implements ObjectStore {
     // Loose objects that were packed meanwhile are in a pack that the last scan has not seen.
     this.refresh();
     using _packs = this.retainPacks();
-    this.packIndexes();
+    this.#packIndexes();
     for (const pack of this.packs()) {
       for (let at = 0; at < pack.index.count; at++) yield pack.index.id(at);
     }

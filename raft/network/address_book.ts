@@ -2,6 +2,7 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { isWildcard } from "./address.ts";
 import type { Roster } from "../replica/roster.ts";
+import { RpcTransport } from "../rpc_transport.ts";
 import type { Transport } from "../transport.ts";
 import type { MemberId } from "../types.ts";
 
@@ -50,7 +51,7 @@ export class AddressBook {
   /** The log of an earlier release may have any text for an address. */
   #isUsable(id: MemberId, address: string): boolean {
     try {
-      this.#transport.checkAddress?.(address);
+      RpcTransport.checkAddress(this.#transport, address);
       return true;
     } catch (error) {
       this.#alert("warn", `ignoring the address of member ${id.toString(16)}: ${messageOf(error)}`);
@@ -66,7 +67,7 @@ export class AddressBook {
 
   /** Throws for an address that a change must not give. */
   check(address: string): void {
-    this.#transport.checkAddress?.(address);
+    RpcTransport.checkAddress(this.#transport, address);
     // It is not refused, since it works if all members share a machine.
     if (!isWildcard(address)) return;
     this.#alert("warn", `other machines cannot reach a member at ${address}; give its host's name`);

@@ -5,7 +5,7 @@
 import { concat } from "@std/bytes";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import type { Disk, DiskFile, Synced } from "../disk.ts";
+import { type Disk, type DiskFile, RealDisk, type Synced } from "../disk.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { unlessDamaged } from "./damage.ts";
 import { ProtoReader } from "./protobuf.ts";
@@ -141,7 +141,9 @@ export class SnapshotFiles {
   /** Like {@linkcode load}, for a running member: timers and sockets have their turns meanwhile. */
   async loadAsync(mark: SnapshotMark): Promise<Snapshot> {
     const path = this.#path(mark);
-    const { crc, data } = unwrap(path, await this.#disk.readAsync?.(path) ?? this.#disk.read(path));
+    // A program's own `read()` may decrypt, or look elsewhere.
+    const isPlain = this.#disk.read === RealDisk.prototype.read;
+    const { crc, data } = unwrap(path, isPlain ? await Deno.readFile(path) : this.#disk.read(path));
 
     let found = 0;
     for (let at = 0; at < data.length; at += STEP_BYTES) {
