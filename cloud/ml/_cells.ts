@@ -125,22 +125,22 @@ export function dateOrderOf(cells: readonly string[]): DateOrder | undefined {
   return fitting.length === 1 ? fitting[0]![0] as DateOrder : undefined;
 }
 
+/** Whether a cell is one date with the day first, and another with the month first. */
+function isAmbiguous(cell: string): boolean {
+  const [first, second] = Object.values(UNCLEAR_DATES).map((pattern) => readDate(cell, [pattern]));
+  return !Number.isNaN(first) && !Number.isNaN(second) && first !== second;
+}
+
 /**
  * Reads dates as days since 1970. NaN stands for other cells, and for `01/02/2024` without an order.
- * A date that is impossible in the given order is read in the other.
+ * The cells may all have another order than the expected one, if that leaves none of them in doubt.
  */
-export function readDates(
-  cells: readonly string[],
-  order: DateOrder | undefined = dateOrderOf(cells),
-): number[] {
-  if (order === undefined) return cells.map((cell) => readDate(cell, DATES));
-
-  const patterns = [...DATES, UNCLEAR_DATES[order]];
-  const otherOrder = [UNCLEAR_DATES[order === "day-first" ? "month-first" : "day-first"]];
-  return cells.map((cell) => {
-    const days = readDate(cell, patterns);
-    return Number.isNaN(days) ? readDate(cell, otherOrder) : days;
-  });
+export function readDates(cells: readonly string[], expected?: DateOrder): number[] {
+  const shown = dateOrderOf(cells);
+  const isInDoubt = shown !== expected && expected !== undefined && cells.some(isAmbiguous);
+  const order = isInDoubt ? expected : shown ?? expected;
+  const patterns = order === undefined ? DATES : [...DATES, UNCLEAR_DATES[order]];
+  return cells.map((cell) => readDate(cell, patterns));
 }
 
 /** Whether a cell is a date in any common spelling, including those whose order is unclear. */

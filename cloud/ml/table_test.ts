@@ -218,7 +218,7 @@ Deno.test("a saved model reads one row as it read its training table", async () 
     assertEquals(predict(spell(3, 11)), predict(spell(3, 11), spell(25, 11)), name);
     if (name.startsWith("decimal")) continue;
     assertEquals(Math.round(predict(spell(3, 11)).value / 100), 11, name);
-    assertEquals(predict(spell(3, 11), spell(11, 25)), predict(spell(3, 11)), name);
+    assertThrows(() => predict(spell(3, 11), spell(11, 25)), Error, "as in training");
     assertEquals(predict(spell(11, 25)), predict(spell(25, 11)), name);
     assertThrows(() => predict(spell(25, 25)), Error, "as in training");
   }

@@ -259,7 +259,7 @@ async function predictFirst(release: Release, saved: Uint8Array): Promise<unknow
 
 corrected(
   "A model forgot the order of its dates and its decimal separator",
-  { now: [11, 11, 11], "0.5.0": ["refused", 11, 3] },
+  { now: [11, 11, "refused"], "0.5.0": ["refused", 11, 3] },
   async (release) => await predictFirst(release, await trainOnDays(release)),
 );
 
