@@ -11,7 +11,6 @@ import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./ki
 import { asOperand, asPostgresOperand, BINDING } from "./precedence.ts";
 import { fixedScale, SCALES } from "./scales.ts";
 import { isDated } from "./times.ts";
-import { Column } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { cast, type Operand } from "../expressions.ts";
@@ -27,7 +26,13 @@ import {
   value,
   valueFor,
 } from "../sql.ts";
-import { calculateMapped, hasMapping, readLike } from "./mapped_arithmetic.ts";
+import {
+  calculateMapped,
+  DOUBLES,
+  hasMapping,
+  isSurelyDouble,
+  readLike,
+} from "./mapped_arithmetic.ts";
 import { isProgramValue, mappingOf, programUnit, tidy } from "./mappings.ts";
 import { additiveMapping, markPlain, rescaled, usesStoredUnit } from "./units.ts";
 
@@ -135,13 +140,6 @@ function resultKind(left: Sql, right: Sql): ValueKind | undefined {
   return second === undefined ? left.kind : widerKind(first, second);
 }
 
-/** The results of arithmetic with a column of doubles. */
-const DOUBLES: WeakSet<Sql> = /* @__PURE__ */ new WeakSet();
-
-function isSurelyDouble(side: Sql): boolean {
-  return DOUBLES.has(side) || (side instanceof Column && side.kind === "real");
-}
-
 /** A calculation that SQLite does with decimals, and PostgreSQL by its usual spelling. */
 function withDecimals(
   left: Sql,
@@ -172,6 +170,8 @@ function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql
   }
 
   const result = calculateMapped(left, operator, right, calculateStored);
+  if (result.kind === "real" && [left, right].some(isSurelyDouble)) DOUBLES.add(result);
+
   const isWidened = right instanceof Sql && kindOf(right) !== undefined &&
     result.kind !== left.kind;
   return left.codec === undefined || isDerived(left) || isWidened ? markDerived(result) : result;

@@ -3,6 +3,7 @@ import type { ArithmeticOperator } from "./arithmetic.ts";
 import { DECIMAL_FRACTIONS, isFractionFor, isInteger, markFraction } from "./integer_sums.ts";
 import { kindOf } from "./kinds.ts";
 import {
+  attempt,
   codecAs,
   hasNamedUnit,
   IDENTITY,
@@ -32,6 +33,7 @@ import {
   usesStoredUnit,
   warnOfStoredValues,
 } from "./units.ts";
+import { Column } from "../column.ts";
 import { cast } from "../expressions.ts";
 import { Sql, value, valueFor } from "../sql.ts";
 
@@ -40,9 +42,21 @@ type Calculate = (left: Sql, operator: ArithmeticOperator, right: unknown) => Sq
 
 const ACTION = "calculate with";
 
+/** The results of arithmetic with a column of doubles. */
+export const DOUBLES: WeakSet<Sql> = /* @__PURE__ */ new WeakSet();
+
+/** Whether SQLite has an operand as a double, even if it is a whole number. */
+export function isSurelyDouble(side: unknown): boolean {
+  return DOUBLES.has(side as Sql) || (side instanceof Column && side.kind === "real");
+}
+
 /** An operand as the database has it. */
 function stored<T>(operand: T): T | Sql {
-  return operand instanceof Sql && operand.codec ? new Sql(operand.chunks, operand.kind) : operand;
+  if (!(operand instanceof Sql) || !operand.codec) return operand;
+
+  const unmapped = new Sql(operand.chunks, operand.kind);
+  if (isSurelyDouble(operand)) DOUBLES.add(unmapped);
+  return unmapped;
 }
 
 const unitOf = (mapping: Mapping | undefined) => mapping?.perUnit ?? 1;
@@ -62,7 +76,8 @@ export function readLike(model: Sql, result: Sql, unit: Unit): Sql {
   // Another type can be made only of a value that the column could hold.
   const to = model.kind!;
   const converted = rescaled(new Sql(chunks, kind), unitOf(mapping) / perUnit, kind !== "real");
-  const fitted = converted.kind === to ? converted : cast(rounding(converted, to), to);
+  const fits = converted.kind === to || (converted.kind === "integer" && to === "bigint");
+  const fitted = fits ? converted : cast(rounding(converted, to), to);
   return new Sql(fitted.chunks, to, model.codec);
 }
 
@@ -137,6 +152,11 @@ function factorFor(left: Sql, right: unknown): unknown {
   const content = contentFor(left, right);
   // Without a named unit, a number in `value()` keeps the SQL that it has beside a plain column.
   const given = typeof content === "number" && !hasNamedUnit(left) ? right : content ?? right;
+  if (typeof given === "number" && left.kind === "numeric") {
+    // A mapping that only spells the number decides its digits, on which a definition's SQL depends.
+    const written = attempt(() => left.codec!.write(given));
+    if (typeof written === "string" && Number(written) === given) return written;
+  }
   if (given instanceof Sql || typeof given === "number" || typeof given === "bigint") return given;
   if (isOwnUnit) return valueFor(left, given);
   const number = numberIn(given);
