@@ -313,18 +313,37 @@ export type Include<T extends TableMap, R, K> = {
  * @category Relations
  */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
-  ? O extends { with: infer W } ? ChosenRow<InferSelect<T[K]>, O> & Included<T, R, K, W>
+  ? O extends { with: infer W }
+    ? ChosenRow<InferSelect<T[K]>, O> & (LoadedRelations<T, R, K, W> | NoneOf<W>)
   : ChosenRow<InferSelect<T[K]>, O>
   : never;
 
 /**
- * The relations of a `with` that may be `undefined` as a whole.
+ * A type if an option may be `undefined`, and otherwise `never`. The intersection lets the compiler
+ * decide this by the constraint, where the option is a type parameter of the caller.
  *
  * @internal
  */
-type Included<T extends TableMap, R, K, W> = [W] extends [undefined] ? unknown
-  : undefined extends W ? Partial<LoadedRelations<T, R, K, NonNullable<W>>>
-  : LoadedRelations<T, R, K, W>;
+type IfMissing<Option, Result> = NotAny<Option> & undefined extends infer Missing
+  ? Missing extends undefined ? Result : never
+  : never;
+
+/**
+ * Leaves out `any`, which says nothing about an option.
+ *
+ * @internal
+ */
+type NotAny<Option> = 0 extends 1 & Option ? never : Option;
+
+/**
+ * The properties that a row lacks where an option is `undefined` as a whole.
+ *
+ * @internal
+ */
+type NoneOf<Option, Given = NonNullable<Option>> = IfMissing<
+  Option,
+  [Given] extends [never] ? unknown : { [P in keyof Given]: undefined }
+>;
 
 /**
  * An object in which some properties may be absent.
@@ -399,15 +418,18 @@ type WithUnsureColumns<Chosen, Row, O> = "columns" | "omit" | "withDeleted" exte
  *
  * @internal
  */
-type Counted<C> = C extends undefined ? { _count?: undefined }
-  : WithOptional<
-    { _count: WithOptional<{ -readonly [P in keyof C]: number }, Unsure<C>> },
-    keyof C extends Unsure<C> ? "_count" : never
-  >;
+type Counted<C> = {
+  _count:
+    | { -readonly [P in keyof C]: Asked<C[P], number> }
+    | IfMissing<
+      C[keyof C],
+      C extends unknown ? keyof C extends Unsure<C> ? undefined : never : never
+    >;
+};
 
 /**
  * A row with the columns, the counts and the computed properties that were asked for. A property
- * that the options ask for only under a condition is optional.
+ * that the options ask for only under a condition may be `undefined`.
  *
  * @category Relations
  */
@@ -430,32 +452,31 @@ export type ChosenRow<Row, O> =
  *
  * @internal
  */
-type Computed<C, Given = NonNullable<C>> = [C] extends [undefined] ? unknown
-  : undefined extends C ? { -readonly [P in keyof Given]?: ValueOf<Given[P]> }
-  : { -readonly [P in keyof C]: ValueOf<C[P]> };
+type Computed<C> = { -readonly [P in keyof C]: ValueOf<C[P]> } | NoneOf<C>;
 
 /**
- * The relations that were asked for: a row or null, or a list. A relation whose option may be
- * `undefined` is optional.
+ * The relations that were asked for: a row or null, or a list. A relation is `undefined` where its
+ * option is.
  *
  * @category Relations
  */
-export type LoadedRelations<T extends TableMap, R, K, W> = W extends unknown
-  ? WithOptional<EachRelation<T, R, K, W>, Unsure<W>>
-  : never;
+export type LoadedRelations<T extends TableMap, R, K, W> = {
+  [P in keyof W]: Asked<
+    W[P],
+    RelationAt<R, K, P> extends Relation<infer To, infer Kind>
+      ? Kind extends "many" ? Loaded<T, R, To, NonNullable<W[P]>>[]
+      : RelationAt<R, K, P> extends { required: true } ? Loaded<T, R, To, NonNullable<W[P]>>
+      : Loaded<T, R, To, NonNullable<W[P]>> | null
+      : never
+  >;
+};
 
 /**
- * The relations that an option names, as if it asked for all of them.
+ * The value that an option asks for, or `undefined` where the option is.
  *
  * @internal
  */
-type EachRelation<T extends TableMap, R, K, W> = {
-  [P in keyof W]: RelationAt<R, K, P> extends Relation<infer To, infer Kind>
-    ? Kind extends "many" ? Loaded<T, R, To, Exclude<W[P], undefined>>[]
-    : RelationAt<R, K, P> extends { required: true } ? Loaded<T, R, To, Exclude<W[P], undefined>>
-    : Loaded<T, R, To, Exclude<W[P], undefined>> | null
-    : never;
-};
+type Asked<Option, Value> = Option extends undefined ? IfMissing<Option, undefined> : Value;
 
 type AnyRow = Record<string, unknown>;
 
@@ -970,14 +991,14 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: P,
     options?: Spelt<O, true | FindOptions<T, R, TargetOf<R, K, P>>>,
     deadline?: DeadlineOptions,
-  ): Promise<EachRelation<T, R, K, { readonly [Q in P]: O }>[P]> {
+  ): Promise<LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P]> {
     const { from } = this.#relation(name, relation).link;
     // Only what the relation needs: the caller's row must not get a property more.
     const needed = [...from.properties, ...primaryKeyOf(this.#info(name)).map(({ key }) => key)];
     const parent: AnyRow = Object.fromEntries(needed.map((key) => [key, (row as AnyRow)[key]]));
     session = bounded(session, deadline);
     await this.#join(session, name, relation, parent, options === undefined ? true : options);
-    return parent[relation] as EachRelation<T, R, K, { readonly [Q in P]: O }>[P];
+    return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
   }
 
   /** Puts a row into the batch that is read next. */

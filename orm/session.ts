@@ -369,6 +369,20 @@ export abstract class Session implements Executor {
     moment: HookMoment,
     operation: HookEvent["operation"],
     table: TableBase,
+    // As a plain function type, it would refuse a subclass whose method takes a `Hook`.
+    run: ((event: SessionHookEvent) => void | Promise<void>) & CallableFunction,
+  ): () => void;
+  /** Adds a hook that does not use the event's session. Returns a function that removes it. */
+  hook(
+    moment: HookMoment,
+    operation: HookEvent["operation"],
+    table: TableBase,
+    run: Hook,
+  ): () => void;
+  hook(
+    moment: HookMoment,
+    operation: HookEvent["operation"],
+    table: TableBase,
     run: (event: SessionHookEvent) => void | Promise<void>,
   ): () => void {
     if (!/^(?:before|after) (?:select|insert|update|delete)$/.test(`${moment} ${operation}`)) {
