@@ -10,11 +10,11 @@ import {
   withDeadline,
 } from "./execution/deadline.ts";
 import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
+import { allowCombining, beginsEarly, combiningOf } from "./execution/shortcuts.ts";
 import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
 import type { DriverValue } from "./dialect.ts";
 import type {
   Actor,
-  Combining,
   Driver,
   DriverConnection,
   DriverResult,
@@ -62,6 +62,11 @@ export class Database extends Session implements AsyncDisposable {
     this.#driver = driver;
     this.#timeoutMs = checked.timeoutMs;
     this.#root = root ?? this;
+    allowCombining(
+      this,
+      Session.prototype.execute,
+      () => this.send === Database.prototype.send ? combiningOf(this.#root.#driver) : "none",
+    );
   }
 
   /**
@@ -106,11 +111,6 @@ export class Database extends Session implements AsyncDisposable {
     const handle = new Database(driver.actAs(actor), undefined, this.#root);
     handle.#actor = actor;
     return handle;
-  }
-
-  /** @internal */
-  get combining(): Combining {
-    return this.#root.#driver.combining ?? "all";
   }
 
   #withDefault({ signal, timeoutMs = this.#timeoutMs }: DeadlineOptions = {}): DeadlineOptions {
@@ -268,7 +268,7 @@ export class Database extends Session implements AsyncDisposable {
       const begin = this.dialect.begin(options);
       const inner = new Transaction(connection, this.inherited(), this.dialect, 0, signal);
       const runInner = () => inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
-      if (connection.transact) return await connection.transact(begin, signal, runInner);
+      if (beginsEarly(connection)) return await connection.transact(begin, signal, runInner);
 
       await connection.script(begin, signal);
       return await runInner();

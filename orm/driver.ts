@@ -64,11 +64,6 @@ export interface DriverConnection {
   execute(query: CompiledQuery, options: DriverQueryOptions): DriverResult | Promise<DriverResult>;
   /** Runs several statements that have no parameters. With `isLast`, the release follows. */
   script(text: string, signal?: AbortSignal, isLast?: boolean): void | Promise<void>;
-  /**
-   * Sends the statement that begins a transaction, and calls a function that ends it. Unlike
-   * {@linkcode script}, it may let that statement share a round trip with the function's first.
-   */
-  transact?<T>(begin: string, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T>;
   /** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
   /** Starts `COPY … FROM STDIN`, where the database has it. */
@@ -112,12 +107,6 @@ export interface Actor {
 export interface Driver {
   /** The database's SQL dialect. */
   readonly dialect: Dialect;
-  /**
-   * The cheapest way to read relations, if it is not to combine them all.
-   *
-   * @internal
-   */
-  readonly combining?: Combining | undefined;
   /** Waits for a session of its own, first come first served. */
   acquire(signal?: AbortSignal): Promise<DriverConnection>;
   /** Runs one statement on any free session, at once if one is free. */
@@ -136,10 +125,3 @@ export interface Driver {
   /** Waits until all sessions are released, then closes. A second call does nothing. */
   close(): Promise<void>;
 }
-
-/**
- * The relations that share the statement of their parents.
- *
- * @internal
- */
-export type Combining = "none" | "joins" | "all";

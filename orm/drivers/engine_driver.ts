@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { importOutsideContext } from "../../_internal/async_context.ts";
-import type { Combining } from "../driver.ts";
+import { allowCombining } from "../execution/shortcuts.ts";
 import type { PoolOptions } from "../postgres/connection_pool.ts";
 import type { ServerSocket } from "../postgres/options.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
@@ -54,11 +54,8 @@ export class EngineDriver extends PostgresDriver {
       ...options,
       socket: () => this.#connect(() => open(path)),
     });
-  }
-
-  /** There is no round trip to save, so only joins pay. */
-  override get combining(): Combining {
-    return "joins";
+    // There is no round trip to save, so only joins pay.
+    allowCombining(this, PostgresDriver.prototype.execute, () => "joins");
   }
 
   override async close(): Promise<void> {

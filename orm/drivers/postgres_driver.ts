@@ -1,13 +1,13 @@
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type {
   Actor,
-  Combining,
   Driver,
   DriverConnection,
   DriverQueryOptions,
   DriverResult,
   StreamQueryOptions,
 } from "../driver.ts";
+import { allowCombining, combiningOf } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { type PoolOptions, PostgresPool } from "../postgres/pool.ts";
 import { TypeRegistry } from "../postgres/types.ts";
@@ -51,11 +51,7 @@ export class PostgresDriver implements Driver {
       },
     });
     this.#driver = poolDriver(this.pool, dialect);
-  }
-
-  /** @internal */
-  get combining(): Combining | undefined {
-    return this.#driver.combining;
+    allowCombining(this, PostgresDriver.prototype.execute, () => combiningOf(this.#driver));
   }
 
   /** Waits for a session of its own. */

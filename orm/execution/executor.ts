@@ -1,7 +1,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import { abortedError, checkDeadline, type DeadlineOptions, timeoutReason } from "./deadline.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
-import type { Combining, DriverResult } from "../driver.ts";
+import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery, StoredColumn } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
@@ -50,12 +50,6 @@ export interface Executor {
   readonly dialect: Dialect;
   /** Whether the result of an awaited change gets the deprecated `run()`. */
   readonly legacyRun?: boolean;
-  /**
-   * The cheapest way to read relations. A transaction has none.
-   *
-   * @internal
-   */
-  readonly combining?: Combining;
   /** Runs one statement; with `replica`, a read replica may serve it. */
   execute(
     query: CompiledQuery,

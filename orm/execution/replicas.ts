@@ -1,6 +1,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import type { Driver, DriverQueryOptions } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { allowCombining, combiningOf } from "./shortcuts.ts";
 
 /** How long a replica that failed is left out. */
 const RETRY_AFTER_MS = 5_000;
@@ -31,11 +32,8 @@ export function withReplicas(
     if (driver === primary || !isLost) throw error;
     downUntil[replicas.indexOf(driver)] = systemClock.monotonic() + RETRY_AFTER_MS;
   };
-  return {
+  const routing: Driver = {
     dialect: primary.dialect,
-    get combining() {
-      return replicas.find(({ combining }) => combining !== undefined)?.combining;
-    },
     acquire: (signal) => primary.acquire(signal),
     actAs(actor) {
       const acting = replicas.map((replica) => replica.actAs!(actor));
@@ -69,4 +67,10 @@ export function withReplicas(
       await Promise.all([primary, ...replicas].map((driver) => driver.close()));
     },
   };
+  allowCombining(
+    routing,
+    routing.execute,
+    () => replicas.map(combiningOf).find((combining) => combining !== "all") ?? "all",
+  );
+  return routing;
 }

@@ -1,8 +1,8 @@
 /** Makes the plan of a call: chooses where each relation is read, and compiles the statements. */
 import { Column } from "../column.ts";
 import type { Dialect } from "../dialect.ts";
-import type { Combining } from "../driver.ts";
 import type { Executor } from "../execution/executor.ts";
+import type { Combining } from "../execution/shortcuts.ts";
 import { Select } from "../query.ts";
 import { selectedFields, unnamedStatement } from "../select/select_parts.ts";
 import { type Sql, value } from "../sql.ts";

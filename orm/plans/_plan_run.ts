@@ -1,8 +1,9 @@
 /** Runs a plan with the values of one call. */
 import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
 import type { Executor } from "../execution/executor.ts";
+import type { PlannedQuery } from "../execution/shortcuts.ts";
 import { inArray } from "../expressions.ts";
-import { bindAll, type CompiledQuery } from "../sql.ts";
+import { bindAll } from "../sql.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
 import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
 import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
@@ -30,8 +31,9 @@ const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
   "unknown_outcome",
 ];
 
-/** PostgreSQL's SQLSTATEs for a cancellation or `statement_timeout`, and for `lock_timeout`. */
-const INTERRUPTED: readonly unknown[] = ["57014", "55P03"];
+/** PostgreSQL's SQLSTATE for a cancellation or `statement_timeout`. */
+const QUERY_CANCELED = "57014";
+const LOCK_NOT_AVAILABLE = "55P03";
 const NO_KEYS: readonly Argument[] = [];
 
 /** The rows of one level, and the result that they came with. */
@@ -95,7 +97,9 @@ export class PlanRun {
       return result;
     } catch (error) {
       if (statement.layout === undefined || !(error instanceof DatabaseError)) throw error;
-      if (error.code !== "aborted" && INTERRUPTED.includes(error.sqlState)) {
+      // Separate statements wait only for the tables that they need, and for one at a time.
+      if (error.sqlState === LOCK_NOT_AVAILABLE) return undefined;
+      if (error.code !== "aborted" && error.sqlState === QUERY_CANCELED) {
         this.wasInterrupted = true;
         throw error;
       }
@@ -107,13 +111,14 @@ export class PlanRun {
     }
   }
 
-  #bind({ text, slots, layout }: Statement, keys: readonly Argument[]): CompiledQuery | undefined {
+  #bind({ text, slots, layout }: Statement, keys: readonly Argument[]): PlannedQuery | undefined {
     let nextKey = 0;
     const given = slots.map((slot) =>
       slot === PARENT_KEYS ? keys[nextKey++]! : this.#shape.arguments[slot]!
     );
     try {
-      return { text, parameters: bindAll(this.#session.dialect, given, this.#values) };
+      const parameters = bindAll(this.#session.dialect, given, this.#values);
+      return layout === undefined ? { text, parameters } : { text, parameters, noWait: true };
     } catch (error) {
       // A wrong value is not an error in a relation that has no parents.
       if (layout === undefined) throw error;

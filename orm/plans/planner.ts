@@ -1,7 +1,7 @@
 /** Keeps the plans of a schema, and chooses how each call is read. */
-import type { Combining } from "../driver.ts";
 import type { DeadlineOptions } from "../execution/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
+import { type Combining, combiningOf } from "../execution/shortcuts.ts";
 import type { Row } from "../statements/relation_keys.ts";
 import type { Values } from "../statements/relation_link.ts";
 import type { AnyOptions } from "../statements/relation_options.ts";
@@ -108,5 +108,5 @@ function combiningFor(session: Executor): Combining {
   // SQLite has no round trips to save.
   if (session.dialect.name === "sqlite") return "joins";
   // In a transaction, a failed statement would end it before the separate ones could run.
-  return session.combining ?? "none";
+  return combiningOf(session);
 }

@@ -419,28 +419,41 @@ serverTest("A function with an effect runs once, even if a relation fails", asyn
   assertEquals(await db.query(orm.sql`SELECT last_value::int AS calls FROM calls`), [{ calls: 2 }]);
 });
 
-serverTest("A read that times out is not repeated, and later ones are separate", async () => {
+/** Returns, for two reads that time out, whether each of their statements had a join. */
+async function joinsUntilTimeout(options, sqlState, settings) {
   const url = await cluster.createDatabase();
   await using owner = orm.open(url);
   await addBooks(owner);
 
-  for (const [setting, sqlState] of [["statement_timeout", "57014"], ["lock_timeout", "55P03"]]) {
-    const texts = [];
-    const schema = newSchema();
-    await using limited = orm.open(url, {
-      postgres: { settings: { [setting]: "200" } },
-      log: ({ text }) => texts.push(text),
-    });
+  const texts = [];
+  const schema = newSchema();
+  await using limited = orm.open(url, {
+    postgres: { settings },
+    log: ({ text }) => texts.push(text),
+  });
+  const read = async () => {
+    const error = await assertRejects(() => schema.find(limited, "books", options));
+    assertEquals(error.sqlState, sqlState);
+    return texts.splice(0).map((text) => text.includes("LEFT JOIN"));
+  };
 
-    await owner.transaction(async (tx) => {
-      await tx.run(orm.sql`LOCK TABLE books`);
-      for (const isJoined of [true, false]) {
-        const error = await assertRejects(() => schema.find(limited, "books", WITH_AUTHOR));
-        assertEquals(error.sqlState, sqlState);
-        assertEquals(texts.splice(0).map((text) => text.includes("LEFT JOIN")), [isJoined]);
-      }
-    });
-  }
+  return await owner.transaction(async (tx) => {
+    if (settings.lock_timeout) await tx.run(orm.sql`LOCK TABLE books`);
+    return [await read(), await read()];
+  });
+}
+
+serverTest("A read that times out is not repeated, and later ones are separate", async () => {
+  const where = orm.sql`(WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i FROM n)
+    SELECT count(*) FROM n) > 0`;
+  const settings = { statement_timeout: "200" };
+  const joins = await joinsUntilTimeout({ ...WITH_AUTHOR, where }, "57014", settings);
+  assertEquals(joins, [[true], [false]]);
+});
+
+serverTest("Only separate statements wait for a lock, and the plan is kept", async () => {
+  const joins = await joinsUntilTimeout(WITH_AUTHOR, "55P03", { lock_timeout: "50" });
+  assertEquals(joins, [[true, false], [true, false]]);
 });
 
 /** The number of statements for a joined relation and one to many rows. */

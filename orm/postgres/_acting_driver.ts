@@ -14,6 +14,7 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { allowEarlyBegin } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { effectsOf, tokenize } from "./_effects.ts";
 import { IDENTITY, type Identity, identityOf } from "./_preamble.ts";
@@ -60,6 +61,10 @@ function splitScript(script: string): string[] {
 
 /** A session whose statements run with an identity. */
 class ActingConnection implements DriverConnection {
+  static {
+    allowEarlyBegin(this.prototype);
+  }
+
   readonly isShared: boolean;
   readonly processId: number;
   readonly #inner: LeasedConnection;

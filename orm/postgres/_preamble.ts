@@ -54,6 +54,12 @@ export function identityOf({ role, settings }: Actor): Identity {
   return { text: textFor(values.length / 2), values, scope: JSON.stringify(scope) };
 }
 
+/** Adds the shortest `lock_timeout` to an identity. It counts only while a statement waits. */
+export function withoutWaiting(identity: Identity | undefined): Identity {
+  const values = [...identity?.values ?? [], "lock_timeout", "1"];
+  return { text: textFor(values.length / 2), values, scope: identity?.scope ?? "" };
+}
+
 /** Writes an identity ahead of one operation, and consumes the responses. */
 export class Preamble {
   readonly identity: Identity;

@@ -8,11 +8,12 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { allowCombining, allowEarlyBegin, type PlannedQuery } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "./_effects.ts";
 import type { QueryResult } from "./_operations.ts";
-import { IDENTITY, type WithIdentity } from "./_preamble.ts";
+import { IDENTITY, type WithIdentity, withoutWaiting } from "./_preamble.ts";
 import {
   type BasicConnection,
   type CursorOptions,
@@ -58,8 +59,12 @@ interface Pool extends Pick<BasicConnection, "query" | "close" | "keepsStatement
   openExtra(): Promise<Lease<BasicConnection>>;
 }
 
-function queryOptions(given: DriverQueryOptions & WithIdentity): QueryOptions & WithIdentity {
-  const { wide, signal, [IDENTITY]: identity } = given;
+function queryOptions(
+  given: DriverQueryOptions & WithIdentity,
+  noWait = false,
+): QueryOptions & WithIdentity {
+  const { wide, signal, [IDENTITY]: acting } = given;
+  const identity = noWait ? withoutWaiting(acting) : acting;
   const options = wide ? WIDE_ROWS : NARROW_ROWS;
   if (identity !== undefined) return { ...options, signal, [IDENTITY]: identity };
   return signal === undefined ? options : { ...options, signal };
@@ -85,15 +90,12 @@ export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
     new LeasedConnection(await pool.acquire(signal), pool);
   const driver: PoolDriver = {
     dialect,
-    // To plan a combined statement for each call costs the server more than the separate ones.
-    get combining() {
-      return pool.keepsStatements ? undefined : "none";
-    },
     acquire,
     actAs: (actor) => actingDriver(driver, actor),
     checkScript: (text) => pool.check(text),
-    async execute({ text, parameters }, options) {
-      return resultOf(await pool.query<DriverValue[]>(text, parameters, queryOptions(options)));
+    async execute({ text, parameters, noWait }: PlannedQuery, options) {
+      const how = queryOptions(options, noWait);
+      return resultOf(await pool.query<DriverValue[]>(text, parameters, how));
     },
     async *stream({ text, parameters }, options) {
       pool.check(text);
@@ -106,6 +108,8 @@ export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
     },
     close: () => pool.close(),
   };
+  // To plan a combined statement for each call costs the server more than the separate ones.
+  allowCombining(driver, driver.execute, () => pool.keepsStatements ? "all" : "none");
   return driver;
 }
 
@@ -116,6 +120,10 @@ function cursorOptions(options: StreamQueryOptions): CursorOptions {
 
 /** A pool's connection as a session of the ORM. */
 export class LeasedConnection implements DriverConnection {
+  static {
+    allowEarlyBegin(this.prototype);
+  }
+
   readonly isShared: boolean;
   readonly processId: number;
   readonly #pool: Pool;
@@ -158,8 +166,8 @@ export class LeasedConnection implements DriverConnection {
     return this.#lease.connection;
   }
 
-  async execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    const usual = queryOptions(options);
+  async execute(query: PlannedQuery, options: DriverQueryOptions): Promise<DriverResult> {
+    const usual = queryOptions(options, query.noWait);
     const how = this.#overrides === undefined ? usual : { ...usual, ...this.#overrides };
     const result = await this.connection.query<DriverValue[]>(query.text, query.parameters, how);
     // The server's answer to a COMMIT of a transaction in which a statement failed.
