@@ -9,7 +9,7 @@ import { ARITHMETIC_SEEDS, checkArithmetic } from "../../../orm/testdata/random_
 import { checkKeyForms, KEY_FORM_SEEDS } from "../../../orm/testdata/random_key_forms.ts";
 import { checkRelations, RELATION_SEEDS } from "../../../orm/testdata/random_relations.ts";
 import { refusedLines } from "../../../orm/testdata/refused_lines.ts";
-import { acrossReleases, corrected } from "./releases.ts";
+import { acrossReleases, corrected, releaseOf } from "./releases.ts";
 
 const CENTS = { read: (n) => n / 100, write: (n) => Math.round(n * 100) };
 const CELSIUS = { read: (n) => n - 273, write: (n) => n + 273 };
@@ -710,6 +710,167 @@ acrossReleases(
   },
 );
 
+const FIXED = { read: Number, write: (n) => n.toFixed(2) };
+const UNCHANGED = { read: (n) => n, write: (n) => n };
+
+/** Returns models with each kind of definition, all of which have a product or a quotient. */
+function definitionsOf(orm, column, calculate) {
+  const source = orm.table("items", { x: column(), qty: orm.integer() });
+  const result = (t) => calculate(orm, t);
+  // SQLite can calculate with decimals only in a check.
+  const isDecimal = source.x.kind === "numeric";
+  const items = orm.table("items", {
+    x: column(),
+    qty: orm.integer(),
+    ...!isDecimal && { generated: column().generatedAs(result(source)) },
+  }, (t) => ({
+    checks: { enough: orm.gt(result(t), 3) },
+    indexes: isDecimal ? [] : [{ name: "large", columns: [t.qty], where: orm.gt(result(t), 3) }],
+  }));
+  return [items];
+}
+
+/** Returns what a release generates for unchanged models, after 0.5.0's first migration. */
+async function nextMigration(release, modelsOf) {
+  const [first, orm] = [
+    await (releaseOf("0.5.0") ?? release).load("orm"),
+    await release.load("orm"),
+  ];
+  const start = await first.generateMigration([], modelsOf(first), "start");
+  return await orm.generateMigration([start], modelsOf(orm));
+}
+
+/** These programs begin with a migration of 0.5.0. */
+const afterRelease = releaseOf("0.5.0") ? Deno.test : Deno.test.ignore;
+
+acrossReleases(
+  "a factor that its mapping leaves as it is needs no migration",
+  same([]),
+  async (release) => {
+    const cases = [
+      ["numeric", FIXED, ({ multiply }, t) => multiply(t.x, 2)],
+      ["numeric", FIXED, ({ divide }, t) => divide(t.x, 1.5)],
+      ["real", UNCHANGED, ({ divide }, t) => divide(t.x, 2)],
+      ["real", UNCHANGED, ({ divide, multiply }, t) => divide(multiply(t.x, 3), 2)],
+      ["bigint", UNCHANGED, ({ multiply }, t) => multiply(multiply(t.qty, t.x), 2)],
+    ];
+
+    const changes = [];
+    for (const [kind, mapping, calculate] of cases) {
+      const next = await nextMigration(release, (orm) => {
+        const column = () =>
+          (kind === "numeric" ? orm.numeric(12, 2) : orm[kind]()).mapped(mapping);
+        return definitionsOf(orm, column, calculate);
+      });
+      if (next !== undefined) changes.push(next.up);
+    }
+    return changes;
+  },
+  afterRelease,
+);
+
+corrected(
+  "`multiply()` and `divide()` converted a factor as if it were a value of the mapped column",
+  { "0.5.0": undefined, now: ['"x" * 2)', '"x" * 2)', '"x" * 2)'] },
+  async (release) => {
+    const next = await nextMigration(release, (orm) => {
+      const cents = () => orm.integer().mapped(CENTS);
+      return definitionsOf(orm, cents, ({ multiply }, t) => multiply(t.x, 2));
+    });
+    return next?.up.match(/"x" \* \d+\)/g);
+  },
+  afterRelease,
+);
+
+/** Reads relations that have no parent, or only a NULL key, while their table is locked. */
+async function readBesideLock(release, url, sessionOf) {
+  const orm = await release.load("orm");
+  const users = orm.table("users", { id: orm.integer().primaryKey(), pinned: orm.integer() });
+  const notes = orm.table("notes", { id: orm.integer().primaryKey(), author: orm.integer() });
+  const schema = new orm.Schema({ users, notes }, {
+    users: {
+      notes: orm.many("notes", { from: "id", to: "author" }),
+      note: orm.one("notes", { from: "pinned", to: "id" }),
+    },
+  });
+  await using db = orm.open(url, { maxConnections: 3 });
+  await db.createTables(users, notes);
+  await db.insert(users).values({ id: 1 }).run();
+
+  // The limit only ends a read that waits for the lock.
+  const read = (options) => schema.find(sessionOf(db), "users", { ...options, timeoutMs: 20_000 });
+  const readBoth = async () => [
+    await read({ where: orm.eq(users.id, 2), with: { notes: true } }),
+    await read({ with: { note: true } }),
+  ];
+  await readBoth();
+
+  const holder = await db.reserve();
+  try {
+    await holder.script("BEGIN; LOCK TABLE notes");
+    return await readBoth();
+  } finally {
+    holder.release();
+  }
+}
+
+const BESIDE_LOCK = [[], [{ id: 1, pinned: null, note: null }]];
+
+acrossReleases(
+  "a relation without parents does not wait for a lock on its table",
+  same(BESIDE_LOCK),
+  async (release) => readBesideLock(release, await cluster.createDatabase(), (db) => db),
+  postgresTest,
+);
+
+acrossReleases(
+  "a relation without parents does not wait for a lock in the SQL engine",
+  same(BESIDE_LOCK),
+  (release) => readBesideLock(release, "engine::memory:", (db) => db),
+);
+
+acrossReleases(
+  "a relation without parents does not wait for a lock under `actAs()`",
+  { now: BESIDE_LOCK },
+  async (release) => {
+    using _warnings = collectWarnings();
+    const acting = (db) => db.actAs({ settings: { lock_timeout: "0" } });
+    return await readBesideLock(release, await cluster.createDatabase(), acting);
+  },
+  postgresTest,
+);
+
+acrossReleases(
+  "a relation without parents needs no right to its table, and no setting for its policy",
+  same([[], [], []]),
+  async (release) => {
+    const orm = await release.load("orm");
+    const url = await cluster.createDatabase();
+    const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+    await using owner = orm.open(url);
+    await owner.script(`CREATE ROLE ${role};
+      CREATE TABLE users (id int PRIMARY KEY);
+      CREATE TABLE denied (id int PRIMARY KEY);
+      CREATE TABLE guarded (id int PRIMARY KEY);
+      GRANT SELECT ON users, guarded TO ${role};
+      ALTER TABLE guarded ENABLE ROW LEVEL SECURITY;
+      CREATE POLICY own ON guarded USING (id = current_setting('app.user')::int)`);
+
+    await using db = orm.open(url, { postgres: { settings: { role } } });
+    const tableOf = (name) => orm.table(name, { id: orm.integer().primaryKey() });
+    const results = [];
+    for (const name of ["denied", "guarded", "missing"]) {
+      const keys = { from: "id", to: "id" };
+      const schema = new orm.Schema({ users: tableOf("users"), other: tableOf(name) }, {
+        users: { one: orm.one("other", keys), many: orm.many("other", keys) },
+      });
+      results.push(await schema.find(db, "users", { with: { one: true, many: true } }));
+    }
+    return results;
+  },
+  postgresTest,
+);
+
 acrossReleases(
   "a relation takes at most one statement for everyday keys",
   { ...same([2, 2, 2, 2, 2]), now: [1, 1, 1, 2, 2] },
@@ -791,6 +952,52 @@ corrected(
     `${user("{ count: { posts: full ? true : undefined } }")}._count.posts;`,
     `${user('{ columns: full ? ["id", "name"] : ["id"] }')}.name.length;`,
     `${user("{ with: { posts: full ? true : undefined } }")}.posts?.length;`,
+  ),
+);
+
+const POST_OPTIONS = 'orm.FindOptions<typeof tables, typeof relations, "posts">';
+const INCLUDE = 'orm.Include<typeof tables, typeof relations, "users">';
+const SURE_READS = [
+  `${user('{ with: { posts: JSON.parse("true") } }')}.posts.map((post) => post);`,
+  `${user("{ count: { posts: {} as any } }")}._count.posts.toFixed();`,
+  `${user("{ count: {} as any }")}._count.posts.toFixed();`,
+  `${user("{ computed: {} as any }")}.loud;`,
+  `${user("{ with: { posts: full ? { limit: 1 } : true } }")}.posts.length;`,
+  `${user("{ with: { posts: true, ...full && { drafts: true } } }")}.posts.length;`,
+  ...[
+    [POST_OPTIONS, "{ with: { posts: given } }", "posts.length"],
+    ["true | { limit: number }", "{ with: { posts: given } }", "posts[0].id"],
+    ["{ limit: number }", "{ with: { posts: given, drafts: true } }", "drafts[0].id"],
+    ["orm.Sql", "{ count: { posts: given } }", "_count.posts.toFixed()"],
+    ["{ posts: true }", "{ with: given }", "posts.length"],
+    ["{ drafts?: true }", "{ with: { ...given, posts: true as const } }", "posts.length"],
+  ].map(([bound, options, path]) =>
+    `async <G extends ${bound}>(given: G) => ${user(options)}.${path};`
+  ),
+  `async <G extends { posts: true }>(given: G) => ` +
+  `(await schema.load(db, "users", [], given))[0].posts.length;`,
+  `async <G extends ${INCLUDE}>(given: G): ` +
+  `Promise<orm.LoadedRelations<typeof tables, typeof relations, "users", G>> => ` +
+  `${user("{ with: given }")};`,
+];
+
+acrossReleases(
+  "a relation or a count that cannot be missing keeps its type",
+  same(SURE_READS.map(() => true)),
+  compiles("orm/models", ...SURE_READS),
+);
+
+acrossReleases(
+  "a subclass, a driver and a wrapper of `hook()` keep their types",
+  same([true, true, true, true]),
+  compiles(
+    "orm",
+    "{ class Own extends orm.Database { override hook(moment: orm.HookMoment, " +
+      'operation: orm.HookEvent["operation"], table: orm.TableBase, run: orm.Hook) ' +
+      "{ return super.hook(moment, operation, table, run); } } }",
+    '(run: Parameters<orm.Database["hook"]>[3]): orm.Hook => run;',
+    "{ class Own extends orm.Database { combining = 1; } }",
+    "{ interface Own extends orm.DriverConnection { transact: number } }",
   ),
 );
 
