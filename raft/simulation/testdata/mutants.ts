@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: "a torn record is skipped instead of ending the log",
     file: "storage/wal_reader.ts",
     from: "if (isLast && torn) return;",
-    to: "if (isLast && torn) { this.#position = end; continue; }",
+    to: "if (isLast && torn) { this.position = end; continue; }",
   },
   {
     name: "a snapshot gets its name before it is durable",

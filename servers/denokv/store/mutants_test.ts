@@ -8,9 +8,12 @@ import { LISTS, listWorkload } from "./_test_lists.ts";
 import { MUTANTS } from "./testdata/mutants.ts";
 
 ifAllowed.test("the table of mutants fits the sources", async () => {
-  for (const { name, file, from } of MUTANTS) {
+  for (const { name, file, from, to } of MUTANTS) {
     const text = await Deno.readTextFile(new URL(file, SOURCES));
     assertEquals(text.split(from).length, 2, `${name}: its line is not in ${file} once`);
+    for (const member of to.match(/#\w+/g) ?? []) {
+      assert(text.includes(member), `${name}: ${file} has no ${member}`);
+    }
   }
 });
 
