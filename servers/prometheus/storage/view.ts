@@ -233,14 +233,16 @@ export class View implements SeriesReader {
     selectors: readonly (readonly Matcher[])[],
     interval: Interval,
   ): Promise<LabelList[]> {
-    const found = new Map<string, LabelList>();
+    const found: LabelList[] = [];
     for (const matchers of selectors) {
       for (const { labels, isPresent } of await this.find(matchers, interval, this.resolutionsMs)) {
         checkHeap(SERIES_BYTES + labelsBytes(labels));
-        if (isPresent) found.set(labelsKey(labels), labels);
+        if (isPresent) found.push(labels);
       }
     }
-    return [...found.values()].sort(compareLabels);
+    // A map would need keys, which take twice the memory of the labels.
+    return found.sort(compareLabels)
+      .filter((labels, at) => at === 0 || compareLabels(found[at - 1]!, labels) !== 0);
   }
 
   /** The values of a label, or without one the names of labels. Without selectors it reads no series. */
