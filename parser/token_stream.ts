@@ -46,6 +46,8 @@ interface Report {
   readonly hasDiagnostic: boolean;
   /** Whether an attempt began at that token afterwards, so that rewinding to it keeps the report. */
   precedesAttempt: boolean;
+  /** The earlier error at this position, if this one has taken its place in the diagnostics. */
+  replaced?: Diagnostic;
 }
 
 const NOWHERE = -1;
@@ -159,6 +161,8 @@ export class TokenStream<K extends string = string> {
   #isRewound = false;
   /** The report that a reading of `index` came after, until a token is tried. */
   #undecided: Report | undefined;
+  /** The report that the latest `rewind()` has kept at its token. */
+  #kept: Report | undefined;
   /** Whether the text is lexed, so that findings are the parser's. */
   #reads = false;
 
@@ -411,7 +415,19 @@ export class TokenStream<K extends string = string> {
     const isConsequence = details.span === undefined && this.#behindError.has(this.#index);
     if (isConsequence || this.#isRepeated(diagnostic)) {
       this.#record({ isError: true, hasDiagnostic: false });
+    } else if (this.#supersedesKept(diagnostic)) {
+      this.#record({ isError: true, hasDiagnostic: false }).replaced = this.diagnostics.pop()!;
+      this.diagnostics.push(diagnostic);
     } else this.report(diagnostic);
+  }
+
+  /** Whether the parser fails at the very position of an error that `rewind()` has kept. */
+  #supersedesKept({ span }: Diagnostic): boolean {
+    const kept = this.#kept;
+    if (kept?.index !== this.#index || kept !== this.#reports.at(-1)) return false;
+
+    const last = this.diagnostics.at(-1);
+    return this.suppressed === 0 && last?.severity === "error" && last.span?.start === span.start;
   }
 
   /** Whether the parser has met the same mistake again because recovery did not skip it. */
@@ -626,6 +642,7 @@ export class TokenStream<K extends string = string> {
     const errorCount = this.#errorCount;
     const reportCount = this.#reports.length;
     const recoveryCount = this.#synchronizedAt.length;
+    const kept = this.#kept;
 
     // Panic mode would hide the rule's errors.
     this.panicking = false;
@@ -637,6 +654,7 @@ export class TokenStream<K extends string = string> {
     this.#moveTo(index);
     while (this.#reports.length > reportCount) this.#discardReport();
     this.#synchronizedAt.splice(recoveryCount);
+    this.#kept = kept;
     return undefined;
   }
 
@@ -645,7 +663,8 @@ export class TokenStream<K extends string = string> {
    * diagnostics that were reported since, and leaves panic mode.
    *
    * If no token was tried since `index` was read, as in `rewind(stream.index)`, the error at the
-   * current token is discarded too.
+   * current token is discarded too. An earlier error at that token is kept, unless the parser then
+   * fails at the same position: the new error takes its place.
    *
    * If the index of one token is read both before and after an error at that token, the number
    * stands for the first reading, unless the statement with the error ended between the two. A
@@ -687,6 +706,9 @@ export class TokenStream<K extends string = string> {
       if (last.index < index || (last.index === index && last.precedesAttempt)) break;
       this.#discardReport();
     }
+    const last = this.#reports.at(-1);
+    this.#kept = last?.index === index ? last : undefined;
+
     // A recovery that stopped at this very token stays on record, so that the next one moves on.
     while ((this.#synchronizedAt.at(-1) ?? NOWHERE) > index) this.#synchronizedAt.pop();
   }
@@ -696,14 +718,17 @@ export class TokenStream<K extends string = string> {
     this.kind = this.#kinds[index]!;
   }
 
-  #record({ isError, hasDiagnostic }: Pick<Report, "isError" | "hasDiagnostic">): void {
-    this.#reports.push({ index: this.#index, isError, hasDiagnostic, precedesAttempt: false });
+  #record({ isError, hasDiagnostic }: Pick<Report, "isError" | "hasDiagnostic">): Report {
+    const report = { index: this.#index, isError, hasDiagnostic, precedesAttempt: false };
+    this.#reports.push(report);
     if (isError) this.#errorCount++;
+    return report;
   }
 
   #discardReport(): void {
-    const { isError, hasDiagnostic } = this.#reports.pop()!;
+    const { isError, hasDiagnostic, replaced } = this.#reports.pop()!;
     if (isError) this.#errorCount--;
+    if (replaced !== undefined) this.diagnostics.splice(-1, 1, replaced);
     if (!hasDiagnostic) return;
 
     if (this.suppressed === 0) this.diagnostics.pop();

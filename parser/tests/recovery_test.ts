@@ -10,17 +10,34 @@ const streamOf = streamsOf({ Lexer, TokenStream });
 
 const casesOf = (seed: number) => BACKTRACKING.flatMap((call) => drawCases(seed, call));
 
-/** Parses a case without abandoning any attempt, by asking the recogniser first. */
-function parseWithForesight(drawn: Case): TokenStream {
+/**
+ * Parses a case without abandoning any attempt, by asking the recogniser first. With `rewinds`, a
+ * look at the token and a `rewind()` stand for each attempt that would fail.
+ */
+function parseWithForesight(drawn: Case, rewinds: boolean): TokenStream {
   const stream = streamOf(drawn);
   const tokens = Array.from({ length: stream.length }, (_, index) => stream.text(index)).join("");
   class Foreseeing extends GrammarParser {
     protected override tryRule(rule: Rule): boolean {
-      return match(rule, tokens, stream.index) !== undefined && super.tryRule(rule);
+      const start = stream.index;
+      if (match(rule, tokens, start) !== undefined) return super.tryRule(rule);
+      if (rewinds) {
+        stream.peek();
+        stream.rewind(start);
+      }
+      return false;
     }
   }
   new Foreseeing(stream, drawn.grammar).parse();
   return stream;
+}
+
+/** The diagnostics, with only the last of adjacent errors at one position. */
+function lastAtEachPosition({ diagnostics }: TokenStream): unknown[] {
+  return diagnostics.filter(({ severity, span }, at) => {
+    const next = diagnostics[at + 1];
+    return severity !== "error" || next?.severity !== "error" || next.span.start !== span.start;
+  });
 }
 
 Deno.test("A text has an error exactly if a plain recogniser refuses it (seeded)", () => {
@@ -34,9 +51,14 @@ Deno.test("A text has an error exactly if a plain recogniser refuses it (seeded)
       const hasError = stream.diagnostics.some(({ severity }) => severity === "error");
       if (stream.suppressed === 0) assertEquals(hasError, !isRight, label);
 
-      const foreseen = parseWithForesight(drawn);
+      const foreseen = parseWithForesight(drawn, grammar.backtracking === "rewind");
       assertEquals(stream.diagnostics, foreseen.diagnostics, label);
       assertEquals(stream.suppressed, foreseen.suppressed, label);
+
+      // The only trace of a `rewind()` is that an error replaces an earlier one at its position.
+      const plain = parseWithForesight(drawn, false);
+      if (plain.suppressed > 0) continue;
+      assertEquals(lastAtEachPosition(stream), lastAtEachPosition(plain), label);
     }
   }
 });

@@ -36,6 +36,42 @@ corrected(
   }),
 );
 
+const AT_BRACKET = ["expected 'name', found ')'"];
+acrossReleases(
+  "A token at which two statements with `rewind()` fail has one error",
+  { "0.5.0": AT_BRACKET, now: AT_BRACKET },
+  onText("f); a = 1;", (stream, all) => {
+    while (!stream.atEnd) {
+      const start = stream.index;
+      if (all("name", "(", ")", ";")) continue;
+      stream.rewind(start);
+      if (all("number", ";")) continue;
+      stream.rewind(start);
+      if (all(...ASSIGNMENT)) continue;
+      stream.synchronize([], [";"]);
+      if (stream.index === start) stream.advance();
+    }
+    return messagesOf(stream);
+  }),
+);
+
+acrossReleases(
+  "An earlier statement's error outlasts several attempts that fail at its token",
+  { "0.5.0": [], now: ["expected ';', found 'b'"] },
+  onText("a = 1 b = 2;", (stream, all) => {
+    const statement = () => {
+      const start = stream.index;
+      for (const kind of ["(", "number"]) {
+        if (all(kind)) return;
+        stream.rewind(start);
+      }
+      all(...ASSIGNMENT);
+    };
+    while (!stream.atEnd) stream.recovering(statement, ["name"], [";"]);
+    return messagesOf(stream);
+  }),
+);
+
 acrossReleases(
   "Random grammars with `rewind()` agree with a plain recogniser",
   { "0.5.0": ["a right text fails", "a wrong text passes", "recovery makes no progress"], now: [] },
