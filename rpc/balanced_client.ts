@@ -9,6 +9,7 @@ import {
   partOptions,
 } from "./balancing/balance_options.ts";
 import { isStream } from "./connection/call_frame.ts";
+import type { FrameChannel } from "./connection/channel.ts";
 import { copyArguments } from "./codecs/copy_arguments.ts";
 import { latestChannels } from "./calls/base_client.ts";
 import { methodErrors } from "./calls/errors.ts";
@@ -79,8 +80,8 @@ export interface BalancedClientOptions extends RpcClientOptions {
   hedging?: HedgingOptions;
   /**
    * Stops calling endpoints that keep failing. A call that no other endpoint takes still tries
-   * them. If you set this option, those whose breaker opened after `timeout`, `overloaded` or
-   * `protocol` are spared even then.
+   * them, unless they leave a ping unanswered. If you set this option, those whose breaker opened
+   * after `timeout`, `overloaded` or `protocol` are spared even then.
    *
    * @default {on, with its own defaults}
    */
@@ -111,7 +112,7 @@ class Member implements Candidate {
   /** When its latest call began. */
   calledMs = -Infinity;
   endpoint: Endpoint;
-  readonly #hangs = new HangDetector();
+  readonly #hangs: HangDetector;
   readonly breaker: CircuitBreaker;
   readonly #options: RpcClientOptions;
   #client: Promise<RpcClient> | undefined;
@@ -122,6 +123,7 @@ class Member implements Candidate {
   constructor(endpoint: Endpoint, options: BalancedClientOptions, closing: AbortSignal) {
     this.endpoint = endpoint;
     this.breaker = new CircuitBreaker(options.circuitBreaker);
+    this.#hangs = new HangDetector(options.circuitBreaker?.now);
     this.#options = { ...pickOptions(options, CLIENT_RULES), signal: closing };
   }
 
@@ -133,10 +135,18 @@ class Member implements Candidate {
     return this.#client;
   }
 
-  /** Whether a call that began at `startMs`, and whose signal has timed out, met a silent server. */
-  isHung(startMs: number): boolean {
-    const channel = this.connected && latestChannels.get(this.connected);
-    return this.#hangs.timedOut(channel, startMs, systemClock.monotonic());
+  /** Notes the timeout of a call that began at `startMs`. Returns whether it met a silent server. */
+  timedOut(startMs: number): boolean {
+    return this.#hangs.timedOut(this.#channel, startMs);
+  }
+
+  /** Whether it is known not to be up, because it leaves a ping unanswered. */
+  get isSilent(): boolean {
+    return this.#hangs.isSilent(this.#channel);
+  }
+
+  get #channel(): FrameChannel | undefined {
+    return this.connected && latestChannels.get(this.connected);
   }
 
   /** A call has ended. */
@@ -263,10 +273,10 @@ class Race {
  *
  * By default, a server's circuit breaker opens for 10 s after five failures in a row. `timeoutMs`
  * counts, and so does a `NotHereError`. `AbortSignal.timeout()` counts only if the server does not
- * answer a ping either. A call that no other server takes still tries those whose breaker is open.
- * A method's other errors open no breaker, but the default policy avoids a server where a method
- * keeps failing while it works at the others. While a resolver's source is unreachable, the last
- * list stays in use.
+ * answer a ping either. A call that no other server takes still tries those whose breaker is open,
+ * unless they leave a ping unanswered. A method's other errors open no breaker, but the default
+ * policy avoids a server where a method keeps failing while it works at the others. While a
+ * resolver's source is unreachable, the last list stays in use.
  *
  * @example
  * ```ts
@@ -382,8 +392,8 @@ export class BalancedClient implements AsyncDisposable {
 
   /** The endpoints that a call may try at all, resting or not. */
   #eligible(): Member[] {
-    if (!this.#shedsLoad) return this.#list;
-    return this.#list.filter((member) => member.breaker.ready || !member.isStrained);
+    const isSpared = (member: Member) => member.isSilent || (this.#shedsLoad && member.isStrained);
+    return this.#list.filter((member) => member.breaker.ready || !isSpared(member));
   }
 
   #pick(attempt: Attempt): Member {
@@ -592,9 +602,11 @@ export class BalancedClient implements AsyncDisposable {
       if (wasSent && !(error instanceof RpcError && error.notStarted)) attempt.mayHaveRun = true;
       if (!signal.aborted) this.#streaks.failed(url, name, systemClock.monotonic());
 
-      const isExcused = signal.aborted
-        ? !(hasTimedOut(signal) && member.isHung(startMs))
-        : isRepeatedMove && isTurnedAway(error);
+      const isTimeout = signal.aborted
+        ? hasTimedOut(signal)
+        : error instanceof RpcError && error.code === "timeout";
+      const isHung = isTimeout && member.timedOut(startMs);
+      const isExcused = signal.aborted ? !isHung : isRepeatedMove && isTurnedAway(error);
       if (isExcused) member.breaker.abandoned();
       else this.#judge(member, error, signal);
       throw error;

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it imports the source of earlier releases.
 import { connect, createServer } from "node:net";
+import { until } from "../../../_internal/testing/until.ts";
 import { acrossReleases, corrected, releaseOf } from "./releases.ts";
 
 /** A policy that takes the endpoints in their order. */
@@ -82,6 +83,58 @@ corrected(
     const { length } = client.endpoints;
     hung.thaw();
     return length;
+  },
+);
+
+acrossReleases(
+  "calls fail at once by default while the only server hangs",
+  { "0.5.0": true, now: true },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    await using hung = await startFreezable(rpc);
+    await using client = await rpc.BalancedClient.connect([hung.url], { keepAliveMs: 3_600_000 });
+    await client.call("S.run");
+
+    hung.freeze();
+    let error;
+    await until(async () => {
+      error = await client.call("S.run", [], { timeoutMs: 50 }).catch((error) => error);
+      return error.code === "unavailable";
+    });
+    hung.thaw();
+    return error.notStarted;
+  },
+);
+
+acrossReleases(
+  "calls fail at once until a resting server answers a ping, or its rest is over",
+  { now: ["TimeoutError", "TimeoutError", "unavailable", "TimeoutError", "unavailable", "ok"] },
+  async (release) => {
+    const rpc = await release.load("rpc");
+    let nowMs = 0;
+    await using hung = await startFreezable(rpc);
+    await using client = await rpc.BalancedClient.connect([hung.url], {
+      keepAliveMs: 3_600_000,
+      retries: 0,
+      circuitBreaker: { failures: 1, now: () => nowMs },
+    });
+    await client.call("S.run");
+
+    hung.freeze();
+    const outcomes = [];
+    for (const stepMs of [0, 1_000, 0, 10_000, 0]) {
+      nowMs += stepMs;
+      const deadline = new AbortController();
+      const call = client.call("S.run", [], { signal: deadline.signal });
+      setTimeout(() => deadline.abort(new DOMException("Late", "TimeoutError")));
+      outcomes.push(
+        await call.catch((error) => error instanceof rpc.RpcError ? error.code : error.name),
+      );
+    }
+
+    hung.thaw();
+    await until(async () => await outcomeOf(client.call("S.run")) === "ok");
+    return [...outcomes, await client.call("S.run")];
   },
 );
 
