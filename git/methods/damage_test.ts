@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { Git } from "../git.ts";
 import { env, scene } from "./_test_repositories.ts";
 
@@ -103,8 +104,9 @@ ifAllowed.test("a damaged branch can be left and repaired", async () => {
   assertEquals(await git.branches(), ["ahead", "main", "rival", "side"]);
 });
 
-ifAllowed.test("a stray file among the refs is damage only if it was a ref", async () => {
+ifAllowed.test("lists of refs skip a damaged one with a warning, unless `HEAD` names it", async () => {
   using place = await scene();
+  using warnings = collectWarnings();
   const { git } = place;
   const put = (ref, text) => Deno.writeTextFileSync(`${git.directory}/.git/refs/${ref}`, text);
   put("heads/desktop.ini", "[.ShellClassInfo]\r\n");
@@ -112,21 +114,17 @@ ifAllowed.test("a stray file among the refs is damage only if it was a ref", asy
   assertEquals(await git.branches(), ["ahead", "main", "rival", "side"]);
   assertEquals(await git.tags(), ["v1"]);
 
-  for (const text of ["", "\0\0\0", "1a2b", "1a2b\n", "1a2b\0\0", "re"]) {
+  for (const text of ["", "\0\0\0", "1a2b\n", "junk"]) {
     put("tags/v1", text);
-    assertEquals(await causeOf(git.tags()), "corrupt", JSON.stringify(text));
+    put("heads/side", text);
+    assertEquals([await git.branches(), await git.tags()], [["ahead", "main", "rival"], []]);
+    assertEquals(await causeOf(git.log("side")), "corrupt");
   }
-  put("tags/v1", await git.resolve("main"));
-  await git.run(["pack-refs"]);
-  put("tags/v1", "junk");
-  assertEquals(await causeOf(git.tags()), "corrupt", "it has a packed value");
+  const warned = warnings.messages.map((message) => message.match(/refs\/(.*?)'/)[1]);
+  assertEquals(warned, ["heads/desktop.ini", "tags/Thumbs.db", "heads/side", "tags/v1"]);
 
-  put("heads/side", "junk");
-  assertEquals(await causeOf(git.branches()), "corrupt", "it has a reflog");
-  Deno.removeSync(`${git.directory}/.git/logs`, { recursive: true });
-  assertEquals(await git.branches(), ["ahead", "main", "rival"]);
   put("heads/main", "junk");
-  assertEquals(await causeOf(git.branches()), "corrupt", "HEAD names it");
+  assertEquals(await causeOf(git.branches()), "corrupt");
 });
 
 ifAllowed.test("picking the oldest commit of a shallow clone names the cause", async () => {

@@ -3,12 +3,10 @@
  *
  * @module
  */
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { parseRefText, readRefText } from "../refs/loose_ref.ts";
-import { isRefName } from "../refs/ref_name.ts";
-import type { RefEntry } from "../refs/ref_store.ts";
 import { type Context, refuse } from "../verbs/context.ts";
 import { localZone } from "../text/date.ts";
 
@@ -32,29 +30,34 @@ export function uncheckedIdOf(context: Context, revision: string): ObjectId {
   return id ?? idOf(context, revision);
 }
 
-/** The remains of an interrupted write: the start of an id or of `ref:`, if anything, and NULs. */
-const CUT_OFF_REF = /^(?:[0-9a-f]*|re?|ref)[\0\s]*$/;
+const MAX_WARNED_REFS = 1_000;
+/** The damaged refs that have had their warning, each after its repository's folder. */
+const warnedRefs = new Set<string>();
 
-/** Whether a file among the refs, such as `desktop.ini`, shows no sign that it ever was one. */
-function isStray({ repo }: Context, name: ByteString): boolean {
-  const { refs, algorithm } = repo;
-  const text = readRefText(refs.path(name));
-  if (text === undefined || parseRefText(text, algorithm.hexSize) !== undefined) return false;
+function warnOfDamage({ repo }: Context, name: ByteString): void {
+  const key = `${repo.paths.gitDir}/${name}`;
+  if (warnedRefs.has(key)) return;
 
-  const wasRef = CUT_OFF_REF.test(text) || refs.hasLog(name) || refs.isPacked(name) ||
-    repo.headBranch() === name;
-  return !wasRef;
+  if (warnedRefs.size >= MAX_WARNED_REFS) warnedRefs.clear();
+  warnedRefs.add(key);
+  warnOnce("GROUNDWORK_DAMAGED_REF")(
+    decodeText(`The ref '${name}' in ${repo.paths.gitDir} is damaged, and is not listed`),
+  );
 }
 
-/** The names of the refs below a prefix. Throws `GitError` ("corrupt") if one is damaged. */
+/**
+ * The names of the sound refs below a prefix. Throws `GitError` ("corrupt") if they would lack the
+ * damaged branch of `HEAD`, since the repository could pass for an empty one.
+ */
 export function refNames(context: Context, prefix: ByteString): string[] {
-  const { refs } = context.repo;
-  // A stray file, a name that no ref can have, and a symbolic ref to nothing are not damage.
-  const isListed = ({ name, broken }: RefEntry) =>
-    !broken || (isRefName(name) && !isStray(context, name) && refs.resolve(name)?.id !== undefined);
-  return refs.list(prefix).filter(isListed).map(({ name }) =>
-    decodeText(name.slice(prefix.length))
-  );
+  const entries = context.repo.refs.list(prefix);
+  // A symbolic ref to nothing is not damage.
+  const damaged = entries.filter(({ broken, symbolic }) => broken && symbolic === undefined);
+  if (damaged.length > 0 && prefix === "refs/heads/") context.repo.refs.resolve("HEAD");
+  for (const { name } of damaged) warnOfDamage(context, name);
+
+  return entries.filter(({ broken }) => !broken)
+    .map(({ name }) => decodeText(name.slice(prefix.length)));
 }
 
 /** Pathspecs in which no character is a wildcard. */

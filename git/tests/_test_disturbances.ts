@@ -93,8 +93,9 @@ const CALLS = {
   branches: {
     ours: async (git) => lines(await git.branches()),
     git: "git branch --format='%(refname:short)'",
+    listsRefs: true,
   },
-  tags: { ours: async (git) => lines(await git.tags()), git: "git tag" },
+  tags: { ours: async (git) => lines(await git.tags()), git: "git tag", listsRefs: true },
   "run log": { ours: (git) => git.run(["log", "--format=%h"]), git: "git log --format=%h" },
   "run show": { ours: (git) => git.run(["show", "side:Side.md"]), git: "git show side:Side.md" },
   commitFiles: {
@@ -167,6 +168,7 @@ const CALLS = {
       return lines(await git.branches());
     },
     git: `git branch -qD ${branch}; git branch --format='%(refname:short)'`,
+    listsRefs: true,
   },
   bisect: {
     ours: (git) => git.bisect("v1", "main", () => false),
@@ -471,7 +473,11 @@ export async function faultsAfterDamage(api, { seed, oneIn, names = namesOfCalls
       else Deno.writeFileSync(copy.path + path, data);
 
       const outcome = await outcomeOf(name, git, api);
-      if (outcome !== "corrupt" && outcome !== gitsResult(name)) {
+      // As in Git, a list of refs leaves out a damaged one. It may not lose the branch of `HEAD`.
+      const skipped = CALLS[name].listsRefs &&
+        path.match(/refs\/(?:heads|tags)\/(?!main$)(.+)/)?.[1];
+      const expected = lines(gitsResult(name).split("\n").filter((line) => line !== skipped));
+      if (outcome !== "corrupt" && outcome !== expected) {
         faults.push({ seed, name, outcome, damage: `${path} ${kind}` });
       }
     }

@@ -134,6 +134,33 @@ corrected(
   }),
 );
 
+const SOUND_REFS = [["main"], ["v1"], "Start\n", "corrupt"];
+acrossReleases(
+  "A damaged ref hides no other ref, and stops `prune`",
+  { "0.5.0": SOUND_REFS, now: SOUND_REFS },
+  inRepository(async (git) => {
+    await git.tag("v1");
+    for (const ref of ["heads/old", "tags/v0"]) {
+      Deno.writeTextFileSync(`${git.directory}/refs/${ref}`, "");
+    }
+    return await outcomes(
+      () => git.branches(),
+      () => git.tags(),
+      () => git.run(["log", "--all", "--format=%s"]),
+      () => git.run(["prune"]),
+    );
+  }),
+);
+
+corrected(
+  "`log --all` left out a branch whose commit was lost",
+  { "0.5.0": ["Start\n"], now: ["corrupt"] },
+  inRepository((git) => {
+    Deno.writeTextFileSync(`${git.directory}/refs/heads/lost`, `${UNKNOWN}\n`);
+    return outcomes(() => git.run(["log", "--all", "--format=%s"]));
+  }),
+);
+
 corrected(
   "A lost object or a damaged ref had the code `not_found`",
   { "0.5.0": ["", "throws not_found"], now: [] },
