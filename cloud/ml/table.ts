@@ -110,7 +110,8 @@ export class Table {
   readonly lines: readonly number[];
   readonly #rows: readonly (readonly string[])[];
   readonly #options: TableOptions;
-  #isOfObjects = false;
+  /** For a table of objects: the cells that were strings, with empty ones for other values. */
+  #strings: readonly (readonly string[])[] | undefined;
 
   private constructor(columns: string[], rows: string[][], lines: number[], options: TableOptions) {
     this.name = options.name ?? "the table";
@@ -171,7 +172,9 @@ export class Table {
     const rows = records.map((record) => columns.map((column) => cellOf(record[column], column)));
     const lines = rows.map((_, index) => index + 1);
     const table = new Table(columns, rows, lines, { name: "the records", decimal: "." });
-    table.#isOfObjects = true;
+    table.#strings = rows.map((row, at) =>
+      row.map((cell, index) => typeof records[at]![columns[index]!] === "string" ? cell : "")
+    );
     return table;
   }
 
@@ -212,7 +215,14 @@ export class Table {
     cells: readonly string[],
     known: Decimal | undefined,
   ): (row: number) => Decimal {
-    if (this.#isOfObjects && known === ",") return (row) => decimalOfValue(cells[row]!);
+    if (this.#strings !== undefined && known === ",") {
+      const index = this.#indexOf(column);
+      const strings = this.#strings.map((row, at) => row[index] === "" ? "" : cells[at]!);
+      if (hasThousandsCommas(strings, this.#strings)) return () => ".";
+
+      const hasPoints = strings.some((cell) => cell.includes(".") && decimalOf([cell]) === ",");
+      return (row) => decimalOfValue(cells[row]!, hasPoints && strings[row] !== "");
+    }
 
     const decimal = this.#options.decimal ?? decimalOf(cells) ??
       this.#decimalFor(column, cells, known);
@@ -235,11 +245,25 @@ export class Table {
   }
 }
 
+/** Whether a column has a string such as `1,234`, and its batch shows a decimal point. */
+function hasThousandsCommas(
+  column: readonly string[],
+  batch: readonly (readonly string[])[],
+): boolean {
+  const isInDoubt = (cell: string) =>
+    cell.includes(",") && Math.abs(readNumber(cell, ".") - readNumber(cell, ",")) > 0;
+  if (!column.some(isInDoubt)) return false;
+
+  return column.some((cell) => decimalOf([cell]) === ".") ||
+    (decimalOf(column) ?? decimalOf(batch.flat())) === ".";
+}
+
 /**
  * Returns the separator of an object's value, for a model that knows decimal commas. A lone point
- * stays a decimal point, since programs write numbers that way.
+ * stays a decimal point, since programs write numbers that way, unless the batch shows otherwise.
  */
-function decimalOfValue(cell: string): Decimal {
-  const [likely, other]: [Decimal, Decimal] = cell.includes(",") ? [",", "."] : [".", ","];
+function decimalOfValue(cell: string, hasThousandsPoints: boolean): Decimal {
+  const isComma = hasThousandsPoints || cell.includes(",");
+  const [likely, other]: [Decimal, Decimal] = isComma ? [",", "."] : [".", ","];
   return Number.isNaN(readNumber(cell, likely)) ? other : likely;
 }

@@ -224,7 +224,7 @@ Deno.test("a saved model reads one row as it read its training table", async () 
   }
 });
 
-Deno.test("a model reads a comma in an object's string as its decimal comma, whatever the batch", async () => {
+Deno.test("a model reads a comma in an object's string as its decimal comma, unless the batch shows otherwise", async () => {
   const lines = Array.from({ length: 240 }, (_, i) => `${i * 10},5 km;${i > 60 ? "far" : "near"}`);
   const { model } = await train(["x;y", ...lines].join("\n"), { target: "y" });
   const predict = (...cells) => model.predict(cells.map((x) => ({ x }))).map(({ value }) => value);
@@ -234,4 +234,9 @@ Deno.test("a model reads a comma in an object's string as its decimal comma, wha
   assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "near", "far"]);
   assertEquals(predict("1.234,5", "1,234.5", "1.234.567"), ["far", "far", "far"]);
   assertEquals(predict("2.5", "1.234"), ["near", "near"]);
+
+  assertEquals(predict("1,234", 2.5), ["near", "near"], "a number has no spelling");
+  assertEquals(predict("1,234", "2,345.5"), ["far", "far"]);
+  assertEquals(predict("1.234", 1.234, "2.345,5"), ["far", "near", "far"]);
+  assertThrows(() => predict("1,234", "2,345.5", "2,5"), Error, "is not a number like 1234.5");
 });

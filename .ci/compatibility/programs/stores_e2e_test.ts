@@ -285,6 +285,24 @@ corrected(
   },
 );
 
+const ALL_LARGE = Array(5).fill("large");
+acrossReleases(
+  "A model that was trained on decimal commas reads `1,234` as 1234 in a batch with decimal points",
+  { now: ALL_LARGE, "0.5.0": ALL_LARGE },
+  async (release) => {
+    const { Table, TableModel } = await release.load("kv/ml");
+    const lines = Array.from({ length: 240 }, (_, i) => `${i},5;${i > 100 ? "large" : "small"}`);
+    const table = Table.parse(["x;y", ...lines].join("\n"));
+    const { model } = await TableModel.train(table, { target: "y" });
+
+    return [
+      ...["2,345.5", "1,234,567", "999.5"].map((x) => [{ x: "1,234" }, { x }]),
+      [{ x: "1,234", total: "2,345.5" }],
+      Table.parse("x;note\n1,234;a\n2,345.5;b"),
+    ].map((batch) => model.predict(batch)[0].value);
+  },
+);
+
 const ALL_SMALL = Array(6).fill("small");
 acrossReleases(
   "A model that was trained on decimal commas reads a program's `1.125` as it is, in any batch",
