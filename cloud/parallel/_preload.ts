@@ -9,7 +9,7 @@ import { requireOptionOf } from "./preload/variables.ts";
 import { inlineOptionOf, preloadScript } from "./_preload_script.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
-type DenoFacts = Pick<DenoSettings, "detoursCopy" | "relay" | "clients" | "isSerial">;
+type DenoFacts = Pick<DenoSettings, "detoursCopy" | "relay" | "clients" | "isParallel">;
 
 /** The preload's script in a private folder, and the ways to load it. */
 export class Preload {

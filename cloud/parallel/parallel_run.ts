@@ -104,7 +104,8 @@ export class ParallelRun implements Disposable {
 
     const canListen = globalThis.process.env[PIPES_VARIABLE] === undefined;
     const relay = hasForks && canListen ? await DenoRelay.start(folder, workers) : undefined;
-    this.preload.tellDeno({ detoursCopy, relay: relay?.address, isSerial: workers === 1 });
+    const isParallel = hasForks && workers > 1;
+    this.preload.tellDeno({ detoursCopy, relay: relay?.address, isParallel });
     return relay;
   }
 

@@ -13,7 +13,7 @@ import {
   readDenoCalls,
   type Reading,
 } from "./_deno_calls.ts";
-import { findChdir } from "./_deno_chdir.ts";
+import { findSharedState } from "./_deno_shared_state.ts";
 
 const { process } = globalThis;
 
@@ -85,24 +85,22 @@ function canPreload(call: DenoCall): Promise<boolean> {
   return loadsPreload(program!, searchPathOf(call), words);
 }
 
-/** Returns a plan that runs one file at a time, if the files of some call would move each other. */
-async function planAroundChdir(
+/** Returns a plan that runs one file at a time, if the files of some call would disturb each other. */
+async function planSerially(
   child: readonly string[],
   calls: readonly DenoCall[],
 ): Promise<DenoPlan | undefined> {
   for (const call of calls) {
-    const path = await findChdir(call, searchPathOf(call));
-    if (path === undefined) continue;
+    const obstacle = await findSharedState(call, searchPathOf(call));
+    if (obstacle === undefined) continue;
 
     return {
       child,
       hasTests: true,
       hasForks: true,
       isSerial: true,
-      obstacle: `${path} calls chdir(), and Deno's test files share one working folder`,
-      advice: [
-        `Use absolute paths, or give deno test its own ${PARALLEL} to run them together anyway.`,
-      ],
+      obstacle,
+      advice: [`To run them together anyway, give deno test its own ${PARALLEL}.`],
     };
   }
 }
@@ -150,8 +148,8 @@ export async function planDeno(args: RunArguments, isolatesFiles: boolean): Prom
     call.script !== undefined && !reading.receivers.includes(call)
   );
   const liftable = lacking.filter((call) => !serial.includes(call));
-  const aroundChdir = await planAroundChdir(child, liftable);
-  if (aroundChdir !== undefined) return aroundChdir;
+  const serialPlan = await planSerially(child, liftable);
+  if (serialPlan !== undefined) return serialPlan;
 
   const lifted = liftable.length > 0 ? withFlag(child, reading, PARALLEL) : child;
   if (serial.length === 0) return { child: lifted, hasTests: true, hasForks: true, advice: [] };

@@ -68,15 +68,77 @@ const changingVariables = (name, other) =>
     Deno.env.set("REDIS_URL", url);
   });`);
 
+for (const permissions of ["-A", "-ERW --allow-run"]) {
+  acrossReleases(
+    `under \`run --parallel\`, files of \`deno test ${permissions}\` may set and restore the same variable`,
+    { "0.5.0": 0, now: 0 },
+    (release) => {
+      // 0.5.0 runs one file after the other, so neither can wait for the other there.
+      const words = release.version === "now" ? ["--parallel", "--", "parallel"] : [];
+      const command = ["deno", "test", ...permissions.split(" "), ...words];
+      return exitCodeOf(release, ["redis", "--parallel=2", "--", ...command], {
+        "a_test.js": changingVariables("a", "b"),
+        "b_test.js": changingVariables("b", "a"),
+      });
+    },
+  );
+}
+
 acrossReleases(
-  "under `run --parallel`, files of `deno test` may set and restore the same variable",
+  "under `run --parallel`, a `Worker` shares the variables, and a test imports from its fixed port",
   { "0.5.0": 0, now: 0 },
   (release) => {
-    // 0.5.0 runs one file after the other, so neither can wait for the other there.
-    const words = release.version === "now" ? ["--", "parallel"] : [];
-    return exitCodeOf(release, ["redis", "--parallel=2", "--", "deno", "test", "-A", ...words], {
-      "a_test.js": changingVariables("a", "b"),
-      "b_test.js": changingVariables("b", "a"),
+    const port = freePort();
+    return exitCodeOf(release, ["redis", "--parallel=2", "--", "deno", "test", "-A"], {
+      "worker.js": `onmessage = () => {
+        Deno.env.set("ECHO", Deno.env.get("LATE"));
+        postMessage(0);
+      };`,
+      "a_test.js": withKit(`Deno.test("shares", async () => {
+        const worker = new Worker(import.meta.resolve("./worker.js"), { type: "module" });
+        Deno.env.set("LATE", "on");
+        worker.postMessage(0);
+        await new Promise((resolve) => worker.onmessage = resolve);
+        worker.terminate();
+        same(Deno.env.get("ECHO"), "on");
+      });
+
+      Deno.test("imports", async () => {
+        const headers = { "content-type": "text/javascript" };
+        const respond = () => new Response("export default 7", { headers });
+        await using _ = Deno.serve({ hostname: "127.0.0.1", port: ${port} }, respond);
+        same((await import("http://127.0.0.1:${port}/" + crypto.randomUUID())).default, 7);
+      });`),
+    });
+  },
+);
+
+acrossReleases(
+  "under `run --parallel`, a server at a fixed port sees that port in `Host`",
+  { "0.5.0": 0, now: 0 },
+  (release) => {
+    const port = freePort();
+    return exitCodeOf(release, ["redis", "--parallel=2", "--", "deno", "test", "-A"], {
+      "a_test.js": withKit(`Deno.test("has its host", async () => {
+        const host = "127.0.0.1:${port}";
+        const seen = [];
+        await using _ = Deno.serve({ hostname: "127.0.0.1", port: ${port} }, (request) => {
+          seen.push(new URL(request.url).host);
+          if (!request.headers.has("upgrade")) return new Response();
+          const protocol = request.headers.get("sec-websocket-protocol") ?? undefined;
+          seen.push(protocol);
+          return Deno.upgradeWebSocket(request, { protocol }).response;
+        });
+
+        using client = Deno.createHttpClient({});
+        await (await fetch("http://" + host, { client })).text();
+        for (const options of [undefined, "chat", ["chat"], { protocols: ["chat"] }, { client }]) {
+          const socket = new WebSocket("ws://" + host, options);
+          socket.onopen = () => socket.close();
+          await new Promise((resolve) => socket.onclose = resolve);
+        }
+        same(seen, [host, host, null, host, "chat", host, "chat", host, "chat", host, null]);
+      });`),
     });
   },
 );

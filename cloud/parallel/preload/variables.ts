@@ -19,6 +19,10 @@ export const PIPES_VARIABLE = "GROUNDWORK_PIPES";
 /** The file beside the detours that has the variables of the run. */
 export const VARIABLES_FILE = "variables.json";
 
+/** Matches the name of a variable that Deno itself or the system's libraries read. */
+export const NATIVE_VARIABLE =
+  /(?:TZ|HOME|USERPROFILE|PATH|TMPDIR|TE?MP|LANG|NO_COLOR|(?:HTTPS?|ALL|NO)_PROXY|(?:https?|all|no)_proxy|(?:DENO|NODE|SSL|LC|XDG)_(?!ENV\b)\w+)/;
+
 const PERMISSION_FLAG = /^--(?:experimental-)?permission$/;
 
 /** Tells whether a text, such as a line for a shell, has the flag of the permission model. */

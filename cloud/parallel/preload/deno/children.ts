@@ -77,7 +77,20 @@ function followCommands(heritage: Heritage): void {
     return words ? [program, words, options] : [program, options];
   };
 
-  wrapConstructor(Deno, "Command", (args, construct) => construct(change(args)));
+  // A command reads its options and the variables each time that it starts.
+  const builders = new WeakMap<object, () => object>();
+  wrapConstructor(Deno, "Command", (args, construct) => {
+    const command = construct(args);
+    builders.set(command, () => construct(change(args)));
+    return command;
+  });
+  for (const name of ["output", "outputSync", "spawn"]) {
+    wrapMethod(Deno.Command.prototype, name, (start) =>
+      function () {
+        return start.call(builders.get(this as object)?.() ?? this);
+      });
+  }
+
   for (const name of ["spawn", "spawnAndWait", "spawnAndWaitSync"]) {
     wrapMethod(Deno, name, (spawn) => (...args) => spawn(...change(args)));
   }

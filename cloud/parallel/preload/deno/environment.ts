@@ -2,14 +2,17 @@
  * Deno runs all test files in one process, so they would see each other's variables. Each file keeps its changes
  * to itself instead. `process.env` goes through `Deno.env`, and so follows.
  */
+import { readFileSync } from "node:fs";
+import { parseEnv } from "node:util";
 import { isPermitted } from "../permissions.ts";
+import { NATIVE_VARIABLE } from "../variables.ts";
+import { wrapMethod } from "../wrappers.ts";
 
 /** The variables that a test file has set, or with `null`, deleted. */
 export type Changes = Readonly<Record<string, string | null>>;
 
-/** The variables that Deno itself or the system's libraries read, which must also reach the process. */
-const READ_NATIVELY =
-  /^(?:TZ|HOME|USERPROFILE|PATH|TMPDIR|TE?MP|LANG|NO_COLOR|\w+_PROXY|(?:DENO|NODE|SSL|LC|XDG)_(?!ENV$)\w+)$/i;
+/** A change of one of these must also reach the process. */
+const READ_NATIVELY = new RegExp(`^${NATIVE_VARIABLE.source}$`, "i");
 
 /** A child process's settings that decide its variables. */
 interface ChildOptions {
@@ -22,26 +25,50 @@ function keyOf(name: string): string {
   return Deno.build.os === "windows" ? name.toUpperCase() : name;
 }
 
+/** Converts a name or a value as Deno does, since nothing checks types at run time. */
+function textOf(given: unknown): string {
+  return `${given}`.toWellFormed();
+}
+
 /** Tells whether Deno would accept a change without a prompt. If not, it should answer in its own words. */
-function isAccepted(name: unknown, value: unknown): boolean {
-  return typeof name === "string" && /^[^=\0]+$/.test(name) &&
-    typeof value === "string" && !value.includes("\0") &&
+function isAccepted(name: string, value: string): boolean {
+  return /^[^=\0]+$/.test(name) && !value.includes("\0") &&
     isPermitted({ name: "env", variable: name });
+}
+
+/** Returns the variables of an env file, or `undefined` if Deno should say why it cannot load them. */
+function readEnvFile(path: unknown): Record<string, string | undefined> | undefined {
+  const isPath = typeof path === "string" || path instanceof URL;
+  if (!isPath || !isPermitted({ name: "env" })) return undefined;
+  try {
+    return parseEnv(readFileSync(path, "utf8"));
+  } catch {
+    return undefined;
+  }
 }
 
 export class Environment {
   readonly #changes: Map<string, string | null>;
   readonly #shared = { ...Deno.env };
+  /** The variables of the process at the last deletion, for a test that may not list them. */
+  #snapshot: Record<string, string> | undefined;
 
   /** Replaces the methods of `Deno.env`. A `Worker` begins with the changes of its parent. */
   constructor(inherited: Changes = {}) {
     this.#changes = new Map(Object.entries(inherited));
     Object.assign(Deno.env, {
-      get: (name: string) => this.#get(name),
-      has: (name: string) => this.#get(name) !== undefined,
-      set: (name: string, value: string) => this.#set(name, value),
-      delete: (name: string) => this.#delete(name),
+      get: (name: string) => this.#get(textOf(name)),
+      has: (name: string) => this.#get(textOf(name)) !== undefined,
+      set: (name: string, value: string) => this.#set(textOf(name), textOf(value)),
+      delete: (name: string) => this.#delete(textOf(name)),
       toObject: () => this.#applyTo(this.#shared.toObject()),
+    });
+
+    // Deno's function writes to the process, and replaces variables that are set.
+    wrapMethod(globalThis.process, "loadEnvFile", (load) => (path = ".env") => {
+      const variables = readEnvFile(path);
+      if (variables === undefined) return load(path);
+      for (const [name, value] of Object.entries(variables)) this.#set(name, value!);
     });
   }
 
@@ -59,9 +86,14 @@ export class Environment {
     if (options.clearEnv) return options;
 
     // Only `clearEnv` keeps a variable of the process from a child.
-    const clearEnv = this.deleted.length > 0 && isPermitted({ name: "env" });
-    const variables = this.#applyTo(clearEnv ? this.#shared.toObject() : {});
+    const inherited = this.deleted.length > 0 ? this.#listShared() : undefined;
+    const clearEnv = inherited !== undefined;
+    const variables = this.#applyTo({ ...inherited });
     return { ...options, clearEnv, env: { ...variables, ...options.env } };
+  }
+
+  #listShared(): Record<string, string> | undefined {
+    return isPermitted({ name: "env" }) ? this.#shared.toObject() : this.#snapshot;
   }
 
   #get(name: string): string | undefined {
@@ -82,9 +114,12 @@ export class Environment {
       !isPermitted({ name: "env" });
     if (isShared) this.#shared.delete(name);
 
-    // A name that the process lacks stays open for `process.loadEnvFile()`, which writes there.
-    if (this.#shared.has(name)) this.#changes.set(keyOf(name), null);
-    else this.#changes.delete(keyOf(name));
+    if (this.#shared.has(name)) {
+      this.#changes.set(keyOf(name), null);
+      this.#snapshot = this.#listShared();
+    } else {
+      this.#changes.delete(keyOf(name));
+    }
   }
 
   #applyTo(variables: Record<string, string>): Record<string, string> {

@@ -18,13 +18,15 @@ interface Options {
 /** The listeners of this isolate. */
 export class Listeners {
   readonly #line: Line;
+  readonly #isParallel: boolean;
   /** The port that each one has, by the port that it has asked for. */
   readonly #bound = new Map<number, number>();
   /** A test may find a free port first, and then hand it to a program that we cannot redirect. */
   readonly #freePorts = new Set<number>();
 
-  constructor(line: Line) {
+  constructor(line: Line, isParallel: boolean) {
     this.#line = line;
+    this.#isParallel = isParallel;
   }
 
   routeTo(asked: number): Route | undefined {
@@ -34,6 +36,8 @@ export class Listeners {
 
   /** Returns the port to bind in place of one. */
   choose(host: string, asked: number): number {
+    if (!this.#isParallel) return asked;
+
     const isFixed = asked > 0 && !this.#freePorts.has(asked);
     if (!isFixed || ![asked, 0].every((port) => isPermitted(netPermission(host, port)))) {
       return asked;
@@ -147,8 +151,8 @@ function separateNodeServers(listeners: Listeners): void {
 }
 
 /** Makes the listeners of a test file its own. Each still shows the port that was asked for. */
-export function separateListeners(line: Line): Listeners {
-  const listeners = new Listeners(line);
+export function separateListeners(line: Line, isParallel: boolean): Listeners {
+  const listeners = new Listeners(line, isParallel);
   separateDenoListeners("listen", listeners);
   separateDenoListeners("listenTls", listeners);
   separateServers(listeners);

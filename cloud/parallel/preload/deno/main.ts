@@ -30,8 +30,8 @@ export interface DenoSettings {
   readonly relay?: RelayAddress | undefined;
   /** The clients that replace installed ones. */
   readonly clients?: ClientScripts | undefined;
-  /** Whether the test files run one at a time. */
-  readonly isSerial?: boolean;
+  /** Whether test files may run at the same time, so that each needs its own variables and ports. */
+  readonly isParallel?: boolean;
   /** In a `Worker`, the worker of the run to which its parent belongs. */
   readonly worker?: string | undefined;
   /** In a `Worker` of a test file, the changes that its parent has made to the variables. */
@@ -39,7 +39,7 @@ export interface DenoSettings {
 }
 
 /** Returns the line to the run, if this isolate is a test file or belongs to one. */
-function joinRun({ relay, worker }: DenoSettings): Line | undefined {
+function joinRun({ relay, worker, isParallel = false }: DenoSettings): Line | undefined {
   // Of two runs, one inside the other, the inner one comes first in `NODE_OPTIONS`.
   if (relay === undefined || currentRun() !== undefined) return undefined;
 
@@ -47,7 +47,7 @@ function joinRun({ relay, worker }: DenoSettings): Line | undefined {
   const line = Line.open(relay, inherited);
   if (line === undefined) return undefined;
 
-  const listeners = separateListeners(line);
+  const listeners = separateListeners(line, isParallel);
   announceRun({
     findFork: (port) => listeners.routeTo(port) ?? line.ask({ type: "route", port }).answer,
     hasListener: (port) => listeners.routeTo(port) !== undefined,
@@ -71,15 +71,15 @@ export function install(settings: DenoSettings, source: string): void {
     redirectRequests(router);
   }
 
-  const isBesideOthers = worker !== undefined && (isTestFile() || settings.variables !== undefined);
+  const isBesideOthers = settings.isParallel && (isTestFile() || settings.variables !== undefined);
   const environment = isBesideOthers ? new Environment(settings.variables) : undefined;
-  if (isBesideOthers && !settings.isSerial) warnOfChdir();
+  if (isBesideOthers) warnOfChdir();
 
   const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
   const clients = takenPorts.length > 0 && settings.clients
     ? new Clients(settings.clients, takenPorts)
     : undefined;
-  const isNeeded = worker !== undefined || takenPorts.length > 0;
+  const isNeeded = worker !== undefined || isBesideOthers || takenPorts.length > 0;
   if (isNeeded) followChildren(nodeOption, worker, clients, environment);
   if (isNeeded || detours !== undefined) {
     followWorkers(() => {

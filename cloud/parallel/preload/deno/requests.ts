@@ -9,6 +9,10 @@ const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 const MAX_REDIRECTS = 20;
 
 type Init = RequestInit & { client?: Deno.HttpClient };
+type HostOptions = Pick<Init, "headers" | "client">;
+
+/** The options of each client that the program has created. */
+const clientOptions = new WeakMap<object, Deno.CreateHttpClientOptions>();
 
 function isSecure({ protocol }: URL): boolean {
   return protocol === "https:" || protocol === "wss:";
@@ -63,23 +67,45 @@ function optionsAfter(status: number, init: Init, isSameOrigin: boolean): Init {
   return { ...init, headers, method: "GET", body: null };
 }
 
+/** Starts a request that keeps the `Host` that was written, which a signature may cover. */
+function keepingHost<Result>(
+  url: URL,
+  given: HostOptions,
+  start: (options: HostOptions) => Result,
+): Result {
+  const options = given.client ? clientOptions.get(given.client) : {};
+  if (options === undefined) return start({});
+
+  const headers = new Headers(given.headers);
+  if (!options.allowHost || !headers.has("host")) headers.set("host", url.host);
+  if (options.allowHost) return start({ headers });
+
+  // The request holds on to what it needs of the client.
+  const client = Deno.createHttpClient({ ...options, allowHost: true });
+  try {
+    return start({ headers, client });
+  } finally {
+    client.close();
+  }
+}
+
+/** Returns the second argument of `new WebSocket()` as options, which Deno accepts as well. */
+function socketOptionsOf(given: unknown): HostOptions & { protocols?: unknown } {
+  if (given === undefined || given === null) return {};
+  if (typeof given !== "object") return { protocols: [given] };
+  return Symbol.iterator in given ? { protocols: given } : given;
+}
+
 function redirectFetch(router: Router): void {
   const { fetch } = globalThis;
 
-  /** Sends one request. It keeps the `Host` that was written, which a signature may cover. */
   function send(url: URL, target: Address | undefined, init: Init): Promise<Response> {
     if (target === undefined) return fetch(url, init);
-    if (init.client !== undefined) return fetch(withAddress(url, target), init);
-
-    const headers = new Headers(init.headers);
-    headers.set("host", url.host);
-    // The request holds on to what it needs of the client.
-    const client = Deno.createHttpClient({ allowHost: true });
-    try {
-      return fetch(withAddress(url, target), { ...init, headers, client });
-    } finally {
-      client.close();
-    }
+    return keepingHost(
+      url,
+      init,
+      (added) => fetch(withAddress(url, target), { ...init, ...added }),
+    );
   }
 
   function route(url: URL): Address | undefined | Promise<Address | undefined> {
@@ -121,6 +147,11 @@ function redirectFetch(router: Router): void {
 }
 
 export function redirectRequests(router: Router): void {
+  wrapMethod(Deno, "createHttpClient", (create) => (options) => {
+    const client = create(options) as Deno.HttpClient;
+    clientOptions.set(client, { ...options as Deno.CreateHttpClientOptions });
+    return client;
+  });
   redirectFetch(router);
 
   for (const name of ["WebSocket", "WebSocketStream", "EventSource"]) {
@@ -129,7 +160,12 @@ export function redirectRequests(router: Router): void {
       const target = url && router.route(addressOf(url), isSecure(url));
       if (target === undefined) return construct([input, ...rest]);
 
-      const client = construct([withAddress(url!, target), ...rest]) as { url: string };
+      const href = withAddress(url!, target);
+      const options = socketOptionsOf(rest[0]);
+      const client = (name === "WebSocket"
+        ? keepingHost(url!, options, (added) =>
+          construct([href, { ...options, ...added }]))
+        : construct([href, ...rest])) as { url: string };
       // A WebSocket has changed `http:` to `ws:`.
       return withValues(client, { url: withAddress(new URL(client.url), addressOf(url!)) });
     });

@@ -1,4 +1,4 @@
-/** Finds out whether the files of a `deno test` change the working folder, which they all share. */
+/** Reads the test files of a `deno test`, and the local modules that they use. */
 import { execFile } from "node:child_process";
 import {
   type Dirent,
@@ -11,14 +11,21 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import type { DenoCall } from "./_deno_calls.ts";
 
 type Env = Record<string, string>;
 
-const CHDIR = /\bchdir\s*\(/;
+/** A file of the project, without its comment lines. */
+export interface Source {
+  readonly path: string;
+  readonly code: string;
+}
+
+/** The way to name the module of a `Worker`, which is not an import. */
+const SCRIPT_URL = /(?:\bURL|\bmeta\.resolve)\(\s*["'](?<path>[^"':]+\.[cm]?[jt]sx?)["']/g;
 const SCRIPT = /\.[cm]?[jt]sx?$/;
 const TEST_FILE = /(?:^|[\\/._])test\.[cm]?[jt]sx?$|[\\/]__tests__[\\/].*\.[cm]?[jt]sx?$/;
 const SKIPPED_FOLDER = /^(?:\..*|node_modules|vendor)$/;
@@ -27,7 +34,7 @@ const TAKES_VALUE = /^(?:-c|--config|--import-map|--filter|--junit-path|--cert|-
 const COMMENT_LINE = /^\s*(?:\/\/|\/?\*).*/gm;
 const MAX_GRAPH_BYTES = 256 * 2 ** 20;
 
-/** A project may import us from a clone. Only our commands change the folder, in processes of their own. */
+/** A project may import us from a clone. Our source is not one of its files. */
 const OWN_SOURCE = new URL("..", import.meta.url).href;
 
 /** With these, `deno info` downloads nothing and writes nothing into the project. */
@@ -113,19 +120,24 @@ async function listImports(call: DenoCall, files: readonly string[], env: Env): 
   }
 }
 
-/** The path may be a broken link, or an import of a file that is missing. */
-function callsChdir(path: string): boolean {
-  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
-  return isFile && CHDIR.test(readFileSync(path, "utf8").replace(COMMENT_LINE, ""));
+/** A path may be a broken link, or an import of a file that is missing. */
+function readFiles(paths: readonly string[]): Source[] {
+  return [...new Set(paths)]
+    .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
+    .map((path) => ({ path, code: readFileSync(path, "utf8").replace(COMMENT_LINE, "") }));
+}
+
+function listScripts({ path, code }: Source): string[] {
+  return [...code.matchAll(SCRIPT_URL)].map(({ groups }) => join(dirname(path), groups!["path"]!));
 }
 
 /**
- * Returns the path of a test file that calls `chdir()`, or of such a local module that a test file imports.
+ * Returns the test files of a call, the local modules that they import, and the scripts that those name by a URL.
  *
  * @param env Variables beside those of this process, such as the `PATH` in which to find Deno.
  */
-export async function findChdir(call: DenoCall, env: Env): Promise<string | undefined> {
+export async function readSources(call: DenoCall, env: Env): Promise<Source[]> {
   const files = listRoots(call).flatMap(listTestFiles);
-  const found = files.find(callsChdir) ?? (await listImports(call, files, env)).find(callsChdir);
-  return found && relative(".", found);
+  const sources = readFiles([...files, ...await listImports(call, files, env)]);
+  return [...sources, ...readFiles(sources.flatMap(listScripts))];
 }
