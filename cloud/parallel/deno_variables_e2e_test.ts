@@ -73,6 +73,13 @@ Deno.test("enumeration and children", async () => {
     () => decode(spawnSync("sh", args)),
     () => String(execFileSync("sh", args)),
     () => String(execSync(LINE)),
+    () => {
+      const { env } = process;
+      process.env = { ...env, V_A: "replaced" };
+      const output = String(execSync(LINE));
+      process.env = env;
+      return output;
+    },
   ]) await note(String(child), child);
 });
 

@@ -26,6 +26,7 @@ function writeOf(property: string, expression: string): string {
 const NATIVE = NATIVE_VARIABLE.source;
 const QUOTE = "[\"'`]";
 const BULK_WRITE = String.raw`\b(?:assign|defineProperty)\(\s*[\w.]*\benv\b`;
+const LOCAL_URL = String.raw`${QUOTE}https?://(?:localhost|127\.0\.0\.1|\[::1\])`;
 const NO_PROPERTY = "(?!)";
 
 const SHARED_STATE: readonly SharedState[] = [
@@ -67,7 +68,8 @@ const SHARED_STATE: readonly SharedState[] = [
     reason: "uses UDP, whose ports all files share",
   },
   {
-    use: /\bimport\s*\(\s*["'`]https?:\/\/(?:localhost|127\.0\.0\.1|\[::1\])/,
+    use: new RegExp(String.raw`\bimport\s*\(\s*${LOCAL_URL}|${LOCAL_URL}.*\.m?[jt]sx?${QUOTE}`),
+    given: /\bimport\s*\(/,
     reason: "imports from a local server, which needs its real port",
   },
 ];

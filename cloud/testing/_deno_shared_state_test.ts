@@ -68,6 +68,7 @@ ifAllowed.test("`findSharedState()` tells the state of the process from that of 
     ["Deno.dlopen(path, {})", "native"],
     ["Deno.listenDatagram(options)", "UDP"],
     ["import(`http://localhost:8000/${name}`)", "local server"],
+    ['const url = "http://127.0.0.1:8000/" + name + ".js"; import(url)', "local server"],
     [`Deno.env.set("NODE_ENV", "test"); Deno.env.set("DATABASE_PATH", "a"); Deno.env.set(name, value);
       Deno.env.get("HOME"); process.env.TZ === "UTC"; process.env["PATH"]; Deno.umask();
       process.loadEnvFile(); Deno.openKv(":memory:"); Deno.addSignalListener("SIGTERM", stop);`],

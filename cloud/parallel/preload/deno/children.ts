@@ -13,6 +13,9 @@ import type { Environment } from "./environment.ts";
 
 type Env = Record<string, string | undefined>;
 
+/** A test may replace `process.env`, which Deno's synchronous children do not notice. */
+const { env: processEnv } = globalThis.process;
+
 /** The changes to each child. */
 interface Heritage {
   /** Returns our variables for a child, given its own. */
@@ -141,7 +144,7 @@ function withoutVariables(args: unknown[], isLine: boolean, deleted: readonly st
 
 function followSyncChildren({ additions, clients, environment }: Heritage): void {
   const change = (call: Call, isLine: boolean): unknown[] => {
-    const env = call.options.env ?? globalThis.process.env;
+    const env = call.options.env ?? processEnv;
     const variables: Variables = (name) => env[name];
     const command = commandOf({ ...call, words: call.words ?? [] });
     const line = isLine || call.options.shell ? command.join(" ") : undefined;
