@@ -13,6 +13,9 @@ import type { Environment } from "./environment.ts";
 
 type Env = Record<string, string | undefined>;
 
+/** A test may replace `process.env`, which Deno's synchronous children do not notice. */
+const { env: processEnv } = globalThis.process;
+
 /** The changes to each child. */
 interface Heritage {
   /** Returns our variables for a child, given its own. */
@@ -77,7 +80,20 @@ function followCommands(heritage: Heritage): void {
     return words ? [program, words, options] : [program, options];
   };
 
-  wrapConstructor(Deno, "Command", (args, construct) => construct(change(args)));
+  // A command reads its options and the variables each time that it starts.
+  const builders = new WeakMap<object, () => object>();
+  wrapConstructor(Deno, "Command", (args, construct) => {
+    const command = construct(args);
+    builders.set(command, () => construct(change(args)));
+    return command;
+  });
+  for (const name of ["output", "outputSync", "spawn"]) {
+    wrapMethod(Deno.Command.prototype, name, (start) =>
+      function () {
+        return start.call(builders.get(this as object)?.() ?? this);
+      });
+  }
+
   for (const name of ["spawn", "spawnAndWait", "spawnAndWaitSync"]) {
     wrapMethod(Deno, name, (spawn) => (...args) => spawn(...change(args)));
   }
@@ -128,7 +144,7 @@ function withoutVariables(args: unknown[], isLine: boolean, deleted: readonly st
 
 function followSyncChildren({ additions, clients, environment }: Heritage): void {
   const change = (call: Call, isLine: boolean): unknown[] => {
-    const env = call.options.env ?? globalThis.process.env;
+    const env = call.options.env ?? processEnv;
     const variables: Variables = (name) => env[name];
     const command = commandOf({ ...call, words: call.words ?? [] });
     const line = isLine || call.options.shell ? command.join(" ") : undefined;
