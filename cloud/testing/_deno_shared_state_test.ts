@@ -19,6 +19,8 @@ const FILES = {
   "direct/deep/a.test.ts": MOVES,
   "lazy/__tests__/a.js": 'await import("../../scripts/moves.js");',
   "mapped/test.js": 'import "moves";',
+  // Our server for HTTP/3 uses UDP, but only if a program asks for it.
+  "clone/test.js": `import "${import.meta.resolve("../../web/http3/mod.ts")}";`,
 };
 
 ifAllowed.test("`findSharedState()` reads the test files that a call runs, and their imports", async () => {
@@ -31,6 +33,7 @@ ifAllowed.test("`findSharedState()` reads the test files that a call runs, and t
     "test --filter still": "direct/deep/a.test.ts",
     "test still/unused.js": "still/unused.js",
     "test lazy": "scripts/moves.js",
+    "test clone": undefined,
     "test mapped": undefined,
     "test --import-map map.json mapped": "scripts/moves.js",
     "test --config=map.json mapped": "scripts/moves.js",

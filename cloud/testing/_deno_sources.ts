@@ -35,7 +35,7 @@ const COMMENT_LINE = /^\s*(?:\/\/|\/?\*).*/gm;
 const MAX_GRAPH_BYTES = 256 * 2 ** 20;
 
 /** A project may import us from a clone. Our source is not one of its files. */
-const OWN_SOURCE = new URL("..", import.meta.url).href;
+const OWN_SOURCE = new URL("../..", import.meta.url).href;
 
 /** With these, `deno info` downloads nothing and writes nothing into the project. */
 const LOCAL_ONLY = [
