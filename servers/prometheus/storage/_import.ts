@@ -44,7 +44,10 @@ export class ImportBatch {
       this.#sizeBytes += SERIES_BYTES + 4 * key.length;
     }
     series.samples.push(timeMs, value);
-    this.#sizeBytes += typeof value === "number" ? SAMPLE_BYTES : histogramBytes(value);
+    const sizeBytes = typeof value === "number" ? SAMPLE_BYTES : histogramBytes(value);
+    this.#sizeBytes += sizeBytes;
+    // Only so that it collects the earlier batches in time. V8 can abort while they wait as garbage.
+    heapGuard.excessBytes(sizeBytes);
   }
 
   /** Takes all series out, in order and with their samples in order. */
