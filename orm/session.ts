@@ -9,6 +9,7 @@ import type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_SESSION } from "./statements/missing_members.ts";
 import { BAD_QUERY, withBatchRows } from "./_options.ts";
+import { IS_RETRIED, type PlannedQuery } from "./execution/shortcuts.ts";
 import { inStatementSpan, withStatementSpan } from "./execution/spans.ts";
 import type { Dialect, DriverValue, StoredValueChecks } from "./dialect.ts";
 import type { DriverResult, StreamQueryOptions } from "./driver.ts";
@@ -264,6 +265,7 @@ export abstract class Session implements Executor {
         SQLITE,
         query.text,
         () => this.#logged(query, wide, replica, deadline),
+        (query as PlannedQuery)[IS_RETRIED],
       );
     }
     return this.#options.log === undefined
@@ -289,25 +291,26 @@ export abstract class Session implements Executor {
   }
 
   async #logged(
-    query: CompiledQuery,
+    query: PlannedQuery,
     wide: boolean,
     replica: boolean,
     deadline: DeadlineOptions | undefined,
   ): Promise<DriverResult> {
     const { log, slowMs = 100 } = this.#options;
+    const { [IS_RETRIED]: isRetried, ...statement } = query;
     const startMs = systemClock.monotonic();
     const entry = (failure?: { error: unknown }): LogEntry => {
       const durationMs = systemClock.monotonic() - startMs;
       const slow = durationMs >= slowMs;
       const level = failure ? "error" : slow ? "warn" : "debug";
-      return logEntry(level, "statement", { ...query, durationMs, slow, ...failure });
+      return logEntry(level, "statement", { ...statement, durationMs, slow, ...failure });
     };
     try {
       const result = await this.send(query, wide, replica, deadline);
       log?.(entry());
       return result;
     } catch (error) {
-      log?.(entry({ error }));
+      log?.(isRetried?.(error) ? entry() : entry({ error }));
       throw error;
     }
   }

@@ -14,10 +14,19 @@ import type { Executor } from "./executor.ts";
 /** The relations that share the statement of their parents. */
 export type Combining = "none" | "joins" | "all";
 
+/** Whether the ORM responds to a statement's error by reading again in another way. */
+export type IsRetried = (error: unknown) => boolean;
+
+/** The key of an {@linkcode IsRetried}. As a symbol, it stays out of a query that is serialized. */
+export const IS_RETRIED = Symbol("isRetried");
+
 /** A query that may be one of relations with their parents. */
 export interface PlannedQuery extends CompiledQuery {
-  /** Whether it fails with SQLSTATE 55P03 where it would wait for a lock. */
-  readonly noWait?: boolean;
+  /**
+   * Present in a combined statement, which fails with SQLSTATE 55P03 where it would wait for a lock.
+   * An error that is retried is not the program's, so logs and spans leave it out.
+   */
+  readonly [IS_RETRIED]?: IsRetried;
 }
 
 /** A session whose `BEGIN` can share a round trip with the transaction's first statement. */

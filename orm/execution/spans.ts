@@ -1,6 +1,7 @@
 /** The spans of statements, with OpenTelemetry's attributes for databases. Parameters stay out. */
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeTracer } from "../../_internal/trace/active_trace.ts";
+import type { IsRetried } from "./shortcuts.ts";
 
 /** Returns a statement's first keyword. Unlike its text, that has few values, as a span's name should. */
 export function operationOf(text: string): string {
@@ -12,7 +13,18 @@ export function inStatementSpan<Result>(
   database: Attributes,
   text: string,
   run: () => Promise<Result>,
+  isRetried?: IsRetried,
 ): Promise<Result> {
+  if (isRetried !== undefined) {
+    // The caller gets every error, but the span only those that end the call.
+    let result: Promise<Result>;
+    const watch = () =>
+      (result = run()).catch((error) => {
+        if (!isRetried(error)) throw error;
+      });
+    return inStatementSpan(database, text, watch).then(() => result);
+  }
+
   const attributes = { ...database, "db.query.text": text };
   return activeTracer()?.run(operationOf(text), run, { kind: "client", attributes }) ?? run();
 }

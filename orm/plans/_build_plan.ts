@@ -26,8 +26,8 @@ import {
 import { compile, isArgument, RelationStatement, type Template } from "./_relation_statement.ts";
 import { type Level, type Shape, UNPLANNED } from "./_shape.ts";
 
-/** Every row has all cells of its statement, so a statement this wide takes no further relation. */
-const MAX_WIDTH = 200;
+/** Every row has all cells of its statement, so this bounds the NULLs that a narrow row carries. */
+const MAX_WIDTH = 32;
 
 /** Marks the place of the condition on the parents' keys, which each call brings. */
 const AMONG_KEYS = value(0, "integer");
@@ -45,6 +45,14 @@ interface Placed {
   readonly part: Part;
   readonly selection: Selection;
 }
+
+/** Whether no two rows of a select have the same value in a column of its table. */
+type IsDistinct = (column: Column) => boolean;
+
+/** For a select of at most one row. */
+const ALWAYS: IsDistinct = () => true;
+/** For a select that may have a row of its table several times. */
+const NEVER: IsDistinct = () => false;
 
 /** The fields of a level: those of its objects, and the keys that pair them. */
 class LevelFields {
@@ -111,7 +119,8 @@ class PlanBuilder {
 
     const draft: Draft = { parts: [], sections: 1, wide: false };
     const placed = place(draft, query as Query, 0);
-    const step = this.#step(name, level, fields, keys, placed)();
+    const isDistinct = level.options.limit === 1 ? ALWAYS : this.#uniqueIn(name, level);
+    const step = this.#step(name, level, fields, keys, placed, isDistinct)();
     const joins = [...this.#tables].map((source) => ({ source }));
     const tables = { fields: undefined, source: joins.shift()!.source, joins };
     const statement = compile(this.#template(draft), this.#dialect, this.#shape.arguments);
@@ -142,10 +151,11 @@ class PlanBuilder {
     fields: LevelFields,
     keys: readonly [string, string][][],
     placed: Placed,
+    isDistinct: IsDistinct,
   ): Later<Step> {
     const branches = level.below.map((below, at): Later<Branch> => {
       const relation = this.#models.relation(name, below.relation);
-      const route = this.#route(relation, below, placed, keys[at]![0]![1]);
+      const route = this.#route(relation, below, placed, keys[at]![0]![1], isDistinct);
       return () => ({ relation, keyFields: this.#mapper(placed, keys[at]!), route: route?.() });
     });
 
@@ -162,6 +172,7 @@ class PlanBuilder {
     level: Level,
     parent: Placed,
     parentField: string,
+    isDistinct: IsDistinct,
   ): Later<Route> | undefined {
     const { to, link } = relation;
     const key = link.plainKey(this.#dialect);
@@ -187,10 +198,13 @@ class PlanBuilder {
 
     const parentKey = { column: link.from.columns[0]!, index: indexOf(parent, parentField) };
     const { draft } = parent;
-    const hasRoom = this.#combining !== "none" && draft.parts.at(-1)!.end < MAX_WIDTH;
+    const width = draft.parts.at(-1)!.end + selectedFields(select(undefined)).expressions.length;
+    const hasRoom = this.#combining !== "none" && width <= MAX_WIDTH;
+    // A join would repeat a row, of any size, for each parent that shares it.
+    const isJoined = hasRoom && isDistinct(parentKey.column) && this.#canJoin(relation, level, key);
     let placed: Placed;
     let source: Later<Route["source"]>;
-    if (hasRoom && this.#canJoin(relation, level, key)) {
+    if (isJoined) {
       const on = (own: Placed) =>
         joinCondition({ column, index: indexOf(own, ownerField) }, parentKey, this.#dialect);
       placed = place(draft, select(undefined), parent.part.section, on);
@@ -207,7 +221,9 @@ class PlanBuilder {
       source = () => new RelationStatement(this.#template(own));
     }
 
-    const step = this.#step(to, level, fields, keys, placed);
+    const unique = link.between === undefined ? this.#uniqueIn(to, level) : NEVER;
+    const isSingle = isJoined && isDistinct === ALWAYS;
+    const step = this.#step(to, level, fields, keys, placed, isSingle ? ALWAYS : unique);
     return () => ({
       source: source(),
       related: { table: link.between ?? this.#models.table(to), columns: [column] },
@@ -217,6 +233,12 @@ class PlanBuilder {
       ownerKeys: this.#mapper(placed, [["key", ownerField]]) as KeyReader,
       step: step(),
     });
+  }
+
+  /** The columns that the models call unique. A computed field may turn one row into several. */
+  #uniqueIn(name: string, { options }: Level): IsDistinct {
+    const info = this.#models.table(name)[TABLE];
+    return options.computed === undefined ? (column) => isUnique(info, column) : NEVER;
   }
 
   /**

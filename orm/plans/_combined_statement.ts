@@ -6,13 +6,14 @@
  * the to-one relations that are joined to them. The sections are appended to each other:
  *
  * ```text
- * post    author  comment  section  position
- * 1 Tea   7 Ada   NULL     0        1
- * 2 Milk  7 Ada   NULL     0        2
+ * post    cover   comment  section  position
+ * 1 Tea   1 Cup   NULL     0        1
+ * 2 Milk  2 Cow   NULL     0        2
  * NULL    NULL    5 1 Yes  1        1
  * ```
  *
- * Every select has cells of its own, so each value keeps its type.
+ * Every select has cells of its own, so each value keeps its type. A row that several parents may
+ * share is never joined: its section has it once.
  *
  * @module
  */

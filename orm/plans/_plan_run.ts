@@ -1,7 +1,7 @@
 /** Runs a plan with the values of one call. */
-import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
+import { systemClock } from "../../_internal/time.ts";
 import type { Executor } from "../execution/executor.ts";
-import type { PlannedQuery } from "../execution/shortcuts.ts";
+import { IS_RETRIED, type PlannedQuery } from "../execution/shortcuts.ts";
 import { inArray } from "../expressions.ts";
 import { bindAll } from "../sql.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
@@ -9,6 +9,7 @@ import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
 import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
 import { attachCounts, attachRows, requireRelated } from "../statements/relation_rows.ts";
 import { MAX_SECTION_PARENTS, type Sections, sectionsOf } from "./_combined_statement.ts";
+import { type Fallback, reachesStatementTimeout } from "./_fallback.ts";
 import {
   type Branch,
   type Cells,
@@ -21,19 +22,6 @@ import {
 } from "./_plan.ts";
 import type { Argument, Level, Shape } from "./_shape.ts";
 
-/** The failures that say nothing about a statement's text. */
-const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
-  "aborted",
-  "busy",
-  "closed",
-  "connection",
-  "serialization",
-  "unknown_outcome",
-];
-
-/** PostgreSQL's SQLSTATE for a cancellation or `statement_timeout`. */
-const QUERY_CANCELED = "57014";
-const LOCK_NOT_AVAILABLE = "55P03";
 const NO_KEYS: readonly Argument[] = [];
 
 /** The rows of one level, and the result that they came with. */
@@ -53,18 +41,20 @@ interface Related extends Rows {
 export class PlanRun {
   /** Whether a combined statement failed or repeated a row, so that the plan should not be kept. */
   isMisfit = false;
-  /** Whether the server cut a combined statement short. Its limits apply to each statement. */
-  wasInterrupted = false;
+  /** Whether a combined statement exceeded a limit that applies to each statement. */
+  hasTimedOut = false;
   readonly #models: Models;
   readonly #session: Executor;
   readonly #shape: Shape;
   readonly #values: Values;
+  readonly #fallback: Fallback;
 
-  constructor(models: Models, session: Executor, shape: Shape, values: Values) {
+  constructor(models: Models, session: Executor, shape: Shape, values: Values, fallback: Fallback) {
     this.#models = models;
     this.#session = session;
     this.#shape = shape;
     this.#values = values;
+    this.#fallback = fallback;
   }
 
   /** Returns `undefined` if nothing was read, and the whole call has to do without the plan. */
@@ -86,6 +76,7 @@ export class PlanRun {
     const query = this.#bind(statement, keys);
     if (query === undefined) return undefined;
 
+    const startMs = systemClock.monotonic();
     try {
       if (statement.compared !== undefined) {
         const foreign = await this.#session.findForeign?.(statement.compared);
@@ -96,17 +87,15 @@ export class PlanRun {
       this.isMisfit ||= result.hasRepeats;
       return result;
     } catch (error) {
-      if (statement.layout === undefined || !(error instanceof DatabaseError)) throw error;
-      // Separate statements wait only for the tables that they need, and for one at a time.
-      if (error.sqlState === LOCK_NOT_AVAILABLE) return undefined;
-      if (error.code !== "aborted" && error.sqlState === QUERY_CANCELED) {
-        this.wasInterrupted = true;
-        throw error;
+      const reason = statement.layout && this.#fallback.reasonFor(error);
+      if (reason === undefined) throw error;
+      if (reason === "canceled") {
+        const durationMs = systemClock.monotonic() - startMs;
+        if (!await reachesStatementTimeout(this.#session, durationMs)) throw error;
       }
-      if (NOT_OF_THE_STATEMENT.includes(error.code)) throw error;
 
-      // Separate statements tell which select fails, and whether it has to run at all.
-      this.isMisfit = true;
+      if (reason === "misfit") this.isMisfit = true;
+      else if (reason !== "lock") this.hasTimedOut = true;
       return undefined;
     }
   }
@@ -118,7 +107,10 @@ export class PlanRun {
     );
     try {
       const parameters = bindAll(this.#session.dialect, given, this.#values);
-      return layout === undefined ? { text, parameters } : { text, parameters, noWait: true };
+      if (layout === undefined) return { text, parameters };
+
+      const isRetried = (error: unknown) => this.#fallback.reasonFor(error) !== undefined;
+      return { text, parameters, [IS_RETRIED]: isRetried };
     } catch (error) {
       // A wrong value is not an error in a relation that has no parents.
       if (layout === undefined) throw error;

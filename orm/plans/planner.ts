@@ -7,6 +7,7 @@ import type { Values } from "../statements/relation_link.ts";
 import type { AnyOptions } from "../statements/relation_options.ts";
 import { hasSelectHooks } from "../statements/select_hooks.ts";
 import { buildPlan } from "./_build_plan.ts";
+import { Fallback } from "./_fallback.ts";
 import type { Models, Plan } from "./_plan.ts";
 import { PlanRun } from "./_plan_run.ts";
 import { Shape } from "./_shape.ts";
@@ -59,6 +60,7 @@ export class Planner {
     deadline: DeadlineOptions | undefined,
   ): Promise<Row[]> {
     const { name, options, planned } = request;
+    const fallback = new Fallback(deadline);
     const session = bounded(request.session, deadline);
     const plan = planned && this.#choose(request, planned.shape, planned.plans);
     // Hooks run around the statement of each table, and may change the keys in between.
@@ -66,16 +68,15 @@ export class Planner {
       return await this.#models.readAll(session, name, options, values);
     }
 
-    const run = new PlanRun(this.#models, session, planned.shape, values);
+    const run = new PlanRun(this.#models, session, planned.shape, values, fallback);
     try {
       const rows = await run.read(plan) ??
         await this.#models.readAll(session, name, options, values);
       // A call that fails either way does not come here, so wrong input cannot cost others their plan.
       if (run.isMisfit) stopCombining(planned.plans);
       return rows;
-    } catch (error) {
-      if (run.wasInterrupted) stopCombining(planned.plans);
-      throw error;
+    } finally {
+      if (run.hasTimedOut) stopCombining(planned.plans);
     }
   }
 

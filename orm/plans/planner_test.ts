@@ -2,6 +2,8 @@
 /** A call gives the same with a plan as without one. */
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { until } from "../../_internal/testing/until.ts";
+import { Tracer } from "../../_internal/trace/tracer.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { pooledTest } from "../postgres/_test_pooled.ts";
@@ -17,6 +19,7 @@ import {
   TABLES,
   TENANTS,
 } from "../testdata/random_finds.ts";
+import { Fallback } from "./_fallback.ts";
 import { RelationStatement } from "./_relation_statement.ts";
 
 const { eq, integer, many, one, placeholder, Schema, table, text } = orm;
@@ -25,14 +28,29 @@ const FAILED = "Failed:";
 /** Plain SQL may name a missing column, or one that the table between two others has too. */
 const DRAWN_FAULT = /no_such_column|"(id|tenant)" is ambiguous|ambiguous column name: (id|tenant)/;
 
-/** Registers a test for each database. It gets the texts of the statements since it last asked. */
+/**
+ * Registers a test for each database. It gets the texts of the statements since it last asked, and
+ * the failures of combined statements.
+ */
 function loggedTest(name, run, register = serverTest) {
   const runOn = async (url) => {
     const texts = [];
+    const retried = new Set();
     await using db = orm.open(url, {
       log: ({ text, error }) => texts.push(error ? `${FAILED} ${error.message}` : text),
     });
-    await run(db, () => texts.splice(0));
+
+    // The log leaves out the error of a statement that is retried.
+    const { reasonFor } = Fallback.prototype;
+    Fallback.prototype.reasonFor = function (error) {
+      retried.add(`${FAILED} ${error.message}`);
+      return reasonFor.call(this, error);
+    };
+    try {
+      await run(db, () => texts.splice(0), retried);
+    } finally {
+      Fallback.prototype.reasonFor = reasonFor;
+    }
   };
   Deno.test(`${name} (SQLite)`, () => runOn("sqlite::memory:"));
   register(`${name} (PostgreSQL)`, async () => runOn(await cluster.createDatabase()));
@@ -117,7 +135,7 @@ function drawCall(schema, choices, name, makeOptions) {
 
 loggedTest(
   "A plan gives the rows and the errors of separate statements (seeded)",
-  async (db, sent) => {
+  async (db, sent, retried) => {
     await createSite(db);
     const users = await usersOf(db);
     const covered = new Set();
@@ -145,7 +163,9 @@ loggedTest(
         assertEquals(actual, expected, `seed ${seed}, ${way}: ${texts.join("\n")}`);
 
         // Falling back would hide a statement that is written wrongly.
-        const failed = texts.filter((text) => text.startsWith(FAILED) && !DRAWN_FAULT.test(text));
+        const failed = [...texts, ...retried].filter((text) =>
+          text.startsWith(FAILED) && !DRAWN_FAULT.test(text)
+        );
         assertEquals(failed, [], `seed ${seed}`);
 
         seen.calls++;
@@ -247,6 +267,8 @@ const newSchema = () =>
 const ADA = { id: 1, name: "Ada" };
 const BOB = { id: 2, name: "Bob" };
 const WITH_AUTHOR = { with: { author: true } };
+/** The author of a single book is joined. */
+const ONE_WITH_AUTHOR = { ...WITH_AUTHOR, limit: 1 };
 
 async function addBooks(db) {
   await db.createTables(authors, books);
@@ -297,16 +319,18 @@ loggedTest("A hook that is added after planning runs for each table and caller",
 
 loggedTest("A key that is unique only in the model repeats no parent", async (db, sent) => {
   await db.script(`CREATE TABLE authors (id integer, name text);
-    INSERT INTO authors VALUES (1, 'Ada'), (1, 'Ann')`);
+    INSERT INTO authors VALUES (1, 'Ada'), (1, 'Ann'), (2, 'Bob')`);
   await db.createTables(books);
-  await db.insert(books).values([{ id: 1, authorId: 1 }, { id: 2, authorId: 1 }]).run();
-  const schema = newSchema();
+  await db.insert(books).values([{ id: 1 }, { id: 2 }]).run();
+  const schema = new Schema({ authors, books }, {
+    books: { author: one("authors", { from: "id", to: "id" }) },
+  });
   const options = { columns: ["id"], with: { author: true }, orderBy: [books.id], limit: 2 };
 
   for (const isJoined of [true, false]) {
     sent();
     const rows = await schema.find(db, "books", options);
-    assertEquals(rows, [{ id: 1, author: ADA }, { id: 2, author: ADA }]);
+    assertEquals(rows, [{ id: 1, author: ADA }, { id: 2, author: BOB }]);
     assertEquals(sent().map((text) => text.includes("LEFT JOIN")), [isJoined, false]);
   }
 });
@@ -401,7 +425,7 @@ loggedTest(
     assertEquals(rows.map(({ author }) => author), [null, null, BOB]);
     assertEquals(sent().filter((text) => text.includes("LEFT JOIN")), []);
 
-    await schema.find(db, "books", { with: { author: { count: { books: true } } } });
+    await schema.find(db, "books", { with: { author: { count: { books: true } } }, limit: 1 });
     assertEquals(sent().map((text) => text.includes("GROUP BY")), [false, true]);
   },
 );
@@ -443,16 +467,137 @@ async function joinsUntilTimeout(options, sqlState, settings) {
   });
 }
 
-serverTest("A read that times out is not repeated, and later ones are separate", async () => {
+serverTest("A read that times out is repeated once, and later ones are separate", async () => {
   const where = orm.sql`(WITH RECURSIVE n AS (SELECT 1 AS i UNION ALL SELECT i FROM n)
     SELECT count(*) FROM n) > 0`;
   const settings = { statement_timeout: "200" };
-  const joins = await joinsUntilTimeout({ ...WITH_AUTHOR, where }, "57014", settings);
-  assertEquals(joins, [[true], [false]]);
+  const joins = await joinsUntilTimeout({ ...ONE_WITH_AUTHOR, where }, "57014", settings);
+  assertEquals(joins, [[true, false], [false]]);
+});
+
+/** Keeps the errors that a read reports to the log and to its trace. */
+class Reports {
+  statements = 0;
+  errors = [];
+  #tracer = new Tracer({
+    exporter: { export: ({ name, error }) => name !== "read" && this.#note("span", error) },
+  });
+
+  log = ({ level, error }) => {
+    this.statements++;
+    this.#note("log", error ?? (level === "error" ? level : undefined));
+  };
+
+  #note(place, error) {
+    if (error !== undefined) this.errors.push(place);
+  }
+
+  /** Returns the rows or the error's code, the number of statements, and where errors went. */
+  async of(read) {
+    this.statements = 0;
+    const outcome = await this.#tracer.run("read", read).catch((e) => e.sqlState ?? e.code);
+    return [outcome, this.statements, this.errors.splice(0).sort()];
+  }
+}
+
+const TEA = [{ id: 1, authorId: 1, title: "Tea", author: ADA }];
+const readTea = (schema, db, options) =>
+  schema.find(db, "books", { ...ONE_WITH_AUTHOR, where: eq(books.id, 1), ...options });
+
+/** Creates a database in which a combined statement never ends. `handler` is for its cancellation. */
+async function createStalling(handler = "RAISE") {
+  const url = await cluster.createDatabase();
+  await using owner = orm.open(url);
+  await addBooks(owner);
+  await owner.script(`CREATE FUNCTION stall() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
+      IF current_query() LIKE 'WITH%' THEN PERFORM pg_sleep(600); END IF;
+      RETURN true;
+    EXCEPTION WHEN query_canceled THEN ${handler}; END $$;
+    ALTER TABLE books RENAME TO stored;
+    CREATE VIEW books AS SELECT * FROM stored WHERE stall()`);
+  return url;
+}
+
+const IN_GERMAN = "RAISE query_canceled USING MESSAGE = 'Abgebrochen'";
+/** Far more than a separate statement takes on a busy machine. */
+const LIMIT_MS = 4_000;
+
+postgresTest("A limit for each statement does not end a read of several", async () => {
+  const onServer = { postgres: { settings: { statement_timeout: String(LIMIT_MS) } } };
+  const onClient = { postgres: { queryTimeoutMs: LIMIT_MS } };
+  const [url, germanUrl] = [await createStalling(), await createStalling(IN_GERMAN)];
+  const cases = [
+    { url, limit: { timeoutMs: LIMIT_MS } },
+    { url, limit: onClient },
+    { url, limit: onClient, call: { timeoutMs: 600_000, signal: new AbortController().signal } },
+    { url, limit: onServer },
+    { url: germanUrl, limit: onServer, statements: 4 },
+  ];
+
+  await Promise.all(cases.map(async ({ url, limit, call, statements = 3 }) => {
+    const [schema, reports] = [newSchema(), new Reports()];
+    await using db = orm.open(url, { ...limit, log: reports.log });
+    const read = () => reports.of(() => readTea(schema, db, call));
+    assertEquals([await read(), await read()], [[TEA, statements, []], [TEA, 2, []]]);
+  }));
+});
+
+postgresTest("A call's deadline, its signal and an operator end a combined read", async () => {
+  for (const handler of ["RAISE", IN_GERMAN]) {
+    const url = await createStalling(handler);
+    const reports = new Reports();
+    await using operator = orm.open(url);
+    await using db = orm.open(url, { log: reports.log });
+    const read = (options) => reports.of(() => readTea(newSchema(), db, options));
+    const sleepers = orm.sql`FROM pg_stat_activity
+      WHERE datname = current_database() AND wait_event = 'PgSleep'`;
+    const untilStalled = () =>
+      until(async () => (await operator.query(orm.sql`SELECT 1 ${sleepers}`)).length > 0);
+
+    const cancelled = read();
+    await untilStalled();
+    await operator.query(orm.sql`SELECT pg_cancel_backend(pid) ${sleepers}`);
+    assertEquals((await cancelled)[0], "57014");
+
+    const controller = new AbortController();
+    const aborted = read({ signal: controller.signal });
+    await untilStalled();
+    controller.abort(new DOMException("Late", "TimeoutError"));
+    assertEquals((await aborted).slice(1), [1, ["log", "span"]]);
+
+    const [code] = await read({ timeoutMs: 50 });
+    assert(["aborted", "unknown_outcome"].includes(code), code);
+  }
+});
+
+postgresTest("A combined statement that meets a lock is not reported as an error", async () => {
+  const url = await cluster.createDatabase();
+  const reports = new Reports();
+  await using owner = orm.open(url);
+  await using db = orm.open(url, { log: reports.log });
+  await addBooks(owner);
+
+  await owner.transaction(async (tx) => {
+    await tx.run(orm.sql`LOCK TABLE authors`);
+    const read = () => readTea(newSchema(), db, { where: eq(books.id, 0) });
+    assertEquals(await reports.of(read), [[], 2, []]);
+  });
+});
+
+Deno.test("Only the separate statement reports the error of a read", async () => {
+  for (const url of ["sqlite::memory:", "engine::memory:"]) {
+    const reports = new Reports();
+    await using db = orm.open(url, { log: reports.log });
+    await db.createTables(books);
+    await db.insert(books).values({ id: 1, authorId: 1 }).run();
+
+    const [, statements, errors] = await reports.of(() => readTea(newSchema(), db));
+    assertEquals([statements, errors], [3, ["log", "span"]]);
+  }
 });
 
 serverTest("Only separate statements wait for a lock, and the plan is kept", async () => {
-  const joins = await joinsUntilTimeout(WITH_AUTHOR, "55P03", { lock_timeout: "50" });
+  const joins = await joinsUntilTimeout(ONE_WITH_AUTHOR, "55P03", { lock_timeout: "50" });
   assertEquals(joins, [[true, false], [true, false]]);
 });
 
@@ -463,7 +608,7 @@ async function countStatements(url) {
   await addBooks(db);
 
   statements = 0;
-  await newSchema().find(db, "books", { with: { author: { with: { books: true } } } });
+  await newSchema().find(db, "books", { with: { author: { with: { books: true } } }, limit: 1 });
   return statements;
 }
 

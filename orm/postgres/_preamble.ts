@@ -3,6 +3,7 @@
  * messages, with no Sync in between. Both then share a round trip, a pooler's session and a
  * transaction, and the server itself takes the settings back when that transaction ends.
  */
+import type { IsRetried } from "../execution/shortcuts.ts";
 import type { Actor } from "../driver.ts";
 import * as ANSWER from "./_answer_types.ts";
 import {
@@ -23,6 +24,8 @@ export interface Identity {
   readonly values: readonly string[];
   /** The role and the server's own settings, which may change what the text of a statement means. */
   readonly scope: string;
+  /** Present ahead of a combined statement, for its span. */
+  readonly isRetried?: IsRetried;
 }
 
 /** The key of an {@linkcode Identity} in the options of a query. */

@@ -29,7 +29,7 @@ import {
 } from "./_operations.ts";
 import type { LocalSettings } from "./_local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
-import { preambleOf } from "./_preamble.ts";
+import { IDENTITY, preambleOf, type WithIdentity } from "./_preamble.ts";
 import { noteSchemaChange, StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
 import {
@@ -423,7 +423,7 @@ export class BasicConnection implements AsyncDisposable {
       operation.preamble = preambleOf(options, keep);
       this.enqueueWithDeadline(operation, options, reject);
     });
-    return this.traced(text, result) as Promise<QueryResult<Row>>;
+    return this.traced(text, result, options) as Promise<QueryResult<Row>>;
   }
 
   /** Returns the settings of the options that nearly every query has, which need no check. */
@@ -437,9 +437,10 @@ export class BasicConnection implements AsyncDisposable {
    *
    * @internal
    */
-  traced<T>(text: string, result: Promise<T>): Promise<T> {
+  traced<T>(text: string, result: Promise<T>, options?: QueryOptions): Promise<T> {
     if (activeSpan() === undefined) return result;
-    return inStatementSpan(this.#spanAttributes(), text, () => result);
+    const isRetried = (options as WithIdentity | undefined)?.[IDENTITY]?.isRetried;
+    return inStatementSpan(this.#spanAttributes(), text, () => result, isRetried);
   }
 
   #spanAttributes(): Attributes {

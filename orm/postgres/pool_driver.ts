@@ -8,7 +8,13 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { allowCombining, allowEarlyBegin, type PlannedQuery } from "../execution/shortcuts.ts";
+import {
+  allowCombining,
+  allowEarlyBegin,
+  IS_RETRIED,
+  type IsRetried,
+  type PlannedQuery,
+} from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "./_effects.ts";
@@ -61,10 +67,10 @@ interface Pool extends Pick<BasicConnection, "query" | "close" | "keepsStatement
 
 function queryOptions(
   given: DriverQueryOptions & WithIdentity,
-  noWait = false,
+  isRetried?: IsRetried,
 ): QueryOptions & WithIdentity {
   const { wide, signal, [IDENTITY]: acting } = given;
-  const identity = noWait ? withoutWaiting(acting) : acting;
+  const identity = isRetried ? { ...withoutWaiting(acting), isRetried } : acting;
   const options = wide ? WIDE_ROWS : NARROW_ROWS;
   if (identity !== undefined) return { ...options, signal, [IDENTITY]: identity };
   return signal === undefined ? options : { ...options, signal };
@@ -93,8 +99,8 @@ export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
     acquire,
     actAs: (actor) => actingDriver(driver, actor),
     checkScript: (text) => pool.check(text),
-    async execute({ text, parameters, noWait }: PlannedQuery, options) {
-      const how = queryOptions(options, noWait);
+    async execute({ text, parameters, [IS_RETRIED]: isRetried }: PlannedQuery, options) {
+      const how = queryOptions(options, isRetried);
       return resultOf(await pool.query<DriverValue[]>(text, parameters, how));
     },
     async *stream({ text, parameters }, options) {
@@ -167,7 +173,7 @@ export class LeasedConnection implements DriverConnection {
   }
 
   async execute(query: PlannedQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    const usual = queryOptions(options, query.noWait);
+    const usual = queryOptions(options, query[IS_RETRIED]);
     const how = this.#overrides === undefined ? usual : { ...usual, ...this.#overrides };
     const result = await this.connection.query<DriverValue[]>(query.text, query.parameters, how);
     // The server's answer to a COMMIT of a transaction in which a statement failed.
