@@ -14,7 +14,7 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { allowEarlyBegin } from "../execution/shortcuts.ts";
+import { allowEarlyBegin, beginsEarly } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { effectsOf, tokenize } from "./_effects.ts";
 import { IDENTITY, type Identity, identityOf } from "./_preamble.ts";
@@ -115,7 +115,8 @@ class ActingConnection implements DriverConnection {
   }
 
   transact<T>(begin: string, signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
-    return this.#inner.transact(begin, signal, run);
+    if (beginsEarly(this.#inner)) return this.#inner.transact(begin, signal, run);
+    return this.script(begin, signal).then(run);
   }
 
   /** Within a transaction, a procedure cannot commit and then go on as the login. */

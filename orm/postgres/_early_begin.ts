@@ -9,6 +9,9 @@ import { type Channel, Operation, QueryOperation, type Settle, writeEmpty } from
 import type { ServerFields } from "./errors.ts";
 import type { MessageWriter } from "./writer.ts";
 
+/** Our connections' `script()` methods. Any other is a program's, and must get each `BEGIN`. */
+export const OWN_SCRIPTS: WeakSet<object> = new WeakSet();
+
 /** Begins a transaction whose function is already running. */
 export class EarlyBegin extends Operation {
   readonly text: string;

@@ -120,6 +120,43 @@ beginTest("a session that is ended at `BEGIN` gives the server's reason", async 
   }
 });
 
+beginTest("a function that waits first gets the server's reason too", async ({ db, wire }) => {
+  for (const name of ["a statement", "a savepoint", "a stream", "nothing"]) {
+    const session = await db.reserve();
+    const { ended } = session.connection;
+    session.release();
+    await db.transaction(async () => {});
+
+    wire.edit = (text) => `?${text.slice(1)}`;
+    const late = db.transaction((tx) => ended.then(() => STARTS[name](tx)));
+    const { sqlState } = await assertRejects(() => late);
+    wire.edit = (text) => text;
+
+    assertEquals(sqlState, "08P01", name);
+  }
+});
+
+beginTest("an actor's `BEGIN` passes through a patched `script()`", async ({ db }) => {
+  const session = await db.reserve();
+  const prototype = Object.getPrototypeOf(session);
+  session.release();
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  await db.script(`CREATE ROLE ${role}`);
+
+  const commands = [];
+  const { script } = prototype;
+  prototype.script = function (text, ...rest) {
+    commands.push(text);
+    return script.call(this, text, ...rest);
+  };
+  try {
+    await db.actAs({ role }).transaction(async () => {});
+  } finally {
+    prototype.script = script;
+  }
+  assertEquals(commands, ["BEGIN", "COMMIT"]);
+});
+
 beginTest("a transaction begins while its function waits", async ({ db, url }) => {
   await using observer = new PostgresPool(url);
   const open =

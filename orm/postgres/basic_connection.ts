@@ -11,7 +11,7 @@ import { inStatementSpan, withStatementSpan } from "../execution/spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindListener, callListener } from "./_call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./_bytes.ts";
-import { EarlyBegin } from "./_early_begin.ts";
+import { EarlyBegin, OWN_SCRIPTS } from "./_early_begin.ts";
 import { courseOf, type Effects, effectsOf } from "./_effects.ts";
 import { readServerFields } from "./_fields.ts";
 import type { FunctionVerdicts } from "./_function_verdicts.ts";
@@ -173,6 +173,10 @@ type MutableChannel = { -readonly [K in keyof Channel]: Channel[K] };
  * @category Drivers
  */
 export class BasicConnection implements AsyncDisposable {
+  static {
+    OWN_SCRIPTS.add(this.prototype.script);
+  }
+
   readonly #options: ConnectionOptions;
   readonly #transport: Transport;
   readonly #session: Session;
@@ -212,6 +216,8 @@ export class BasicConnection implements AsyncDisposable {
   #lost: unknown;
   #cancelling: Promise<void> | undefined;
   #fatal: PostgresError | undefined;
+  /** The FATAL error that only an early `BEGIN` has met, until a statement has reported it. */
+  #fatalAtBegin: PostgresError | undefined;
   #touched = false;
   /** The functions that were called since {@linkcode takeTouched}, apart from the common ones. */
   readonly #called = new Set<string>();
@@ -507,6 +513,7 @@ export class BasicConnection implements AsyncDisposable {
 
   /** A pooler may make a `BEGIN` wait or refuse it, and a connection that was idle may be dead. */
   #mayBeginEarly(begin: string, options: QueryOptions): boolean {
+    if (!OWN_SCRIPTS.has(this.script)) return false;
     if (options.signal || (options.timeoutMs ?? this.#options.queryTimeoutMs)) return false;
     if (!this.#keepsStatements || this.localSettings !== undefined) return false;
     if (this.closed || this.isBusy || this.#trailers > 0 || this.#status !== "I") return false;
@@ -803,7 +810,7 @@ export class BasicConnection implements AsyncDisposable {
     if (this.#closing !== undefined) {
       return reject(new DatabaseError("closed", "The connection is closed"));
     }
-    if (this.#lost !== undefined) return operation.fail(this.#lossOf(operation));
+    if (this.#lost !== undefined) return this.#failUnsent(operation);
     if (this.#queue.length >= this.#maxQueued) {
       return reject(
         new DatabaseError("busy", `${this.#maxQueued} queries wait on the connection already`),
@@ -1134,7 +1141,7 @@ export class BasicConnection implements AsyncDisposable {
     this.#failUnderWay();
     for (const queue of [this.#priority, this.#queue]) {
       for (let operation; (operation = queue.popFront()) !== undefined;) {
-        operation.fail(this.#lossOf(operation));
+        this.#failUnsent(operation);
       }
     }
     for (const resolve of this.#waitingToWrite.splice(0)) resolve();
@@ -1163,10 +1170,15 @@ export class BasicConnection implements AsyncDisposable {
       if (operation !== this.#begin) fatal = undefined;
     }
 
-    if (fatal !== undefined && this.#begin?.sent) {
-      const heldBack = this.#queue.popFront();
-      heldBack?.fail(heldBack.fatalError(fatal.fields, false));
-    }
+    if (this.#begin !== undefined) this.#fatalAtBegin = fatal;
+  }
+
+  #failUnsent(operation: Operation): void {
+    const fatal = operation === this.#begin ? undefined : this.#fatalAtBegin;
+    if (fatal === undefined) return operation.fail(this.#lossOf(operation));
+
+    this.#fatalAtBegin = undefined;
+    operation.fail(operation.fatalError(fatal.fields, false));
   }
 
   /** What an operation is told that the connection's end left without an answer. */

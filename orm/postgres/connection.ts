@@ -4,6 +4,7 @@ import { activeSpan } from "../../_internal/trace/active_trace.ts";
 import { checkDeadline, type DeadlineOptions } from "../execution/deadline.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
+import { OWN_SCRIPTS } from "./_early_begin.ts";
 import { ensureSettings } from "./_local_settings.ts";
 import { type Operation, type QueryResult, Settle } from "./_operations.ts";
 import type { Field } from "./_rows.ts";
@@ -58,6 +59,10 @@ export interface CopyBoth {
  * @category Drivers
  */
 export class PostgresConnection extends BasicConnection {
+  static {
+    OWN_SCRIPTS.add(this.prototype.script);
+  }
+
   /** The types. */
   readonly types: TypeRegistry;
   readonly #login: Login;

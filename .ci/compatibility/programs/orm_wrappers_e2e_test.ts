@@ -84,6 +84,35 @@ for (const [name, wrap] of Object.entries(WRAPPERS)) {
 }
 
 acrossReleases(
+  "a patched `script()` of `PostgresConnection` gets each `BEGIN`",
+  same(Array(6).fill(["BEGIN", "COMMIT"]).flat()),
+  async (release) => {
+    const orm = await release.load("orm");
+    const { PostgresConnection: { prototype }, PostgresPool } = await release.load("orm/postgres");
+    const url = await cluster.createDatabase();
+    await using db = orm.open(url, { maxConnections: 1 });
+    await using pool = new PostgresPool(url, { max: 1 });
+
+    const commands = [];
+    const { script } = prototype;
+    prototype.script = function (text, ...rest) {
+      commands.push(text);
+      return script.call(this, text, ...rest);
+    };
+    try {
+      for (let round = 0; round < 3; round++) {
+        await db.transaction(() => {});
+        await pool.begin(() => {});
+      }
+    } finally {
+      prototype.script = script;
+    }
+    return commands;
+  },
+  postgresTest,
+);
+
+acrossReleases(
   "the members that a subclass has added are never used",
   same([ROWS, ROWS, []]),
   async (release) => {
