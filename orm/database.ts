@@ -197,14 +197,12 @@ export class Database extends Session implements AsyncDisposable {
 
   /**
    * Takes a driver's session, for settings and transactions that a program writes by hand. Until
-   * you release it, with `await using` or its `release()`, the database cannot close, and on SQLite
-   * no other session is available.
+   * you call its `release()`, the database cannot close, and on SQLite no other session is
+   * available.
    */
-  reserve(signal?: AbortSignal): Promise<DriverConnection & Disposable> {
+  reserve(signal?: AbortSignal): Promise<DriverConnection> {
     this.check();
-    return this.#driver.acquire(signal).then((session) =>
-      Object.assign(session, { [Symbol.dispose]: () => session.release() })
-    );
+    return this.#driver.acquire(signal);
   }
 
   /**

@@ -199,11 +199,12 @@ tenantTest("a handle and its transactions refuse to add a hook", async ({ db, a,
   assertEquals(seen.length, 1);
 });
 
-tenantTest("`await using` releases a reserved session", async ({ db, a }) => {
+tenantTest("a reserved session has its owner's tenant", async ({ db, a }) => {
   const text = "SELECT coalesce(current_setting('app.tenant', true), '')";
   for (const [owner, tenant] of [[a, "a"], [db, ""], [a, "a"]]) {
-    await using session = await owner.reserve();
+    const session = await owner.reserve();
     const { rows } = await session.execute({ text, parameters: [] }, { wide: false });
+    session.release();
     assertEquals(rows, [[tenant]]);
   }
 });
