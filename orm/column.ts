@@ -9,7 +9,7 @@ import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
-import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
+import { type Codec, MAPPED_COLUMNS, Sql, type StoredColumn, type TableName } from "./sql.ts";
 import { DECLARED_VIEWS } from "./values/scales.ts";
 
 /**
@@ -211,7 +211,8 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    *
    * `unit` names the unit of the program's numbers, such as `"euro"`. Columns with the same unit are
    * converted into each other, and `cast()`, `round()`, `divide()`, `value()` and range frames use it.
-   * Without it, these use the stored values, with the warning `GROUNDWORK_MIXED_UNITS`.
+   * Without it, these use the stored values, with the warning `GROUNDWORK_MIXED_UNITS`. Averages and
+   * products are in the program's unit either way, and give that warning until it is named.
    *
    * To find the scale of a mapped number, arithmetic calls `read` and `write` with a few samples.
    *
@@ -601,6 +602,7 @@ export class Column<out T = unknown, out N extends string = string, Also = never
     const { name = key, kind, codec } = definition;
     const stored = origin && storedColumn(origin, name, definition);
     super([{ type: "identifier", names: [table, name], ...(stored && { stored }) }], kind, codec);
+    if (codec) MAPPED_COLUMNS.set(this.chunks[0] as object, this);
     this.origin = origin;
     this.table = table;
     this.key = key;

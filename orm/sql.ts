@@ -2,6 +2,7 @@ import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
 import { isDated } from "./values/times.ts";
+import { warnOfProgramUnit } from "./values/units.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -461,14 +462,8 @@ export function identifier(...names: string[]): Sql {
  */
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
-    const query = content.toSql();
-    const chunks = ["(", ...query.chunks, ")"];
-    const field = onlyFieldOf(content);
-    if (field?.codec !== undefined && (kind ?? field.kind) === field.kind) {
-      return new Sql<T>(chunks, field.kind, field.codec);
-    }
-    const result = new Sql<T>(chunks, kindOfQuery(query.kind, kind));
-    if (field !== undefined && field.codec === undefined) FIELDS_OF_VALUES.set(result, field);
+    const result = queryValue<T>(content, kind);
+    if (result.codec !== undefined) warnOfProgramUnit(onlyFieldOf(content)!);
     return result;
   }
   if (content instanceof Sql) {
@@ -495,6 +490,28 @@ export const ONLY_FIELD = Symbol("onlyField");
 export function onlyFieldOf(query: SqlSource): Sql | undefined {
   return (query as { [ONLY_FIELD]?: () => Sql | undefined })[ONLY_FIELD]?.();
 }
+
+/** Like {@linkcode value}, without a warning: for a value that the program does not read. */
+export function innerValue(content: unknown, kind?: ValueKind): Sql {
+  return content instanceof SqlSource ? queryValue(content, kind) : value(content, kind);
+}
+
+/** A query as a value, which is read like its only field. */
+function queryValue<T>(source: SqlSource, kind?: ValueKind): Sql<T> {
+  const query = source.toSql();
+  const chunks = ["(", ...query.chunks, ")"];
+  const field = onlyFieldOf(source);
+  if (field?.codec !== undefined && (kind ?? field.kind) === field.kind) {
+    return new Sql<T>(chunks, field.kind, field.codec);
+  }
+
+  const result = new Sql<T>(chunks, kindOfQuery(query.kind, kind));
+  if (field !== undefined && field.codec === undefined) FIELDS_OF_VALUES.set(result, field);
+  return result;
+}
+
+/** The columns that have a mapping, by the chunks that name them. */
+export const MAPPED_COLUMNS: WeakMap<object, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** The fields behind the queries that were made values. */
 export const FIELDS_OF_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
@@ -528,7 +545,7 @@ export function valueFor(
   write: Codec["write"] | undefined = target.codec?.write,
 ): Sql {
   const { kind } = target;
-  if (content instanceof SqlSource) return value(content, kind);
+  if (content instanceof SqlSource) return queryValue(content, kind);
   if (content instanceof Sql) {
     const typed = value(content, kind);
     const [open, more] = typed.chunks;
@@ -597,7 +614,7 @@ export const AS_SOURCE = Symbol("asSource");
 export function interpolated(content: unknown): Sql {
   if (content instanceof Sql) return content;
   return (content as { [AS_SOURCE]?: () => Sql } | null | undefined)?.[AS_SOURCE]?.() ??
-    value(content);
+    innerValue(content);
 }
 
 const isDecimal = (content: unknown) => content instanceof Sql && content.kind === "numeric";

@@ -24,6 +24,7 @@ import {
   ordered,
   refuseMapped,
   rescaled,
+  warnOfProgramUnit,
   withValuesOf,
 } from "../values/units.ts";
 
@@ -158,6 +159,7 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   if (isNonlinear(additiveMapping("average", expression))) return mean;
   if (!isExact) return markDerived(new Sql(mean.chunks, "real", scaledCodec(mapping, "real")));
 
+  warnOfProgramUnit(expression);
   // FILTER and OVER must follow the aggregate, so it is the terms that are converted.
   const { chunks } = exactMean(rescaled(expression, 1 / mapping.perUnit, true));
   return new Sql(chunks, "numeric", decimalCodec(mapping));

@@ -2,7 +2,16 @@
 import type { AlsoTaken } from "../values/temporal.ts";
 import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../statements/conditions.ts";
 import { isFractionFor } from "../values/integer_sums.ts";
-import { converted, expressionOf, join, onlyFieldOf, Sql, sql, SqlSource, value } from "../sql.ts";
+import {
+  converted,
+  expressionOf,
+  innerValue,
+  join,
+  onlyFieldOf,
+  Sql,
+  sql,
+  SqlSource,
+} from "../sql.ts";
 import { EQUALITY_KEY, keyForEquality, SORT_KEY } from "../values/keys.ts";
 import { typed } from "../values/kinds.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
@@ -379,7 +388,7 @@ export function isNotNull(expression: Sql): Sql<boolean> {
  */
 export function exists(query: SqlSource): Sql<boolean> {
   refuseExtra("exists", arguments, 1);
-  return sql<boolean>`EXISTS ${value(query)}`.reads("boolean");
+  return sql<boolean>`EXISTS ${innerValue(query)}`.reads("boolean");
 }
 
 /**
@@ -391,5 +400,5 @@ export function exists(query: SqlSource): Sql<boolean> {
  */
 export function notExists(query: SqlSource): Sql<boolean> {
   refuseExtra("notExists", arguments, 1);
-  return sql<boolean>`NOT EXISTS ${value(query)}`.reads("boolean");
+  return sql<boolean>`NOT EXISTS ${innerValue(query)}`.reads("boolean");
 }

@@ -15,12 +15,12 @@ import {
   FIELDS_OF_VALUES,
   forTarget,
   identifier,
+  innerValue,
   join,
   onlyFieldOf,
   Sql,
   sql,
   SqlSource,
-  value,
   valueFor,
 } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
@@ -69,7 +69,7 @@ function storedIn(column: Column, operand: unknown): unknown {
     ? onlyFieldOf(content)
     : FIELDS_OF_VALUES.get(content as Sql);
   if (field?.kind !== "real" && field?.kind !== "numeric") return content;
-  return markFraction(new Sql(value(content).chunks, field.kind), [field]);
+  return markFraction(new Sql(innerValue(content).chunks, field.kind), [field]);
 }
 
 /** PostgreSQL converts what is assigned to a column of another type, and SQLite would keep it. */

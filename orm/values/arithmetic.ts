@@ -18,6 +18,7 @@ import {
   type Derived,
   dialectText,
   expressionOf,
+  innerValue,
   onlyFieldOf,
   raw,
   Sql,
@@ -163,7 +164,7 @@ function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql
 
   const field = given instanceof SqlSource ? onlyFieldOf(given) : undefined;
   const isMappedQuery = field !== undefined && hasMapping(expressionOf(left), field);
-  const right = isMappedQuery ? value(given, field.kind) : given;
+  const right = isMappedQuery ? innerValue(given, field.kind) : given;
   if (!hasMapping(expressionOf(left), right)) {
     const operands = right instanceof Sql ? [left, right] : [left];
     return markPlain(calculateStored(left, operator, right), operands);

@@ -9,19 +9,18 @@
  * @module
  */
 import { type Codec, Sql, type SqlChunk } from "../sql.ts";
-import { hasNamedUnit, mappingOf, numberIn, tidy, withMapping } from "./mappings.ts";
-import { warnOfStoredValues } from "./units.ts";
+import { mappingOf, numberIn, tidy, withMapping } from "./mappings.ts";
+import { hasUnnamedUnit, warnOfProgramUnit, warnOfStoredValues } from "./units.ts";
 
 /** The codecs of such results. */
 const DERIVED: WeakSet<Codec> = /* @__PURE__ */ new WeakSet();
 
 /** Notes that a result has its mapping from another operand than the first, or in another kind. */
 export function markDerived(result: Sql): Sql {
-  const mapping = mappingOf(result);
-  if (mapping === undefined || hasNamedUnit(result)) return result;
-  if (mapping.perUnit === 1 && mapping.line === undefined) return result;
+  if (!hasUnnamedUnit(result)) return result;
 
-  const codec = withMapping(result.codec!, mapping);
+  warnOfProgramUnit(result);
+  const codec = withMapping(result.codec!, mappingOf(result)!);
   DERIVED.add(codec);
   // Other modules keep facts about the expression itself, so it must stay the same object.
   return Object.assign(result, { codec });

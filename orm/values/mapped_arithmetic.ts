@@ -31,6 +31,7 @@ import {
   rescaled,
   scaledMapping,
   usesStoredUnit,
+  warnOfProgramUnit,
   warnOfStoredValues,
 } from "./units.ts";
 import { Column } from "../column.ts";
@@ -86,6 +87,22 @@ function rounding(number: Sql, to: string): Sql {
   return number.kind === "real" && to !== "numeric" ? cast(number, "numeric") : number;
 }
 
+/**
+ * Whether a result is left as the database gives it, since no unit is named and the mapped type does
+ * not suit it: a quantity times a flag is not a flag, and a mapped integer has no room for a fraction.
+ */
+function staysStored(left: Sql, right: unknown, result: Sql): boolean {
+  if (!(right instanceof Sql) || hasNamedUnit(left) || hasNamedUnit(right)) return false;
+
+  const [first, second] = [mappingOf(left), mappingOf(right)];
+  if (first === undefined) return second?.isNumber === false || left.kind === "bigint";
+  if (result.kind === left.kind) return false;
+
+  // A double has no room for all digits of a decimal.
+  const isExact = right.kind === "numeric" && !second?.isNumber;
+  return !first.isNumber || (isExact && first.perUnit === 1);
+}
+
 function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Calculate): Sql {
   const other = right instanceof Sql ? right : undefined;
   const distance = contentFor(left, right) ?? right;
@@ -116,17 +133,18 @@ function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Ca
   if ([first, second].some(isNonlinear)) return calculate(left, operator, right);
 
   const result = calculate(stored(left), operator, stored(termFor(left, right)));
+  if (staysStored(left, right, result)) {
+    // `termFor()` has warned of a column beside another unit.
+    return isPlainNumber(left) ? markPlain(result) : result;
+  }
   if (first !== undefined) return readLike(left, result, first);
   // A column without a mapping counts in the stored unit.
   if (isPlainNumber(left) && second?.perUnit !== 1) return markPlain(result);
   if (unitOf(second) !== 1 && usesStoredUnit("A sum that starts without a mapping has", other!)) {
     return result;
   }
-  return readLike(
-    second?.isNumber || left.kind === "numeric" ? left : other!,
-    result,
-    second ?? IDENTITY,
-  );
+  const keepsType = second?.isNumber || left.kind === "numeric" || isPlainNumber(left);
+  return readLike(keepsType ? left : other!, result, second ?? IDENTITY);
 }
 
 function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
@@ -243,18 +261,21 @@ function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculat
     ? cast(stored(left), "real")
     : stored(left);
   let result = calculate(dividend, operator, stored(right));
+  if (staysStored(left, given, result)) {
+    if (unit.perUnit !== 1) {
+      warnOfStoredValues("A product or quotient has", unitOf(first) === 1 ? other! : left);
+    }
+    return result;
+  }
+
   if (isInteger(result) && showsFraction(right)) {
     DECLARED_KINDS.set(result.chunks, result.kind!);
     result = new Sql(result.chunks, "real");
     DECIMAL_FRACTIONS.set(result, undefined);
   }
 
-  if (
-    first === undefined && second?.isNumber === false && operator === "*" && left.kind !== "numeric"
-  ) {
-    // A quantity times an amount is an amount.
-    return readLike(other!, result, unit);
-  }
+  // A decimal is converted in SQL, so no codec shows that its unit is the program's.
+  if (first === undefined && left.kind === "numeric") warnOfProgramUnit(other!);
   return readLike(left, result, unit);
 }
 

@@ -16,12 +16,13 @@ import { DatabaseError } from "../errors.ts";
 import {
   dialectText,
   FIELDS_OF_VALUES,
+  innerValue,
+  MAPPED_COLUMNS,
   onlyFieldOf,
   Sql,
   sql,
   type SqlChunk,
   SqlSource,
-  value,
   valueFor,
 } from "../sql.ts";
 import { writeDecimal } from "./decimal.ts";
@@ -96,6 +97,10 @@ function nameOf({ chunks }: Sql): string {
     : `a mapped expression of ${[...new Set(columns)].join(", ") || "constants"}`;
 }
 
+function warningAbout(subject: string): (message: string) => void {
+  return getOrInsert(WARNINGS, subject, () => warnOnce("GROUNDWORK_MIXED_UNITS"));
+}
+
 /** Warns where a program may well mean the stored values, so that they are not refused. */
 export function warnOfStoredValues(
   action: string,
@@ -104,10 +109,33 @@ export function warnOfStoredValues(
 ): void {
   const subject = `${action} the stored values of ${nameOf(mapped)}`;
   const kind = isColumn(mapped) ? `"${mapped.kind}"` : "kind";
-  getOrInsert(WARNINGS, subject, () => warnOnce("GROUNDWORK_MIXED_UNITS"))(
+  warningAbout(subject)(
     `${subject}, and not its mapped ones. If you mean those, write .reads(${kind}) ` +
       `after the mapped column. ${advice}`,
   );
+}
+
+/** Whether an expression is read as other numbers than the stored ones, in a unit that has no name. */
+export function hasUnnamedUnit(expression: Sql): boolean {
+  const mapping = hasNamedUnit(expression) ? undefined : mappingOf(expression);
+  return mapping !== undefined && (mapping.perUnit !== 1 || mapping.line !== undefined);
+}
+
+/** Warns, once for each column, of a result that a program may still take for the stored unit. */
+export function warnOfProgramUnit(mapped: Sql): void {
+  if (!hasUnnamedUnit(mapped)) return;
+
+  for (const chunk of mapped.chunks) {
+    const column = MAPPED_COLUMNS.get(chunk as object);
+    if (column === undefined || !hasUnnamedUnit(column)) continue;
+
+    const name = nameOf(column);
+    warningAbout(name)(
+      `Averages, products and value() of a query give ${name} in its mapped unit. Before 0.6.0 ` +
+        "they gave the stored one, so check your conversions and thresholds. To silence this, " +
+        'name the unit: mapped(mapping, { unit: "euro" })',
+    );
+  }
 }
 
 /** Whether an expression that may mean either unit is in the stored one, of which this warns. */
@@ -279,7 +307,7 @@ export function inUnitOf(target: Sql, given: unknown): unknown {
   if (factor === 1) return given;
 
   const isDecimal = target.kind === "numeric" || field.kind === "numeric";
-  const result = rescaled(value(given, field.kind), factor, isDecimal);
+  const result = rescaled(innerValue(given, field.kind), factor, isDecimal);
   if (!isDecimal || target.kind === "numeric") return result;
   // A decimal is converted first, since 19.99 * 100 is less than 1999 in doubles.
   return sql`CAST(${result} AS ${dialectText((dialect) => dialect.castName("real"))})`.reads(

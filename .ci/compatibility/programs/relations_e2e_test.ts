@@ -112,11 +112,12 @@ corrected(
 
 corrected(
   "`avg()`, `value()` of a query and the right side of a product gave a mapped column's stored unit",
-  { "0.5.0": [200, 250, 1600], now: [2, 2.5, 16] },
+  { "0.5.0": [200, 250, 1600, true], now: [2, 2.5, 16, false] },
   onItems(CENTS, [1.5, 2.5], (orm, t, db) => [
     () => orm.avg(t.x),
     () => orm.value(db.select({ x: orm.max(t.x) }).from(t)),
     () => orm.sum(orm.multiply(t.qty, t.x)),
+    () => orm.gt(orm.multiply(t.qty, t.x), 500),
   ]),
 );
 
@@ -288,7 +289,7 @@ acrossReleases(
         paid: orm.integer().mapped(BRANDED),
         rate: orm.real(),
       }));
-      return warnings.messages.filter((message) => message.includes("doubtful")).length;
+      return warnings.messages.filter((message) => /stored values.*doubtful/.test(message)).length;
     });
   }),
 );
@@ -456,6 +457,131 @@ acrossReleases(
       })
     )
   ),
+);
+
+/** Mappings that give something other than a number. */
+const OTHER_TYPES = [
+  { read: String, write: Number },
+  { read: (n) => n !== 0, write: Number },
+  { read: (n) => `user_${n}`, write: (id) => Number(id.slice(5)) },
+  { read: (n) => (n / 100).toFixed(2), write: (text) => Math.round(text * 100) },
+  { read: (n) => new Date(n * 1_000), write: (date) => date / 1_000 },
+  IN_CENTS,
+  WRAPPERS.sealed,
+];
+
+onBoth(
+  "a number keeps its type and its fraction beside a column that is mapped to another type",
+  same(OTHER_TYPES.map(() => [14, 14, 10.5, 10.5, 9, 8.5, 8.5, -5.5, 5.5, 3.5, false])),
+  async (orm, db) => {
+    const { add, divide, gt, multiply, subtract, sum } = orm;
+    const results = [];
+    for (const [at, mapping] of OTHER_TYPES.entries()) {
+      const columns = { x: orm.integer().mapped(mapping), qty: orm.integer(), rate: orm.real() };
+      const t = await tableOf(orm, db, `other${at}`, columns, "(7, 2, 1.5)");
+      const row = [];
+      for (
+        const x of [
+          multiply(t.qty, t.x),
+          sum(multiply(t.qty, t.x)),
+          multiply(t.rate, t.x),
+          multiply(t.x, t.rate),
+          add(t.qty, t.x),
+          add(t.rate, t.x),
+          add(t.x, t.rate),
+          subtract(t.rate, t.x),
+          subtract(t.x, t.rate),
+          divide(t.x, add(t.rate, 0.5)),
+          gt(multiply(t.qty, t.x), 14),
+        ]
+      ) row.push((await db.select({ x }).from(t).first()).x);
+      results.push(row);
+    }
+    return results;
+  },
+);
+
+acrossReleases(
+  "a number keeps its fraction beside a string whose unit is named",
+  { now: [10.5, 8.5] },
+  onSqlite(async (orm, db) => {
+    const x = orm.integer().mapped(OTHER_TYPES[0], { unit: "piece" });
+    const t = await tableOf(orm, db, "t", { x, rate: orm.real() }, "(7, 1.5)");
+    const fields = { product: orm.multiply(t.rate, t.x), sum: orm.add(t.rate, t.x) };
+    return Object.values(await db.select(fields).from(t).first());
+  }),
+);
+
+onBoth("a bigint keeps the fraction of a mapped factor", same([4.5, 4.5]), async (orm, db) => {
+  const columns = { big: orm.bigint(), rate: orm.real().mapped(BRANDED) };
+  const t = await tableOf(orm, db, "t", columns, "(3, 1.5)");
+  const fields = { product: orm.multiply(t.big, t.rate), sum: orm.add(t.big, t.rate) };
+  return Object.values(await db.select(fields).from(t).first());
+});
+
+onBoth(
+  "a mapped quantity times a decimal keeps every digit",
+  same(["0.300000000000000003", "3.100000000000000001"]),
+  async (orm, db) => {
+    const columns = { qty: orm.integer().mapped(BRANDED), price: orm.numeric(20, 18) };
+    const t = orm.table("t", columns);
+    await db.createTables(t);
+    await db.insert(t).values({ qty: 3, price: "0.100000000000000001" }).run();
+    const fields = { product: orm.multiply(t.qty, t.price), sum: orm.add(t.qty, t.price) };
+    return Object.values(await db.select(fields).from(t).first());
+  },
+);
+
+/** Expressions on `x` that had its stored unit, and have the program's. */
+const inProgramUnit = ({ add, avg, max, multiply, value }, t, db) => [
+  () => avg(t.x),
+  () => avg(t.x, { exact: true }),
+  () => avg(multiply(t.x, t.qty)),
+  () => multiply(t.qty, t.x),
+  () => multiply(t.tax, t.x),
+  () => multiply(t.x, t.rate),
+  () => multiply(t.qty, db.select({ x: max(t.x) }).from(t)),
+  () => add(t.x, t.rate),
+  () => value(db.select({ x: max(t.x) }).from(t)),
+];
+
+/** Expressions on `x` whose unit has never changed. */
+const inSameUnit = ({ avg, exists, gt, multiply, sql, sum }, t, db) => [
+  () => sql`1 + ${db.select({ x: t.x }).from(t)}`,
+  () => sum(multiply(t.x, t.qty)),
+  () => avg(t.x.reads("integer")),
+  () => multiply(t.qty, t.x.reads("integer")),
+  () => gt(t.x, db.select({ x: t.x }).from(t)),
+  () => exists(db.select({ x: t.x }).from(t)),
+  () => db.update(t).set({ x: db.select({ x: t.x }).from(t) }).all().prepare(),
+];
+
+acrossReleases(
+  "an expression whose unit has changed warns once for each column, unless the unit is named",
+  { now: [Array(9).fill(1), [1], Array(9).fill(0), Array(9).fill(0), Array(7).fill(0)] },
+  onSqlite((orm, db) => {
+    let tables = 0;
+    const countWarnings = (expressionsOf, mapping, options) => {
+      const x = orm.integer().mapped(mapping, options);
+      const columns = { x, qty: orm.integer(), rate: orm.real(), tax: orm.numeric(4, 2) };
+      return expressionsOf(orm).map((_, at) => {
+        using warnings = collectWarnings();
+        const name = `changed${tables++}`;
+        expressionsOf(orm, orm.table(name, columns), db)[at]();
+        return warnings.messages.filter((text) => text.includes("0.6.0") && text.includes(name))
+          .length;
+      });
+    };
+
+    const allAtOnce = (...given) => [() => inProgramUnit(...given).forEach((make) => make())];
+    return [
+      countWarnings(inProgramUnit, CENTS),
+      countWarnings(allAtOnce, CENTS),
+      countWarnings(inProgramUnit, CENTS, { unit: "euro" }),
+      countWarnings(inProgramUnit, BRANDED),
+      countWarnings(inSameUnit, CENTS),
+    ];
+  }),
 );
 
 acrossReleases(
@@ -752,6 +878,7 @@ acrossReleases(
       ["numeric", FIXED, ({ divide }, t) => divide(t.x, 1.5)],
       ["real", UNCHANGED, ({ divide }, t) => divide(t.x, 2)],
       ["real", UNCHANGED, ({ divide, multiply }, t) => divide(multiply(t.x, 3), 2)],
+      ["integer", IN_CENTS, ({ multiply }, t) => multiply(t.qty, t.x)],
       ["bigint", UNCHANGED, ({ multiply }, t) => multiply(multiply(t.qty, t.x), 2)],
     ];
 
@@ -988,8 +1115,8 @@ acrossReleases(
 );
 
 acrossReleases(
-  "a subclass, a driver and a wrapper of `hook()` keep their types",
-  same([true, true, true, true]),
+  "a subclass, a driver, a double of `reserve()` and a wrapper of `hook()` keep their types",
+  same(Array(7).fill(true)),
   compiles(
     "orm",
     "{ class Own extends orm.Database { override hook(moment: orm.HookMoment, " +
@@ -998,6 +1125,11 @@ acrossReleases(
     '(run: Parameters<orm.Database["hook"]>[3]): orm.Hook => run;',
     "{ class Own extends orm.Database { combining = 1; } }",
     "{ interface Own extends orm.DriverConnection { transact: number } }",
+    "(driver: orm.Driver) => class extends orm.Database " +
+      "{ override reserve() { return driver.acquire(); } };",
+    '(driver: orm.Driver): Pick<orm.Database, "reserve"> => ({ reserve: () => driver.acquire() });',
+    "async (driver: orm.Driver) => " +
+      "{ let held = await orm.memory().reserve(); held = await driver.acquire(); };",
   ),
 );
 
