@@ -583,8 +583,11 @@ function storedColumn(
  * @category Tables and columns
  */
 export class Column<out T = unknown, out N extends string = string, Also = never> extends Sql<T> {
-  /** Never set: it carries the type of the other values that the column takes. */
-  declare readonly alsoTakes: { value(value: Also): void };
+  /**
+   * Never set: it carries the type of the other values that the column takes. Beside `object`, it
+   * never blocks an assignment.
+   */
+  declare readonly alsoTakes: { value(value: Also): void } | object;
   /** The table's name, or its alias. */
   readonly table: N;
   /** The property's name. */

@@ -16,8 +16,8 @@ export interface TemporalValue<Name extends string> {
  *
  * @internal
  */
-export type AlsoTaken<C> = C extends { readonly alsoTakes: { value(value: infer Also): void } }
-  ? Also
+export type AlsoTaken<C> = C extends
+  { readonly alsoTakes: { value(value: infer Also): void } | object } ? Also
   : never;
 
 /** The classes that a kind of column stands for. The others have no such kind. */

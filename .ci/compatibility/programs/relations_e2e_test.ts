@@ -1115,8 +1115,8 @@ acrossReleases(
 );
 
 acrossReleases(
-  "a subclass, a driver, a double of `reserve()` and a wrapper of `hook()` keep their types",
-  same(Array(7).fill(true)),
+  "subclasses, drivers, wrappers, doubles and variables of columns keep their types",
+  same(Array(8).fill(true)),
   compiles(
     "orm",
     "{ class Own extends orm.Database { override hook(moment: orm.HookMoment, " +
@@ -1130,6 +1130,7 @@ acrossReleases(
     '(driver: orm.Driver): Pick<orm.Database, "reserve"> => ({ reserve: () => driver.acquire() });',
     "async (driver: orm.Driver) => " +
       "{ let held = await orm.memory().reserve(); held = await driver.acquire(); };",
+    '{ const t = table("t", { on: orm.date(), at: orm.instant() }); let by = t.on; by = t.at; }',
   ),
 );
 
