@@ -9,8 +9,9 @@ import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
-import { type Codec, MAPPED_COLUMNS, Sql, type StoredColumn, type TableName } from "./sql.ts";
+import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
 import { DECLARED_VIEWS } from "./values/scales.ts";
+import { MAPPED_COLUMNS } from "./values/unit_warnings.ts";
 
 /**
  * The values that an insert may give a column: nothing or NULL (`optional`), always a value (`required`),

@@ -2,7 +2,7 @@ import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
 import { isDated } from "./values/times.ts";
-import { warnOfProgramUnit } from "./values/units.ts";
+import { warnOfProgramUnit } from "./values/unit_warnings.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -509,9 +509,6 @@ function queryValue<T>(source: SqlSource, kind?: ValueKind): Sql<T> {
   if (field !== undefined && field.codec === undefined) FIELDS_OF_VALUES.set(result, field);
   return result;
 }
-
-/** The columns that have a mapping, by the chunks that name them. */
-export const MAPPED_COLUMNS: WeakMap<object, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** The fields behind the queries that were made values. */
 export const FIELDS_OF_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();

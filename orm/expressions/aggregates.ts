@@ -24,9 +24,9 @@ import {
   ordered,
   refuseMapped,
   rescaled,
-  warnOfProgramUnit,
   withValuesOf,
 } from "../values/units.ts";
+import { warnOfProgramUnit } from "../values/unit_warnings.ts";
 
 /**
  * The number of rows, or of rows where the expression is not NULL.

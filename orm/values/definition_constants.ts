@@ -10,7 +10,8 @@
  */
 import { type Codec, Sql, type SqlChunk } from "../sql.ts";
 import { mappingOf, numberIn, tidy, withMapping } from "./mappings.ts";
-import { hasUnnamedUnit, warnOfProgramUnit, warnOfStoredValues } from "./units.ts";
+import { hasUnnamedUnit, warnOfProgramUnit } from "./unit_warnings.ts";
+import { warnOfStoredValues } from "./units.ts";
 
 /** The codecs of such results. */
 const DERIVED: WeakSet<Codec> = /* @__PURE__ */ new WeakSet();

@@ -8,8 +8,6 @@
  *
  * @module
  */
-import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
 import type { ColumnDefinition } from "../column.ts";
 import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
@@ -17,7 +15,6 @@ import {
   dialectText,
   FIELDS_OF_VALUES,
   innerValue,
-  MAPPED_COLUMNS,
   onlyFieldOf,
   Sql,
   sql,
@@ -37,6 +34,7 @@ import {
   tidy,
   tidyRatio,
 } from "./mappings.ts";
+import { nameOf, warningAbout } from "./unit_warnings.ts";
 
 /** A longer factor is the rounded inverse of a whole number, such as 1/60. */
 const MAX_FACTOR_LENGTH = 12;
@@ -63,9 +61,6 @@ export type FieldChange = (key: string, field: Sql) => Sql;
 /** For each subquery, a function that gives it with the fields that an insert needs. */
 export const INSERTED_QUERIES: WeakMap<object, (change: FieldChange) => object> = new WeakMap();
 
-/** By their subjects, so that each one is given once. */
-const WARNINGS = new Map<string, (message: string) => void>();
-
 const definitionOf = (expression: Sql) =>
   (expression as { definition?: ColumnDefinition }).definition;
 
@@ -88,19 +83,6 @@ export function withValuesOf<T>(source: Sql, chunks: readonly SqlChunk[]): Sql<T
   return isPlainNumber(source) ? markPlain(result) : result;
 }
 
-function nameOf({ chunks }: Sql): string {
-  const columns = chunks.flatMap((chunk) =>
-    typeof chunk === "object" && chunk.type === "identifier" ? chunk.names.join(".") : []
-  );
-  return chunks.length === 1 && columns.length === 1
-    ? columns[0]!
-    : `a mapped expression of ${[...new Set(columns)].join(", ") || "constants"}`;
-}
-
-function warningAbout(subject: string): (message: string) => void {
-  return getOrInsert(WARNINGS, subject, () => warnOnce("GROUNDWORK_MIXED_UNITS"));
-}
-
 /** Warns where a program may well mean the stored values, so that they are not refused. */
 export function warnOfStoredValues(
   action: string,
@@ -113,29 +95,6 @@ export function warnOfStoredValues(
     `${subject}, and not its mapped ones. If you mean those, write .reads(${kind}) ` +
       `after the mapped column. ${advice}`,
   );
-}
-
-/** Whether an expression is read as other numbers than the stored ones, in a unit that has no name. */
-export function hasUnnamedUnit(expression: Sql): boolean {
-  const mapping = hasNamedUnit(expression) ? undefined : mappingOf(expression);
-  return mapping !== undefined && (mapping.perUnit !== 1 || mapping.line !== undefined);
-}
-
-/** Warns, once for each column, of a result that a program may still take for the stored unit. */
-export function warnOfProgramUnit(mapped: Sql): void {
-  if (!hasUnnamedUnit(mapped)) return;
-
-  for (const chunk of mapped.chunks) {
-    const column = MAPPED_COLUMNS.get(chunk as object);
-    if (column === undefined || !hasUnnamedUnit(column)) continue;
-
-    const name = nameOf(column);
-    warningAbout(name)(
-      `Averages, products and value() of a query give ${name} in its mapped unit. Before 0.6.0 ` +
-        "they gave the stored one, so check your conversions and thresholds. To silence this, " +
-        'name the unit: mapped(mapping, { unit: "euro" })',
-    );
-  }
 }
 
 /** Whether an expression that may mean either unit is in the stored one, of which this warns. */
