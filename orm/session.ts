@@ -380,7 +380,8 @@ export abstract class Session implements Executor {
     moment: HookMoment,
     operation: HookEvent["operation"],
     table: TableBase,
-    run: Hook,
+    // The same here, or the compiler would prefer this signature and hide `session` from a hook.
+    run: Hook & CallableFunction,
   ): () => void;
   hook(
     moment: HookMoment,
