@@ -59,10 +59,6 @@ export interface CopyBoth {
  * @category Drivers
  */
 export class PostgresConnection extends BasicConnection {
-  static {
-    OWN_SCRIPTS.add(this.prototype.script);
-  }
-
   /** The types. */
   readonly types: TypeRegistry;
   readonly #login: Login;
@@ -72,6 +68,7 @@ export class PostgresConnection extends BasicConnection {
     super(login, catalogOf(types));
     this.types = types;
     this.#login = login;
+    OWN_SCRIPTS.add(OWN_SCRIPT);
   }
 
   /**
@@ -285,3 +282,6 @@ export class PostgresConnection extends BasicConnection {
     return super[Symbol.asyncDispose]();
   }
 }
+
+/** Read before a program can patch it. A static block would keep the class in every bundle. */
+const OWN_SCRIPT = /* @__PURE__ */ (() => PostgresConnection.prototype.script)();
