@@ -336,7 +336,7 @@ export abstract class Session implements Executor {
   ): readonly Hook[] | undefined {
     if (this.#hooks.size === 0) return undefined;
     return this.#hooks.get(hookKey(moment, operation, table))?.map((hook) => (event) =>
-      hook(Object.defineProperty(event, "session", { value: this }))
+      hook(withSession(event, this))
     );
   }
 
@@ -787,4 +787,15 @@ refuseMembers("db", Session.prototype, MISSING_IN_SESSION);
 
 function hookKey(moment: HookMoment, operation: string, { name, options }: TableInfo): string {
   return `${moment} ${operation} ${options.schema ?? ""}.${name}`;
+}
+
+/** Adds `session` so that a log or a copy of the event lacks it, until a hook assigns its own. */
+function withSession(event: HookEvent, session: Session): HookEvent {
+  return Object.defineProperty(event, "session", {
+    configurable: true,
+    get: () => session,
+    set(value: unknown) {
+      Object.defineProperty(event, "session", { value, enumerable: true, writable: true });
+    },
+  });
 }

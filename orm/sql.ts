@@ -2,7 +2,7 @@ import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
 import { isDated } from "./values/times.ts";
-import { warnOfProgramUnit } from "./values/unit_warnings.ts";
+import { chooseMappedValue } from "./values/unit_warnings.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -463,8 +463,13 @@ export function identifier(...names: string[]): Sql {
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
     const result = queryValue<T>(content, kind);
-    if (result.codec !== undefined) warnOfProgramUnit(onlyFieldOf(content)!);
-    return result;
+    if (!result.codec || chooseMappedValue(onlyFieldOf(content)!, kind !== undefined)) {
+      return result;
+    }
+
+    const stored = new Sql<T>(result.chunks, kindOfQuery(content.toSql().kind, kind));
+    if (kind === undefined) MAPPED_VALUES.set(stored, result);
+    return stored;
   }
   if (content instanceof Sql) {
     const open = content.chunks.length === 1 ? content.chunks[0] : undefined;
@@ -491,7 +496,7 @@ export function onlyFieldOf(query: SqlSource): Sql | undefined {
   return (query as { [ONLY_FIELD]?: () => Sql | undefined })[ONLY_FIELD]?.();
 }
 
-/** Like {@linkcode value}, without a warning: for a value that the program does not read. */
+/** Like {@linkcode value}, for one that the program does not read: a query keeps its mapping. */
 export function innerValue(content: unknown, kind?: ValueKind): Sql {
   return content instanceof SqlSource ? queryValue(content, kind) : value(content, kind);
 }
@@ -512,6 +517,9 @@ function queryValue<T>(source: SqlSource, kind?: ValueKind): Sql<T> {
 
 /** The fields behind the queries that were made values. */
 export const FIELDS_OF_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
+
+/** For the queries that were made stored values, their mapped forms, by which they are converted. */
+export const MAPPED_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** The kind of a query as a value. Its own counts where SQLite's stored form depends on it. */
 function kindOfQuery(

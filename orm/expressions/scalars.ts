@@ -21,8 +21,8 @@ import {
   markPlain,
   rescaled,
   USE_JAVASCRIPT,
-  warnOfStoredValues,
 } from "../values/units.ts";
+import { warnOfStoredValues } from "../values/unit_warnings.ts";
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.

@@ -10,8 +10,7 @@
  */
 import { type Codec, Sql, type SqlChunk } from "../sql.ts";
 import { mappingOf, numberIn, tidy, withMapping } from "./mappings.ts";
-import { hasUnnamedUnit, warnOfProgramUnit } from "./unit_warnings.ts";
-import { warnOfStoredValues } from "./units.ts";
+import { hasUnnamedUnit, warnOfProgramUnit, warnOfStoredValues } from "./unit_warnings.ts";
 
 /** The codecs of such results. */
 const DERIVED: WeakSet<Codec> = /* @__PURE__ */ new WeakSet();

@@ -31,9 +31,8 @@ import {
   rescaled,
   scaledMapping,
   usesStoredUnit,
-  warnOfStoredValues,
 } from "./units.ts";
-import { warnOfProgramUnit } from "./unit_warnings.ts";
+import { warnOfProgramUnit, warnOfStoredValues } from "./unit_warnings.ts";
 import { Column } from "../column.ts";
 import { cast } from "../expressions.ts";
 import { Sql, value, valueFor } from "../sql.ts";

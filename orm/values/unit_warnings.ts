@@ -4,11 +4,18 @@ import { warnOnce } from "../../_internal/warn_once.ts";
 import type { Sql } from "../sql.ts";
 import { hasNamedUnit, mappingOf } from "./mappings.ts";
 
+const NAME_THE_UNIT = 'For the mapped ones, name their unit: mapped(mapping, { unit: "euro" })';
+
 /** The columns that have a mapping, by the chunks that name them. */
 export const MAPPED_COLUMNS: WeakMap<object, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** By their subjects, so that each one is given once. */
 const WARNINGS = new Map<string, (message: string) => void>();
+
+/** Whether an expression is only a name. */
+export function isColumn({ chunks: [only, more] }: Sql): boolean {
+  return typeof only === "object" && only.type === "identifier" && more === undefined;
+}
 
 /** Names an expression in a message. */
 export function nameOf({ chunks }: Sql): string {
@@ -21,8 +28,22 @@ export function nameOf({ chunks }: Sql): string {
 }
 
 /** Returns a function that gives only the first warning about a subject. */
-export function warningAbout(subject: string): (message: string) => void {
+function warningAbout(subject: string): (message: string) => void {
   return getOrInsert(WARNINGS, subject, () => warnOnce("GROUNDWORK_MIXED_UNITS"));
+}
+
+/** Warns where a program may well mean the stored values, so that they are not refused. */
+export function warnOfStoredValues(
+  action: string,
+  mapped: Sql,
+  advice: string = NAME_THE_UNIT,
+): void {
+  const subject = `${action} the stored values of ${nameOf(mapped)}`;
+  const kind = isColumn(mapped) ? `"${mapped.kind}"` : "kind";
+  warningAbout(subject)(
+    `${subject}, and not its mapped ones. If you mean those, write .reads(${kind}) ` +
+      `after the mapped column. ${advice}`,
+  );
 }
 
 /** Whether an expression is read as other numbers than the stored ones, in a unit that has no name. */
@@ -46,4 +67,22 @@ export function warnOfProgramUnit(mapped: Sql): void {
         'name the unit: mapped(mapping, { unit: "euro" })',
     );
   }
+}
+
+/**
+ * Whether `value()` of a query reads its field through the mapping. Without a named unit, it does so
+ * only where the stored number would pass for the mapped one, and the program has named no kind.
+ */
+export function chooseMappedValue(field: Sql, hasKind: boolean): boolean {
+  if (hasNamedUnit(field)) return true;
+
+  const mapping = mappingOf(field);
+  if (mapping === undefined) return false;
+  // Its SQL has converted it already.
+  if (!hasUnnamedUnit(field)) return mapping.rescaledBy !== 1;
+
+  const isMapped = mapping.isNumber && !hasKind;
+  if (isMapped) warnOfProgramUnit(field);
+  else warnOfStoredValues("value() of a query gives", field);
+  return isMapped;
 }

@@ -15,6 +15,7 @@ import {
   dialectText,
   FIELDS_OF_VALUES,
   innerValue,
+  MAPPED_VALUES,
   onlyFieldOf,
   Sql,
   sql,
@@ -34,12 +35,11 @@ import {
   tidy,
   tidyRatio,
 } from "./mappings.ts";
-import { nameOf, warningAbout } from "./unit_warnings.ts";
+import { isColumn, nameOf, warnOfStoredValues } from "./unit_warnings.ts";
 
 /** A longer factor is the rounded inverse of a whole number, such as 1/60. */
 const MAX_FACTOR_LENGTH = 12;
 
-const NAME_THE_UNIT = 'For the mapped ones, name their unit: mapped(mapping, { unit: "euro" })';
 const NAME_ONE_UNIT =
   'To convert them, give both columns one unit: mapped(mapping, { unit: "euro" })';
 
@@ -81,20 +81,6 @@ export function markPlain<T extends Sql>(result: T, operands?: readonly Sql[]): 
 export function withValuesOf<T>(source: Sql, chunks: readonly SqlChunk[]): Sql<T> {
   const result = new Sql<T>(chunks, source.kind, source.codec);
   return isPlainNumber(source) ? markPlain(result) : result;
-}
-
-/** Warns where a program may well mean the stored values, so that they are not refused. */
-export function warnOfStoredValues(
-  action: string,
-  mapped: Sql,
-  advice: string = NAME_THE_UNIT,
-): void {
-  const subject = `${action} the stored values of ${nameOf(mapped)}`;
-  const kind = isColumn(mapped) ? `"${mapped.kind}"` : "kind";
-  warningAbout(subject)(
-    `${subject}, and not its mapped ones. If you mean those, write .reads(${kind}) ` +
-      `after the mapped column. ${advice}`,
-  );
 }
 
 /** Whether an expression that may mean either unit is in the stored one, of which this warns. */
@@ -255,6 +241,12 @@ export function constantIn(target: Sql, given: Sql): Sql | undefined {
 
 /** An operand in the unit of the expression that it is compared with, added to or stored in. */
 export function inUnitOf(target: Sql, given: unknown): unknown {
+  const mapped = MAPPED_VALUES.get(given as Sql);
+  if (mapped !== undefined) {
+    const inUnit = inUnitOf(target, mapped);
+    return inUnit === mapped ? given : inUnit;
+  }
+
   const field = given instanceof SqlSource ? onlyFieldOf(given) : given;
   if (!(field instanceof Sql) || target.codec === field.codec) return given;
 
@@ -277,10 +269,6 @@ export function inUnitOf(target: Sql, given: unknown): unknown {
 /** A plain `value()` on the left of a mapped expression, in that expression's unit. */
 export function leftInUnitOf(left: Sql, right: unknown): Sql {
   return (right instanceof Sql && right.codec && constantIn(right, left)) || left;
-}
-
-function isColumn({ chunks: [only, more] }: Sql): boolean {
-  return typeof only === "object" && only.type === "identifier" && more === undefined;
 }
 
 function isKey(column: Sql): boolean {

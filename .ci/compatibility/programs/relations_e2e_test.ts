@@ -532,6 +532,85 @@ onBoth(
   },
 );
 
+onBoth(
+  "`value()` of a query gives stored values if it names their kind, or they are not another unit",
+  same([150, 150, 60, 60, "a,b", "a,b", "1.50", "1.50", 150, 150]),
+  async (orm, db) => {
+    const t = orm.table("stored_values", {
+      price: orm.integer().mapped(CENTS),
+      at: orm.integer().mapped({ read: (n) => new Date(n * 1000), write: (date) => date / 1000 }),
+      tags: orm.text().mapped({ read: (text) => text.split(","), write: (list) => list.join() }),
+      rate: orm.numeric(4, 2).mapped({ read: Number, write: (n) => n.toFixed(2) }),
+      fee: orm.integer().mapped({ read: (n) => ({ euros: n / 100 }), write: (m) => m.euros * 100 }),
+    });
+    const row = {
+      price: 1.5,
+      at: new Date(60_000),
+      tags: ["a", "b"],
+      rate: 1.5,
+      fee: { euros: 1.5 },
+    };
+    await db.createTables(t);
+    await db.insert(t).values(row).run();
+
+    using _warnings = collectWarnings();
+    const queryOf = (x) => db.select({ x }).from(t);
+    const fields = [
+      orm.value(queryOf(t.price), "integer"),
+      orm.value(queryOf(t.price.reads("integer"))),
+      ...[t.at, t.tags, t.rate, t.fee].flatMap((column) => [
+        orm.value(queryOf(column), column.kind),
+        orm.value(queryOf(column)),
+      ]),
+    ];
+    return Object.values(await db.select({ ...fields }).from(t).first());
+  },
+);
+
+acrossReleases(
+  "`value()` of a query warns of a stored unit, and converts a named one and `Date`s",
+  { now: { warnings: 1, euros: 1.5, isSameDate: true } },
+  onSqlite(async (orm, db) => {
+    const dates = (tickMs) => ({ read: (n) => new Date(n * tickMs), write: (at) => at / tickMs });
+    const t = orm.table("valued", {
+      unnamed: orm.integer().mapped(CENTS),
+      named: orm.integer().mapped(CENTS, { unit: "euro" }),
+      seconds: orm.integer().mapped(dates(1000)),
+      ms: orm.integer().mapped(dates(1)),
+    });
+    const at = new Date(60_000);
+    await db.createTables(t);
+    await db.insert(t).values({ unnamed: 1.5, named: 1.5, seconds: at, ms: at }).run();
+
+    using warnings = collectWarnings();
+    const valueOf = (x, kind) => orm.value(db.select({ x }).from(t), kind);
+    valueOf(t.unnamed, "integer");
+    const row = await db.select({
+      euros: valueOf(t.named, "integer"),
+      isSameDate: orm.eq(t.ms, valueOf(t.seconds)),
+    }).from(t).first();
+    const stored = warnings.messages.filter((text) => text.includes("stored values of valued."));
+    return { warnings: stored.length, ...row };
+  }),
+);
+
+acrossReleases(
+  "a hook can give its event a `session` of its own",
+  same(["web-1"]),
+  onSqlite(async (orm, db) => {
+    const t = orm.table("t", { id: orm.integer() });
+    await db.createTables(t);
+
+    const logged = [];
+    db.hook("after", "insert", t, (event) => {
+      event.session = "web-1";
+      logged.push({ ...event }.session);
+    });
+    await db.insert(t).values({ id: 1 }).run();
+    return logged;
+  }),
+);
+
 /** Expressions on `x` that had its stored unit, and have the program's. */
 const inProgramUnit = ({ add, avg, max, multiply, value }, t, db) => [
   () => avg(t.x),
