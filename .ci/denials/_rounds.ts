@@ -169,16 +169,20 @@ export class Rounds implements Disposable {
     const state = inspected.result as State;
     if (inspected.failure !== undefined) return `leaves a folder that fails: ${inspected.failure}`;
 
+    const [, variable] = flag.split("--deny-env=");
+    const namesVariable = (text: string) =>
+      variable !== undefined && text.includes(`--allow-env=${variable}`);
+
     if (failure !== undefined) {
-      if (!DENIAL.test(failure)) return `does not name the flag: ${failure}`;
+      const namesFlag = DENIAL.test(failure) || namesVariable(failure);
+      if (!namesFlag) return `does not name the flag: ${failure}`;
       const isLost = equal(before.precious, after.precious) &&
         !equal(state.precious, after.precious);
       return isLost ? `fails, and leaves ${JSON.stringify(state.precious)}` : undefined;
     }
 
     // An optional variable counts as unset, after a warning.
-    const [, variable] = flag.split("--deny-env=");
-    if (variable !== undefined && used.stderr.includes(`--allow-env=${variable}`)) return undefined;
+    if (namesVariable(used.stderr)) return undefined;
 
     if (!equal(result, this.#unrestricted.outcomes[name]!.result)) {
       return `returns ${JSON.stringify(result)}`;

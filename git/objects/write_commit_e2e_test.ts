@@ -160,7 +160,9 @@ async function checkInputs(seed: number): Promise<void> {
   for (const [name, door] of Object.entries(DOORS)) {
     const before = await stored();
     const drawn = Array.from({ length: 5 }, () => drawInput(draw));
-    for (const input of [PLAIN, { ...PLAIN, date: "20210101100000" }, ...drawn]) {
+    // With the same message, two doors could make the same commit.
+    const plain = { ...PLAIN, message: name };
+    for (const input of [plain, { ...PLAIN, date: "20210101100000" }, ...drawn]) {
       try {
         await door(path, input);
       } catch (error) {
