@@ -259,11 +259,15 @@ class Resolver {
     }
     this.#identifier(node.target, true);
     this.#expression(node.value);
-    const binding = node.target.binding!;
-    if (binding.scope === "global") {
-      binding.global.writes++;
-      binding.global.literal = undefined;
-    } else if (binding.scope !== "builtin") binding.variable.changes = true;
+
+    // Until a `let` has run, the assignment goes to a variable further out.
+    for (let name: IdentifierNode | undefined = node.target; name; name = name.outer) {
+      const binding = name.binding!;
+      if (binding.scope === "global") {
+        binding.global.writes++;
+        binding.global.literal = undefined;
+      } else if (binding.scope !== "builtin") binding.variable.changes = true;
+    }
   }
 
   #identifier(node: IdentifierNode, assigned = false): void {

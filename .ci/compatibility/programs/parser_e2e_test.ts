@@ -249,6 +249,27 @@ corrected(
   }),
 );
 
+corrected(
+  "Monkey crashed on an assignment to an outer name that the function declares later",
+  { "0.5.0": Array(8).fill("TypeError"), now: Array(8).fill("2") },
+  async (release) => {
+    const { inspect, Monkey } = await release.load("parser/monkey");
+    const programs = [
+      "fn(x) { fn() { x = 2; let x = 0; }(); x }(1)",
+      "fn(x) { fn() { let x = fn() { x = 2 }(); }(); x }(1)",
+    ];
+    return programs.flatMap((text) =>
+      ["eval", "vm", "jit", "wasm"].map((engine) => {
+        try {
+          return inspect(new Monkey({ engine }).run(text));
+        } catch (error) {
+          return error.name;
+        }
+      })
+    );
+  },
+);
+
 acrossReleases(
   "Monkey reports the errors after a bracket that never closes",
   { "0.5.0": 1, now: 2 },
