@@ -183,7 +183,9 @@ export class DurableState implements DurableStateMachine<Applied> {
    */
   async salvage(snapshot: Snapshot | undefined, replayableIndex: number): Promise<boolean> {
     const { folder } = this.#options;
-    const number = unlessDamaged(() => folder.current()) ?? folder.numbers()[0];
+    // A damaged `CURRENT` may still have a number.
+    const [current, numbers] = [unlessDamaged(() => folder.current()), folder.numbers()];
+    const number = numbers.find((number) => number === current) ?? numbers[0];
     const isLoaded = number !== undefined && await this.#load(number).then(() => true, (error) => {
       if (error.code !== "corrupted") throw error;
       return false;
@@ -195,7 +197,12 @@ export class DurableState implements DurableStateMachine<Applied> {
     if (isLoaded || replayableIndex > 0 && replayableIndex >= (snapshot?.index ?? 0)) return true;
     if (number === undefined) return false;
     await this.#database?.close();
-    await Database.repair(`${folder.path}/${number}`);
+    try {
+      await Database.repair(`${folder.path}/${number}`);
+    } catch (error) {
+      if (error instanceof DatabaseNotFoundError) return false;
+      throw error;
+    }
     await this.#load(number);
     return false;
   }

@@ -88,6 +88,26 @@ corrected(
   },
 );
 
+corrected(
+  "`XREADGROUP CLAIM` took the deliveries of one millisecond by their IDs",
+  { "0.5.0": ["1-0", "2-0"], now: ["2-0", "1-0"] },
+  async (release) => {
+    const { RedisServer } = await release.load("cache/redis");
+    const { RedisClient } = await release.load("cache/redis_client");
+    await using server = await RedisServer.start({ port: 0, version: "8", log() {} });
+    await using redis = await RedisClient.connect(server.url);
+    const send = (line) => redis.command(...line.split(" "));
+
+    await send("XADD s 1-0 a 1");
+    await send("XADD s 2-0 a 2");
+    await send("XGROUP CREATE s g 0");
+    await send("XREADGROUP GROUP g x STREAMS s >");
+    await send("XCLAIM s g z 0 2-0 1-0 TIME 1000 JUSTID");
+    const claimed = await send("XREADGROUP GROUP g y CLAIM 0 STREAMS s >");
+    return Deno.inspect(claimed, { depth: 9 }).match(/\d-0/g);
+  },
+);
+
 function dumpWithPromtool(folder: string): Promise<Deno.CommandOutput> {
   return new Deno.Command("promtool", { args: ["tsdb", "dump", folder] }).output();
 }
@@ -114,6 +134,43 @@ corrected(
   },
   (name, fn) =>
     Deno.test(hasPromtool ? name : `${name} (needs promtool)`, { ignore: !hasPromtool }, fn),
+);
+
+corrected(
+  "`repairEtcd()` failed if the database that `CURRENT` names was gone",
+  { "0.5.0": ["DatabaseNotFoundError", "DatabaseNotFoundError"], now: [1n, 0n] },
+  async (release) => {
+    const { EtcdMember, repairEtcd } = await release.load("raft/etcd");
+    const remove = (folder, pattern) => {
+      for (const { name } of Deno.readDirSync(folder)) {
+        if (pattern.test(name)) Deno.removeSync(`${folder}/${name}`);
+      }
+    };
+    const damages = [
+      (state) => Deno.writeTextFileSync(`${state}/CURRENT`, "3\n"),
+      (state) => remove(`${state}/1`, /./),
+    ];
+
+    const counts = [];
+    for (const damage of damages) {
+      using folder = temporaryFolder();
+      const options = { dataDir: folder.path };
+      const key = Uint8Array.of(1);
+      {
+        await using member = await EtcdMember.start(options);
+        await member.call("KV", "put", { key });
+      }
+      remove(`${folder.path}/member/wal`, /\.wal$/);
+      damage(`${folder.path}/member/state`);
+
+      const count = async () => {
+        await using member = await EtcdMember.start(options);
+        return (await member.call("KV", "range", { key })).count ?? 0n;
+      };
+      counts.push(await repairEtcd(folder.path).then(count, (error) => error.name));
+    }
+    return counts;
+  },
 );
 
 corrected(
