@@ -122,7 +122,8 @@ test("a file's children, workers and fixed ports are its own", async () => {
       });`),
   };
 
-  const args = ["redis", "--parallel=2", "--", "deno", "test", "-A"];
+  // Without Deno's own flag, a suite with children and fixed ports runs one file at a time.
+  const args = ["redis", "--parallel=2", "--", "deno", "test", "-A", "--parallel"];
   const { code, output } = await runDenoProject({ args, files });
   assertEquals(code, 0, output);
 });

@@ -29,8 +29,17 @@ const BULK_WRITE = String.raw`\b(?:assign|defineProperty)\(\s*[\w.]*\benv\b`;
 const LOCAL_URL = String.raw`${QUOTE}https?://(?:localhost|127\.0\.0\.1|\[::1\])`;
 const NO_PROPERTY = "(?!)";
 
+/** Matches the port of a program's own server, but not that in a database's URL or options. */
+const FIXED_PORT = new RegExp(
+  [
+    `${LOCAL_URL}:[1-9]`,
+    String.raw`\b(?:serve|listen)\w*\(\s*(?:\{[^}]*\bport:\s*)?[1-9]`,
+    String.raw`\b(?:const|let)\s+(?:port|PORT)\s*=\s*${QUOTE}?[1-9]`,
+  ].join("|"),
+);
+
 const SHARED_STATE: readonly SharedState[] = [
-  { use: /\bchdir\s*\(/, reason: "calls chdir(), and all files share one working folder" },
+  { use: /\bchdir\b/, reason: "calls chdir(), and all files share one working folder" },
   { use: /\bumask\s*\(\s*[^\s)]/, reason: "calls umask(), and all files share one mask" },
   {
     use: new RegExp(writeOf(NATIVE, QUOTE + NATIVE + QUOTE)),
@@ -71,6 +80,22 @@ const SHARED_STATE: readonly SharedState[] = [
     use: new RegExp(String.raw`\bimport\s*\(\s*${LOCAL_URL}|${LOCAL_URL}.*\.m?[jt]sx?${QUOTE}`),
     given: /\bimport\s*\(/,
     reason: "imports from a local server, which needs its real port",
+  },
+  {
+    use: /\bDeno\.(?:Command|spawn\w*|run)\s*\(|["']node:child_process["']/,
+    given: FIXED_PORT,
+    reason: "starts a child process, which may need a fixed port as it is",
+  },
+  {
+    use: /\bcreateHttpClient\s*\([^)]*\bproxy\b/,
+    given: FIXED_PORT,
+    reason: "uses a proxy, which may need a fixed port as it is",
+  },
+  {
+    // Deno follows the redirect by itself if the first address is not one that we have moved.
+    use: new RegExp(String.raw`(?:redirect\(|location${QUOTE}?[:,])\s*${LOCAL_URL}:[1-9$]`, "i"),
+    given: FIXED_PORT,
+    reason: "redirects to a local server, which may need a fixed port as it is",
   },
 ];
 

@@ -72,6 +72,13 @@ ifAllowed.test("`findSharedState()` tells the state of the process from that of 
     ["Deno.listenDatagram(options)", "UDP"],
     ["import(`http://localhost:8000/${name}`)", "local server"],
     ['const url = "http://127.0.0.1:8000/" + name + ".js"; import(url)', "local server"],
+    ['import { chdir as cd } from "node:process";', "chdir"],
+    ['new Deno.Command("curl"); Deno.serve({ hostname, port: 8000 }, respond)', "child"],
+    ['import "node:child_process"; import "./b.js";', "child", "export const PORT = 8000;"],
+    ['Deno.createHttpClient({ proxy: { url: "http://localhost:3128" } })', "proxy"],
+    ['headers.set("Location", "http://localhost:8000/")', "redirects"],
+    ['new Deno.Command("psql"); connect({ port: 5432 }); Deno.serve({ port: 0 }, respond);'],
+    ['Deno.serve({ port: 8000 }, respond); c.redirect("/login");'],
     [`Deno.env.set("NODE_ENV", "test"); Deno.env.set("DATABASE_PATH", "a"); Deno.env.set(name, value);
       Deno.env.get("HOME"); process.env.TZ === "UTC"; process.env["PATH"]; Deno.umask();
       process.loadEnvFile(); Deno.openKv(":memory:"); Deno.addSignalListener("SIGTERM", stop);`],

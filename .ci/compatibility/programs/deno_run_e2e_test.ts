@@ -131,7 +131,10 @@ acrossReleases(
         });
 
         using client = Deno.createHttpClient({});
-        await (await fetch("http://" + host, { client })).text();
+        const response = await fetch("http://" + host, { client });
+        const copy = response.clone();
+        await Promise.all([response.text(), copy.text()]);
+        same(copy.url, "http://" + host + "/");
         for (const options of [undefined, "chat", ["chat"], { protocols: ["chat"] }, { client }]) {
           const socket = new WebSocket("ws://" + host, options);
           socket.onopen = () => socket.close();
@@ -142,6 +145,37 @@ acrossReleases(
     });
   },
 );
+
+/** The ways to reach a server at a fixed port that we cannot redirect. Each gives the response's text. */
+const UNSEEN_CLIENTS = {
+  "a child that may not read variables": (url) => `
+    Deno.writeTextFileSync("get.js", 'console.log(await (await fetch("${url}")).text())');
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-N", "get.js"] }).output();
+    return new TextDecoder().decode(stdout).trim();`,
+  "a client's proxy": (url) => `
+    using client = Deno.createHttpClient({ proxy: { url: "${url}" } });
+    return await (await fetch("http://upstream.invalid/", { client })).text();`,
+  "another server's redirect": (url) => `
+    await using other = Deno.serve({ hostname: "127.0.0.1", port: 0 }, () => Response.redirect("${url}"));
+    return await (await fetch("http://127.0.0.1:" + other.addr.port)).text();`,
+};
+
+for (const [name, get] of Object.entries(UNSEEN_CLIENTS)) {
+  acrossReleases(
+    `under \`run --parallel\`, ${name} reaches a server at a fixed port`,
+    { "0.5.0": 0, now: 0 },
+    (release) => {
+      const port = freePort();
+      return exitCodeOf(release, ["redis", "--parallel=2", "--", "deno", "test", "-A"], {
+        "a_test.js": withKit(`async function get() { ${get(`http://127.0.0.1:${port}/`)} }
+        Deno.test("is reached", async () => {
+          await using _ = Deno.serve({ hostname: "127.0.0.1", port: ${port} }, () => new Response("fixed"));
+          same(await get(), "fixed");
+        });`),
+      });
+    },
+  );
+}
 
 /** A test file that works in a folder of its own, and waits there for `other` if that runs beside it. */
 const movingTo = (name, other) =>

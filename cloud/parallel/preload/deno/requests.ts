@@ -41,6 +41,13 @@ function withValues<Holder extends object>(holder: Holder, values: object): Hold
   return holder;
 }
 
+/** Makes a response and its clones show where the program has sent the request. */
+function withUrl(response: Response, url: string, redirected: boolean): Response {
+  const clone = () => withUrl(Response.prototype.clone.call(response), url, redirected);
+  Object.defineProperty(response, "clone", { value: clone, configurable: true, writable: true });
+  return withValues(response, { url, redirected });
+}
+
 /** Returns the options that repeat a request at another URL. */
 async function optionsOf(input: unknown, init: Init | undefined): Promise<Init> {
   if (!(input instanceof Request)) return init ?? {};
@@ -123,7 +130,7 @@ function redirectFetch(router: Router): void {
       const response = await send(url, target, follows ? { ...init, redirect: "manual" } : init);
       const location = response.headers.get("location");
       if (!follows || location === null || !REDIRECT_STATUSES.includes(response.status)) {
-        return withValues(response, { url: url.href.replace(/#.*/, ""), redirected: count > 0 });
+        return withUrl(response, url.href.replace(/#.*/, ""), count > 0);
       }
 
       await response.body?.cancel();
