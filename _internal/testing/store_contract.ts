@@ -182,6 +182,15 @@ async function readKeys(subject: StoreSubject, data: string, log: Log, found: Se
   }
 }
 
+/** Whether one changed record explains the missing keys. A flipped name may be that of another key. */
+async function isOneRecord(subject: StoreSubject, data: string, missing: readonly string[]) {
+  if (missing.length !== 2) return missing.length === 1;
+
+  await using store = await subject.open(data, ignore);
+  const [first, second] = missing as [string, string];
+  return await store.get(first) === valueOf(second) || await store.get(second) === valueOf(first);
+}
+
 /** Does what the owner of a damaged folder would: start, repair if told to, and start twice more. */
 async function checkNothingGone(
   subject: StoreSubject,
@@ -201,7 +210,8 @@ async function checkNothingGone(
   await readKeys(subject, data, log, found);
   await readKeys(subject, data, log, found);
   const missing = KEYS.filter((key) => !found.has(key));
-  if (missing.length === 0 || (mayGoUnnoticed && !isReported && missing.length === 1)) return;
+  if (missing.length === 0) return;
+  if (mayGoUnnoticed && !isReported && await isOneRecord(subject, data, missing)) return;
 
   assert(isReported, `Nothing reported the loss of ${missing}`);
   const after = contentsOf(data);
