@@ -18,11 +18,11 @@ import {
   enumeration,
   eq,
   integer,
-  sqlite,
   type Table,
   table,
   text,
-} from "../mod.ts";
+} from "../core.ts";
+import { sqlite } from "../sqlite/open_sqlite.ts";
 
 const USAGE = `Keep a list of tasks.
 
