@@ -70,7 +70,7 @@ async function filled(statements: string[] = []): Promise<Database> {
   return db;
 }
 
-Deno.test("`Schema.find()` reads three levels with a statement for each to-many relation", async () => {
+Deno.test("`Schema.find()` reads three levels with a statement for each relation", async () => {
   const statements: string[] = [];
   await using db = await filled(statements);
   const found = await schema.find(db, "artists", {
@@ -81,7 +81,8 @@ Deno.test("`Schema.find()` reads three levels with a statement for each to-many 
       },
     },
   });
-  assertEquals(statements.length, 4);
+  // Albums share their artist, so it is not joined.
+  assertEquals(statements.length, 5);
   const [first, second] = found;
   assertEquals(second, { id: 2, name: "B", albums: [] });
   const album = first!.albums[0]!;

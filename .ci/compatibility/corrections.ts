@@ -51,13 +51,6 @@ const STOP_CORRECTIONS: readonly Correction[] = [
 export const CORRECTIONS: readonly Correction[] = [
   ...STOP_CORRECTIONS,
   {
-    file: "orm/schema_test.ts",
-    line: 84,
-    was: "statements.length, 5",
-    now: "statements.length, 4",
-    reason: "The to-one relation is joined, which saves a statement. The rows are the same.",
-  },
-  {
     file: "orm/tests/same_results_test.ts",
     line: 34,
     was: "[]",

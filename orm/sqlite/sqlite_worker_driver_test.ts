@@ -149,7 +149,7 @@ ifAllowed.test("a second release of a session leaves the next session alone", as
 
   await db.transaction(async (tx) => {
     await tx.insert(items).values({ name: "kept" }).run();
-    session[Symbol.dispose]();
+    session.release();
   });
   assertEquals(await db.select().from(items).count(), 1);
 });
