@@ -124,6 +124,7 @@ export class Generations<Source extends FileRules> {
       }
     }
     this.folders = folders;
+    await this.#fingerprintDeleted();
     const vanished = await this.#findKnown(unknown);
     for (const [found, source] of [...unknown.values()].sort(([a], [b]) => compareUnknown(a, b))) {
       let content: Content | undefined;
@@ -145,6 +146,17 @@ export class Generations<Source extends FileRules> {
   close(): void {
     this.guard.close();
     for (const file of this.files) file.close();
+  }
+
+  /**
+   * Reads the first bytes of each log that was filled and deleted since it was last read, before the
+   * limit on open files can close it. Otherwise it would count as lost, although it has a copy.
+   */
+  async #fingerprintDeleted(): Promise<void> {
+    for (const file of this.#open) {
+      if (file.position.head !== "" || file.isEmptyAndRotated) continue;
+      if (file.content && file.status?.isDeleted) await this.read(file, 0);
+    }
   }
 
   /** Takes the known files out of `unknown`, and returns the inodes of those that have just gone. */

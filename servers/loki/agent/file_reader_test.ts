@@ -3,7 +3,6 @@ import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
 import { gzipSync } from "node:zlib";
 import { ManualClock } from "../../../_internal/manual_clock.ts";
-import { rounds } from "../../../_internal/testing/depth.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
@@ -526,7 +525,7 @@ function* rotate(rig: Rig, generation: number, copies: boolean, delays: boolean)
 
 ifAllowed.test("FileReader reads each line once, whenever it looks or restarts during rotations (seeded)", async () => {
   let linesRead = 0;
-  for (const seed of drawSeeds(rounds(4))) {
+  for (const seed of drawSeeds([1, 2, 3, 4, 14_482_868, 426_576_208])) {
     const random = randomIntegers(seed * 7919);
     using rig = new Rig(seed % 3 === 0 ? "app.log*" : "app.log", {}, {
       maxOpenFiles: 1 + random(6),
