@@ -17,6 +17,8 @@ export async function connectBooking(urls: readonly string[]): Promise<BookingCl
   const client = await BalancedClient.connect(urls, {
     // A booking has an id, so it may be repeated when its outcome is not known.
     idempotent: ["Booking.*"],
+    // Until a new leader is elected, every try can fail at once. The default two would not last.
+    retries: 30,
     // A member that dies takes all its running calls with it, and each needs a retry.
     retryBudget: { minPerSecond: 100 },
     keepAliveMs: 10_000,

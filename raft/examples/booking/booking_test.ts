@@ -31,6 +31,7 @@ async function startCluster() {
   for (const id of IDS) await start(id);
 
   return {
+    network,
     members,
     start,
     urls: [...members.values()].map(({ url }) => url),
@@ -75,6 +76,21 @@ ifAllowed.test("through a rolling restart, each seat is sold once and a subscrib
     if (known.length >= seats.length) break;
   }
   assertEquals(known, seats);
+});
+
+ifAllowed.test("bookings wait for the next leader if one goes without handing over", async () => {
+  await using cluster = await startCluster();
+  await using first = await connectBooking(cluster.urls);
+  await book(first, "Ada", 0);
+  await using operator = await RpcClient.connect(cluster.urls[0]!);
+  const { leader } = await operator.service<ClusterService>("Cluster").status();
+
+  const follower = cluster.members.get(IDS.find((id) => id !== leader)!)!;
+  await using client = await connectBooking([follower.url]);
+  cluster.network.isolate(leader!);
+  const seats = [1, 2, 3, 4, 5, 6, 7, 8];
+  const results = await Promise.all(seats.map((seat) => book(client, "Bob", seat)));
+  assertEquals(results, seats.map(() => ({ ok: true })));
 });
 
 ifAllowed.test("a removed member stops, and the others take its calls", async () => {
