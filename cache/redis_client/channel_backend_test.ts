@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { checkChannelContract, record } from "../../_internal/testing/channel_contract.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisChannelBackend } from "./channel_backend.ts";
@@ -7,7 +8,7 @@ import { RedisClient } from "./client.ts";
 
 const PATIENT = { connectTimeoutMs: 120_000, commandTimeoutMs: 120_000 };
 
-Deno.test("`RedisChannelBackend` keeps the contract of backends", async () => {
+ifAllowed.test("`RedisChannelBackend` keeps the contract of backends", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using first = await RedisClient.connect({
     ...PATIENT,
@@ -29,7 +30,7 @@ Deno.test("`RedisChannelBackend` keeps the contract of backends", async () => {
   });
 });
 
-Deno.test("`RedisChannelBackend` catches up after its subscription was cut", async () => {
+ifAllowed.test("`RedisChannelBackend` catches up after its subscription was cut", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect({ ...PATIENT, port: server.port });
   await using backend = await RedisChannelBackend.connect(redis, { prefix: "p:", ttlMs: 900_000 });
@@ -43,7 +44,7 @@ Deno.test("`RedisChannelBackend` catches up after its subscription was cut", asy
   assert(ttlMs > 0 && ttlMs <= 900_000);
 });
 
-Deno.test("`RedisChannelBackend` closes with its client", async () => {
+ifAllowed.test("`RedisChannelBackend` closes with its client", async () => {
   await using server = await RedisServer.start({ port: 0 });
   const redis = await RedisClient.connect({ ...PATIENT, port: server.port });
   await using backend = await RedisChannelBackend.connect(redis);
@@ -55,7 +56,7 @@ Deno.test("`RedisChannelBackend` closes with its client", async () => {
 });
 
 for (const kind of ["subscribe", "psubscribe", "ssubscribe"] as const) {
-  Deno.test(`a signal ends \`RedisClient.${kind}()\`, also before it is confirmed`, async () => {
+  ifAllowed.test(`a signal ends \`RedisClient.${kind}()\`, also before it is confirmed`, async () => {
     await using server = await RedisServer.start({ port: 0 });
     await using redis = await RedisClient.connect({ ...PATIENT, port: server.port });
     const publish = () => redis.command(kind === "ssubscribe" ? "SPUBLISH" : "PUBLISH", "c", "x");
