@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Every server warns of a password that is a hash. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { GrpcServer } from "../rpc/grpc/mod.ts";
 import { RpcRegistry, RpcServer } from "../rpc/mod.ts";
@@ -35,7 +36,7 @@ const SERVERS = {
 };
 
 for (const [name, Server] of Object.entries(SERVERS)) {
-  Deno.test(`${name} starts with a hash as its password, and warns`, async () => {
+  ifAllowed.test(`${name} starts with a hash as its password, and warns`, async () => {
     using warnings = collectWarnings();
     await using _server = await Server.start({ port: 0, password: HASH, log() {} });
     assertEquals(warnings.messages.some((text) => text.includes("looks like a hash")), true);

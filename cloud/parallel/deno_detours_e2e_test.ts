@@ -3,12 +3,13 @@
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { join } from "@std/path";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { loadsPreload } from "./deno_check.ts";
 import { composeWith, runDenoProject, startDecoy, withKit } from "./_test_deno_project.ts";
 
 function test(name, fn) {
-  Deno.test({ name, fn, ignore: Deno.build.os === "windows" });
+  ifAllowed.test({ name, fn, ignore: Deno.build.os === "windows" });
 }
 
 test("`loadsPreload()` tells this Deno from one that ignores the variable", async () => {

@@ -2,6 +2,7 @@
 // Needs Deno: it runs Deno's own test runner.
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { freePort } from "../../_internal/testing/free_port.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { splitCommands } from "../compose/shell_commands.ts";
 import {
   composeWith,
@@ -15,7 +16,7 @@ const PORT = 'Number(new URL(Deno.env.get("REDIS_URL")).port)';
 const SEED = withKit(`await redis(${PORT}, "SET seed migrated");`);
 
 function test(name, fn) {
-  Deno.test({ name, fn, ignore: Deno.build.os === "windows" });
+  ifAllowed.test({ name, fn, ignore: Deno.build.os === "windows" });
 }
 
 function testFiles(names, textOf) {

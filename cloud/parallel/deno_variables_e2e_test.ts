@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it runs Deno's own test runner.
 import { assertEquals, assertNotMatch } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { runDenoProject } from "./_test_deno_project.ts";
 
@@ -93,7 +94,7 @@ Deno.test("fewer permissions", { permissions: { run: ["sh"] } }, async () => {
 
 Deno.test("report", () => Deno.writeTextFileSync("outcomes.json", JSON.stringify(outcomes)));`;
 
-Deno.test({
+ifAllowed.test({
   name: "a file's own variables behave like those of Deno",
   ignore: Deno.build.os === "windows",
   async fn() {

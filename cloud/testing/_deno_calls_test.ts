@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listAllowedHosts, readDenoCalls } from "./_deno_calls.ts";
 import { folderWith } from "./_test_folder.ts";
 
@@ -28,7 +29,7 @@ const FILES = {
   "package.json": JSON.stringify({ scripts: { test: "deno test -A" } }),
 };
 
-Deno.test("`readDenoCalls()` knows which `deno test` gets a flag that is added to the command", () => {
+ifAllowed.test("`readDenoCalls()` knows which `deno test` gets a flag that is added to the command", () => {
   using folder = folderWith(FILES);
   // Each has the number of calls of `deno test`, and the number of those that get the flag.
   const cases = {
@@ -57,7 +58,7 @@ Deno.test("`readDenoCalls()` knows which `deno test` gets a flag that is added t
   }
 });
 
-Deno.test("`listAllowedHosts()` reads flags and sets of permissions", () => {
+ifAllowed.test("`listAllowedHosts()` reads flags and sets of permissions", () => {
   using folder = folderWith(FILES);
   const cases = {
     "test": undefined,

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { immediate } from "../../_internal/time.ts";
 import {
   Git,
@@ -75,7 +76,7 @@ Deno.test("`log()` pauses while it searches for a commit's simplified parents", 
   assertEquals((await log(objects, options).next()).value.parents, [first]);
 });
 
-Deno.test("the long reads of `Git` run beside other work", async (t) => {
+ifAllowed.test("the long reads of `Git` run beside other work", async (t) => {
   using folder = temporaryFolder();
   const git = await longGit(folder);
   const reads = {
@@ -126,7 +127,7 @@ Deno.test("the long reads of `Git` run beside other work", async (t) => {
   });
 });
 
-Deno.test("`Git.log()` and `Git.blame()` follow a name outside ASCII", async () => {
+ifAllowed.test("`Git.log()` and `Git.blame()` follow a name outside ASCII", async () => {
   using folder = temporaryFolder();
   const git = await create(folder);
   const text = "Zoë drinks tea\r\n田中 drinks coffee\n";
@@ -155,7 +156,7 @@ Deno.test("`Git.log()` and `Git.blame()` follow a name outside ASCII", async () 
   }
 });
 
-Deno.test("`Git.readFiles()` reads files and folders, and leaves out what is absent", async () => {
+ifAllowed.test("`Git.readFiles()` reads files and folders, and leaves out what is absent", async () => {
   using folder = temporaryFolder();
   const git = await create(folder);
   assertEquals(await git.readFiles(), new Map());

@@ -3,13 +3,16 @@
 // Needs Deno: it runs `deno transpile`.
 import { assert, assertEquals } from "@std/assert";
 import { parseFragment } from "npm:parse5@8.0.0";
+import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { importJsx } from "./_test_compile.ts";
 import { HOSTILE_TEXTS } from "./_test_texts.ts";
 
 const PAGES = IS_SOAK ? 10_000 : 500;
-const TYPES = Deno.readTextFileSync(new URL("./html_elements.ts", import.meta.url));
+const TYPES = IS_ALLOWED
+  ? Deno.readTextFileSync(new URL("./html_elements.ts", import.meta.url))
+  : "";
 
 /** The standard's elements and attributes, as the types list them. */
 const TAGS = [...TYPES.matchAll(/^ {2}(\w+): (?:Void)?Tag\b/gm)].map(([, name]) => name);
@@ -107,7 +110,7 @@ function structureOf(node) {
   ];
 }
 
-Deno.test("every transform gives the same page, whose structure no text changes", async () => {
+ifAllowed.test("every transform gives the same page, whose structure no text changes", async () => {
   assert(TAGS.length > 100 && ATTRIBUTES.length > 100);
   const sources = Array.from({ length: PAGES }, (_, seed) => generate(seed));
   const module = `${HEADER}\nexport const pages = [\n${sources.join(",\n")}];`;
@@ -132,20 +135,20 @@ Deno.test("every transform gives the same page, whose structure no text changes"
   }
 });
 
-Deno.test("a known difference: `precompile` itself escapes a literal among a component's children", async () => {
+ifAllowed.test("a known difference: `precompile` itself escapes a literal among a component's children", async () => {
   const source = `${HEADER}\nexport const page = <Same>{zero}{"'s list"}</Same>;`;
   assertEquals(String((await importJsx(source, "react-jsx")).page), "0&#39;s list");
   // Deno 2.9 passes "&#39;s list", which a runtime cannot tell from a user's text.
   assertEquals(String((await importJsx(source, "precompile")).page), "0&amp;#39;s list");
 });
 
-Deno.test("a known difference: `precompile` makes text of a literal number in code", async () => {
+ifAllowed.test("a known difference: `precompile` makes text of a literal number in code", async () => {
   const source = `${HEADER}\nexport const page = <script>{7}</script>;`;
   assertEquals(String((await importJsx(source, "react-jsx")).page), "<script> 7 </script>");
   assertEquals(String((await importJsx(source, "precompile")).page), '<script>"7"</script>');
 });
 
-Deno.test("a known difference: `precompile` keeps a line break in an attribute", async () => {
+ifAllowed.test("a known difference: `precompile` keeps a line break in an attribute", async () => {
   const source = `${HEADER}\nexport const page = <p class="a\n  b" />;`;
   assertEquals(String((await importJsx(source, "react-jsx")).page), '<p class="a b"></p>');
   assertEquals(String((await importJsx(source, "precompile")).page), '<p class="a\n  b"></p>');

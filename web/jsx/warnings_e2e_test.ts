@@ -2,6 +2,7 @@
 // Needs Deno: each warning comes once in a process, so it starts one.
 import { assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 const HEADER = `
   import { createElement as h, safeCss, safeJs } from "${import.meta.resolve("./mod.ts")}";
@@ -16,7 +17,7 @@ async function warningsOf(element) {
   return new TextDecoder().decode(stdout).split("\n").slice(0, -1);
 }
 
-Deno.test("JSX warns once of a value that it replaces, with the remedy", async () => {
+ifAllowed.test("JSX warns once of a value that it replaces, with the remedy", async () => {
   const cases = [
     ['h("a", { href: "sms:1" })', "safeUrl()"],
     ['h("a", { "data-url": "javascript:go()" })', "safeUrl()"],
@@ -40,7 +41,7 @@ Deno.test("JSX warns once of a value that it replaces, with the remedy", async (
   }
 });
 
-Deno.test("JSX does not warn of a value that it keeps", async () => {
+ifAllowed.test("JSX does not warn of a value that it keeps", async () => {
   const props =
     '{ href: "blocked", style: { a: "blocked", b: "var(--b)" }, onclick: safeJs("f()") }';
   assertEquals(await warningsOf(`h("a", ${props})`), []);

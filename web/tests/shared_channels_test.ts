@@ -2,6 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { checkChannelContract, record } from "../../_internal/testing/channel_contract.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { App } from "../app.ts";
 import { EventChannel } from "../event_channel.ts";
@@ -138,7 +139,7 @@ Deno.test("channels and rooms refuse options that cannot work", async () => {
   assertThrows(() => new WebSocketRooms({ backend }).broadcast("a", {} as never), TypeError);
 });
 
-Deno.test("`WebSocketRooms` on a backend reach other servers, and skip the sender", async () => {
+ifAllowed.test("`WebSocketRooms` on a backend reach other servers, and skip the sender", async () => {
   await using backend = new MemoryChannelBackend();
   await using a = serveRooms(new WebSocketRooms({ backend }));
   await using b = serveRooms(new WebSocketRooms({ backend }));
@@ -160,7 +161,7 @@ Deno.test("`WebSocketRooms` on a backend reach other servers, and skip the sende
   }
 });
 
-Deno.test("a replay that exceeds a socket's limits arrives over several connections", async () => {
+ifAllowed.test("a replay that exceeds a socket's limits arrives over several connections", async () => {
   await using backend = new MemoryChannelBackend();
   const rooms = new WebSocketRooms({ backend, maxQueued: 15 });
   await using server = serveRooms(rooms);
@@ -188,7 +189,7 @@ Deno.test("a replay that exceeds a socket's limits arrives over several connecti
   assertEquals(await frameOf(stranger), { event: "gap", room: "a", id: lastId });
 });
 
-Deno.test("a signal takes a socket out of its room, with or without a backend", async () => {
+ifAllowed.test("a signal takes a socket out of its room, with or without a backend", async () => {
   await using backend = new MemoryChannelBackend();
   for (const options of [{}, { backend }]) {
     const rooms = new WebSocketRooms(options);

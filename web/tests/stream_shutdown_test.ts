@@ -1,5 +1,6 @@
 /** Streamed responses at a server's shutdown, in each order of the three things that end them. */
 import { assertEquals } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { serve } from "../server/http1.ts";
 import { sleep } from "../../_internal/time.ts";
@@ -15,7 +16,7 @@ const ORDERS = [
 
 for (const kind of ["sse", "stream"] as const) {
   for (const order of ORDERS) {
-    Deno.test(`a shutdown waits for the callback of \`c.${kind}()\`: ${order.join(", ")}`, async () => {
+    ifAllowed.test(`a shutdown waits for the callback of \`c.${kind}()\`: ${order.join(", ")}`, async () => {
       const mayReturn = Promise.withResolvers<void>();
       const stopped = Promise.withResolvers<void>();
       const steps: string[] = [];
@@ -49,7 +50,7 @@ for (const kind of ["sse", "stream"] as const) {
   }
 }
 
-Deno.test("a shutdown gives up on a stream's callback at its limit", async () => {
+ifAllowed.test("a shutdown gives up on a stream's callback at its limit", async () => {
   const app = new App().get("/", (c) =>
     c.sse(async (stream) => {
       await stream.send({ data: "a" });

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { unescape } from "@std/html";
+import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { serve } from "../../../web/mod.ts";
 import { scratchFolder } from "../../tests/_test_scratch.ts";
 import { HAVE_GIT, shell } from "../../tests/_test_support.ts";
@@ -59,7 +60,7 @@ async function start() {
   return Object.assign(stack.move(), { root, sh, remote, url: first, ...users });
 }
 
-Deno.test("the wiki merges two users' edits of one page, and returns a conflict", async () => {
+ifAllowed.test("the wiki merges two users' edits of one page, and returns a conflict", async () => {
   await using wiki = await start();
   const { ada, zoe } = wiki;
   await ada.write("Café", TEXT);
@@ -83,7 +84,7 @@ Deno.test("the wiki merges two users' edits of one page, and returns a conflict"
   assertEquals((await ada.open("Café")).text, "settled\n");
 });
 
-Deno.test("a page of the wiki keeps its history and an open edit through a rename", async () => {
+ifAllowed.test("a page of the wiki keeps its history and an open edit through a rename", async () => {
   await using wiki = await start();
   const { ada, zoe } = wiki;
   await ada.write("Old", TEXT);
@@ -148,7 +149,7 @@ withGit("the wiki's backlinks follow a push, and a history that was rewritten", 
   assertEquals(await backlinks(), ["Two"]);
 });
 
-Deno.test("the wiki refuses wrong input, and does not take damage for a missing page", async () => {
+ifAllowed.test("the wiki refuses wrong input, and does not take damage for a missing page", async () => {
   await using wiki = await start();
   const { ada } = wiki;
   const { base } = await ada.open("Home");
