@@ -17,6 +17,9 @@ export interface Part {
     | "indexes"
     | "checks"
     | "foreignKeys"
+    | "rowSecurity"
+    | "forceRowSecurity"
+    | "policies"
     | "view";
   /** The ids of its table, and then of the columns that it needs. */
   readonly uses: readonly string[];
@@ -156,6 +159,14 @@ export function build(model: Model): Map<string, orm.TableBase> {
           references: () => [columnOf(uses[2]!)],
           options: actionsOf(variant!),
         })),
+        ...own("rowSecurity").length > 0 && { rowSecurity: true },
+        ...own("forceRowSecurity").length > 0 && { forceRowSecurity: true },
+        policies: own("policies").map(([name, part]) =>
+          orm.policy(name, {
+            as: part.variant! % 2 === 0 ? "permissive" : "restrictive",
+            using: conditionOf(list(part), part.variant!),
+          })
+        ),
       };
     });
     tables.set(id, table);
@@ -276,6 +287,14 @@ class Editor {
     this.model[`${column}_${is}`.toLowerCase()] = { is, uses, variant: this.pick(variants) };
   }
 
+  /** Declares a switch of a table, or takes the declaration away. */
+  toggle(is: Part["is"]): void {
+    const table = this.table();
+    const id = `${table}_${is}`;
+    if (id in this.model) this.remove(id);
+    else this.model[id] = { is, uses: [table] };
+  }
+
   /** The key of a table that has had its rows from the start. */
   target(table: string): string[] {
     const tables = partsOf(this.model, "table").filter(([id]) => id in this.#base);
@@ -302,6 +321,11 @@ class Editor {
 
 const isStored = ({ type }: Part) => type! in TYPES;
 const inProgram = (extra: string) => (e: Editor) => e.set(e.column(isStored), () => ({ extra }));
+
+/** SQLite refuses a model with guards. */
+const unlessSqlite = (change: (e: Editor) => void) => (e: Editor, dialect: string) => {
+  if (dialect !== "sqlite") change(e);
+};
 
 type Declaration =
   | keyof orm.ColumnDefinition
@@ -365,6 +389,9 @@ const EDITS: Record<Declaration, ((e: Editor, dialect: string) => void) | "not i
   indexes: (e) => e.declare("indexes", 4, (table) => e.pick(2) === 0 ? [] : [e.keyOf(table)]),
   checks: (e) => e.declare("checks", 4),
   foreignKeys: (e) => e.declare("foreignKeys", 5, (table) => e.target(table)),
+  rowSecurity: unlessSqlite((e) => e.toggle("rowSecurity")),
+  forceRowSecurity: unlessSqlite((e) => e.toggle("forceRowSecurity")),
+  policies: unlessSqlite((e) => e.declare("policies", 4)),
 };
 
 const sortedLabels = (labels: readonly string[]) => [
