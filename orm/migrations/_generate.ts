@@ -41,8 +41,8 @@ export async function migrationTo(
   const texts = migrations.map(({ up }) => up);
   const views = [...viewKeys(target), ...declaredIn(texts)];
   const declared = target.guards ?? new Set<string>();
-  const recorded = renameGuards(recordedGuards(texts), renames.tables);
-  const guards = new Set([...declared, ...recorded]);
+  const recorded = recordedGuards(migrations, renames.tables);
+  const guards = new Set([...declared, ...recorded.keys()]);
   const wanted = { ...target, guards: declared };
   const up = await diffManaged(history, wanted, { views, guards, ignored: unmanaged }, renames, db);
   if (up.statements.length === 0) return undefined;

@@ -9,6 +9,8 @@ import { areTwins, cannotHaveSeen, compareNames, hasDate, numberOf } from "./_or
 import { keyOfPart, type SchemaPart, schemaParts } from "./_schema_parts.ts";
 import { joinsIn, statementsOf, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
+import { ROW_SECURITY } from "./declared_guards.ts";
+import { guardLoss } from "./losses.ts";
 import { COPY, lossesOf, REBUILD } from "./schema_diff.ts";
 import { namesIn, normalize, unquote } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
@@ -152,8 +154,10 @@ class StepChange {
       words.includes(name.toLowerCase()) &&
       (type !== "column" || (words[0] !== "create" && tables.some((one) => words.includes(one))));
     const losses = lossesOf(this.#step.text).map((loss) => loss.toLowerCase());
-    return losses.includes(`column ${this.#tableAfter(table)}.${name.toLowerCase()}`) ||
-      this.#statements.map(wordsIn).some(isAbout);
+    const loss = name === "row security"
+      ? guardLoss(this.#tableAfter(table), ROW_SECURITY)
+      : `column ${this.#tableAfter(table)}.${name.toLowerCase()}`;
+    return losses.includes(loss) || this.#statements.map(wordsIn).some(isAbout);
   }
 
   /** Whether the step shows a sign of having seen a part that is gone, where the numbers do not tell. */

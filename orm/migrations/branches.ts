@@ -9,6 +9,7 @@ import {
   tryBranches,
 } from "./_conflicts.ts";
 import { checkTitle, migrationTo } from "./_generate.ts";
+import { restatedSwitches } from "./_guard_records.ts";
 import { dropsAnything, withBranchObjects } from "./_branch_objects.ts";
 import { areTwins, compareNames, nextNumber } from "./_order.ts";
 import { namePairsIn, repeatRenames } from "./_replaced_renames.ts";
@@ -23,6 +24,7 @@ import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
 import type { Renames, SchemaDescription } from "./schema_description.ts";
+import { migrationText } from "./schema_diff.ts";
 import type { TableBase } from "../table.ts";
 
 export type { MigrationConflict };
@@ -196,8 +198,9 @@ function withStepsAdvice(error: unknown): unknown {
  *
  * In either order, each branch keeps the other's columns, indexes, constraints, triggers and
  * labels. If they do not conflict, the migration only records the merge. If both change a default,
- * a constraint or a view, it sets what the models say. Under `migrate merge --replace`, the
- * replaced files get the ending `.replaced`, and the merge repeats their renames.
+ * a constraint or a view, it sets what the models say. So it does if one turns off a table's
+ * row-level security and the other adds a policy. Under `migrate merge --replace`, the replaced
+ * files get the ending `.replaced`, and the merge repeats their renames.
  *
  * A merge keeps an index that a branch added by hand. Declare it in the models, or the next
  * `generate` drops it.
@@ -304,9 +307,16 @@ async function joinBranches(
   }
 
   if (branches === undefined) return made;
+
+  const up = made?.up ?? "";
+  const joined = kept.filter(({ name }) => branches.migrations.includes(name));
+  const statements = restatedSwitches(joined.map((migration) => migration.up), target)
+    .filter((statement) => !up.includes(statement));
   return {
     name: made?.name ?? `${nextNumber(kept)}_${title}`,
-    up: `${JOINS}${branches.migrations.join(", ")}\n${made?.up ?? ""}`,
+    up: `${JOINS}${branches.migrations.join(", ")}\n${up}${
+      migrationText({ statements, losses: [] })
+    }`,
     down: made?.down ?? "",
   };
 }

@@ -1,6 +1,12 @@
 // Slow: it migrates whole schemas.
 /** Row-level security, policies and view options in models, and what a migration restores. */
-import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import * as orm from "../mod.ts";
 import {
   allowUnguarded,
@@ -183,6 +189,113 @@ postgresTest(
     }
   },
 );
+
+/** A table with these policies. */
+function notesWith(policies: string[], forceRowSecurity = false): TableBase[] {
+  return [table("notes", { owner: text() }, (t) => ({
+    ...forceRowSecurity && { forceRowSecurity },
+    policies: policies.map((name) => policy(name, { using: matchesSetting(t.owner, "app.user") })),
+  }))];
+}
+
+/** Generates a migration for each version of the models. */
+async function generateEach(db: Database, base: Migration[], title: string, all: TableBase[][]) {
+  const history = [...base];
+  for (const models of all) {
+    history.push((await generateMigration(history, models, title, {}, db))!);
+  }
+  return history.slice(base.length);
+}
+
+const SWITCHED_OFF = [
+  {
+    name: "adds a policy",
+    base: notesWith(["own"]),
+    branches: [[notesWith([])], [notesWith(["own", "shared"])]],
+    merged: notesWith(["shared"]),
+  },
+  {
+    name: "forces it",
+    base: notesWith(["own"]),
+    branches: [[notesWith(["own"], true)], [notesWith([])]],
+    merged: notesWith([], true),
+  },
+  {
+    name: "has turned it on too",
+    base: notesWith([]),
+    branches: [[notesWith(["tried"]), notesWith([])], [notesWith(["own"])]],
+    merged: notesWith(["own"]),
+  },
+  {
+    name: "turns it on later",
+    base: notesWith([]),
+    branches: [[notesWith(["tried"]), notesWith([])], [
+      [...notesWith([]), table("tags", { name: text() })],
+      [...notesWith(["own"]), table("tags", { name: text() })],
+    ]],
+    merged: [...notesWith(["own"]), table("tags", { name: text() })],
+  },
+];
+
+for (const { name, base, branches, merged } of SWITCHED_OFF) {
+  postgresTest(`A branch cannot turn row-level security off if another ${name}`, async () => {
+    await using generator = open(await cluster.createDatabase());
+    const start = await generateEach(generator, [], "start", [base]);
+    const ours = await generateEach(generator, start, "a", branches[0]!);
+    const theirs = await generateEach(generator, start, "b", branches[1]!);
+    const both = [...start, ...ours, ...theirs].sort((a, b) => a.name < b.name ? -1 : 1);
+    const joined = [...both, (await orm.mergeMigrations(both, merged, "merge", {}, generator))!];
+    const later = await generateEach(generator, joined, "later", [
+      [...notesWith(["next"]), ...merged.slice(1)],
+      [...notesWith([]), ...merged.slice(1)],
+    ]);
+
+    const options = { allowLoss: true };
+    let refusals = 0;
+    for (const first of [ours, theirs]) {
+      await using db = open(await cluster.createDatabase());
+      await migrateUp(db, [...start, ...first], options);
+      const refusal = await migrateUp(db, both, options).then(() => undefined, (error) => error);
+      if (refusal !== undefined) {
+        assertStringIncludes(refusal.message, "conflict: one turns off the row-level security of");
+        refusals++;
+        await migrateUp(db, joined, options);
+      }
+      assertEquals((await checkSchema(db, merged)).statements, []);
+
+      await migrateUp(db, [...joined, ...later], options);
+      assertEquals(await orm.findBranches([...joined, ...later], db), undefined);
+    }
+    assertGreater(refusals, 0);
+  });
+}
+
+postgresTest("A migration may turn off row-level security whose uses it has all seen", async () => {
+  await using db = open(await cluster.createDatabase());
+  const start = await generateEach(db, [], "start", [notesWith([])]);
+  const both = [
+    ...start,
+    ...await generateEach(db, start, "a", [notesWith(["own"])]),
+    ...await generateEach(db, start, "b", [notesWith(["shared"])]),
+  ];
+  const later = await generateEach(db, both, "later", [
+    notesWith(["own", "shared", "third"], true),
+    notesWith([]),
+    notesWith(["own"]),
+  ]);
+
+  assertEquals((await orm.findBranches([...both, ...later], db))?.conflicts, []);
+  await migrateUp(db, [...both, ...later], { allowLoss: true });
+  assertEquals((await checkSchema(db, notesWith(["own"]))).statements, []);
+});
+
+postgresTest("A comment that only resembles a guard's record is ignored", async () => {
+  await using db = open(await cluster.createDatabase());
+  const history = await extend(db, [], {});
+  history.push(byHand("0002_note", "-- no longer declares guard: see above\nSELECT 1;"));
+  await migrateUp(db, await extend(db, history, { more: { title: text() } }));
+  assertEquals(await valuesOf(db, GUARDS), ON);
+});
 
 serverTest("A new type keeps what only the database has", async () => {
   await using db = open(await cluster.createDatabase());
