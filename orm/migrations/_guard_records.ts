@@ -3,8 +3,8 @@
  * when the models no longer have it; any other was written by hand.
  *
  * The records also show when one branch turns off a table's switch that another relies on. A
- * migration uses a switch if it declares it, or adds a guard that is void without it. The migration
- * that turns the switch off says how many uses it has seen.
+ * migration uses a switch if it declares it, or keeps it on while it adds or removes another guard
+ * of the table. The migration that turns the switch off says how many uses it has seen.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { readTableChange } from "./_outside_tables.ts";
 import { joinsIn, type RebasedStep, statementsOf, type StepConflict } from "./_step.ts";
 import { FORCED, ROW_SECURITY } from "./declared_guards.ts";
 import type { SchemaDescription } from "./schema_description.ts";
-import { keyOf } from "./schema_diff.ts";
+import { keyOf, lossesOf } from "./schema_diff.ts";
 
 const DECLARES = "-- declares guard: ";
 const NEEDS = "-- needs guard: ";
@@ -107,7 +107,22 @@ class GuardHistory {
       const rival = users.findLast((user) => areTwins(name, user)) ?? users.at(-1)!;
       conflicts.push(conflictOver(key, rival));
     }
-    return conflicts;
+    return [...conflicts, ...this.#followDrops(text)];
+  }
+
+  /** A generated migration releases the guards that it has seen on a table that it drops. */
+  #followDrops(text: string): StepConflict[] {
+    const losses = this.#users.size === 0 ? [] : lossesOf(text);
+    if (losses.length === 0) return [];
+
+    return [...this.#users].flatMap(([key, users]) => {
+      const [table] = readGuardKey(key);
+      if (!losses.includes(`table ${table}`)) return [];
+
+      this.#users.delete(key);
+      const reason = `one drops the table ${table}, and the other guards it`;
+      return users.map((rival) => ({ rival, reason, isMergeable: true }));
+    });
   }
 
   #followRenames(text: string): void {
@@ -146,8 +161,8 @@ export function recordedGuards(
   return withRenamedKeys(history.recorded, tables);
 }
 
-/** Adds to each step its conflicts over the switches of row-level security. */
-export function checkSwitches(steps: readonly RebasedStep[]): RebasedStep[] {
+/** Adds to each step the conflicts that the records show. */
+export function checkGuards(steps: readonly RebasedStep[]): RebasedStep[] {
   const history = new GuardHistory();
   return steps.map((step) => ({
     ...step,
@@ -177,8 +192,10 @@ export function guardRecords(
   const wanted = guardsOf(models);
   const declared = [...wanted]
     .filter(([key, { policy }]) => !recorded.has(key) && (policy || !present.has(key)));
-  const needed = new Set(declared.map(([, { relation }]) => guardKey(relation, ROW_SECURITY)));
   const released = [...recorded].filter(([key]) => !wanted.has(key));
+  const needed = new Set(
+    [...declared, ...released].map(([key]) => guardKey(readGuardKey(key)[0], ROW_SECURITY)),
+  );
 
   return [
     ...declared.map(([key]) => DECLARES + key),

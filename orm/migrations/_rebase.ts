@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { checkSwitches } from "./_guard_records.ts";
+import { checkGuards } from "./_guard_records.ts";
 import { rebaseSqlite } from "./_rebase_sqlite.ts";
 import { rebaseStatements } from "./_rebase_statements.ts";
 import { checkTargets } from "./_sqlite_targets.ts";
@@ -28,7 +28,7 @@ export async function rebase(
   steps: readonly Step[],
 ): Promise<RebasedStep[]> {
   const rebased = rebaseStatements(steps, dialect.name);
-  if (dialect.name !== "sqlite") return checkSwitches(rebased);
+  if (dialect.name !== "sqlite") return checkGuards(rebased);
 
   const dropsTables = steps.some(({ text }) =>
     text.includes(REBUILD) || text.includes("DROP TABLE")

@@ -221,6 +221,14 @@ const SWITCHED_OFF = [
     merged: notesWith([], true),
   },
   {
+    name: "keeps it on",
+    base: notesWith([], true),
+    branches: [[notesWith([])], [[
+      table("notes", { owner: text() }, () => ({ rowSecurity: true })),
+    ]]],
+    merged: [table("notes", { owner: text() }, () => ({ rowSecurity: true }))],
+  },
+  {
     name: "has turned it on too",
     base: notesWith([]),
     branches: [[notesWith(["tried"]), notesWith([])], [notesWith(["own"])]],
@@ -287,6 +295,24 @@ postgresTest("A migration may turn off row-level security whose uses it has all 
   assertEquals((await orm.findBranches([...both, ...later], db))?.conflicts, []);
   await migrateUp(db, [...both, ...later], { allowLoss: true });
   assertEquals((await checkSchema(db, notesWith(["own"]))).statements, []);
+});
+
+postgresTest("A branch cannot drop a table that another guards", async () => {
+  await using db = open(await cluster.createDatabase());
+  const tags = table("tags", { name: text() });
+  const start = await generateEach(db, [], "start", [[tags, ...notesWith([])]]);
+  const guarded = await generateEach(db, start, "a", [[tags, ...notesWith(["own"])]]);
+  const dropped = await generateEach(db, start, "b", [[tags]]);
+  const renumbered = { ...dropped[0]!, name: "0003_b" };
+  await assertRejects(
+    () => migrateUp(db, [...start, ...guarded, renumbered], { allowLoss: true }),
+    DatabaseError,
+    "0002_a and 0003_b conflict: one drops the table notes, and the other guards it",
+  );
+
+  const later = await generateEach(db, [...start, ...guarded], "later", [[tags]]);
+  await migrateUp(db, [...start, ...guarded, ...later], { allowLoss: true });
+  assertEquals((await checkSchema(db, [tags])).statements, []);
 });
 
 postgresTest("A comment that only resembles a guard's record is ignored", async () => {

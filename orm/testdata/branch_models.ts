@@ -292,7 +292,16 @@ class Editor {
     const table = this.table();
     const id = `${table}_${is}`;
     if (id in this.model) this.remove(id);
-    else this.model[id] = { is, uses: [table] };
+    else if (is !== "rowSecurity" || !this.#isGuarded(table)) {
+      this.model[id] = { is, uses: [table] };
+    }
+  }
+
+  /** If so, `rowSecurity: true` adds nothing to the schema, and no migration carries that edit. */
+  #isGuarded(table: string): boolean {
+    return [this.model, this.#base].flatMap((model) => Object.values(model)).some(({ is, uses }) =>
+      (is === "policies" || is === "forceRowSecurity") && uses[0] === table
+    );
   }
 
   /** The key of a table that has had its rows from the start. */
