@@ -22,8 +22,8 @@ const RELEASES = "-- no longer declares guard: ";
 /** The number of uses and the key follow. Without this line, the number is 1. */
 const HAS_SEEN = "-- has seen uses of guard: ";
 
-/** The keys of declared guards, each with the names of the migrations that use it. */
-export type RecordedGuards = ReadonlyMap<string, readonly string[]>;
+/** The keys of declared guards, each with the number of its uses so far. */
+export type RecordedGuards = ReadonlyMap<string, number>;
 
 type Tables = Readonly<Record<string, string>>;
 
@@ -40,7 +40,12 @@ export function renameGuards(keys: Iterable<string>, tables: Tables = {}): Set<s
 }
 
 function withRenamedKeys<T>(byKey: ReadonlyMap<string, T>, tables: Tables): Map<string, T> {
-  return new Map(Array.from(byKey, ([key, value]) => [renameGuard(key, tables), value]));
+  const moved = [...byKey].filter(([key]) => renameGuard(key, tables) !== key);
+  const result = new Map(byKey);
+  for (const [key] of moved) result.delete(key);
+  // This replaces what is left of a dropped table that had the new name.
+  for (const [key, value] of moved) result.set(renameGuard(key, tables), value);
+  return result;
 }
 
 /** The rest of each line that begins with `mark`. */
@@ -70,83 +75,92 @@ function conflictOver(key: string, rival: string): StepConflict {
 
 /** What the records of the migrations so far say. */
 class GuardHistory {
+  /** For each declared guard, the last migration that declared it. */
+  #declarers = new Map<string, string>();
+  /** All that have ever used each guard. Their number is the same in any order of branches. */
   #users = new Map<string, string[]>();
-  /** The migrations that have turned switches off. */
+  /** For each switch that is off, the migration that turned it off, until that is joined. */
   #releasers = new Map<string, string>();
 
   get recorded(): RecordedGuards {
-    return this.#users;
+    return new Map([...this.#declarers.keys()].map((key) => [key, this.#users.get(key)!.length]));
   }
 
   /** Reads the next migration, and returns its conflicts with earlier ones. */
   follow(name: string, text: string): StepConflict[] {
     this.#followRenames(text);
-    this.#forgetJoined(joinsIn([text]).flat());
+    this.#followJoins(text);
 
-    const conflicts: StepConflict[] = [];
-    for (const key of keysIn(text, NEEDS)) {
-      const releaser = this.#releasers.get(key);
-      if (releaser !== undefined) conflicts.push(conflictOver(key, releaser));
-      this.#users.get(key)?.push(name);
-    }
-
+    const conflicts = keysIn(text, NEEDS).flatMap((key) => this.#need(name, key));
     for (const key of keysIn(text, DECLARES)) {
-      this.#users.set(key, [...this.#users.get(key) ?? [], name]);
+      this.#use(name, key);
+      this.#declarers.set(key, name);
       this.#releasers.delete(key);
     }
 
     const counts = recordsIn(text, HAS_SEEN);
     for (const key of keysIn(text, RELEASES)) {
-      const users = this.#users.get(key) ?? [];
-      this.#users.delete(key);
-      if (!isSwitch(key)) continue;
-
-      this.#releasers.set(key, name);
       const seen = parseInt(counts.find((count) => count.endsWith(key)) ?? "1");
-      if (users.length <= seen) continue;
-      const rival = users.findLast((user) => areTwins(name, user)) ?? users.at(-1)!;
-      conflicts.push(conflictOver(key, rival));
+      conflicts.push(...this.#release(name, key, seen));
     }
     return [...conflicts, ...this.#followDrops(text)];
   }
 
+  #use(name: string, key: string): void {
+    this.#users.set(key, [...this.#users.get(key) ?? [], name]);
+  }
+
+  #need(name: string, key: string): StepConflict[] {
+    this.#use(name, key);
+    const releaser = this.#releasers.get(key);
+    return releaser === undefined ? [] : [conflictOver(key, releaser)];
+  }
+
+  #release(name: string, key: string, seen: number): StepConflict[] {
+    const wasDeclared = this.#declarers.delete(key);
+    if (!isSwitch(key)) return [];
+
+    this.#releasers.set(key, name);
+    const users = this.#users.get(key) ?? [];
+    if (!wasDeclared || users.length <= seen) return [];
+    return [conflictOver(key, users.findLast((user) => areTwins(name, user)) ?? users.at(-1)!)];
+  }
+
   /** A generated migration releases the guards that it has seen on a table that it drops. */
   #followDrops(text: string): StepConflict[] {
-    const losses = this.#users.size === 0 ? [] : lossesOf(text);
+    const losses = this.#declarers.size === 0 ? [] : lossesOf(text);
     if (losses.length === 0) return [];
 
-    return [...this.#users].flatMap(([key, users]) => {
+    return [...this.#declarers].flatMap(([key, rival]) => {
       const [table] = readGuardKey(key);
       if (!losses.includes(`table ${table}`)) return [];
 
-      this.#users.delete(key);
+      this.#declarers.delete(key);
       const reason = `one drops the table ${table}, and the other guards it`;
-      return users.map((rival) => ({ rival, reason, isMergeable: true }));
+      return { rival, reason, isMergeable: true };
     });
   }
 
   #followRenames(text: string): void {
-    if (this.#users.size + this.#releasers.size === 0 || !/\bRENAME\b/i.test(text)) return;
+    if (this.#users.size === 0 || !/\bRENAME\b/i.test(text)) return;
 
     for (const statement of statementsOf(text, "postgres")) {
       const change = readTableChange(statement);
       if (change?.newName === undefined) continue;
       const schema = change.schema === "public" ? undefined : change.schema;
       const [old, name] = [change.name, change.newName].map((name) => keyOf({ name, schema }));
-      this.#users = withRenamedKeys(this.#users, { [old!]: name! });
-      this.#releasers = withRenamedKeys(this.#releasers, { [old!]: name! });
+      const tables = { [old!]: name! };
+      this.#declarers = withRenamedKeys(this.#declarers, tables);
+      this.#users = withRenamedKeys(this.#users, tables);
+      this.#releasers = withRenamedKeys(this.#releasers, tables);
     }
   }
 
-  /** Databases get the branches in different orders, which must not count once they are joined. */
-  #forgetJoined(names: readonly string[]): void {
-    if (names.length === 0) return;
-
-    for (const [key, users] of this.#users) {
-      this.#users.set(key, users.filter((user) => !names.includes(user)));
-    }
+  /** A merge sets the switches as the models say, whichever branch a database got last. */
+  #followJoins(text: string): void {
+    const joined = this.#releasers.size === 0 ? [] : joinsIn([text]).flat();
     for (const [key, releaser] of this.#releasers) {
-      if (names.includes(releaser)) this.#releasers.delete(key);
+      if (joined.includes(releaser)) this.#releasers.delete(key);
     }
   }
 }
@@ -201,7 +215,7 @@ export function guardRecords(
     ...declared.map(([key]) => DECLARES + key),
     ...[...needed].filter((key) => recorded.has(key) && wanted.has(key)).map((key) => NEEDS + key),
     ...released.map(([key]) => RELEASES + key),
-    ...released.filter(([key, users]) => isSwitch(key) && users.length !== 1)
-      .map(([key, users]) => `${HAS_SEEN}${users.length} ${key}`),
+    ...released.filter(([key, uses]) => isSwitch(key) && uses > 1)
+      .map(([key, uses]) => `${HAS_SEEN}${uses} ${key}`),
   ].map((line) => `${line}\n`).join("");
 }

@@ -235,6 +235,12 @@ const SWITCHED_OFF = [
     merged: notesWith(["own"]),
   },
   {
+    name: "has turned it off and on again",
+    base: notesWith([], true),
+    branches: [[notesWith([])], [notesWith([]), notesWith(["own"])]],
+    merged: notesWith(["own"]),
+  },
+  {
     name: "turns it on later",
     base: notesWith([]),
     branches: [[notesWith(["tried"]), notesWith([])], [
