@@ -1,6 +1,7 @@
 /** Generates a migration and its way back. */
 import { diffManaged } from "./_diff_guards.ts";
-import { guardRecords, recordedGuards, renameGuards } from "./_guard_records.ts";
+import { recordedGuards, renameGuards } from "./_guard_history.ts";
+import { guardRecords } from "./_guard_records.ts";
 import { guardsOf } from "./_guards.ts";
 import { nextNumber } from "./_order.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
@@ -42,7 +43,7 @@ export async function migrationTo(
   const views = [...viewKeys(target), ...declaredIn(texts)];
   const declared = target.guards ?? new Set<string>();
   const recorded = recordedGuards(migrations, renames.tables);
-  const guards = new Set([...declared, ...recorded.keys()]);
+  const guards = new Set([...declared, ...recorded.declared]);
   const wanted = { ...target, guards: declared };
   const up = await diffManaged(history, wanted, { views, guards, ignored: unmanaged }, renames, db);
   if (up.statements.length === 0) return undefined;

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { checkGuards } from "./_guard_records.ts";
+import { checkGuards } from "./_guard_history.ts";
 import { rebaseSqlite } from "./_rebase_sqlite.ts";
 import { rebaseStatements } from "./_rebase_statements.ts";
 import { checkTargets } from "./_sqlite_targets.ts";

@@ -13,13 +13,14 @@ import { unseenDependents } from "./_dependents.ts";
 import { overwrittenGuards } from "./_drift.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
+import { restoresSwitch } from "./_guard_records.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
 import { refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
 import { readSettings, restoreSettings } from "./_session_settings.ts";
 import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
-import { type Step, stepOf } from "./_step.ts";
+import { joinsIn, type Step, stepOf } from "./_step.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import {
   TRIAL_RULES,
@@ -298,6 +299,13 @@ async function checkRevertible(
   const rest = applied.filter((migration) => migration.name !== name);
   if (rest.length === applied.length) throw refusal("the database has not applied it");
   if (applied.at(-1)!.name === name) return;
+
+  // If it ran again after its merge, it would turn off what the merge has turned on.
+  const reverted = applied.find((migration) => migration.name === name)!;
+  const merge = applied.find(({ up }) =>
+    joinsIn([up]).flat().includes(name) && restoresSwitch(up, reverted.up)
+  );
+  if (merge !== undefined) throw refusal(`${merge.name} needs it; revert that first`);
 
   const dependent = await failureOf(rest);
   if (dependent !== undefined && dependent !== await failureOf(applied)) {
