@@ -15,7 +15,7 @@ import {
   tableKey,
 } from "./_guard_records.ts";
 import { guardKey, readGuardKey } from "./_guards.ts";
-import { areTwins, hasDate } from "./_order.ts";
+import { areTwins, cannotHaveSeen, hasDate } from "./_order.ts";
 import { readTableChange } from "./_outside_tables.ts";
 import { joinsIn, type RebasedStep, statementsOf, type StepConflict } from "./_step.ts";
 import { lossesOf } from "./schema_diff.ts";
@@ -105,7 +105,9 @@ class GuardHistory {
     this.#releasers.set(key, { name, isByHand: false });
     const users = this.#users.get(key) ?? [];
     if (wasOff || users.length <= seen) return [];
-    return [conflictOver(key, users.findLast((user) => areTwins(name, user)) ?? users.at(-1)!)];
+
+    const rival = users.findLast((user) => cannotHaveSeen(name, user)) ?? users.at(-1)!;
+    return [conflictOver(key, rival)];
   }
 
   /** Follows the switches that a migration sets without a record. */
