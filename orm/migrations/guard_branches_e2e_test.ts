@@ -1,4 +1,3 @@
-// Slow: it migrates whole schemas.
 /** Branches of which one takes away the row-level security that the other relies on. */
 import { assertEquals, assertGreater, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../mod.ts";
