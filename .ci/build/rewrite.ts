@@ -17,6 +17,7 @@ const STATICS: ReadonlyMap<string, string> = new Map([
   ["Object.groupBy", "objectGroupBy"],
   ["Promise.try", "promiseTry"],
   ["Promise.withResolvers", "promiseWithResolvers"],
+  ["RegExp.escape", "regExpEscape"],
   ["Uint8Array.fromBase64", "bytesFromBase64"],
   ["Uint8Array.fromHex", "bytesFromHex"],
   ["URL.parse", "urlParse"],
@@ -27,6 +28,7 @@ export const METHODS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     withArrayBufferMethods: "transfer",
     withBytesMethods: "toBase64 toHex",
+    withDataViewMethods: "getFloat16",
     withIteratorMethods: "drop every filter find flatMap forEach map reduce some take toArray",
     withSetMethods: "difference intersection symmetricDifference union",
   }).flatMap(([supplier, names]) => names.split(" ").map((name) => [name, supplier] as const)),

@@ -81,6 +81,17 @@ export const mapGroupBy = /* @__PURE__ */ orElse(
   },
 );
 
+/** Escapes what has a meaning anywhere in a pattern, also in a class or after a backreference. */
+export const regExpEscape = /* @__PURE__ */ orElse(
+  RegExp,
+  "escape",
+  (text: string) =>
+    text.replace(
+      /^[\da-z]|[^\w\x80-\uffff]/gi,
+      (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
+    ),
+);
+
 interface Base64Options {
   alphabet?: "base64" | "base64url";
   omitPadding?: boolean;
@@ -153,6 +164,24 @@ class ArrayBufferMethods {
     moved.set(new Uint8Array(this.#buffer, 0, Math.min(length, this.#buffer.byteLength)));
     structuredClone(this.#buffer, { transfer: [this.#buffer] });
     return moved.buffer;
+  }
+}
+
+class DataViewMethods {
+  readonly #view: DataView;
+
+  constructor(view: DataView) {
+    this.#view = view;
+  }
+  /** IEEE 754 binary16. */
+  getFloat16(offset: number, isLittleEndian?: boolean): number {
+    const bits = this.#view.getUint16(offset, isLittleEndian);
+    const sign = bits & 0x8000 ? -1 : 1;
+    const exponent = bits >> 10 & 31;
+    const fraction = bits & 0x3ff;
+    if (exponent === 31) return fraction === 0 ? sign * Infinity : NaN;
+    if (exponent === 0) return sign * fraction * 2 ** -24;
+    return sign * (fraction + 1_024) * 2 ** (exponent - 25);
   }
 }
 
@@ -256,6 +285,11 @@ export const withArrayBufferMethods = /* @__PURE__ */ supplying(
   ArrayBuffer,
   "transfer",
   ArrayBufferMethods,
+);
+export const withDataViewMethods = /* @__PURE__ */ supplying(
+  DataView,
+  "getFloat16",
+  DataViewMethods,
 );
 export const withSetMethods = /* @__PURE__ */ supplying(Set, "union", SetMethods);
 
