@@ -1,13 +1,13 @@
 /**
  * Prints the argument that makes the current command find `@std`: nothing where the JSR registry
- * answers, `--import-map=.ci/std_npm.json` where only an npm registry can be reached.
+ * answers, `--import-map=import_map.json` where only an npm registry can be reached.
  *
  * JSR has three seconds to answer: a registry that accepts the connection and then stays silent
  * counts as absent. The copy on npm is downloaded here, before anything imports it, and refused unless
  * it has the integrity hash in `std_npm.lock`.
  */
 const PROBE_TIMEOUT_MS = 3_000;
-const NPM_ARGUMENT = "--import-map=.ci/std_npm.json";
+const NPM_ARGUMENT = "--import-map=import_map.json";
 const LOCK = `${import.meta.dirname}/std_npm.lock`;
 
 // Built at run time, so that loading this file does not already ask the registry.

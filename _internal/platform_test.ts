@@ -40,7 +40,7 @@ ifAllowed.test({
       console.log("ready");`;
     const script = await Deno.makeTempFile({ suffix: ".ts" });
     await Deno.writeTextFile(script, program);
-    const map = new URL("../.ci/std_npm.json", import.meta.url);
+    const map = new URL("../import_map.json", import.meta.url);
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "--no-check", "--no-config", `--import-map=${map}`, script],
       stdin: "null",

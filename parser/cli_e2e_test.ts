@@ -4,7 +4,7 @@ import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { encodeText } from "../_internal/text_file.ts";
 
 const ignore = Deno.build.os === "windows";
-const IMPORT_MAP = `--import-map=${import.meta.resolve("../.ci/std_npm.json")}`;
+const IMPORT_MAP = `--import-map=${import.meta.resolve("../import_map.json")}`;
 const CLI = ["run", "-A", IMPORT_MAP, import.meta.resolve("./cli.ts")];
 
 async function start(args: string[], input: string | Uint8Array): Promise<Deno.ChildProcess> {

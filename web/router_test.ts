@@ -518,7 +518,7 @@ ifAllowed.test("`Router` walks the tree where code generation is forbidden (e2e)
   const code = `import { Router } from "${module}";
     const router = new Router(); router.add("GET", "/a/:x", "v");
     console.log(JSON.stringify(router.match("GET", "/a/1")?.params));`;
-  const map = new URL("../.ci/std_npm.json", import.meta.url);
+  const map = new URL("../import_map.json", import.meta.url);
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: [
       "eval",

@@ -13,7 +13,7 @@ const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
  * `importers` name are exported too, each as the facade of its barrel.
  */
 export function facadePackages(importers: readonly Package[]): Package[] {
-  const map: Record<string, string> = JSON.parse(read(".ci/std_npm.json")).imports;
+  const map: Record<string, string> = JSON.parse(read("import_map.json")).imports;
   const texts = importers.flatMap(({ files }) => [...files.values()]);
   for (const { groups } of texts.flatMap((text) => [...text.matchAll(STD_IMPORT)])) {
     const specifier = groups!["name"]! + groups!["subpath"]!;
@@ -28,7 +28,7 @@ export function facadePackages(importers: readonly Package[]): Package[] {
   return packages.map(([name, target]) => {
     const exports = Object.entries(map)
       .filter(([specifier]) => `${specifier}/`.startsWith(`${name}/`))
-      .map(([specifier, path]) => [specifier.replace(name, "."), path.replace("./std/", "./")]);
+      .map(([specifier, path]) => [specifier.replace(name, "."), path.replace("./.ci/std/", "./")]);
     return { name, version: target.split("^")[1]!, exports: Object.fromEntries(exports), files };
   });
 }

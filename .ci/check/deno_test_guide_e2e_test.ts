@@ -51,7 +51,7 @@ Deno.test("leaks", () => void setTimeout(() => {}, 600_000));
 `;
 
 async function runTests(cwd: string, flags: string[]): Promise<string> {
-  const map = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "import_map.json";
+  const map = STD_FLAGS[0]!.startsWith("--import-map=") ? "import_map.json" : "import_map.json";
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["test", `--import-map=${join(ROOT, map)}`, "--no-lock", "--no-check", ...flags],
     cwd,

@@ -29,7 +29,7 @@ for (const names of RUNS) {
       const flags = [
         "--no-check",
         ...IS_SOAK ? [] : ["--unstable-lazy-dynamic-imports"],
-        `--import-map=${join(ROOT, ".ci", "std_npm.json")}`,
+        `--import-map=${join(ROOT, "import_map.json")}`,
         ...layers.map((layer) => `--preload=${layer}`),
       ];
       const printed = await run(home, [Deno.execPath(), "run", "-A", ...flags, EXAMPLES], env);

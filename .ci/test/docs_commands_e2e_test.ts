@@ -39,7 +39,7 @@ function expandTasks(command: string): string {
       tasks[name]!.replace("deno run", `"${Deno.execPath()}" run --no-check`).replace(
         /\$\(.*\) (\S+)/,
         (_, file: string) =>
-          `--import-map="${join(ROOT, ".ci", "std_npm.json")}" "${join(ROOT, file)}"`,
+          `--import-map="${join(ROOT, "import_map.json")}" "${join(ROOT, file)}"`,
       ),
   );
 }

@@ -3,7 +3,7 @@ import { join, toFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { listFiles, ROOT, TEST_CODE } from "../_project.ts";
 
-const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? ".ci/std_npm.json" : "deno.json";
+const MAP = STD_FLAGS[0]!.startsWith("--import-map=") ? "import_map.json" : "deno.json";
 /** Without it, Deno reads every module that a store could import, which doubles the cost of loading. */
 export const LAZY_FLAG = "--unstable-lazy-dynamic-imports";
 

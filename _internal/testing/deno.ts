@@ -3,7 +3,7 @@ import { IS_SOAK } from "./settings.ts";
 
 /** The flags with which a child finds `@std` where this process does. */
 export const STD_FLAGS: readonly string[] = import.meta.resolve("@std/path").startsWith("file:")
-  ? [`--import-map=${import.meta.resolve("../../.ci/std_npm.json")}`]
+  ? [`--import-map=${import.meta.resolve("../../import_map.json")}`]
   : [`--config=${import.meta.dirname}/../../deno.json`];
 
 /**

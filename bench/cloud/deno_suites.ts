@@ -22,7 +22,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { startPostgres } from "../servers/postgres/servers.ts";
 
 const GROUNDWORK = fromFileUrl(new URL("../../cloud/groundwork.ts", import.meta.url));
-const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 const PORTS = { postgres: 5432, redis: 6379, rabbitmq: 5672, management: 15672 };
 const TOTALS = /^(?:ok|FAILED) \| (?<counts>.*) \([^()]*\)$/gm;
 const RUN_LIMIT_MS = 180_000;

@@ -37,7 +37,7 @@ async function fill(program: Program): Promise<Work[]> {
 
 async function measure(clone: string): Promise<number[]> {
   await pool.script("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
-  const deno = [Deno.execPath(), "run", "-A", "--import-map=.ci/std_npm.json"];
+  const deno = [Deno.execPath(), "run", "-A", "--import-map=import_map.json"];
   await using program = new Program(clone, [...deno, "web/examples/realworld.ts", url]);
 
   const works = await fill(program);

@@ -9,7 +9,7 @@ import { until } from "../../_internal/testing/until.ts";
 import { globalSetup } from "../testing/mod.ts";
 
 const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
-const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 const ignore = Deno.build.os === "windows";
 
 /** Runs a script under `run --docker`, in a folder that is also the one for temporary files. */

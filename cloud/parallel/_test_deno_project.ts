@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { folderWith } from "../testing/_test_folder.ts";
 
 const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
-const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 const RUN_LIMIT_MS = 300_000;
 
 /** The helpers of a project's tests. Each client sends one command, and returns the reply's last line. */

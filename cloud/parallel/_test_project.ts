@@ -6,7 +6,7 @@ import { freePort } from "../../_internal/testing/free_port.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 
 const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
-const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 
 const KIT = `
 const assert = require("node:assert");

@@ -4,7 +4,7 @@ const CLI = new URL("../cli.ts", import.meta.url).href;
 
 /** Arguments for Deno; the import map that this test run was given has to be given on. */
 export function commandLine(args: readonly string[], program = CLI): string[] {
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).href;
+  const map = new URL("../../import_map.json", import.meta.url).href;
   const usesNpm = import.meta.resolve("@std/path").startsWith("file:");
   return ["run", "-A", "--no-check", ...(usesNpm ? [`--import-map=${map}`] : []), program, ...args];
 }

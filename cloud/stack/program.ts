@@ -17,7 +17,7 @@ export function denoArguments(module: string): string[] {
   }
   if (import.meta.url.endsWith(".js")) return ["run", "-A", pathOf(`../../${module}/cli.js`)];
   const isWithoutJsr = import.meta.resolve("@std/path").startsWith("file:");
-  const map = isWithoutJsr ? [`--import-map=${pathOf("../../.ci/std_npm.json")}`] : [];
+  const map = isWithoutJsr ? [`--import-map=${pathOf("../../import_map.json")}`] : [];
   return ["run", "-A", ...map, pathOf(`../../${module}/cli.ts`)];
 }
 

@@ -6,7 +6,7 @@ import { folderWith } from "./_test_folder.ts";
 import { startRedis } from "./start.ts";
 
 const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
-const IMPORT_MAP = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 const DENO = ["run", "-A", "--no-check", `--import-map=${IMPORT_MAP}`];
 
 /** Our clients' source names these defaults, which other programs may have. No test dials them. */

@@ -39,7 +39,7 @@ ifAllowed.test({
       join(folder, "access"),
       Buffer.from("\ufeffada s3cret write *\r\n* - read team/*\r\n", "utf16le"),
     );
-    const map = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
+    const map = fromFileUrl(new URL("../../import_map.json", import.meta.url));
     const server = new Deno.Command(Deno.execPath(), {
       args: [
         "run",

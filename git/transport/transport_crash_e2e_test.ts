@@ -36,7 +36,7 @@ function start(cwd: string, ...args: string[]): Deno.ChildProcess {
 }
 
 function configuration(): string[] {
-  const map = new URL("../../.ci/std_npm.json", import.meta.url);
+  const map = new URL("../../import_map.json", import.meta.url);
   try {
     Deno.statSync(map);
     return [`--import-map=${map.href}`];

@@ -248,7 +248,7 @@ ifAllowed.test("`Database.open()` takes a URL, and keeps its folder when the pro
     Deno.chdir("other");
     for (let i = 0; i < 100; i++) await db.put(Uint8Array.of(i), new Uint8Array(50));
     await db.checkpoint("copy");`;
-  const map = `--import-map=${import.meta.resolve("../../.ci/std_npm.json")}`;
+  const map = `--import-map=${import.meta.resolve("../../import_map.json")}`;
   const child = new Deno.Command(Deno.execPath(), {
     args: ["eval", map, program, root],
     stderr: "inherit",

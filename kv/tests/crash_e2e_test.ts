@@ -20,7 +20,7 @@ for (let i = Number(from); ; i++) {
 async function killRepeatedly(seed: number): Promise<void> {
   const path = await Deno.makeTempDir();
   const module = import.meta.resolve("../mod.ts");
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).pathname;
+  const map = new URL("../../import_map.json", import.meta.url).pathname;
   const script = `${path}.ts`;
   await Deno.writeTextFile(script, WRITER);
   let acknowledged = -1;

@@ -24,7 +24,7 @@ function peer(program: string, path: string): Deno.ChildProcess {
     const path = ${JSON.stringify(path)};
     const line = async () => { await Deno.stdin.read(new Uint8Array(100)); };
     ${program}`;
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).pathname;
+  const map = new URL("../../import_map.json", import.meta.url).pathname;
   const file = Deno.makeTempFileSync({ suffix: ".ts" });
   Deno.writeTextFileSync(file, source);
   return new Deno.Command(Deno.execPath(), {

@@ -13,7 +13,7 @@ console.log([...db.keys()].length);`;
 ifAllowed.test("A program whose database uses workers", async (t) => {
   const folder = Deno.makeTempDirSync();
   Deno.writeTextFileSync(`${folder}/writer.ts`, WRITER);
-  const map = import.meta.resolve("../../.ci/std_npm.json");
+  const map = import.meta.resolve("../../import_map.json");
   const { code, stdout } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "--allow-read", "--allow-write", `--import-map=${map}`, "writer.ts"],
     cwd: folder,

@@ -37,7 +37,7 @@ ifAllowed.test("`deno check` of the ORM does not read the SQL engine", async () 
   const illTyped = `${folder.path}/engine.ts`;
   Deno.writeTextFileSync(illTyped, "export const isChecked: false = true;");
 
-  const map = JSON.parse(Deno.readTextFileSync(new URL("../../.ci/std_npm.json", import.meta.url)));
+  const map = JSON.parse(Deno.readTextFileSync(new URL("../../import_map.json", import.meta.url)));
   const std = Object.keys(map.imports).filter((name) => name.startsWith("@std/"));
   const imports = Object.fromEntries(std.map((name) => [name, import.meta.resolve(name)]));
   imports[import.meta.resolve("../../servers/postgres/mod.ts")] = toFileUrl(illTyped).href;

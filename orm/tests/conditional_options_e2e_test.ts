@@ -4,7 +4,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { CONDITIONAL_READS, readsPrelude } from "../testdata/conditional_reads.ts";
 import { refusedLines } from "../testdata/refused_lines.ts";
 
-const FLAGS = ["--no-config", `--import-map=${import.meta.resolve("../../.ci/std_npm.json")}`];
+const FLAGS = ["--no-config", `--import-map=${import.meta.resolve("../../import_map.json")}`];
 
 ifAllowed.test("A property that an option may leave out is optional, and no other is", async () => {
   const lines = CONDITIONAL_READS.flatMap(({ row, sure, unsure }) => [

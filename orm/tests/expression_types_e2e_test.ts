@@ -127,7 +127,7 @@ async function typeErrorsOf(lines) {
   using folder = temporaryFolder();
   Deno.writeTextFileSync(`${folder.path}/drawn.ts`, lines.join("\n"));
   const { stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["check", "--import-map=.ci/std_npm.json", `${folder.path}/drawn.ts`],
+    args: ["check", "--import-map=import_map.json", `${folder.path}/drawn.ts`],
     cwd: fromFileUrl(new URL("../../", import.meta.url)),
     env: { NO_COLOR: "1" },
   }).output();

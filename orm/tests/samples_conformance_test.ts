@@ -119,7 +119,7 @@ Deno.test(`the samples' models type-check${missing}`, { ignore: missing !== "" }
   const folder = await Deno.makeTempDir();
   const files = sources.map((_, at) => `${folder}/${at}.ts`);
   for (const [at, file] of files.entries()) await Deno.writeTextFile(file, sources[at]!);
-  const map = import.meta.resolve("../../.ci/std_npm.json");
+  const map = import.meta.resolve("../../import_map.json");
   const args = [
     "check",
     "--no-config",

@@ -15,7 +15,7 @@ export const RAFT_COMMAND: readonly string[] = [
     "--no-lock",
     `--config=${pathOf("../../deno.json")}`,
   ],
-  ...(isFromJsr ? [] : [`--import-map=${pathOf("../../.ci/std_npm.json")}`]),
+  ...(isFromJsr ? [] : [`--import-map=${pathOf("../../import_map.json")}`]),
   pathOf("../../servers/etcd/raft_cli.ts"),
 ];
 

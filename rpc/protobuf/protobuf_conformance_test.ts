@@ -36,7 +36,7 @@ for (const { name, flags, cases } of LEVELS) {
         "run",
         "--allow-read",
         "--no-check",
-        `--import-map=${root}.ci/std_npm.json`,
+        `--import-map=${root}import_map.json`,
         program,
         `${suite}/include`,
       ];

@@ -92,7 +92,7 @@ ifAllowed.test("`save` in a redis.conf without `dir` keeps snapshots in the work
       await conn.write(new TextEncoder().encode("SET k v\\r\\n"));
       await conn.read(new Uint8Array(10));
       conn.close();`;
-    const map = new URL("../../.ci/std_npm.json", import.meta.url).pathname;
+    const map = new URL("../../import_map.json", import.meta.url).pathname;
     const { code, stderr } = await new Deno.Command(Deno.execPath(), {
       args: [
         "run",

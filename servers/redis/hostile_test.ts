@@ -62,7 +62,7 @@ async function serverProcess(): Promise<{ port: number; pid: number } & AsyncDis
       `const server = await RedisServer.start({ port: 0, parameters: { maxclients: "20000" } });\n` +
       `console.log(server.port);\nawait server.finished;\n`,
   );
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).pathname;
+  const map = new URL("../../import_map.json", import.meta.url).pathname;
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--no-check", `--import-map=${map}`, script],
     stdout: "piped",

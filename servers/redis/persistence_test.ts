@@ -385,7 +385,7 @@ ifAllowed.test("no acknowledged write is lost when the process is killed, with a
 
 /** The import map of this run, where the registry of the real packages cannot be reached. */
 function importMap(): string[] {
-  const path = new URL("../../.ci/std_npm.json", import.meta.url);
+  const path = new URL("../../import_map.json", import.meta.url);
   return [`--import-map=${path.pathname}`];
 }
 

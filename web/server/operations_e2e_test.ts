@@ -4,7 +4,7 @@ import { delay } from "@std/async";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 function argumentsFor(program: string): string[] {
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).href;
+  const map = new URL("../../import_map.json", import.meta.url).href;
   const usesNpm = import.meta.resolve("@std/path").startsWith("file:");
   const script = new URL(`../testdata/${program}`, import.meta.url).href;
   return ["run", "-A", "--no-check", ...(usesNpm ? [`--import-map=${map}`] : []), script];

@@ -2,7 +2,7 @@ const CLI = new URL("../cli.ts", import.meta.url).href;
 
 /** The import map that this test run was given has to be given on. */
 export function command(args: string[]): Deno.Command {
-  const map = new URL("../../.ci/std_npm.json", import.meta.url).href;
+  const map = new URL("../../import_map.json", import.meta.url).href;
   const usesNpm = import.meta.resolve("@std/path").startsWith("file:");
   return new Deno.Command(Deno.execPath(), {
     args: [

@@ -91,7 +91,7 @@ export async function startEngine(
   entry: string,
 ): Promise<Server> {
   const urlOf = (root: string, file: string) => toFileUrl(fileIn(root, `${entry}/${file}`)).href;
-  const importMap = `--import-map=${join(clone, ".ci", "std_npm.json")}`;
+  const importMap = `--import-map=${join(clone, "import_map.json")}`;
   const args = runtime !== "deno"
     ? [ENGINE_SERVER, urlOf(join(clone, "dist"), "mod.js")]
     : ["run", "-A", "--no-check", importMap, ENGINE_SERVER, urlOf(clone, "mod.ts")];

@@ -17,7 +17,7 @@ export function denoArguments(module: string, ...flags: string[]): string[] {
   const imports = !needsStd
     ? ["--no-config", ...isClone ? ["--no-npm"] : []]
     : Deno.env.has(WITHOUT_JSR)
-    ? [`--config=${ownFile("deno.json")}`, `--import-map=${ownFile(".ci/std_npm.json")}`]
+    ? [`--config=${ownFile("deno.json")}`, `--import-map=${ownFile("import_map.json")}`]
     : [`--config=${ownFile("deno.json")}`];
   return ["run", "-A", "-q", "--no-check", "--no-lock", ...imports, ...flags, module];
 }

@@ -42,6 +42,6 @@ export function writeApplication(folder: string): string[] {
 
 /** Returns the command line of the version that is unpacked in a folder. */
 export function releasedCli(folder: string): string[] {
-  const flags = [`--config=${folder}/deno.json`, `--import-map=${folder}/.ci/std_npm.json`];
+  const flags = [`--config=${folder}/deno.json`, `--import-map=${folder}/import_map.json`];
   return [Deno.execPath(), "run", "-A", "--no-check", ...flags, `${folder}/cloud/platform/cli.ts`];
 }

@@ -147,7 +147,7 @@ folderTest(
     create table accounts as select generate_series(0, 9) id, 0 balance`,
     );
     const importMap = import.meta.resolve("@std/path").startsWith("file:")
-      ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
+      ? [`--import-map=${import.meta.resolve("../../../import_map.json")}`]
       : [];
     for (const seed of drawSeeds([0, 1])) {
       const child = new Deno.Command(Deno.execPath(), {
