@@ -154,24 +154,6 @@ export function either(...rules: readonly Rule[]): CustomRule {
   };
 }
 
-/**
- * Also allows the number as a decimal string, which is converted. It is only for released options
- * where `"30"` already had the effect of `30`.
- */
-export function numeric(rule: Rule): CustomRule {
-  const isDecimal = (value: unknown) => typeof value === "string" && /^-?\d+(\.\d+)?$/.test(value);
-  return { ...resolve(rule), convert: (value) => isDecimal(value) ? Number(value) : value };
-}
-
-/**
- * A boolean that also allows 0, 1 and `"true"`. It is only for released options that were read as
- * truthy or falsy; `"false"` had the opposite of its intended effect there, and is refused.
- */
-export const truthy: CustomRule = {
-  ...RULES.boolean,
-  convert: (value) => value === 1 || value === "true" ? true : value === 0 ? false : value,
-};
-
 /** The fault of an option: its name, the lack of a value, its type, or a number's range. */
 export type OptionFault = "name" | "missing" | "type" | "range";
 

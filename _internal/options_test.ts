@@ -5,18 +5,16 @@ import {
   checkOptions,
   either,
   integer,
-  numeric,
   oneOf,
   pickOptions,
-  truthy,
 } from "./options.ts";
 
 const RULES = {
-  port: numeric("port"),
+  port: "port",
   timeoutMs: "positive",
   retries: integer(0, 9),
   sync: "boolean",
-  reverse: truthy,
+  reverse: "boolean",
   mode: oneOf("fast", "safe"),
   password: either("bytes", "function"),
   parent: either("null", "object"),

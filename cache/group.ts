@@ -1,5 +1,5 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { LruCache } from "./lru.ts";
 import { PeerError } from "./peer_error.ts";
@@ -160,9 +160,9 @@ interface Rate {
 
 const RULES: OptionRules<GroupOptions> = {
   name: "string",
-  maxBytes: numeric("positive"),
+  maxBytes: "positive",
   load: "function",
-  hotQps: numeric("nonNegative"),
+  hotQps: "nonNegative",
   hotTtlMs: "nonNegative",
   repeatFailedLoads: "boolean",
 };

@@ -2,13 +2,7 @@ import { concat } from "@std/bytes";
 import { backoffMs } from "../_internal/backoff.ts";
 import { messageOf } from "../_internal/message_of.ts";
 import { isSameSecret } from "../_internal/net/secret.ts";
-import {
-  checkOptions,
-  either,
-  numeric,
-  type OptionRules,
-  pickOptions,
-} from "../_internal/options.ts";
+import { checkOptions, either, type OptionRules, pickOptions } from "../_internal/options.ts";
 import { systemClock, timeoutSignal } from "../_internal/time.ts";
 import {
   readTraceContext,
@@ -95,9 +89,9 @@ const RULES: OptionRules<PeerPoolOptions> = {
   self: either("string", "url"),
   peers: either("array", "object"),
   secret: "string",
-  timeoutMs: numeric("nonNegative"),
+  timeoutMs: "nonNegative",
   maxValueBytes: "nonNegative",
-  retryMs: numeric("nonNegative"),
+  retryMs: "nonNegative",
   fetch: "function",
   tracer: "object",
 };

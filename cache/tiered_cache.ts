@@ -1,6 +1,6 @@
 import { isDenoKv, refuseUnopened } from "../_internal/deno_kv/table.ts";
 import type { DenoKv } from "../_internal/deno_kv/types.ts";
-import { checkOptions, numeric } from "../_internal/options.ts";
+import { checkOptions } from "../_internal/options.ts";
 import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
@@ -20,7 +20,7 @@ import { ENTRY_RULES } from "./_options.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 
 const CACHE_RULES = { prefix: "string", loadOnError: "function", timeoutMs: "positive" } as const;
-const RULES = { ...ENTRY_RULES, ttlMs: numeric("nonNegative") };
+const RULES = { ...ENTRY_RULES, ttlMs: "nonNegative" };
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
 /** The default of `timeoutMs` for a cache that can do without its store. */

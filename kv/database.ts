@@ -4,7 +4,7 @@ import { ingest, type SortedRun } from "./engine/ingest.ts";
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
 import { putOperation, rangeOperation } from "./engine/operations.ts";
 import { turnIfDue } from "../_internal/event_loop.ts";
-import { checkOptions, integer, numeric, oneOf, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, integer, oneOf, type OptionRules } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
 import { Inventory } from "../_internal/disk/inventory.ts";
@@ -201,7 +201,7 @@ const REPAIR_RULES = {
   ttl: "boolean",
   levelDbCompatible: "boolean",
 } as const;
-const CHANGES_RULES: OptionRules<ChangesOptions> = { ...LONG_RULES, since: numeric("number") };
+const CHANGES_RULES: OptionRules<ChangesOptions> = { ...LONG_RULES, since: "number" };
 
 function engineOptions(options: DatabaseOptions): EngineOptions {
   if (options.compression === "zstd") requireZstd();

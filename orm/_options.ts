@@ -2,10 +2,8 @@ import {
   checkOptions,
   type CustomRule,
   integer,
-  numeric,
   oneOf,
   type OptionPolicy,
-  truthy,
 } from "../_internal/options.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -23,7 +21,7 @@ export function guarding(...guards: string[]): OptionPolicy {
 export const GUARDS_READ_ONLY: OptionPolicy = guarding("readOnly");
 
 /** A count, size or duration that may also be given as a decimal string. */
-export const AMOUNT: CustomRule = numeric("nonNegative");
+export const AMOUNT: CustomRule = "nonNegative";
 
 /** The rules of the options that end a call early. */
 export const DEADLINE_RULES = { signal: "signal", timeoutMs: "nonNegative" } as const;
@@ -32,7 +30,7 @@ export const DEADLINE_RULES = { signal: "signal", timeoutMs: "nonNegative" } as 
 export const DATABASE_RULES = {
   log: "log",
   slowMs: AMOUNT,
-  checkStoredValues: truthy,
+  checkStoredValues: "boolean",
   legacyRun: "boolean",
   timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
@@ -40,8 +38,8 @@ export const DATABASE_RULES = {
 
 /** The rules of the options of SQLite's drivers. */
 export const SQLITE_RULES = {
-  readOnly: truthy,
-  create: truthy,
+  readOnly: "boolean",
+  create: "boolean",
   busyTimeoutMs: integer(0),
   waitTimeoutMs: integer(0),
   foreignKeys: "boolean",
@@ -55,9 +53,9 @@ export const SQLITE_DATABASE_RULES = { ...SQLITE_RULES, ...DATABASE_RULES, worke
 /** The rules of the options of `postgres()`, which `open()` takes too. */
 export const POSTGRES_DATABASE_RULES = {
   ...DATABASE_RULES,
-  readOnly: truthy,
+  readOnly: "boolean",
   maxConnections: integer(1),
-  prepare: truthy,
+  prepare: "boolean",
   postgres: "object",
 } as const;
 
@@ -67,7 +65,7 @@ export const REFERENCE_RULES = { onDelete: "string", onUpdate: "string" } as con
 /** The rules of the options of a transaction or a savepoint. */
 export const TRANSACTION_RULES = {
   isolation: oneOf("read committed", "repeatable read", "serializable"),
-  readOnly: truthy,
+  readOnly: "boolean",
   retries: AMOUNT,
   acquireSignal: "signal",
   ...DEADLINE_RULES,

@@ -1,4 +1,4 @@
-import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
+import { checkOptions, oneOf } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
 import { readColumnArguments } from "./columns/column_arguments.ts";
@@ -545,7 +545,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     const { stored = false } = checkOptions(
       "generatedAs()",
       options,
-      { stored: truthy },
+      { stored: "boolean" },
       BAD_QUERY,
     );
     return this.#with({

@@ -1,5 +1,5 @@
 import { type LogEntry as SharedLogEntry, logEntry } from "../_internal/log.ts";
-import { checkOptions, truthy } from "../_internal/options.ts";
+import { checkOptions } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
@@ -710,7 +710,7 @@ export abstract class Session implements Executor {
     ifExists?: boolean;
   } = {}): Promise<void> {
     const info = infoOf(table);
-    const { ifExists } = checkOptions("dropTable()", options, { ifExists: truthy }, BAD_QUERY);
+    const { ifExists } = checkOptions("dropTable()", options, { ifExists: "boolean" }, BAD_QUERY);
     const drop = `DROP ${info.view ? "VIEW" : "TABLE"} ${ifExists ? "IF EXISTS " : ""}`;
     await this.run(new Sql([drop, ...nameOf(info).chunks]));
   }

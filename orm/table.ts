@@ -1,5 +1,5 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkOptions, oneOf, truthy } from "../_internal/options.ts";
+import { checkOptions, oneOf } from "../_internal/options.ts";
 import { containsSum, markFraction, markSum } from "./values/integer_sums.ts";
 import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
 import type { AlsoTaken } from "./values/temporal.ts";
@@ -306,7 +306,12 @@ const TABLE_POLICY = guarding(
   "forceRowSecurity",
   "policies",
 );
-const INDEX_RULES = { name: "string", columns: "array", unique: truthy, where: "object" } as const;
+const INDEX_RULES = {
+  name: "string",
+  columns: "array",
+  unique: "boolean",
+  where: "object",
+} as const;
 const FOREIGN_KEY_RULES = { columns: "array", references: "function", options: "object" } as const;
 
 function checkTableOptions(name: string, given: TableOptions): TableOptions {

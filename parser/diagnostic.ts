@@ -1,5 +1,5 @@
 import { unicodeWidth } from "@std/cli/unicode-width";
-import { checkOptions, numeric, truthy } from "../_internal/options.ts";
+import { checkOptions } from "../_internal/options.ts";
 import { SourceText, type Span } from "./span.ts";
 
 /**
@@ -101,7 +101,7 @@ export function renderDiagnostic(
   const { color = false, tabWidth = 4, maxLineWidth = 160 } = checkOptions(
     "renderDiagnostic()",
     options,
-    { color: truthy, tabWidth: numeric("nonNegative"), maxLineWidth: numeric("nonNegative") },
+    { color: "boolean", tabWidth: "nonNegative", maxLineWidth: "nonNegative" },
   );
   const paint = (text: string, code: string) => color ? `\x1b[${code}m${text}\x1b[0m` : text;
   const accent = CODES[diagnostic.severity];

@@ -4,7 +4,7 @@ import { callSafely } from "../_internal/call_safely.ts";
 import { messageOf } from "../_internal/message_of.ts";
 import { logEntry } from "../_internal/log.ts";
 import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
-import { checkOptions, checkValue, numeric, oneOf } from "../_internal/options.ts";
+import { checkOptions, checkValue, oneOf } from "../_internal/options.ts";
 import {
   type Clock,
   immediate,
@@ -131,7 +131,7 @@ export interface MemberChange extends ConfChangeSingle {
 }
 
 const PROPOSE_RULES = { ...OPERATION_RULES, leaderTerm: "number", copy: "boolean" } as const;
-const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: numeric("number") };
+const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" };
 const ASK_RULES = { ...OPERATION_RULES, to: MEMBER_ID };
 const MEMBERSHIP_RULES = { ...PROPOSE_RULES, context: "bytes" } as const;
 const CHANGE_RULES = {

@@ -1,5 +1,5 @@
 import type { LogEntry } from "../_internal/log.ts";
-import { checkOptions, numeric, type OptionRules, truthy } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import type { Clock } from "../_internal/time.ts";
 import { INT64, MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
 import type { Disk } from "./disk.ts";
@@ -155,17 +155,17 @@ export interface RaftNodeOptions<Result> {
 const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   id: MEMBER_ID,
   members: MEMBERS,
-  join: truthy,
+  join: "boolean",
   clusterId: INT64,
   stateMachine: "object",
   dataDir: PATH,
-  heartbeatMs: numeric("positive"),
-  electionMs: numeric("positive"),
-  snapshotEntries: numeric("nonNegative"),
+  heartbeatMs: "positive",
+  electionMs: "positive",
+  snapshotEntries: "nonNegative",
   snapshotBytes: "positive",
-  maxUncommittedBytes: numeric("nonNegative"),
-  maxProposalBytes: numeric("positive"),
-  leaseReads: truthy,
+  maxUncommittedBytes: "nonNegative",
+  maxProposalBytes: "positive",
+  leaseReads: "boolean",
   strict: "boolean",
   isPreferredLeader: "function",
   transport: "object",

@@ -6,7 +6,7 @@
 import { defined } from "../_internal/defined.ts";
 import type { Address } from "../_internal/net/address.ts";
 import { dial } from "../_internal/net/dial.ts";
-import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { microtask } from "../_internal/time.ts";
 import { RpcServer, type RpcStream, StreamRpcClient } from "../rpc/core/internal.ts";
 import { PeerLink } from "./network/peer_link.ts";
@@ -97,7 +97,7 @@ const RULES: OptionRules<RpcTransportOptions> = {
   connect: "function",
   log: "log",
 };
-const LIMIT_RULES: OptionRules<TransportLimits> = { maxQueuedBytes: numeric("positive") };
+const LIMIT_RULES: OptionRules<TransportLimits> = { maxQueuedBytes: "positive" };
 
 interface Route {
   clusterId: bigint;

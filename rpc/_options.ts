@@ -1,11 +1,5 @@
 /** The rules of options that several classes of this module take. */
-import {
-  checkLimits,
-  type CustomRule,
-  either,
-  numeric,
-  type OptionPolicy,
-} from "../_internal/options.ts";
+import { checkLimits, type CustomRule, either, type OptionPolicy } from "../_internal/options.ts";
 
 /** Every fault of a limit is a `RangeError`. */
 const LIMITS_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
@@ -23,8 +17,8 @@ export function limitsOf<Limits extends Record<keyof Limits, number>>(
   return checkLimits(`the limits of ${owner}`, defaults, given, LIMITS_POLICY);
 }
 
-export const POSITIVE: CustomRule = numeric("positive");
-export const NON_NEGATIVE: CustomRule = numeric("nonNegative");
+export const POSITIVE: CustomRule = "positive";
+export const NON_NEGATIVE: CustomRule = "nonNegative";
 
 export const FUNCTIONS: CustomRule = {
   expected: "an array of functions",

@@ -1,4 +1,4 @@
-import { checkOptions, checkValue, numeric } from "../_internal/options.ts";
+import { checkOptions, checkValue } from "../_internal/options.ts";
 import { partitionPoint } from "../_internal/partition_point.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
 import { runningCall } from "./context.ts";
@@ -37,8 +37,8 @@ export interface EventFeedOptions<Data> {
 }
 
 const RULES = {
-  maxEvents: numeric("positive"),
-  lastId: numeric("nonNegative"),
+  maxEvents: "positive",
+  lastId: "nonNegative",
   snapshot: "function",
 } as const;
 const ID_IN_EPOCH = /^(?<epoch>.*):(?<id>\d+)$/s;

@@ -4,7 +4,7 @@ import { heapGuard } from "../_internal/memory.ts";
 import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { SiteGuard } from "../_internal/net/site_guard.ts";
-import { aliasedOption, checkOptions, numeric, pickOptions } from "../_internal/options.ts";
+import { aliasedOption, checkOptions, pickOptions } from "../_internal/options.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
 import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
@@ -129,7 +129,7 @@ const RULES = {
 } as const;
 const START_RULES = {
   ...RULES,
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   signal: "signal",
   // `serve()` checks it.

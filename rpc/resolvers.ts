@@ -1,5 +1,5 @@
 import { authorityOf } from "../_internal/net/address.ts";
-import { checkOptions, numeric, oneOf } from "../_internal/options.ts";
+import { checkOptions, oneOf } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
 import { NON_NEGATIVE } from "./_options.ts";
 import { readText } from "./_read_text.ts";
@@ -7,7 +7,7 @@ import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
 
 const SRV_ZERO_WEIGHT = 0.01;
 const DNS_RULES = {
-  port: numeric("port"),
+  port: "port",
   type: oneOf("A", "AAAA", "SRV"),
   nameServer: "object",
   tls: "boolean",

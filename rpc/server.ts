@@ -5,7 +5,7 @@ import { listen, type Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
 import { passwordRefusal } from "../_internal/net/secret.ts";
 import { checkServerTls, type ServerTls } from "../_internal/net/server_tls.ts";
-import { checkOptions, numeric, pickOptions } from "../_internal/options.ts";
+import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { deadline } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
 import { type ConnectionInfo, upgradeWebSocket } from "../web/websocket/internal.ts";
@@ -71,7 +71,7 @@ export interface RpcListenOptions {
 }
 
 const LISTEN_RULES = {
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   path: "string",
   // Checked by itself, so that `null` is refused and does not mean plain text.

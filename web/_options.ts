@@ -3,7 +3,6 @@ import {
   checkOptions,
   type CustomRule,
   integer,
-  numeric,
   oneOf,
   type OptionPolicy,
 } from "../_internal/options.ts";
@@ -51,7 +50,7 @@ export function completeNumericLimits<Limits extends Record<keyof Limits, number
   given: Partial<Limits> = {},
   policy: OptionPolicy = LIMITS,
 ): Limits {
-  const rule = numeric("positive");
+  const rule = "positive";
   const rules = Object.fromEntries(Object.keys(defaults).map((name) => [name, rule]));
   const checked = Object.entries(checkOptions(owner, given as object, rules, policy));
   return { ...defaults, ...Object.fromEntries(checked.filter(([, value]) => value !== undefined)) };

@@ -5,7 +5,7 @@
  */
 import { type Log, logEntry } from "../_internal/log.ts";
 import { describeError, escapeControls, formatTime } from "../_internal/log_text.ts";
-import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
@@ -41,7 +41,7 @@ const RULES: OptionRules<AppOptions> = {
   ...APP_RULES,
   matcher: MATCHER,
   log: "log",
-  maxInflatedBytes: numeric("nonNegative"),
+  maxInflatedBytes: "nonNegative",
   cookieKeys: "array",
   trustedProxies: LIST,
   forwardedHeaders: "strings",

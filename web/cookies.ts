@@ -1,10 +1,4 @@
-import {
-  checkOptions,
-  oneOf,
-  type OptionPolicy,
-  type OptionRules,
-  truthy,
-} from "../_internal/options.ts";
+import { checkOptions, oneOf, type OptionPolicy, type OptionRules } from "../_internal/options.ts";
 import { trimBlanks } from "./request/headers.ts";
 
 /**
@@ -85,12 +79,12 @@ const RULES: OptionRules<CookieOptions> = {
   expires: "object",
   path: "string",
   domain: "string",
-  httpOnly: truthy,
-  secure: truthy,
+  httpOnly: "boolean",
+  secure: "boolean",
   sameSite: { ...oneOf("strict", "lax", "none"), convert: (value) => String(value).toLowerCase() },
-  partitioned: truthy,
+  partitioned: "boolean",
   prefix: oneOf("host", "secure"),
-  signed: truthy,
+  signed: "boolean",
 };
 const POLICY: OptionPolicy = {
   aliases: { maxAge: "maxAgeSeconds" },

@@ -4,14 +4,14 @@ import type {
   ChannelEntry,
   ChannelSubscriber,
 } from "../_internal/channels/types.ts";
-import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { dataText, formatSseEvent, type SseEvent, type SseStream } from "./sse.ts";
 
 const RULES: OptionRules<EventChannelOptions> = {
   backend: BACKEND,
   name: "string",
-  history: numeric("nonNegative"),
-  maxQueued: numeric("nonNegative"),
+  history: "nonNegative",
+  maxQueued: "nonNegative",
 };
 const SEND_RULES = { signal: "signal" } as const;
 

@@ -1,9 +1,9 @@
 import { errorPhrase } from "./response/error_phrase.ts";
 import { HEADERS } from "./_options.ts";
 import { takeBody } from "../_internal/net/take_body.ts";
-import { checkOptions, type OptionRules, truthy } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 
-const RULES: OptionRules<HttpErrorOptions> = { cause: "any", headers: HEADERS, expose: truthy };
+const RULES: OptionRules<HttpErrorOptions> = { cause: "any", headers: HEADERS, expose: "boolean" };
 
 const INIT_RULES: OptionRules<HttpErrorInit> = { ...RULES, message: "string", res: "object" };
 

@@ -10,13 +10,13 @@ import { dirname, join } from "@std/path";
 import { concat, startsWith } from "@std/bytes";
 import { decodeUtf8Loosely } from "../_internal/bytes/utf8.ts";
 import { LIMITS } from "./_options.ts";
-import { checkLimits, checkOptions, truthy } from "../_internal/options.ts";
+import { checkLimits, checkOptions } from "../_internal/options.ts";
 import { absolutePath, renamePatiently } from "../_internal/disk/file_names.ts";
 import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
 import { cancellableBody } from "./request/cancellable_body.ts";
 
-const SAVE_RULES = { overwrite: truthy } as const;
+const SAVE_RULES = { overwrite: "boolean" } as const;
 
 /**
  * Bounds on what a form may hold.

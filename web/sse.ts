@@ -1,6 +1,6 @@
 import { jsonText } from "./response/json_text.ts";
 import { callerClock, type Timer } from "../_internal/time.ts";
-import { checkOptions, numeric, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import {
   bodyFrom,
   type BodyOwner,
@@ -8,7 +8,7 @@ import {
   forEachUntilAborted,
 } from "./response/body_writer.ts";
 
-const RULES: OptionRules<SseOptions> = { keepAliveMs: numeric("number") };
+const RULES: OptionRules<SseOptions> = { keepAliveMs: "number" };
 
 /**
  * One server-sent event (WHATWG HTML, section 9.2).

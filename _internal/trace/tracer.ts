@@ -1,6 +1,6 @@
 /** The one active trace: every client of the package continues it, and every server accepts it. */
 import { callSafely } from "../call_safely.ts";
-import { checkOptions, either, numeric } from "../options.ts";
+import { checkOptions, either } from "../options.ts";
 import { activeSpan, activeTracer, runInSpan, type SpanStarter } from "./active_trace.ts";
 import { toOtelSpan } from "./lent_span.ts";
 import { AdoptedSpan, otelApi, startOtelSpan } from "./open_telemetry.ts";
@@ -100,7 +100,7 @@ export class Tracer {
   constructor(options: TracerOptions = {}) {
     const { exporter, sample = 1 } = checkOptions("Tracer", options, {
       exporter: "object",
-      sample: either("function", numeric("number")),
+      sample: either("function", "number"),
     });
     if (typeof sample !== "function" && !(sample >= 0 && sample <= 1)) {
       throw new RangeError(`Cannot use Tracer: "sample" must be from 0 to 1, not ${sample}`);

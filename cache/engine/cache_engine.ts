@@ -1,4 +1,4 @@
-import { checkOptions, integer, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
 import { isWorkerdStarting } from "../../_internal/sync/request_work.ts";
 import { callerClock, type Timer } from "../../_internal/time.ts";
@@ -23,10 +23,10 @@ const MAX_ENTRIES = 16_777_215;
 const FIRST_CAPACITY = 64;
 /** Steps of promises within which whoever awaits a load has got its value. */
 const HAND_OVER_STEPS = 16;
-const DURATION = numeric("nonNegative");
+const DURATION = "nonNegative";
 const RULES: OptionRules<CacheOptions<unknown, unknown>> = {
   maxEntries: integer(1, MAX_ENTRIES),
-  maxBytes: numeric("positive"),
+  maxBytes: "positive",
   sizeOf: "function",
   ttlMs: "nonNegative",
   staleWhileRevalidateMs: DURATION,

@@ -2,7 +2,7 @@
  * The options of the client's methods. Values that become words of a request are only checked for
  * their type: the server knows their ranges and keywords.
  */
-import { type CustomRule, either, numeric, oneOf, truthy } from "../../_internal/options.ts";
+import { type CustomRule, either, oneOf } from "../../_internal/options.ts";
 
 /** A number, in any form that the server reads as one. */
 const NUMBER: CustomRule = {
@@ -19,22 +19,22 @@ export const WORD: CustomRule = {
   isRange: false,
 };
 
-const COUNT = numeric("nonNegative");
+const COUNT = "nonNegative";
 
 export const COMMAND_RULES = { bytes: "boolean", signal: "signal", timeoutMs: COUNT } as const;
 export const SESSION_RULES = { signal: "signal" } as const;
 export const TRANSACTION_RULES = { maxAttempts: COUNT, signal: "signal" } as const;
 export const SUBSCRIBE_RULES = {
-  bytes: truthy,
+  bytes: "boolean",
   maxWaiting: COUNT,
   maxWaitingSize: COUNT,
   signal: "signal",
 } as const;
 export const CACHE_RULES = { maxEntries: COUNT, maxReplySize: COUNT };
-export const SCRIPT_RULES = { readOnly: truthy, decode: "function" } as const;
+export const SCRIPT_RULES = { readOnly: "boolean", decode: "function" } as const;
 
 const EXPIRY_RULES = { ex: NUMBER, px: NUMBER, exat: NUMBER, pxat: NUMBER };
-export const SETEX_RULES = { ...EXPIRY_RULES, keepttl: truthy, only: "string" } as const;
+export const SETEX_RULES = { ...EXPIRY_RULES, keepttl: "boolean", only: "string" } as const;
 export const COMPARISON_RULES = {
   ifeq: WORD,
   ifne: WORD,
@@ -44,22 +44,22 @@ export const COMPARISON_RULES = {
 export const SET_RULES = { ...SETEX_RULES, ...COMPARISON_RULES } as const;
 /** A comparison that is `undefined` must not turn into a write without one. */
 export const GUARDED = { guards: Object.keys(COMPARISON_RULES) };
-export const GETEX_RULES = { ...EXPIRY_RULES, persist: truthy };
-export const REPLACE_RULES = { replace: truthy };
+export const GETEX_RULES = { ...EXPIRY_RULES, persist: "boolean" };
+export const REPLACE_RULES = { replace: "boolean" };
 export const SORT_RULES = {
   by: WORD,
   limit: "array",
   get: "array",
   order: "string",
-  alpha: truthy,
+  alpha: "boolean",
 } as const;
 export const SCAN_RULES = { match: WORD, count: NUMBER };
 export const KEY_SCAN_RULES = { ...SCAN_RULES, type: "string" } as const;
 
-export const ZADD_RULES = { only: "string", compare: "string", changed: truthy } as const;
+export const ZADD_RULES = { only: "string", compare: "string", changed: "boolean" } as const;
 export const RANGE_RULES = {
   by: oneOf("rank", "score", "lex"),
-  reverse: truthy,
+  reverse: "boolean",
   limit: "array",
 } as const;
 export const COMBINE_RULES = { weights: "array", aggregate: "string" } as const;
@@ -69,20 +69,20 @@ export const GEO_RULES = {
   unit: "string",
   order: "string",
   count: NUMBER,
-  any: truthy,
+  any: "boolean",
 } as const;
 
 export const TRIM_RULES = {
   maxlen: NUMBER,
   minid: WORD,
-  approximate: truthy,
+  approximate: "boolean",
   limit: NUMBER,
   policy: "string",
 } as const;
-export const XADD_RULES = { ...TRIM_RULES, id: WORD, nomkstream: truthy } as const;
-export const XGROUP_RULES = { mkstream: truthy };
+export const XADD_RULES = { ...TRIM_RULES, id: WORD, nomkstream: "boolean" } as const;
+export const XGROUP_RULES = { mkstream: "boolean" };
 export const XREAD_RULES = { count: NUMBER, block: NUMBER };
-export const XREADGROUP_RULES = { ...XREAD_RULES, noack: truthy };
+export const XREADGROUP_RULES = { ...XREAD_RULES, noack: "boolean" };
 export const XPENDING_RULES = {
   start: WORD,
   end: WORD,

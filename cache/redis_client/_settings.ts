@@ -4,10 +4,8 @@ import {
   checkOptions,
   type CustomRule,
   either,
-  numeric,
   oneOf,
   type OptionRules,
-  truthy,
 } from "../../_internal/options.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
 import type { Connection } from "./_connection.ts";
@@ -137,15 +135,15 @@ export const COMMON_RULES: OptionRules<Omit<ConnectOptions, "sentinel">> = {
   password: PASSWORD,
   db: "nonNegative",
   clientName: WORD,
-  protocol: numeric(oneOf(2, 3)),
-  tls: either(truthy, "object"),
+  protocol: oneOf(2, 3),
+  tls: either("boolean", "object"),
   connectTimeoutMs: AT_LEAST_ONE,
   commandTimeoutMs: "nonNegative",
   keepAliveMs: "nonNegative",
   maxOfflineCommands: "nonNegative",
   maxPendingCommands: AT_LEAST_ONE,
   maxReadRetries: "nonNegative",
-  reconnect: either(truthy, "object"),
+  reconnect: either("boolean", "object"),
   maxDedicatedConnections: AT_LEAST_ONE,
   maxReplyBytes: AT_LEAST_ONE,
   maxReplyElements: AT_LEAST_ONE,
@@ -163,10 +161,10 @@ const SENTINEL_RULES = {
   nodes: "array",
   username: WORD,
   password: PASSWORD,
-  tls: either(truthy, "object"),
+  tls: either("boolean", "object"),
 } as const;
 const NODE_RULES = { hostname: "string", port: AT_LEAST_ONE } as const;
-const COUNT = numeric("nonNegative");
+const COUNT = "nonNegative";
 const TLS_RULES = {
   ...CLIENT_TLS_RULES,
   rejectUnauthorized: "boolean" as const,

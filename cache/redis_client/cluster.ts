@@ -1,4 +1,4 @@
-import { checkOptions, numeric, oneOf, truthy } from "../../_internal/options.ts";
+import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
@@ -89,8 +89,8 @@ const REDIRECTION_BACKOFF = { baseMs: 10, maxMs: 500, jitter: 0.5 };
 const CLUSTER_RULES = {
   ...COMMON_RULES,
   readFrom: oneOf("master", "replica"),
-  splitMultiKey: truthy,
-  maxRedirections: numeric("nonNegative"),
+  splitMultiKey: "boolean",
+  maxRedirections: "nonNegative",
   mapAddress: "function",
 } as const;
 

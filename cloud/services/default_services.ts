@@ -1,4 +1,4 @@
-import { checkOptions, numeric } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { portsOf } from "../stack/defined_service.ts";
 import type { Settings } from "../stack/definition.ts";
 import type { Service } from "../stack/service.ts";
@@ -51,7 +51,7 @@ export interface DefaultServicesOptions {
 export function defaultServices(options: DefaultServicesOptions = {}): Service[] {
   const optionOf = (field: string): string => field === "consolePort" ? "port" : field;
   const names = CATALOG.flatMap(portsOf).map(({ field }) => optionOf(field));
-  const rules = Object.fromEntries(names.map((name) => [name, numeric("port")]));
+  const rules = Object.fromEntries(names.map((name) => [name, "port"]));
   const ports = checkOptions("defaultServices()", options as Settings, rules);
   const otherwise = LEADING.some((name) => ports[name] === 0) ? 0 : undefined;
   return CATALOG.flatMap((definition) => {

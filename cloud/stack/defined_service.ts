@@ -2,7 +2,7 @@
 import { resolve } from "@std/path";
 import { programName } from "../../_internal/cli/command_name.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
-import { checkOptions, numeric, type Rule } from "../../_internal/options.ts";
+import { checkOptions, type Rule } from "../../_internal/options.ts";
 import type { ServiceDescription, Settings, Site } from "./definition.ts";
 import { ManagedService } from "./managed_service.ts";
 import type { PortChoice } from "./ports.ts";
@@ -77,7 +77,7 @@ export function checkSettings<Given extends object>(
   owner = `${definition.factory}()`,
 ): Given {
   const rules: Record<string, Rule> = {};
-  for (const { setting } of portsOf(definition)) rules[setting] = numeric("port");
+  for (const { setting } of portsOf(definition)) rules[setting] = "port";
   for (const [name, { rule, isOnlyForTests }] of Object.entries(definition.settings ?? {})) {
     if (!isOnlyForTests) rules[name] = rule;
   }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { checkOptions, numeric, oneOf } from "../../_internal/options.ts";
+import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { LineSink } from "./log_sink.ts";
 
@@ -157,8 +157,8 @@ export class Log implements AsyncDisposable {
     options = checkOptions("Log", options, {
       target: "string",
       format: oneOf("text", "json"),
-      maxFileBytes: numeric("nonNegative"),
-      maxPendingCharacters: numeric("nonNegative"),
+      maxFileBytes: "nonNegative",
+      maxPendingCharacters: "nonNegative",
     });
     const { target = "-", format = "text" } = options;
     this.format = format;

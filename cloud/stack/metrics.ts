@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { checkOptions, numeric } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Middleware } from "../../web/context.ts";
 import { ExponentialHistogram, Metrics } from "../../web/telemetry/mod.ts";
@@ -137,8 +137,8 @@ export class RequestMetrics {
   /** Starts measuring. */
   constructor(options: RequestMetricsOptions = {}) {
     options = checkOptions("RequestMetrics", options, {
-      windowSeconds: numeric("positive"),
-      recentLimit: numeric("nonNegative"),
+      windowSeconds: "positive",
+      recentLimit: "nonNegative",
       now: "function",
     });
     this.#windowSeconds = options.windowSeconds ?? 60;

@@ -2,7 +2,7 @@
 import { unicodeWidth } from "@std/cli";
 import { SEPARATOR } from "@std/path";
 import { formatTable } from "../../_internal/cli/table.ts";
-import { checkOptions, numeric } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { consoleUrlOf } from "./defined_service.ts";
 import type { Service } from "./service.ts";
 
@@ -53,7 +53,7 @@ export function formatServices(
   >[],
   options: FormatServicesOptions = {},
 ): string {
-  options = checkOptions("formatServices()", options, { columns: numeric("nonNegative") });
+  options = checkOptions("formatServices()", options, { columns: "nonNegative" });
   const { columns = Infinity } = options;
   const isBounded = columns !== Infinity;
   const nameOf = ({ name, displayName, title }: ServiceSummary) => displayName ?? title ?? name;

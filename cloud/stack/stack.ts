@@ -8,7 +8,7 @@ import { resolve } from "@std/path";
 import { CodedError } from "../../_internal/coded_error.ts";
 import { heapLimitBytes } from "../../_internal/memory.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Metrics } from "../../web/mod.ts";
 import { Access } from "./access.ts";
@@ -67,8 +67,8 @@ const RULES: OptionRules<StackOptions> = {
   password: "any",
   publicUrl: either("string", "url"),
   dataDir: "string",
-  memoryBytes: numeric("positive"),
-  stopTimeoutMs: numeric("nonNegative"),
+  memoryBytes: "positive",
+  stopTimeoutMs: "nonNegative",
   log: "log",
   journal: "object",
 };

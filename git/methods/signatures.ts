@@ -8,11 +8,9 @@ import {
   checkValue,
   type CustomRule,
   either,
-  numeric,
   oneOf,
   type OptionPolicy,
   type Rule,
-  truthy,
 } from "../../_internal/options.ts";
 import { GitError } from "../errors.ts";
 
@@ -55,7 +53,7 @@ const TEXT: CustomRule = { expected: "a string without NUL", test: isText };
 /** Text that names a ref or a remote. A wrong one has the code `invalid`. */
 const NAME: CustomRule = { ...TEXT };
 const OPTIONAL_NAME = optional(NAME);
-const COUNT = numeric("nonNegative");
+const COUNT = "nonNegative";
 const PATHS = arrayOf(
   'an array of paths, such as ["."] for everything',
   (path) => isText(path) && path !== "",
@@ -118,7 +116,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   blame: { ...READ, options: { signal: "signal" } },
   branch: {
     parameters: { name: NAME },
-    options: { start: TEXT, delete: truthy, force: truthy },
+    options: { start: TEXT, delete: "boolean", force: "boolean" },
     exclusive: [["delete", "start"]],
   },
   branches: {},
@@ -126,15 +124,15 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     parameters: { revision: OPTIONAL_NAME },
     options: { from: TEXT, paths: PATHS, renames: "boolean" },
   },
-  checkout: { parameters: { revision: NAME }, options: { create: truthy, force: truthy } },
+  checkout: { parameters: { revision: NAME }, options: { create: "boolean", force: "boolean" } },
   cherryPick: PICK,
   clone: {
     parameters: { url: NAME, directory: TEXT },
     options: {
-      bare: truthy,
+      bare: "boolean",
       branch: TEXT,
       depth: COUNT,
-      submodules: truthy,
+      submodules: "boolean",
       ...TRANSFER,
       ...INSTANCE,
     },
@@ -143,13 +141,13 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   commit: {
     parameters: { message: optional(TEXT) },
     options: {
-      all: truthy,
-      amend: truthy,
-      allowEmpty: truthy,
+      all: "boolean",
+      amend: "boolean",
+      allowEmpty: "boolean",
       author: TEXT,
       date: DATE,
       paths: PATHS,
-      sign: truthy,
+      sign: "boolean",
     },
   },
   commitEdit: COMMIT_FILES,
@@ -160,7 +158,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   diffBytes: DIFF,
   fetch: {
     parameters: { remote: OPTIONAL_NAME },
-    options: { prune: truthy, tags: truthy, depth: COUNT, ...TRANSFER },
+    options: { prune: "boolean", tags: "boolean", depth: COUNT, ...TRANSFER },
   },
   findFile: READ,
   findTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
@@ -168,7 +166,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   getConfigValues: { parameters: { key: TEXT } },
   init: {
     parameters: { directory: TEXT },
-    options: { bare: truthy, initialBranch: TEXT, ...INSTANCE },
+    options: { bare: "boolean", initialBranch: TEXT, ...INSTANCE },
   },
   listTree: {
     parameters: { revision: OPTIONAL_NAME },
@@ -189,21 +187,21 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     parameters: { revision: NAME },
     options: {
       message: TEXT,
-      noFastForward: truthy,
-      fastForwardOnly: truthy,
-      squash: truthy,
+      noFastForward: "boolean",
+      fastForwardOnly: "boolean",
+      squash: "boolean",
       ...TARGET,
     },
     exclusive: [["noFastForward", "fastForwardOnly"]],
   },
   open: { parameters: { directory: TEXT }, options: INSTANCE },
-  pull: { options: { rebase: truthy, fastForwardOnly: truthy, ...TRANSFER } },
+  pull: { options: { rebase: "boolean", fastForwardOnly: "boolean", ...TRANSFER } },
   push: {
     parameters: {
       remote: OPTIONAL_NAME,
       refspecs: optional(arrayOf('an array of strings, such as ["main"],', isText)),
     },
-    options: { force: truthy, tags: truthy, setUpstream: truthy, ...TRANSFER },
+    options: { force: "boolean", tags: "boolean", setUpstream: "boolean", ...TRANSFER },
   },
   readFile: READ,
   readFiles: {
@@ -211,8 +209,8 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     options: { paths: PATHS, signal: "signal" },
   },
   readTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
-  rebase: { parameters: { upstream: NAME }, options: { onto: TEXT, autostash: truthy } },
-  remove: { parameters: { paths: PATHS }, options: { cached: truthy, force: truthy } },
+  rebase: { parameters: { upstream: NAME }, options: { onto: TEXT, autostash: "boolean" } },
+  remove: { parameters: { paths: PATHS }, options: { cached: "boolean", force: "boolean" } },
   reset: {
     parameters: { revision: NAME, mode: oneOf("soft", "mixed", "hard", "keep", undefined) },
   },
@@ -222,13 +220,13 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   run: { parameters: { args: WORDS, input: optional(either("string", "bytes")) } },
   runBytes: { parameters: { args: WORDS, input: optional("bytes") } },
   setConfig: { parameters: { key: TEXT, value: SETTING } },
-  stage: { parameters: { paths: PATHS }, options: { force: truthy } },
-  stash: { options: { message: TEXT, untracked: truthy } },
+  stage: { parameters: { paths: PATHS }, options: { force: "boolean" } },
+  stash: { options: { message: TEXT, untracked: "boolean" } },
   stashPop: {},
-  status: { options: { ignored: truthy, signal: "signal" } },
+  status: { options: { ignored: "boolean", signal: "signal" } },
   tag: {
     parameters: { name: NAME },
-    options: { target: TEXT, message: TEXT, delete: truthy, force: truthy },
+    options: { target: TEXT, message: TEXT, delete: "boolean", force: "boolean" },
     exclusive: [["delete", "target"], ["delete", "message"]],
   },
   tags: {},

@@ -6,13 +6,7 @@
 import { Writable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { callSafely } from "../../_internal/call_safely.ts";
-import {
-  checkOptions,
-  numeric,
-  type OptionPolicy,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, type OptionPolicy, type OptionRules } from "../../_internal/options.ts";
 import { immediate, systemClock } from "../../_internal/time.ts";
 import { toWebStream } from "../../_internal/web_stream.ts";
 import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
@@ -284,19 +278,19 @@ const NOTHING_YET = {
   refs: { id: () => undefined, list: () => [], read: () => undefined },
 };
 
-const LIMIT = numeric("nonNegative");
+const LIMIT = "nonNegative";
 const HOST_OPTIONS: OptionRules<GitHostOptions> = {
   root: "string",
   basePath: "string",
   authorize: "function",
-  list: truthy,
-  create: truthy,
+  list: "boolean",
+  create: "boolean",
   hideRef: "function",
   hooks: "boolean",
   preReceive: "function",
   update: "function",
   postReceive: "function",
-  allowFilter: truthy,
+  allowFilter: "boolean",
   maxBodySize: LIMIT,
   maxRequestSize: LIMIT,
   maxPackSize: LIMIT,

@@ -2,11 +2,9 @@
 import {
   checkOptions,
   checkValue,
-  numeric,
   oneOf,
   type OptionPolicy,
   type OptionRules,
-  truthy,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { POLICY } from "../_arguments.ts";
@@ -163,9 +161,9 @@ const TRANSACTION_RULES: OptionRules<TransactionOptions> = {
   sync: "boolean",
   retries: "any", // checked by itself, since its error is a `RangeError`
   signal: "signal",
-  readOnly: truthy,
+  readOnly: "boolean",
 };
-const RETRIES = numeric("nonNegative");
+const RETRIES = "nonNegative";
 const RETRIES_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
 const DEFAULT_RETRIES = 16;
 /** A transaction that has lost so often runs while the others' commits wait. */

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { isDeno, runtimePath, whyNoSqlite } from "../../_internal/runtime.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { IS_BUNDLED } from "../_bundled.ts";
@@ -12,7 +12,7 @@ const RULES = {
   timeoutMs: AMOUNT,
   maxRows: AMOUNT,
   maxCellLength: AMOUNT,
-  readOnly: truthy,
+  readOnly: "boolean",
   types: "boolean",
   signal: "signal",
 } as const;

@@ -1,4 +1,4 @@
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { withHeldKinds } from "../sqlite/held_kinds.ts";
 import { BAD_QUERY } from "../_options.ts";
 
@@ -40,7 +40,7 @@ export interface IntrospectOptions {
   views?: boolean;
 }
 
-const INTROSPECT_RULES = { values: truthy, schemas: "strings", views: "boolean" } as const;
+const INTROSPECT_RULES = { values: "boolean", schemas: "strings", views: "boolean" } as const;
 
 /**
  * Describes a database. The tables in which tools keep their own state, such as `_migrations` and

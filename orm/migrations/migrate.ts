@@ -1,5 +1,5 @@
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
-import { checkOptions, either, truthy } from "../../_internal/options.ts";
+import { checkOptions, either } from "../../_internal/options.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
 import {
   describeConflict,
@@ -233,12 +233,12 @@ export function migrationStatus(
   );
 }
 
-const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: truthy };
+const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: "boolean" };
 const MIGRATE_RULES = {
   ...PUSH_RULES,
   ...TRIAL_RULES,
   steps: AMOUNT,
-  resume: truthy,
+  resume: "boolean",
   onMigration: "function",
 } as const;
 const MIGRATE_DOWN_RULES = { ...MIGRATE_RULES, name: "string" } as const;

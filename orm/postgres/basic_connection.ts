@@ -1,7 +1,7 @@
 import { Deque } from "@std/data-structures/deque";
 import { turnAfterRead } from "../../_internal/event_loop.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { checkOptions, integer, oneOf, truthy } from "../../_internal/options.ts";
+import { checkOptions, integer, oneOf } from "../../_internal/options.ts";
 import { immediate, microtask, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
@@ -135,11 +135,11 @@ export const WIDE_ROWS = { asArray: true, integers: "bigint", format: "auto" } a
 
 /** The rules of {@linkcode QueryOptions}. */
 export const QUERY_RULES = {
-  asArray: truthy,
+  asArray: "boolean",
   integers: INTEGER_MODE,
   format: oneOf("auto", "text", "binary", "raw"),
   parameterTypes: "array",
-  prepare: truthy,
+  prepare: "boolean",
   ...DEADLINE_RULES,
 } as const;
 /**

@@ -1,6 +1,6 @@
 import { Deque } from "@std/data-structures/deque";
 import { backoffMs } from "../../_internal/backoff.ts";
-import { checkOptions, numeric } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { AMOUNT, BAD_QUERY } from "../_options.ts";
@@ -29,7 +29,7 @@ export interface ListenerOptions {
 const LISTENER_RULES = {
   onLost: "function",
   onRestored: "function",
-  heartbeatMs: numeric("positive"),
+  heartbeatMs: "positive",
 } as const;
 const LISTEN_RULES = { signal: "signal", maxQueued: AMOUNT } as const;
 

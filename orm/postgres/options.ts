@@ -4,11 +4,9 @@ import { PEM_TEXT, PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
 import {
   checkOptions,
   either,
-  numeric,
   oneOf,
   type OptionRules,
   type Rule,
-  truthy,
 } from "../../_internal/options.ts";
 import { optionalVariable } from "../../_internal/permissions.ts";
 import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
@@ -421,7 +419,7 @@ export function environmentPassword(): string | undefined {
 /** The rule of an {@linkcode IntegerMode}. */
 export const INTEGER_MODE: Rule = oneOf("bigint", "number", "mixed", "string");
 
-const HOST_RULES = { host: "string", port: numeric("port") } as const;
+const HOST_RULES = { host: "string", port: "port" } as const;
 
 /** The rules of {@linkcode ConnectionOptions}. */
 export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
@@ -450,11 +448,11 @@ export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
   connectTimeoutMs: AMOUNT,
   queryTimeoutMs: "nonNegative",
   cancelTimeoutMs: "positive",
-  keepAlive: truthy,
+  keepAlive: "boolean",
   maxMessageBytes: AMOUNT,
   maxStatements: AMOUNT,
   maxQueued: AMOUNT,
-  prepare: truthy,
+  prepare: "boolean",
   integers: INTEGER_MODE,
   columnName: "function",
   types: "object",

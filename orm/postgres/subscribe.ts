@@ -1,5 +1,5 @@
 import { backoffMs } from "../../_internal/backoff.ts";
-import { checkOptions, numeric } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { guarding } from "../_options.ts";
@@ -63,7 +63,7 @@ const RULES = {
   publications: "strings",
   slot: "string",
   onRestored: "function",
-  heartbeatMs: numeric("positive"),
+  heartbeatMs: "positive",
   signal: "signal",
 } as const;
 const DUPLICATE_OBJECT = "42710";

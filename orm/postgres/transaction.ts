@@ -1,4 +1,4 @@
-import { checkOptions, oneOf, truthy } from "../../_internal/options.ts";
+import { checkOptions, oneOf } from "../../_internal/options.ts";
 import {
   abortedError,
   streamWithDeadline,
@@ -56,8 +56,8 @@ export interface TransactionOptions {
 
 const RULES = {
   isolation: oneOf("read uncommitted", "read committed", "repeatable read", "serializable"),
-  readOnly: truthy,
-  deferrable: truthy,
+  readOnly: "boolean",
+  deferrable: "boolean",
   acquireSignal: "signal",
   ...DEADLINE_RULES,
 } as const;

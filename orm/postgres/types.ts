@@ -1,4 +1,4 @@
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { setCatalog, TypeCatalog } from "./_types.ts";
 
@@ -66,7 +66,7 @@ export class TypeRegistry {
   /** Makes a registry that knows the built-in types. */
   constructor(options: TypeRegistryOptions = {}) {
     this.#catalog = new TypeCatalog(
-      checkOptions("TypeRegistry", options, { plain: truthy }, BAD_QUERY),
+      checkOptions("TypeRegistry", options, { plain: "boolean" }, BAD_QUERY),
     );
     setCatalog(this, this.#catalog);
   }

@@ -1,5 +1,5 @@
 /** Recursive common table expressions. */
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { join, Sql, type SqlSource } from "../sql.ts";
 import { makeTable, TABLE, type TableInfo } from "../table.ts";
@@ -51,7 +51,7 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   const info: TableInfo = base.as(name)[TABLE];
   const { source: _, ...rest } = info;
   const self = makeTable(rest) as unknown as Subquery<N, ResultOf<F, S, J>>;
-  const { all } = checkOptions("recursive()", options, { all: truthy }, BAD_QUERY);
+  const { all } = checkOptions("recursive()", options, { all: "boolean" }, BAD_QUERY);
   const operator = new Sql([all ? " UNION ALL " : " UNION "]);
   const first = { names: [...info.columns.keys()], expressions: [...info.columns.values()] };
   const start = operandOf(base);

@@ -1,5 +1,5 @@
 /** The builder of selects. */
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { refuseMembers } from "../../_internal/refuse_members.ts";
 import { conditionOf, refuseAllButOptions, refuseExtra } from "../statements/conditions.ts";
 import type { DeadlineOptions } from "../execution/deadline.ts";
@@ -34,7 +34,7 @@ export interface LockOptions {
   noWait?: boolean;
 }
 
-const LOCK_RULES = { of: "array", skipLocked: truthy, noWait: truthy } as const;
+const LOCK_RULES = { of: "array", skipLocked: "boolean", noWait: "boolean" } as const;
 
 /** Takes a query as an operand of a set operation. Only {@linkcode Select} sees its clauses. */
 export let operandOf: (query: SqlSource) => SetOperand;

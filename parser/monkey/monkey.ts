@@ -1,5 +1,5 @@
 import { canGenerateCode } from "../../_internal/generated_code.ts";
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { POLICY } from "../internal.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
@@ -472,7 +472,7 @@ const RUN_OPTIONS = {
   maxSteps: "nonNegative",
 } as const;
 /** The constructor checks the ranges of the limits and the engine's name itself. */
-const LIMIT = numeric({ expected: "a number", test: (value) => typeof value === "number" });
+const LIMIT = { expected: "a number", test: (value) => typeof value === "number" };
 const OPTIONS: OptionRules<MonkeyOptions> = {
   signal: "signal",
   timeoutMs: LIMIT,

@@ -1,4 +1,4 @@
-import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { RaftError } from "../errors.ts";
 import { MEMBER_ID, requiring } from "../_options.ts";
 import type { Storage } from "../storage.ts";
@@ -93,20 +93,20 @@ const RULES: OptionRules<CoreOptions> = {
   storage: "object",
   random: "function",
   electionTicks: "positive",
-  heartbeatTicks: numeric("positive"),
+  heartbeatTicks: "positive",
   applied: "nonNegative",
-  preVote: truthy,
-  checkQuorum: truthy,
-  leaseReads: truthy,
-  forwardProposals: truthy,
-  stepDownOnRemoval: truthy,
-  skipConfChangeValidation: truthy,
-  asyncStorageWrites: truthy,
-  maxMessageBytes: numeric("nonNegative"),
-  maxApplyingBytes: numeric("nonNegative"),
-  maxUncommittedBytes: numeric("nonNegative"),
-  maxInflightMessages: numeric("positive"),
-  maxInflightBytes: numeric("nonNegative"),
+  preVote: "boolean",
+  checkQuorum: "boolean",
+  leaseReads: "boolean",
+  forwardProposals: "boolean",
+  stepDownOnRemoval: "boolean",
+  skipConfChangeValidation: "boolean",
+  asyncStorageWrites: "boolean",
+  maxMessageBytes: "nonNegative",
+  maxApplyingBytes: "nonNegative",
+  maxUncommittedBytes: "nonNegative",
+  maxInflightMessages: "positive",
+  maxInflightBytes: "nonNegative",
   log: "log",
 };
 

@@ -1,5 +1,5 @@
 import { messageOf } from "../../_internal/message_of.ts";
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { requiring } from "../_options.ts";
 import type { StateMachine } from "../state_machine.ts";
 import { SimulatedCluster } from "./_cluster.ts";
@@ -46,10 +46,10 @@ export interface SimulationResult {
 }
 
 const RULES: OptionRules<SimulationOptions> = {
-  seed: numeric("number"),
-  operations: numeric("nonNegative"),
-  members: numeric("positive"),
-  faults: numeric("nonNegative"),
+  seed: "number",
+  operations: "nonNegative",
+  members: "positive",
+  faults: "nonNegative",
   kinds: "strings",
   log: "log",
 };

@@ -4,10 +4,8 @@ import {
   checkOptions,
   type CustomRule,
   either,
-  numeric,
   oneOf,
   type OptionPolicy,
-  truthy,
 } from "../../_internal/options.ts";
 import { POSITIVE } from "../internal.ts";
 import type { GrpcChannelOptions } from "./channel.ts";
@@ -45,10 +43,10 @@ const DATE: CustomRule = {
 export const CALL_RULES = {
   metadata: "object",
   credentials: "function",
-  deadline: either(DATE, numeric("number")),
+  deadline: either(DATE, "number"),
   timeoutMs: "number",
   signal: "signal",
-  waitForReady: truthy,
+  waitForReady: "boolean",
   key: "string",
   compression: COMPRESSION,
   onMetadata: "function",

@@ -1,5 +1,5 @@
 import type { Backoff } from "../../_internal/backoff.ts";
-import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { NON_NEGATIVE, POSITIVE } from "../internal.ts";
 import { TYPE_ERRORS } from "./_options.ts";
 import type { CallOptions } from "./client_call.ts";
@@ -102,7 +102,7 @@ const CONFIG_RULES = {
 const THROTTLING_RULES = { maxTokens: POSITIVE, tokenRatio: "nonNegative" } as const;
 const METHOD_RULES = {
   name: "array",
-  waitForReady: truthy,
+  waitForReady: "boolean",
   timeout: "string",
   maxRequestMessageBytes: NON_NEGATIVE,
   maxResponseMessageBytes: NON_NEGATIVE,

@@ -1,4 +1,4 @@
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import type { FileDescriptorProto } from "./descriptor.ts";
 import { ProtobufError } from "./error.ts";
 import { EnumType, type FieldType, MessageType, ProtoFile, ServiceType } from "./types.ts";
@@ -29,7 +29,7 @@ export class ProtoRegistry {
 
   /** Makes an empty registry. */
   constructor(options: ProtoRegistryOptions = {}) {
-    options = checkOptions("ProtoRegistry", options, { keepCase: truthy, parent: "object" });
+    options = checkOptions("ProtoRegistry", options, { keepCase: "boolean", parent: "object" });
     this.keepCase = options.keepCase ?? options.parent?.keepCase ?? false;
     this.#parent = options.parent;
   }

@@ -1,4 +1,4 @@
-import { either, numeric } from "../../_internal/options.ts";
+import { either } from "../../_internal/options.ts";
 import { stringify } from "../../parser/mod.ts";
 import { checkCodecOptions, type EncodeOptions } from "../internal.ts";
 import { compileDecoder, compileEncoder } from "./_codec.ts";
@@ -67,7 +67,7 @@ export interface DecodeOptions {
 export const DEFAULT_MAX_DEPTH = 100;
 
 const NOTHING = new Uint8Array();
-const DECODE_RULES = { maxDepth: numeric("nonNegative"), unknownFields: "boolean" } as const;
+const DECODE_RULES = { maxDepth: "nonNegative", unknownFields: "boolean" } as const;
 const JSON_WRITE_RULES = {
   defaults: "boolean",
   enumsAsNumbers: "boolean",

@@ -1,36 +1,28 @@
 /** The checks of what `EtcdClient` and its methods are given. */
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
-import {
-  checkOptions,
-  either,
-  integer,
-  numeric,
-  oneOf,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { DEFAULT_HTTP2_LIMITS } from "../../web/http2/mod.ts";
 import { INT64, OPERATION_RULES, POLICY, RaftError, requiring } from "../../raft/internal.ts";
 import type { Comparison, EtcdClientOptions, ListOptions, WatchOptions } from "./client.ts";
 
 const CLIENT_RULES: OptionRules<EtcdClientOptions> = {
-  tls: either(truthy, "object"),
+  tls: either("boolean", "object"),
   http2Limits: "object",
-  connectTimeoutMs: numeric("nonNegative"),
+  connectTimeoutMs: "nonNegative",
   user: "object",
   timeoutMs: "number",
   lazy: "boolean",
 };
 const USER_RULES = { name: "string", password: "string" } as const;
 const HTTP2_LIMIT_RULES = Object.fromEntries(
-  Object.keys(DEFAULT_HTTP2_LIMITS).map((name) => [name, numeric("nonNegative")]),
+  Object.keys(DEFAULT_HTTP2_LIMITS).map((name) => [name, "nonNegative"]),
 ) as OptionRules<typeof DEFAULT_HTTP2_LIMITS>;
 
-export const GET_RULES = { ...OPERATION_RULES, revision: INT64, serializable: truthy };
+export const GET_RULES = { ...OPERATION_RULES, revision: INT64, serializable: "boolean" };
 const LIST_RULES: OptionRules<ListOptions> = {
   ...GET_RULES,
-  limit: either(numeric(integer(0)), "bigint"),
-  keysOnly: truthy,
+  limit: either(integer(0), "bigint"),
+  keysOnly: "boolean",
   sort: "object",
 };
 
@@ -42,16 +34,16 @@ function lowerCaseOf(...choices: string[]) {
 
 const SORT_RULES = {
   by: lowerCaseOf("key", "version", "create", "mod", "value"),
-  descending: truthy,
+  descending: "boolean",
 };
 const SORT_POLICY = requiring("by");
 
 export const PUT_RULES = { ...OPERATION_RULES, lease: INT64 };
-export const LEASE_RULES = { ...OPERATION_RULES, ttlMs: numeric("positive") };
+export const LEASE_RULES = { ...OPERATION_RULES, ttlMs: "positive" };
 export const REGISTER_RULES = { ttlMs: LEASE_RULES.ttlMs, timeoutMs: "number" } as const;
 export const WATCH_RULES: OptionRules<WatchOptions> = {
   revision: INT64,
-  previous: truthy,
+  previous: "boolean",
   signal: "signal",
 };
 

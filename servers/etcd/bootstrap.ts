@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { Inventory } from "../../_internal/disk/inventory.ts";
 import { absolutePath } from "../../_internal/platform.ts";
-import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import {
   type MemberId,
   RaftError,
@@ -59,8 +59,8 @@ const RULES: OptionRules<BootstrapOptions> = {
   peerUrls: "strings",
   initialCluster: { expected: "a Map of names and URLs", test: (value) => value instanceof Map },
   token: "string",
-  isExisting: truthy,
-  forceNewCluster: truthy,
+  isExisting: "boolean",
+  forceNewCluster: "boolean",
   peerTls: "object",
   peerSecret: "string",
 };

@@ -10,7 +10,6 @@ import {
   aliasedOption,
   checkLimits,
   checkOptions,
-  numeric,
   type OptionRules,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
@@ -84,7 +83,7 @@ const OWNER = "EngineServer.start()";
 const RULES: OptionRules<EngineServerOptions> = {
   engine: "any",
   dataDir: "string",
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   socketDirectory: "string",
   tls: "object",

@@ -1,7 +1,7 @@
 import { callSafely } from "../../_internal/call_safely.ts";
 import { turn, turnIfDue } from "../../_internal/event_loop.ts";
 import { logEntry } from "../../_internal/log.ts";
-import { checkOptions, either, truthy } from "../../_internal/options.ts";
+import { checkOptions, either } from "../../_internal/options.ts";
 import { microtask } from "../../_internal/time.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
 import { Prepared } from "./executor/prepared.ts";
@@ -23,7 +23,11 @@ interface Request {
   options: QueryOptions | undefined;
 }
 
-const QUERY_RULES = { raw: truthy, signal: "signal", copyData: either("string", "bytes") } as const;
+const QUERY_RULES = {
+  raw: "boolean",
+  signal: "signal",
+  copyData: either("string", "bytes"),
+} as const;
 const QUERY_POLICY = { ...POLICY, guards: ["raw"] };
 
 function checked(caller: string, request: Request): Request {

@@ -1,4 +1,4 @@
-import { checkValue, numeric, type OptionPolicy } from "../../_internal/options.ts";
+import { checkValue, type OptionPolicy } from "../../_internal/options.ts";
 import { DatabaseError } from "../../orm/internal.ts";
 
 /** A number outside its range is a `RangeError`; any other bad option has the code `bad_query`. */
@@ -7,7 +7,7 @@ export const POLICY: OptionPolicy = {
     fault === "range" ? new RangeError(message) : new DatabaseError("bad_query", message),
 };
 
-const LIMIT = numeric("positive");
+const LIMIT = "positive";
 const LIMIT_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
 
 /** Checks a limit that is an option of its own. Anything but a positive number is a `RangeError`. */

@@ -7,7 +7,6 @@ import {
   checkLimits,
   checkOptions,
   type CustomRule,
-  numeric,
   type OptionRules,
 } from "../../_internal/options.ts";
 import { REDIS_VERSIONS, versionRule } from "../../_internal/versions.ts";
@@ -21,7 +20,7 @@ export const RECORD: CustomRule = {
 };
 
 const RULES: OptionRules<RedisServerOptions> = {
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   dataDir: "string",
   dir: "string",

@@ -9,7 +9,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { checkOptions, numeric, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { allocate, type Latin1Buffer, writeLatin1 } from "./data/values.ts";
 
 /** Bytes that break the protocol; the connection has to be closed. */
@@ -30,13 +30,13 @@ export interface RequestLimits {
   maxInlineBytes?: number;
 }
 
-const LIMIT = numeric("nonNegative");
+const LIMIT = "nonNegative";
 const REQUEST_RULES = { maxBulkBytes: LIMIT, maxArguments: LIMIT, maxInlineBytes: LIMIT };
 const REPLY_RULES = {
   maxBulkBytes: LIMIT,
   maxDepth: LIMIT,
   maxReplyBytes: LIMIT,
-  statuses: truthy,
+  statuses: "boolean",
 };
 
 const CR = 13;

@@ -6,7 +6,7 @@ import { urlOf } from "../../_internal/net/address.ts";
 import type { BorrowedAddress } from "../../_internal/net/borrowed_listener.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { activityOf } from "../../_internal/activity.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { loadUsers } from "./acl/file.ts";
@@ -584,7 +584,7 @@ export class RedisServer implements AsyncDisposable {
    * ```
    */
   close(options: RedisCloseOptions = {}): Promise<void> {
-    options = checkOptions("close()", options, { save: truthy, force: truthy });
+    options = checkOptions("close()", options, { save: "boolean", force: "boolean" });
     if (this.#ended) return this.#finished.promise;
     // This also reaches an earlier call that waits for a script.
     this.#mayCutScript ||= options.force === true || options.save === false;

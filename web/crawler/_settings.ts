@@ -5,7 +5,6 @@ import {
   type CustomRule,
   either,
   type OptionRules,
-  truthy,
 } from "../../_internal/options.ts";
 import { checkDialOptions, DIAL_RULES } from "../http_client/internal.ts";
 import { VERSION } from "../../_internal/cli/command_line.ts";
@@ -27,7 +26,7 @@ const RULES: OptionRules<CrawlOptions> = {
   delayMs: whole(0),
   retries: whole(0),
   hosts: "strings",
-  sitemaps: truthy,
+  sitemaps: "boolean",
   include: PATTERNS,
   exclude: PATTERNS,
   resources: "boolean",

@@ -1,7 +1,7 @@
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
-import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { streamOf } from "../server/body_source.ts";
 import { traceRequest } from "../telemetry/trace.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
@@ -27,7 +27,7 @@ const REQUEST_RULES: OptionRules<Http2RequestInit> = {
   authority: "string",
   protocol: "string",
   fields: "array",
-  end: truthy,
+  end: "boolean",
   signal: "signal",
   onInterim: "function",
 };

@@ -1,4 +1,4 @@
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { latin1 } from "./latin1.ts";
 import {
@@ -17,8 +17,8 @@ import { Http2Error } from "./http2_error.ts";
 export { type HeaderField, secretField } from "./header_field.ts";
 
 const RULES: OptionRules<HpackDecoderOptions> = {
-  maxTableBytes: numeric("nonNegative"),
-  maxListBytes: numeric("nonNegative"),
+  maxTableBytes: "nonNegative",
+  maxListBytes: "nonNegative",
 };
 
 /** Integers beyond this are refused: no table and no string is so large. */

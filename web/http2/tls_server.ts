@@ -1,12 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import { urlOf } from "../../_internal/net/address.ts";
-import {
-  checkOptions,
-  numeric,
-  type OptionRules,
-  pickOptions,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { connectionOf, listenSockets, type SocketListener } from "../../_internal/net/listen.ts";
 import {
   checkServerTls,
@@ -75,7 +69,7 @@ export function clientCertificateOf(
 
 const RULES: OptionRules<ServeTlsOptions> = {
   ...CONNECTION_RULES,
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   certificates: "array",
   tls: "object",
@@ -85,7 +79,7 @@ const RULES: OptionRules<ServeTlsOptions> = {
 const POLICY = { guards: ["clientCertificates"] };
 const CLIENT_RULES: OptionRules<ClientCertificateOptions> = {
   authorities: PEM_TEXTS,
-  isRequired: truthy,
+  isRequired: "boolean",
   revocationLists: PEM_TEXTS,
 };
 

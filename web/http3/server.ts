@@ -1,5 +1,5 @@
 import { captureContext } from "../../_internal/async_context.ts";
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { QuicHost, QuicListener, QuicProtocol } from "../handler.ts";
 import { Endpoint } from "./_endpoint.ts";
@@ -8,7 +8,7 @@ import { ServerConnection } from "./_server_connection.ts";
 import { errorNumberOf } from "./http3_error.ts";
 import { completeLimits, type Http3Limits } from "./http3_limits.ts";
 
-const RULES: OptionRules<Http3Options> = { limits: "object", announcedPort: numeric("port") };
+const RULES: OptionRules<Http3Options> = { limits: "object", announcedPort: "port" };
 const MAX_HANDSHAKES = 1_024;
 const ANNOUNCED_SECONDS = 86_400;
 

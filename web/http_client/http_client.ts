@@ -1,13 +1,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "@std/path";
 import { HEADERS, LIMITS } from "../_options.ts";
-import {
-  checkLimits,
-  checkOptions,
-  either,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkLimits, checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { checkDialOptions, Connector, DIAL_RULES, type DialOptions } from "./dial.ts";
 import { HttpClientError } from "./error.ts";
 import { Http2Pool } from "./_http2.ts";
@@ -78,7 +72,7 @@ export interface HttpClientRequestInit {
 const RULES: OptionRules<HttpClientOptions> = {
   ...DIAL_RULES,
   limits: "object",
-  http2: truthy,
+  http2: "boolean",
   lenientHeaders: "boolean",
 };
 const REQUEST_RULES: OptionRules<HttpClientRequestInit> = {

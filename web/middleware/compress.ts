@@ -2,13 +2,7 @@ import { concat } from "@std/bytes";
 import type { Transform } from "node:stream";
 import { builtIn } from "../../_internal/built_in.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
-import {
-  checkOptions,
-  checkValue,
-  numeric,
-  oneOf,
-  type OptionRules,
-} from "../../_internal/options.ts";
+import { checkOptions, checkValue, oneOf, type OptionRules } from "../../_internal/options.ts";
 import {
   addVary,
   type Fields,
@@ -29,7 +23,7 @@ const ENCODING = oneOf("br", "gzip", "deflate");
 
 const RULES: OptionRules<CompressOptions> = {
   encodings: "array",
-  thresholdBytes: numeric("nonNegative"),
+  thresholdBytes: "nonNegative",
 };
 
 const POLICY = {

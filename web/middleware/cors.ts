@@ -1,11 +1,5 @@
 import { LIST } from "../_options.ts";
-import {
-  checkOptions,
-  either,
-  numeric,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../request/headers.ts";
 import { requestField } from "../request/request_field.ts";
@@ -16,8 +10,8 @@ const RULES: OptionRules<CorsOptions> = {
   methods: "strings",
   allowHeaders: "strings",
   exposeHeaders: "strings",
-  maxAgeSeconds: numeric("number"),
-  credentials: truthy,
+  maxAgeSeconds: "number",
+  credentials: "boolean",
 };
 const POLICY = {
   guards: ["origin"],

@@ -1,6 +1,6 @@
 import { builtIn } from "../../_internal/built_in.ts";
 import { toBase64Url } from "../../_internal/bytes/base64.ts";
-import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import {
   dropBody,
   isEventStream,
@@ -24,8 +24,8 @@ const EFFECTS: Effects = {
   appliesTo: (method) => method === "GET" || method === "HEAD",
 };
 const RULES: OptionRules<EtagOptions> = {
-  weak: truthy,
-  maxBytes: numeric("nonNegative"),
+  weak: "boolean",
+  maxBytes: "nonNegative",
   waitMs: "nonNegative",
 };
 const POLICY = {

@@ -3,7 +3,7 @@ import { toBase64Url, viewBase64Loosely } from "../../_internal/bytes/base64.ts"
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { callerClock, timeoutSignal } from "../../_internal/time.ts";
-import { checkOptions, either, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import {
@@ -206,7 +206,7 @@ const VERIFY_POLICY = {
   },
 };
 const KEY_SET_RULES: OptionRules<RemoteKeySetOptions> = {
-  ttlMs: numeric("nonNegative"),
+  ttlMs: "nonNegative",
   fetch: "function",
 };
 const encoder = new TextEncoder();

@@ -1,9 +1,9 @@
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Handler } from "../handler.ts";
 import { mountPrefixOf } from "../routing/mount.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 
-const RULES: OptionRules<RedirectToHttpsOptions> = { port: numeric("port") };
+const RULES: OptionRules<RedirectToHttpsOptions> = { port: "port" };
 
 /**
  * Options of {@linkcode redirectToHttps}.

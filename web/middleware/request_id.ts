@@ -1,11 +1,11 @@
 import { unawaited } from "../failures/callbacks.ts";
-import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
 import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<RequestIdOptions> = {
   header: "string",
-  acceptIncoming: truthy,
+  acceptIncoming: "boolean",
   generate: "function",
 };
 const POLICY = {

@@ -4,7 +4,7 @@ import { detach } from "../../_internal/detach.ts";
 import { isDenial } from "../../_internal/permissions.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { callerClock } from "../../_internal/time.ts";
-import { checkOptions, checkValue, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
 import { withCookies } from "../features/cookies.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
@@ -417,7 +417,7 @@ export class MemorySessionStore implements SessionStore {
       "MemorySessionStore",
       "maxSessions",
       maxSessions,
-      numeric("positive"),
+      "positive",
     );
   }
 

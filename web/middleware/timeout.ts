@@ -1,11 +1,11 @@
-import { checkOptions, integer, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 import { closerDeadline } from "../features/deadline.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<TimeoutOptions> = {
-  timeoutMs: numeric("number"),
+  timeoutMs: "number",
   status: integer(400, 599),
 };
 

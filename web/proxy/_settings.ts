@@ -11,7 +11,6 @@ import {
   either,
   oneOf,
   type OptionRules,
-  truthy,
 } from "../../_internal/options.ts";
 import {
   DEFAULT_HTTP_CLIENT_LIMITS,
@@ -104,7 +103,7 @@ export const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
   ...FORWARD_RULES,
   routes: "array",
   trustedProxies: LIST,
-  cache: either(truthy, "object"),
+  cache: either("boolean", "object"),
   log: "log",
   metrics: "object",
   clock: "clock",

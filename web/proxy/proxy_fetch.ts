@@ -1,5 +1,5 @@
 import { systemClock } from "../../_internal/time.ts";
-import { checkOptions, numeric, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type ConnectionInfo, Context, HttpError, ownResponse } from "../internal.ts";
 import { headersOf } from "../http_client/internal.ts";
 import { describesClient, endToEnd } from "./_fields.ts";
@@ -8,7 +8,7 @@ import { tracedFetch } from "../telemetry/internal.ts";
 const RULES: OptionRules<ProxyOptions> = {
   path: "string",
   headers: "object",
-  timeoutMs: numeric("nonNegative"),
+  timeoutMs: "nonNegative",
   info: "object",
   fetch: "function",
 };

@@ -2,7 +2,7 @@ import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { type Clock, microtask } from "../../_internal/time.ts";
-import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -220,14 +220,14 @@ export { ListenError };
 
 const RULES: OptionRules<ServeOptions & ServeUnixOptions> = {
   ...CONNECTION_RULES,
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   path: "string",
   tls: "object",
   http3: "object",
   exclusive: "boolean",
   onListen: "function",
-  signals: truthy,
+  signals: "boolean",
 };
 const POLICY = { guards: ["path"] };
 

@@ -3,7 +3,7 @@ import { callSafely } from "../../_internal/call_safely.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { LIST, whole } from "../_options.ts";
-import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { completeLimits } from "./http_host.ts";
@@ -13,7 +13,7 @@ import type { HttpServerStats, ServeOptions, TlsOptions } from "./http1.ts";
 import { describeError, formatTime } from "../../_internal/log_text.ts";
 
 const RULES: OptionRules<ServeWorkersOptions> = {
-  port: numeric("port"),
+  port: "port",
   hostname: "string",
   signal: "signal",
   limits: "object",
@@ -22,7 +22,7 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   trustedProxies: LIST,
   forwardedHeaders: "strings",
   log: "log",
-  signals: truthy,
+  signals: "boolean",
   onListen: "function",
   workers: whole(1),
   tls: "object",

@@ -1,4 +1,4 @@
-import { either, numeric, oneOf, type OptionRules, truthy } from "../../_internal/options.ts";
+import { either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import type { ServeFileOptions } from "./types.ts";
 
 export const FILE_RULES: OptionRules<ServeFileOptions> = {
@@ -7,9 +7,9 @@ export const FILE_RULES: OptionRules<ServeFileOptions> = {
     convert: (value) => value === true ? "auto" : value,
   },
   cacheControl: either("string", "function", oneOf(false)),
-  precompressed: truthy,
+  precompressed: "boolean",
   contentTypes: "object",
   headers: "object",
-  maxRanges: numeric("nonNegative"),
-  chunkBytes: numeric("nonNegative"),
+  maxRanges: "nonNegative",
+  chunkBytes: "nonNegative",
 };

@@ -9,14 +9,7 @@
  */
 import { fromFileUrl, join } from "@std/path";
 import { systemClock } from "../../_internal/time.ts";
-import {
-  checkOptions,
-  either,
-  numeric,
-  oneOf,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { FILE_RULES } from "./_file_rules.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { dropBody } from "../request/headers.ts";
@@ -39,10 +32,10 @@ const RULES: OptionRules<StaticFilesOptions> = {
   root: either("string", "url"),
   prefix: "string",
   index: either("string", oneOf(false)),
-  listing: either(truthy, "function"),
-  dotfiles: either(truthy, "function"),
+  listing: either("boolean", "function"),
+  dotfiles: either("boolean", "function"),
   fallback: "string",
-  maxListingEntries: numeric("nonNegative"),
+  maxListingEntries: "nonNegative",
 };
 const POLICY = { guards: ["root"] };
 

@@ -1,4 +1,4 @@
-import { checkOptions, truthy } from "../../_internal/options.ts";
+import { checkOptions } from "../../_internal/options.ts";
 import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext, writeTraceContext } from "../../_internal/trace/trace_context.ts";
@@ -12,7 +12,7 @@ import { failWithStatus, methodAttributes, spanNameOf } from "./http_spans.ts";
 import { fullPatternOf, isMounted } from "../routing/mount.ts";
 import type { MiddlewareWith } from "../context.ts";
 
-const RULES = { acceptIncoming: truthy } as const;
+const RULES = { acceptIncoming: "boolean" } as const;
 
 /**
  * Runs each request in a server span, the variable `span`, until its response begins. The span

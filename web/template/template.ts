@@ -5,14 +5,7 @@
  */
 import { join } from "@std/path";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import {
-  checkOptions,
-  numeric,
-  oneOf,
-  type OptionRules,
-  pickOptions,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, oneOf, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -25,17 +18,17 @@ import { type Definition, type ParsedFile, parseFile } from "./_parse.ts";
 const RULES: OptionRules<TemplateOptions> = {
   functions: "object",
   format: oneOf("html", "text"),
-  strict: truthy,
-  maxSourceLength: numeric("nonNegative"),
-  maxDepth: numeric("nonNegative"),
-  maxIterations: numeric("nonNegative"),
-  maxOutputLength: numeric("nonNegative"),
+  strict: "boolean",
+  maxSourceLength: "nonNegative",
+  maxDepth: "nonNegative",
+  maxIterations: "nonNegative",
+  maxOutputLength: "nonNegative",
 };
 
 const LOAD_RULES: OptionRules<LoadTemplatesOptions> = {
   ...RULES,
   extensions: "strings",
-  reload: truthy,
+  reload: "boolean",
 };
 
 export {

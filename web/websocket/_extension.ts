@@ -1,20 +1,14 @@
 /** How two ends agree on permessage-deflate: RFC 7692, section 7.1. */
-import {
-  checkOptions,
-  integer,
-  numeric,
-  type OptionRules,
-  truthy,
-} from "../../_internal/options.ts";
+import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import { trimBlanks } from "../request/headers.ts";
 import type { WebSocketCompression } from "./types.ts";
 
 const RULES: OptionRules<WebSocketCompression> = {
-  serverNoContextTakeover: truthy,
-  clientNoContextTakeover: truthy,
-  serverMaxWindowBits: numeric(integer(8, 15)),
-  clientMaxWindowBits: numeric(integer(8, 15)),
-  thresholdBytes: numeric("nonNegative"),
+  serverNoContextTakeover: "boolean",
+  clientNoContextTakeover: "boolean",
+  serverMaxWindowBits: integer(8, 15),
+  clientMaxWindowBits: integer(8, 15),
+  thresholdBytes: "nonNegative",
 };
 
 export const MAX_WINDOW_BITS = 15;

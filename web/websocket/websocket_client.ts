@@ -1,7 +1,7 @@
 import { encodeBase64 } from "@std/encoding";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { HEADERS, LIMITS } from "../_options.ts";
-import { checkLimits, either, type OptionRules, truthy } from "../../_internal/options.ts";
+import { checkLimits, either, type OptionRules } from "../../_internal/options.ts";
 import type { HttpClientResponse } from "../http_client/http_client.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 import { checkDialOptions, DIAL_RULES, type DialOptions } from "../http_client/dial.ts";
@@ -43,7 +43,7 @@ const RULES: OptionRules<WebSocketClientOptions> = {
   protocols: "strings",
   headers: HEADERS,
   compression: either("boolean", "object"),
-  http2: truthy,
+  http2: "boolean",
   limits: "object",
   signal: "signal",
   onError: "function",

@@ -3,7 +3,7 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { LIMITS } from "../_options.ts";
-import { checkLimits, checkOptions, numeric, pickOptions } from "../../_internal/options.ts";
+import { checkLimits, checkOptions, pickOptions } from "../../_internal/options.ts";
 import { connectWebSocket, type WebSocketClientOptions } from "./websocket_client.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
 import { HttpClientError } from "../http_client/error.ts";
@@ -20,7 +20,7 @@ const RULES = {
   onRetry: "function",
   shouldReconnect: "function",
   backoff: "object",
-  retries: numeric("nonNegative"),
+  retries: "nonNegative",
 } as const;
 
 /**
