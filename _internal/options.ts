@@ -285,6 +285,22 @@ export function checkValue<Value>(
 }
 
 /**
+ * Refuses two options that exclude each other.
+ *
+ * @throws {TypeError} If both are given, unless the policy says otherwise.
+ */
+export function refuseBoth<Options extends object>(
+  owner: string,
+  options: Options,
+  first: keyof Options & string,
+  second: keyof Options & string,
+  policy: OptionPolicy = DEFAULT_POLICY,
+): void {
+  if (options[first] === undefined || options[second] === undefined) return;
+  throw refusal(owner, `give "${first}" or "${second}", not both`, "name", policy);
+}
+
+/**
  * Returns the value of an option that has two names, such as `dataDir` and the older `path`. Call it
  * after {@linkcode checkOptions}, with a rule for each name.
  *
