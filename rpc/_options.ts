@@ -1,5 +1,5 @@
 /** The rules of options that several classes of this module take. */
-import { checkLimits, type CustomRule, either, type OptionPolicy } from "../_internal/options.ts";
+import { checkLimits, type CustomRule, type OptionPolicy } from "../_internal/options.ts";
 
 /** Every fault of a limit is a `RangeError`. */
 const LIMITS_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
@@ -17,9 +17,6 @@ export function limitsOf<Limits extends Record<keyof Limits, number>>(
   return checkLimits(`the limits of ${owner}`, defaults, given, LIMITS_POLICY);
 }
 
-export const POSITIVE: CustomRule = "positive";
-export const NON_NEGATIVE: CustomRule = "nonNegative";
-
 export const FUNCTIONS: CustomRule = {
   expected: "an array of functions",
   test: (value) => Array.isArray(value) && value.every((item) => typeof item === "function"),
@@ -35,21 +32,15 @@ export const TRACER: CustomRule = {
   test: (value) => typeof (value as { startSpan?: unknown } | null)?.startSpan === "function",
 };
 
-/** The options of a feature; `true` turns it on with its defaults. */
-export const FEATURE: CustomRule = {
-  ...either("object"),
-  convert: (value) => value === true ? {} : value,
-};
-
 /** The options of a native client on any transport. */
 export const BASE_CLIENT_RULES = {
   codecs: CODECS,
-  connectTimeoutMs: POSITIVE,
+  connectTimeoutMs: "positive",
   timeoutMs: "number",
   metadata: "object",
   interceptors: FUNCTIONS,
-  maxMessageBytes: POSITIVE,
-  keepAliveMs: POSITIVE,
+  maxMessageBytes: "positive",
+  keepAliveMs: "positive",
   signal: "signal",
 } as const;
 

@@ -16,7 +16,7 @@ import { methodErrors } from "./calls/errors.ts";
 import { Latencies } from "./calls/latencies.ts";
 import { connectedWithin, eitherSignal, outerCall } from "./balancing/outer_call.ts";
 import { CLIENT_RULES } from "./connection/dial.ts";
-import { CALL_RULES, FEATURE, NON_NEGATIVE, POSITIVE } from "./_options.ts";
+import { CALL_RULES } from "./_options.ts";
 import { ErrorStreaks } from "./balancing/error_streaks.ts";
 import { HangDetector } from "./balancing/hang_detector.ts";
 import { Resolution } from "./balancing/resolution.ts";
@@ -198,15 +198,15 @@ const RULES = {
   ...CLIENT_RULES,
   policy: "function",
   idempotent: "strings",
-  retries: NON_NEGATIVE,
-  retryBudget: FEATURE,
-  backoff: FEATURE,
-  hedging: FEATURE,
-  circuitBreaker: FEATURE,
-  outlierEjection: FEATURE,
-  refreshMs: NON_NEGATIVE,
+  retries: "nonNegative",
+  retryBudget: "object",
+  backoff: "object",
+  hedging: "object",
+  circuitBreaker: "object",
+  outlierEjection: "object",
+  refreshMs: "nonNegative",
 } as const;
-const HEDGING_RULES = { delayMs: NON_NEGATIVE, maxCalls: POSITIVE, budget: "object" } as const;
+const HEDGING_RULES = { delayMs: "nonNegative", maxCalls: "positive", budget: "object" } as const;
 const BALANCED_CALL_RULES = { ...CALL_RULES, key: "string" } as const;
 
 /** Checks the options and those of all parts, some of which are first used long after connecting. */

@@ -1,4 +1,3 @@
-import { fromHalf } from "../_internal/bytes/half_float.ts";
 import { ByteWriter } from "../_internal/bytes/byte_writer.ts";
 import { decodeUtf8 } from "../_internal/bytes/utf8.ts";
 import { defineMember, isRawJson } from "../_internal/records.ts";
@@ -19,10 +18,10 @@ import {
 } from "./codecs/shared_buffer.ts";
 
 const BREAK = Symbol("break");
-/** The tags that mark an array as a `Set` and a map as a `Map` in `cbor/2`. */
+/** The tags that mark an array as a `Set` and a map as a `Map`. */
 const SET_TAG = 258;
 const MAP_TAG = 259;
-/** The tag of bytes that hold JSON, in which `cbor/3` writes a string with a lone surrogate. */
+/** The tag of bytes that hold JSON, for a string with a lone surrogate. */
 const JSON_TAG = 262;
 
 /**
@@ -123,7 +122,7 @@ function write(w: ValueWriter, value: unknown, depth: number): void {
       w.bytes[w.length++] = 0xf7;
       return;
     case "bigint":
-      if (w.exactScalars) writeBignum(w, value);
+      if (w.preservesTypes) writeBignum(w, value);
       else writeBigInt(w, value);
       return;
     case "object":
@@ -237,7 +236,7 @@ function headSize(argument: number): number {
 
 function writeText(w: ValueWriter, text: string): void {
   if (text.length < 24 && w.ascii(text, 0x60 | text.length)) return;
-  if (w.exactScalars && !text.isWellFormed()) {
+  if (w.preservesTypes && !text.isWellFormed()) {
     return writeTaggedBytes(w, JSON_TAG, new TextEncoder().encode(JSON.stringify(text)));
   }
 
@@ -320,7 +319,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
       w.bytes[w.length++] = value.value;
     }
   } else if (value instanceof Set) {
-    if (w.collections) writeHead(w, 0xc0, SET_TAG);
+    if (w.preservesTypes) writeHead(w, 0xc0, SET_TAG);
     write(w, [...value], depth + 1);
   } else if ("toJSON" in value && typeof value.toJSON === "function") {
     write(w, jsonOf(value), depth);
@@ -355,7 +354,7 @@ export function decodeCbor(bytes: Uint8Array, options?: PreserveOptions): unknow
 /** Reads the only value in some bytes, without the cost of checking options. */
 export function decodeWholeCbor(bytes: Uint8Array, preserveTypes: boolean): unknown {
   const reader = new ByteReader(bytes, MAX_DEPTH);
-  reader.collections = preserveTypes;
+  reader.preservesTypes = preserveTypes;
   const value = readCbor(reader);
   if (reader.pos !== reader.end) throw invalid(reader.pos, "bytes follow the value");
   return value;
@@ -435,7 +434,7 @@ function readSimple(r: ByteReader, info: number, start: number): unknown {
       return new CborSimple(value);
     }
     case 25:
-      return fromHalf(r.view.getUint16(r.skip(2)));
+      return r.view.getFloat16(r.skip(2));
     case 26:
       return r.view.getFloat32(r.skip(4));
     case 27:
@@ -516,7 +515,7 @@ function joinBytes(r: ByteReader): Uint8Array {
 }
 
 function readTagged(r: ByteReader, tag: number | bigint, start: number): unknown {
-  if (r.collections && r.pos < r.end) {
+  if (r.preservesTypes && r.pos < r.end) {
     const head = r.buf[r.pos]!;
     const isSet = tag === SET_TAG && head >> 5 === 4;
     if ((isSet || (tag === MAP_TAG && head >> 5 === 5)) && (head & 31) !== 31) {
@@ -539,7 +538,7 @@ function readTagged(r: ByteReader, tag: number | bigint, start: number): unknown
     if (size === undefined) throw invalid(start, "an integer is too large");
     return tag === 2 ? size : -1n - size;
   }
-  if (tag === JSON_TAG && r.collections && value instanceof Uint8Array) {
+  if (tag === JSON_TAG && r.preservesTypes && value instanceof Uint8Array) {
     const text = illFormedString(decodeUtf8(value, 0, value.length) ?? "");
     if (text !== undefined) return text;
   }

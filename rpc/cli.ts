@@ -26,24 +26,18 @@ const { "--data <folder>": _, ...SERVER_FLAGS } = serverFlags(DEFAULT_PORT);
 
 const SERVE: Command<AbortSignal | undefined> = command({
   summary: "Run the registry that knows where services run.",
-  oldNames: ["registry"],
   options: {
     ...SERVER_FLAGS,
     "--password-file <file>": "Require the bearer token in this file.",
-    "--token <text>": null,
   },
   refuses: { data: "services register again within a third of their lease" },
   details: "If the default port is taken, the next free one is used.",
   examples: ["--port 9999"],
   async run({ text }, signal) {
     const { port, ...common } = readServerFlags(text, console.error);
-    if (text.token && common.password) {
-      throw new UsageError("Give --password-file or --token, not both.");
-    }
     const start = (port: number) =>
       RpcRegistry.start({
         ...common,
-        ...text.token && { token: text.token },
         ...signal && { signal },
         port,
       });

@@ -49,10 +49,10 @@ ifAllowed.test("call prints results, streams and errors", async () => {
   assertEquals((await run(["call", "127.0.0.1:1", "A.b"]))[0], 1);
 });
 
-ifAllowed.test("registry runs until it is stopped", async () => {
+ifAllowed.test("serve runs until it is stopped", async () => {
   const stop = new AbortController();
   const [code, text] = await run(
-    ["registry", "--port", "0", "--token", "secret"],
+    ["serve", "--port", "0"],
     stop.signal,
     () => queueMicrotask(() => setTimeout(() => stop.abort())),
   );
@@ -60,7 +60,7 @@ ifAllowed.test("registry runs until it is stopped", async () => {
   assert(/^Registry listening on http:\/\/127\.0\.0\.1:\d+$/.test(text), text);
   await using taken = await RpcRegistry.start({ port: 0 });
   const port = new URL(taken.url).port;
-  assertEquals((await run(["registry", "--port", port]))[0], 1);
+  assertEquals((await run(["serve", "--port", port]))[0], 1);
 });
 
 ifAllowed.test("generate writes types beside the files, and mistakes are usage errors", async () => {

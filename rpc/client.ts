@@ -9,8 +9,6 @@ import {
   type RpcClientStats,
 } from "./calls/base_client.ts";
 import { withoutSecrets } from "./http/credentials.ts";
-import type { Remote } from "./remote.ts";
-import type { RpcCall } from "./rpc_call.ts";
 import type { RpcServer } from "./server.ts";
 
 export type { BaseRpcClient, BaseRpcClientOptions, CallOptions, DialOptions, RpcClientStats };
@@ -106,72 +104,5 @@ export class RpcClient extends BaseRpcClient {
     const checked = checkOptions("RpcClient", options, CLIENT_RULES);
     checkDialOptions(address, checked);
     return await new RpcClient(address, open, checked).start();
-  }
-
-  // Released members stay declared on the class itself, where the list of the package's API finds them.
-
-  /**
-   * Returns a typed stub of a service.
-   *
-   * @example
-   * ```ts
-   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const Text = { upper: (text: string) => text.toUpperCase() };
-   * await using server = new RpcServer({ services: { Text } });
-   * await using client = await RpcClient.connect(server);
-   * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
-   * ```
-   */
-  override service<T extends object>(name: string, options?: CallOptions): Remote<T> {
-    return super.service<T>(name, options);
-  }
-
-  /**
-   * Calls `Service.method` by its name.
-   *
-   * @example
-   * ```ts
-   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const Text = { upper: (text: string) => text.toUpperCase() };
-   * await using server = new RpcServer({ services: { Text } });
-   * await using client = await RpcClient.connect(server);
-   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
-   * ```
-   */
-  override call(name: string, args?: unknown[], options?: CallOptions): RpcCall<unknown> {
-    return super.call(name, args, options);
-  }
-
-  /** Returns the state of the connection and the number of calls. */
-  override stats(): RpcClientStats {
-    return super.stats();
-  }
-
-  /**
-   * Closes the connection; calls in progress fail with `canceled`.
-   *
-   * @example
-   * ```ts
-   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const Text = { upper: (text: string) => text.toUpperCase() };
-   * await using server = new RpcServer({ services: { Text } });
-   * const client = await RpcClient.connect(server);
-   * await client.close();
-   * assertEquals(client.stats().connected, false);
-   * ```
-   */
-  override close(): Promise<void> {
-    return super.close();
-  }
-
-  /** Closes the client. */
-  override [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
   }
 }

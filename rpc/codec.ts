@@ -2,13 +2,7 @@ import { warnOnce } from "../_internal/warn_once.ts";
 import { DIRECT } from "./codecs/direct.ts";
 import type { ByteReader } from "./codecs/byte_reader.ts";
 import { checkExact, checkJsonInstances, checkJsonNumber, replaced } from "./codecs/instances.ts";
-import {
-  encodeWith,
-  type Marks,
-  type ValueWriter,
-  withMarks,
-  type Write,
-} from "./codecs/value_writer.ts";
+import { encodeWith, type ValueWriter, withMarks, type Write } from "./codecs/value_writer.ts";
 import { decodeWholeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
 import { decodeMessagePack, readMessagePack, writeMessagePack } from "./message_pack.ts";
@@ -136,25 +130,26 @@ const directJson: DirectCodec = {
  */
 export const jsonCodec: StandaloneCodec = directJson;
 
-/**
- * Set while a program's own codec encodes for a connection. Such a codec may wrap one of ours, and its name says nothing of our
- * version, so the peer may be too old to read marks.
- */
-let isPeerUnknown = false;
-
-function encoderOf(write: Write): StandaloneCodec["encode"] {
+/** Makes a binary codec. Its name has the version of its marks, which both ends must share. */
+function markingCodec(
+  name: string,
+  write: Write,
+  read: DirectCodec["read"],
+  decode: StandaloneCodec["decode"],
+): DirectCodec {
   const marked = withMarks(write);
-  return (value) => encodeWith(isPeerUnknown ? write : marked, value);
+  return {
+    [DIRECT]: true,
+    name,
+    encode: (value) => encodeWith(marked, value),
+    decode,
+    write: marked,
+    read(reader) {
+      reader.preservesTypes = true;
+      return read(reader);
+    },
+  };
 }
-
-const directMessagePack: DirectCodec = {
-  [DIRECT]: true,
-  name: "msgpack",
-  encode: encoderOf(writeMessagePack),
-  decode: (bytes: Uint8Array) => decodeMessagePack(bytes, { bigints: true, preserveTypes: true }),
-  write: writeMessagePack,
-  read: (reader) => readMessagePack(reader),
-};
 
 /**
  * MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as
@@ -162,53 +157,27 @@ const directMessagePack: DirectCodec = {
  *
  * @category Codecs
  */
-export const messagePackCodec: StandaloneCodec = directMessagePack;
-
-const directCbor: DirectCodec = {
-  [DIRECT]: true,
-  name: "cbor",
-  encode: encoderOf(writeCbor),
-  decode: (bytes: Uint8Array) => decodeWholeCbor(bytes, true),
-  write: writeCbor,
-  read: readCbor,
-};
+export const messagePackCodec: StandaloneCodec = /* @__PURE__ */ markingCodec(
+  "msgpack/4",
+  writeMessagePack,
+  readMessagePack,
+  (bytes) => decodeMessagePack(bytes, { bigints: true, preserveTypes: true }),
+);
 
 /**
  * CBOR, which preserves the same types as MessagePack.
  *
  * @category Codecs
  */
-export const cborCodec: StandaloneCodec = directCbor;
+export const cborCodec: StandaloneCodec = /* @__PURE__ */ markingCodec(
+  "cbor/3",
+  writeCbor,
+  readCbor,
+  (bytes) => decodeWholeCbor(bytes, true),
+);
 
 /** The codecs that both ends have unless told otherwise, in the order of preference. */
 export const DEFAULT_CODECS: readonly RpcCodec[] = [messagePackCodec, jsonCodec, cborCodec];
-
-/** A later version of a binary codec, which marks each `Map` and `Set`. */
-function versionOf(codec: DirectCodec, version: number, marks: Marks): DirectCodec {
-  const { write, read } = codec;
-  return {
-    ...codec,
-    name: `${codec.name}/${version}`,
-    write: withMarks(write, marks),
-    read(reader) {
-      reader.collections = true;
-      return read(reader);
-    },
-  };
-}
-
-/** The newest comes first. CBOR has an `undefined` of its own. */
-const LATER_VERSIONS = new WeakMap<RpcCodec, DirectCodec[]>([
-  [directMessagePack, [
-    versionOf(directMessagePack, 4, { marksUndefined: true, exactScalars: true }),
-    versionOf(directMessagePack, 3, { marksUndefined: true, exactScalars: false }),
-    versionOf(directMessagePack, 2, { marksUndefined: false, exactScalars: false }),
-  ]],
-  [directCbor, [
-    versionOf(directCbor, 3, { marksUndefined: false, exactScalars: true }),
-    versionOf(directCbor, 2, { marksUndefined: false, exactScalars: false }),
-  ]],
-]);
 
 /**
  * Makes one of the three built-in codecs refuse every instance that would not arrive as one of its class, instead of writing its
@@ -236,21 +205,14 @@ export function strictCodec(codec: RpcCodec): StandaloneCodec {
   if (!DEFAULT_CODECS.includes(codec)) {
     throw new TypeError("Cannot make a codec strict unless it is MessagePack, CBOR or JSON");
   }
-  const checked = (inner: DirectCodec): DirectCodec => {
-    const write: DirectCodec["write"] = (writer, value) => {
-      checkExact(value, codec === jsonCodec);
-      inner.write(writer, value);
-    };
-    return { ...inner, write, encode: encoderOf(write) };
-  };
-  const strict = checked(codec as DirectCodec);
-  LATER_VERSIONS.set(strict, LATER_VERSIONS.get(codec)?.map(checked) ?? []);
-  return strict;
-}
 
-/** The codecs for a handshake, each after its later versions. A peer that does not know a name passes over it. */
-export function withVersions(codecs: readonly RpcCodec[]): RpcCodec[] {
-  return codecs.flatMap((codec) => [...LATER_VERSIONS.get(codec) ?? [], codec]);
+  const inner = codec as DirectCodec;
+  const write: Write = (writer, value) => {
+    checkExact(value, codec === jsonCodec);
+    inner.write(writer, value);
+  };
+  const strict: DirectCodec = { ...inner, write, encode: (value) => encodeWith(write, value) };
+  return strict;
 }
 
 /** Appends a value with any codec. */
@@ -260,14 +222,8 @@ export function writeValue(
   value: unknown,
   message: CodecMessage,
 ): void {
-  if (DIRECT in codec) return (codec as DirectCodec).write(writer, value);
-
-  isPeerUnknown = true;
-  try {
-    writer.append(codec.encode(value, message));
-  } finally {
-    isPeerUnknown = false;
-  }
+  if (DIRECT in codec) (codec as DirectCodec).write(writer, value);
+  else writer.append(codec.encode(value, message));
 }
 
 const warnOfJson = /* @__PURE__ */ warnOnce("GROUNDWORK_SENT_AS_JSON");

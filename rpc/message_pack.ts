@@ -1,3 +1,7 @@
+/**
+ * MessagePack. `@std/msgpack` has no extension types, and a small call's round trip takes it 17 to 21
+ * times the CPU time.
+ */
 import { defineMember, isRawJson } from "../_internal/records.ts";
 import {
   ByteReader,
@@ -17,9 +21,9 @@ import {
 
 const TIMESTAMP = -1;
 /**
- * The byte that the format leaves unused. Since `msgpack/2` it marks the map or array after it as a `Map` or `Set`, and since
- * `msgpack/3` a nil as `undefined`. Since `msgpack/4` it marks binary data as a `bigint` (a byte that is 1 if it is negative, then
- * its magnitude), and a string as the JSON of a string with a lone surrogate.
+ * The byte that the format leaves unused. It marks the map or array after it as a `Map` or `Set`, a nil
+ * as `undefined`, binary data as a `bigint` (a byte that is 1 if it is negative, then its magnitude), and
+ * a string as the JSON of a string with a lone surrogate.
  */
 const MARK = 0xc1;
 const INT64_MIN = -(2n ** 63n);
@@ -130,7 +134,7 @@ function write(w: ValueWriter, value: unknown, depth: number): void {
       w.bytes[w.length++] = value ? 0xc3 : 0xc2;
       return;
     case "undefined":
-      if (w.marksUndefined) w.bytes[w.length++] = MARK;
+      if (w.preservesTypes) w.bytes[w.length++] = MARK;
       w.bytes[w.length++] = 0xc0;
       return;
     case "bigint":
@@ -205,10 +209,10 @@ function writeBigInt(w: ValueWriter, value: bigint): void {
 }
 
 function writeLargeBigInt(w: ValueWriter, value: bigint): void {
-  if (!w.exactScalars) {
+  if (!w.preservesTypes) {
     throw new CodecError(
       "unsupported",
-      "Cannot write a bigint of more than 64 bits in MessagePack without preserveTypes, or to a peer of an earlier release",
+      "Cannot write a bigint of more than 64 bits in MessagePack without preserveTypes",
     );
   }
 
@@ -221,7 +225,7 @@ function writeLargeBigInt(w: ValueWriter, value: bigint): void {
 
 function writeString(w: ValueWriter, text: string): void {
   if (text.length < 32 && w.ascii(text, 0xa0 | text.length)) return;
-  if (w.exactScalars && !text.isWellFormed()) {
+  if (w.preservesTypes && !text.isWellFormed()) {
     w.reserve(1);
     w.bytes[w.length++] = MARK;
     text = JSON.stringify(text);
@@ -305,7 +309,7 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
   } else if (value instanceof Date) writeExtension(w, TIMESTAMP, timestampBytes(value));
   else if (value instanceof MessagePackExtension) writeExtension(w, value.type, value.data);
   else if (value instanceof Set) {
-    if (w.collections) w.bytes[w.length++] = MARK;
+    if (w.preservesTypes) w.bytes[w.length++] = MARK;
     write(w, [...value], depth + 1);
   } else if ("toJSON" in value && typeof value.toJSON === "function") {
     write(w, jsonOf(value), depth);
@@ -396,7 +400,7 @@ export function decodeMessagePack(
   options = checkCodecOptions("decodeMessagePack()", options, DECODE_RULES);
   const reader = new ByteReader(bytes, MAX_DEPTH);
   if (options?.bigints === true) reader.bigints = true;
-  if (options?.preserveTypes === true) reader.collections = true;
+  if (options?.preserveTypes === true) reader.preservesTypes = true;
   const value = readMessagePack(reader, options?.extension);
   if (reader.pos !== reader.end) {
     throw new CodecError("invalid", `Cannot read MessagePack: bytes follow the value`, {
@@ -478,7 +482,7 @@ export function readMessagePack(
     case 0xdf:
       return readMap(r, r.view.getUint32(r.skip(4)), extension);
     default:
-      if (r.collections) return readMarked(r, extension);
+      if (r.preservesTypes) return readMarked(r, extension);
       throw new CodecError("invalid", "Cannot read MessagePack: the byte 0xc1 is never used", {
         offset: start,
       });

@@ -4,7 +4,7 @@ import { heapGuard } from "../_internal/memory.ts";
 import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { SiteGuard } from "../_internal/net/site_guard.ts";
-import { aliasedOption, checkOptions, pickOptions } from "../_internal/options.ts";
+import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
 import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { readTraceContext } from "../_internal/trace/trace_context.ts";
@@ -61,8 +61,6 @@ export interface RpcRegistryOptions {
   hostname?: string;
   /** What clients have to present as a bearer token. It can't be empty. @default {anybody who reaches the port may read and register} */
   password?: string;
-  /** The same as `password`. @default {none} */
-  token?: string;
   /**
    * Bounds; those not given are {@linkcode DEFAULT_RPC_REGISTRY_LIMITS}.
    *
@@ -121,7 +119,6 @@ const MIN_TTL_MS = 100;
 const SERVICE_NAME = /^[\w.$-]{1,255}$/;
 const RULES = {
   password: "secret",
-  token: "string",
   limits: "object",
   log: "log",
   clock: "clock",
@@ -135,8 +132,8 @@ const START_RULES = {
   // `serve()` checks it.
   tls: "any",
 } as const;
-/** A token from an unset variable must not open the registry to everyone. */
-const POLICY = { guards: ["password", "token"] };
+/** A password from an unset variable must not open the registry to everyone. */
+const POLICY = { guards: ["password"] };
 
 class Lease implements Deadline {
   slot?: Set<Deadline> | undefined;
@@ -204,13 +201,12 @@ export class RpcRegistry implements AsyncDisposable {
   constructor(
     options: Pick<
       RpcRegistryOptions,
-      "password" | "token" | "limits" | "log" | "clock" | "tracer"
+      "password" | "limits" | "log" | "clock" | "tracer"
     > = {},
   ) {
     options = checkOptions("RpcRegistry", options, RULES, POLICY);
-    const token = aliasedOption("RpcRegistry", options, "password", "token");
-    warnOfLiteralSecrets("the registry", { token });
-    const { limits, log, clock = systemClock, tracer } = options;
+    warnOfLiteralSecrets("the registry", { password: options.password });
+    const { password, limits, log, clock = systemClock, tracer } = options;
     this.#limits = limitsOf("RpcRegistry", DEFAULT_RPC_REGISTRY_LIMITS, limits);
     this.#clock = clock;
     this.#log = log;
@@ -228,7 +224,7 @@ export class RpcRegistry implements AsyncDisposable {
     });
     const guard = new SiteGuard({ browsers: "refused" });
     app.use((c, next) => guard.refuse(c.lazyReq, c.info) ?? next());
-    if (token !== undefined) app.use(bearerAuth({ token }));
+    if (password !== undefined) app.use(bearerAuth({ token: password }));
     app.use(bodyLimit({ maxBytes: this.#limits.endpointBytes }));
     app.get("/services", (c) => c.json(this.services()));
     app.get("/services/:name", (c) => this.#get(c, c.param("name")));

@@ -3,7 +3,6 @@ import { backoffMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { sleep, systemClock, timeoutSignal } from "../_internal/time.ts";
 import { inClientSpan, outsideTrace } from "../_internal/trace/tracer.ts";
-import { POSITIVE } from "./_options.ts";
 import { traceFields } from "./calls/trace.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -14,7 +13,7 @@ import { RpcError } from "./rpc_error.ts";
  * @category Balancing and discovery
  */
 export interface RegistryClientOptions {
-  /** The registry's token, if it has one. @default {none} */
+  /** The registry's `password`, if it has one. @default {none} */
   token?: string;
 }
 
@@ -58,7 +57,7 @@ export interface RegistryResolverOptions extends RegistryClientOptions {
 const RESPONSE_TIMEOUT_MS = 5_000;
 const LONG_POLL_MS = 30_000;
 const WATCH_BACKOFF = { baseMs: 100, maxMs: 10_000, jitter: 0.5 };
-const REGISTER_RULES = { token: "string", ttlMs: POSITIVE, onError: "function" } as const;
+const REGISTER_RULES = { token: "string", ttlMs: "positive", onError: "function" } as const;
 const RESOLVER_RULES = { token: "string", restartGraceMs: "nonNegative" } as const;
 
 function ask(

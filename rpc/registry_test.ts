@@ -113,7 +113,7 @@ ifAllowed.test("the registry sends changes as events", async () => {
 ifAllowed.test("the registry refuses what is malformed, too much, without the token, or from a web page", async () => {
   await using registry = await RpcRegistry.start({
     port: 0,
-    token: "secret",
+    password: "secret",
     limits: { endpoints: 1, endpointBytes: 500 },
   });
   const ask = async (init: RequestInit & { path?: string; body?: string } = {}) => {
@@ -154,7 +154,7 @@ ifAllowed.test("the registry refuses what is malformed, too much, without the to
     RpcError,
   );
   assertEquals(refused.message.includes("responds 401"), true);
-  assertThrows(() => new RpcRegistry({ token: "" }), TypeError);
+  assertThrows(() => new RpcRegistry({ password: "" }), TypeError);
   assertThrows(() => new RpcRegistry({ limits: { endpoints: 0 } }), RangeError);
 });
 

@@ -1,8 +1,7 @@
 import { authorityOf } from "../_internal/net/address.ts";
 import { checkOptions, oneOf } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
-import { NON_NEGATIVE } from "./_options.ts";
-import { readText } from "./_read_text.ts";
+import { readText } from "../_internal/read_text.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
 
 const SRV_ZERO_WEIGHT = 0.01;
@@ -59,7 +58,7 @@ export function fileResolver(path: string | URL, options: {
   /** The time between reads of the file. @default {1000} */
   pollMs?: number;
 } = {}): Resolver {
-  const { pollMs = 1_000 } = checkOptions("fileResolver()", options, { pollMs: NON_NEGATIVE });
+  const { pollMs = 1_000 } = checkOptions("fileResolver()", options, { pollMs: "nonNegative" });
   const resolve = async (): Promise<readonly Endpoint[]> => {
     const text = await readText(path);
     const values = text.trimStart().startsWith("[")

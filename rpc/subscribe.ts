@@ -2,7 +2,6 @@ import { backoffMs } from "../_internal/backoff.ts";
 import { callSafely } from "../_internal/call_safely.ts";
 import { checkOptions, checkValue } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
-import { NON_NEGATIVE } from "./_options.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
 
@@ -27,8 +26,8 @@ export interface SubscribeOptions<Id> {
 const RULES = {
   lastId: "any",
   signal: "signal",
-  retries: NON_NEGATIVE,
-  maxBackoffMs: NON_NEGATIVE,
+  retries: "nonNegative",
+  maxBackoffMs: "nonNegative",
   onRetry: "function",
 } as const;
 const FIRST_BACKOFF_MS = 50;

@@ -1,25 +1,24 @@
 /** The rules of the options that balanced clients pass on to their parts. */
 import { checkOptions, type OptionPolicy, type OptionRules } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { NON_NEGATIVE, POSITIVE } from "../_options.ts";
 
 export const BUDGET_RULES = {
   ratio: "nonNegative",
-  minPerSecond: NON_NEGATIVE,
-  max: NON_NEGATIVE,
+  minPerSecond: "nonNegative",
+  max: "nonNegative",
   now: "function",
 } as const;
 
 export const BACKOFF_RULES = {
-  baseMs: NON_NEGATIVE,
-  maxMs: NON_NEGATIVE,
+  baseMs: "nonNegative",
+  maxMs: "nonNegative",
   random: "function",
 } as const;
 
 export const BREAKER_RULES = {
-  failures: POSITIVE,
-  openMs: POSITIVE,
-  halfOpenCalls: POSITIVE,
+  failures: "positive",
+  openMs: "positive",
+  halfOpenCalls: "positive",
   now: "function",
 } as const;
 
@@ -29,11 +28,11 @@ export const BREAKER_POLICY: OptionPolicy = {
 };
 
 export const OUTLIER_RULES = {
-  intervalMs: NON_NEGATIVE,
-  minCalls: NON_NEGATIVE,
+  intervalMs: "nonNegative",
+  minCalls: "nonNegative",
   margin: "nonNegative",
-  ejectionMs: NON_NEGATIVE,
-  maxPart: NON_NEGATIVE,
+  ejectionMs: "nonNegative",
+  maxPart: "nonNegative",
   now: "function",
 } as const;
 

@@ -7,7 +7,7 @@ import { copyArguments } from "../codecs/copy_arguments.ts";
 import { Deadlines } from "./deadlines.ts";
 import { KeepAlive } from "../connection/keep_alive.ts";
 import { connectedWithin, outerCall } from "../balancing/outer_call.ts";
-import { DEFAULT_CODECS, type RpcCodec, withVersions } from "../codec.ts";
+import { DEFAULT_CODECS, type RpcCodec } from "../codec.ts";
 import type { RpcClientInterceptor } from "../interceptors.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
@@ -149,7 +149,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
       const { codecs = DEFAULT_CODECS } = this.#options;
       connection = new ClientConnection(
         stream,
-        withVersions(codecs),
+        codecs,
         this.#deadlines,
         maxMessageBytes,
       );

@@ -31,7 +31,7 @@ export class ByteReader {
   /** Whether integers of 64 bits are always `bigint`. */
   bigints = false;
   /** Whether the marks of a `Map` or `Set` are read. */
-  collections = false;
+  preservesTypes = false;
   #view: DataView | undefined;
 
   constructor(buf: Uint8Array, depth: number, start = 0, end = buf.length) {

@@ -6,18 +6,17 @@ const encoder = new TextEncoder();
 
 /** A byte writer with fast paths for text. Codecs and frames write into the same one, so that a message is written once. */
 export class ValueWriter extends ByteWriter {
-  /** Whether a `Map` or `Set` is marked as one, which both ends must have agreed on. */
-  collections = false;
-  /** Whether MessagePack marks `undefined`, which otherwise is nil. */
-  marksUndefined = false;
-  /** Whether every `bigint`, and a string with a lone surrogate, gets a form that is read back unchanged. */
-  exactScalars = false;
+  /**
+   * Whether the values that the plain format would change get a mark, which both ends must have agreed
+   * on: `Map`, `Set`, `undefined`, every `bigint`, and a string with a lone surrogate.
+   */
+  preservesTypes = false;
   /** Whether MessagePack's 64-bit integer forms stand for `bigint` alone, so that a large `number` must be a float. */
   bigints = true;
 
   /** Whether a `Map` gets a mark. It needs none if its first key could not be an object's. */
   marksMap(map: ReadonlyMap<unknown, unknown>): boolean {
-    if (!this.collections) return false;
+    if (!this.preservesTypes) return false;
     const type = typeof map.keys().next().value;
     return type !== "number" && type !== "bigint" && type !== "boolean";
   }
@@ -63,24 +62,14 @@ export class ValueWriter extends ByteWriter {
 /** Appends a value to a writer. */
 export type Write = (writer: ValueWriter, value: unknown) => void;
 
-/** The marks that only later versions of a format have. */
-export type Marks = Pick<ValueWriter, "marksUndefined" | "exactScalars">;
-
-/** Makes a format mark each `Map` and `Set`, and by default all else that it would change. */
-export function withMarks(
-  write: Write,
-  { marksUndefined, exactScalars }: Marks = { marksUndefined: true, exactScalars: true },
-): Write {
+/** Makes a format mark each value that it would otherwise change. */
+export function withMarks(write: Write): Write {
   return (writer, value) => {
-    writer.collections = true;
-    writer.marksUndefined = marksUndefined;
-    writer.exactScalars = exactScalars;
+    writer.preservesTypes = true;
     try {
       write(writer, value);
     } finally {
-      writer.collections = false;
-      writer.marksUndefined = false;
-      writer.exactScalars = false;
+      writer.preservesTypes = false;
     }
   };
 }

@@ -35,7 +35,7 @@ import {
   StreamReceiver,
   StreamSender,
 } from "./streams.ts";
-import { readValue, type RpcCodec, withVersions, writeValue } from "../codec.ts";
+import { readValue, type RpcCodec, writeValue } from "../codec.ts";
 import { readMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
@@ -143,13 +143,13 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     const length = bytes[head - 1]!;
     if (bytes.length < head + length) return 0;
     const names = new TextDecoder().decode(bytes.subarray(head, head + length)).split(",");
-    const codecs = withVersions(this.host.codecs);
+    const { codecs } = this.host;
     const offered = names.map((name) => codecs.find((codec) => codec.name === name));
     const codec = offered.find((found) => found !== undefined);
     if (bytes[head - 2] !== VERSION) {
       this.refuse(Refusal.VERSION, `only version ${VERSION} is spoken here`);
     } else if (codec === undefined) {
-      const known = this.host.codecs.map((own) => own.name).join(", ");
+      const known = codecs.map((own) => own.name).join(", ");
       this.refuse(Refusal.CODEC, `the codecs here are ${known}`);
     } else {
       this.codec = codec;

@@ -2,7 +2,7 @@
 import type { LogEntry } from "../../_internal/log.ts";
 import type { Clock } from "../../_internal/time.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
-import { CODECS, FUNCTIONS, NON_NEGATIVE, TRACER } from "../_options.ts";
+import { CODECS, FUNCTIONS, TRACER } from "../_options.ts";
 import type { RpcCodec } from "../codec.ts";
 import type { RpcContext } from "../context.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";
@@ -114,4 +114,4 @@ export const SERVER_RULES = {
 } as const;
 /** A password from an unset variable must not open the server. */
 export const POLICY = { guards: ["password"] };
-export const CLOSE_RULES = { timeoutMs: NON_NEGATIVE };
+export const CLOSE_RULES = { timeoutMs: "nonNegative" } as const;

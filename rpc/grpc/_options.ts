@@ -7,7 +7,6 @@ import {
   oneOf,
   type OptionPolicy,
 } from "../../_internal/options.ts";
-import { POSITIVE } from "../internal.ts";
 import type { GrpcChannelOptions } from "./channel.ts";
 
 export const COMPRESSION: CustomRule = oneOf("identity", "gzip", "deflate", "zstd");
@@ -22,7 +21,7 @@ export const CHANNEL_RULES = {
   tls: either(TLS, "null"),
   serverName: "string",
   http2Limits: "object",
-  connectTimeoutMs: POSITIVE,
+  connectTimeoutMs: "positive",
 } as const;
 
 /** Checks the `tls` of options whose other members are checked already. */

@@ -11,8 +11,6 @@ import {
   type CircuitBreakerOptions,
   eitherSignal,
   type Endpoint,
-  FEATURE,
-  NON_NEGATIVE,
   OUTLIER_RULES,
   OutlierEjection,
   type OutlierEjectionOptions,
@@ -45,9 +43,9 @@ export interface BalancedChannelOptions extends GrpcChannelOptions, ServerNameOp
 const RULES = {
   ...CHANNEL_RULES,
   policy: "function",
-  refreshMs: NON_NEGATIVE,
-  circuitBreaker: FEATURE,
-  outlierEjection: FEATURE,
+  refreshMs: "nonNegative",
+  circuitBreaker: "object",
+  outlierEjection: "object",
 } as const;
 const RETRY_MS = 1_000;
 /** The statuses that count against a server. */

@@ -20,7 +20,7 @@ import {
   printDefinition,
   ServiceType,
 } from "../protobuf/mod.ts";
-import { readText } from "../internal.ts";
+import { readText } from "../../_internal/read_text.ts";
 import { GrpcChannel, type GrpcChannelOptions } from "./channel.ts";
 import { grpcClient } from "./client.ts";
 import type { CallOptions } from "./client_call.ts";

@@ -1,6 +1,11 @@
 import type { Backoff } from "../../_internal/backoff.ts";
-import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { NON_NEGATIVE, POSITIVE } from "../internal.ts";
+import {
+  checkOptions,
+  type CustomRule,
+  either,
+  type OptionRules,
+  type Rule,
+} from "../../_internal/options.ts";
 import { TYPE_ERRORS } from "./_options.ts";
 import type { CallOptions } from "./client_call.ts";
 import type { GrpcLimits } from "./limits.ts";
@@ -99,7 +104,16 @@ const CONFIG_RULES = {
   loadBalancingPolicy: "string",
   healthCheckConfig: "object",
 } as const;
-const THROTTLING_RULES = { maxTokens: POSITIVE, tokenRatio: "nonNegative" } as const;
+
+/** A config is JSON of Protocol Buffers, in which a number may be written as a string. */
+function jsonNumber(rule: Rule): CustomRule {
+  const isDecimal = (value: unknown) => typeof value === "string" && /^\d+(?:\.\d+)?$/.test(value);
+  return { ...either(rule), convert: (value) => isDecimal(value) ? Number(value) : value };
+}
+
+const POSITIVE = /* @__PURE__ */ jsonNumber("positive");
+const NON_NEGATIVE = /* @__PURE__ */ jsonNumber("nonNegative");
+const THROTTLING_RULES = { maxTokens: POSITIVE, tokenRatio: NON_NEGATIVE };
 const METHOD_RULES = {
   name: "array",
   waitForReady: "boolean",

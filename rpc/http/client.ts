@@ -9,17 +9,11 @@ import { Caller, type CallOptions, type MethodName } from "../calls/caller.ts";
 import { copyArguments } from "../codecs/copy_arguments.ts";
 import { restoreError } from "../calls/errors.ts";
 import { markUnsent } from "../calls/mark_unsent.ts";
-import { CODECS, FUNCTIONS, POSITIVE } from "../_options.ts";
+import { CODECS, FUNCTIONS } from "../_options.ts";
 import { outerCall } from "../balancing/outer_call.ts";
 import { HANDLE } from "../connection/stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
-import {
-  DEFAULT_CODECS,
-  messagePackCodec,
-  type RpcCodec,
-  withVersions,
-  writeInput,
-} from "../codec.ts";
+import { DEFAULT_CODECS, messagePackCodec, type RpcCodec, writeInput } from "../codec.ts";
 import type { RpcClientInterceptor } from "../interceptors.ts";
 import { encodeMessagePack } from "../message_pack.ts";
 import type { Remote } from "../remote.ts";
@@ -80,7 +74,7 @@ const RULES = {
   interceptors: FUNCTIONS,
   retries: /* @__PURE__ */ integer(0),
   codecs: CODECS,
-  maxMessageBytes: POSITIVE,
+  maxMessageBytes: "positive",
   fetch: "function",
   signal: "signal",
 } as const;
@@ -162,7 +156,7 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#options = checkOptions("HttpRpcClient", options, RULES);
     this.#url = httpUrlOf(url);
     this.#authorization = takeCredentials(this.#url);
-    this.#codecs = withVersions(this.#options.codecs ?? DEFAULT_CODECS);
+    this.#codecs = this.#options.codecs ?? DEFAULT_CODECS;
     if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
 
     this.#caller = new Caller(

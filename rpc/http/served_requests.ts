@@ -12,7 +12,7 @@ import {
 } from "../calls/call_runner.ts";
 import { describeError, type ErrorData } from "../calls/errors.ts";
 import { encodeWith } from "../codecs/value_writer.ts";
-import { type RpcCodec, withVersions } from "../codec.ts";
+import { type RpcCodec } from "../codec.ts";
 import { decodeMessagePack, encodeMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
@@ -112,7 +112,7 @@ class ServedRequest extends CallRunner {
   #begin(body: Uint8Array<ArrayBuffer>): void {
     const headEnd = LENGTH_BYTES + new DataView(body.buffer).getUint32(0);
     const head = decodeMessagePack(body.subarray(LENGTH_BYTES, headEnd)) as CallHead;
-    const codecs = withVersions(this.host.codecs);
+    const { codecs } = this.host;
     this.#codec = codecs.find(({ name }) => name === head.codec);
     if (this.#codec === undefined) {
       this.#respond(reply(Reply.CODECS, 415, encodeMessagePack(codecs.map(({ name }) => name))));

@@ -1,5 +1,5 @@
 import { checkOptions, type CustomRule } from "../../_internal/options.ts";
-import { readText } from "../internal.ts";
+import { readText } from "../../_internal/read_text.ts";
 import { linkFile } from "./_linker.ts";
 import { freeFileName } from "./_names.ts";
 import { PLUGIN_FILES } from "./_plugin_files.ts";

@@ -8,7 +8,6 @@ import { Tracer } from "../../_internal/trace/tracer.ts";
 import { CLIENTS, serveAll } from "./_test_clients.ts";
 import { Tally } from "./_test_values.ts";
 import { BrowserRpcClient } from "../browser.ts";
-import { withVersions } from "../codec.ts";
 import * as http from "../http/mod.ts";
 import * as rpc from "../mod.ts";
 
@@ -126,25 +125,13 @@ Deno.test("A codec of the program's own gets instances and cycles from a call th
     return messagePackCodec.encode([1]);
   };
   const handler = new http.RpcHandler({ services });
-  const codecs = [{ name: "msgpack", encode, decode: messagePackCodec.decode }];
+  const codecs = [{ name: messagePackCodec.name, encode, decode: messagePackCodec.decode }];
   const value = { tally: new Tally(), map: new Map() };
   value.map.set("self", value.map);
 
   await new HttpRpcClient("http://localhost/", { codecs, fetch: handler.fetch })
     .call("Values.echo", [value]);
   assert(seen.tally === value.tally && seen.map.get("self") === seen.map);
-});
-
-Deno.test("A peer with an earlier version of a codec gets only the forms that it knows", async () => {
-  const earlier = (name) =>
-    withVersions([messagePackCodec, cborCodec]).filter((codec) => codec.name === name);
-  for (const [name, small] of [["msgpack/3", 5n], ["cbor/2", 5]]) {
-    await using server = new RpcServer({ services, codecs: earlier(name) });
-    await using client = await RpcClient.connect(server);
-    assertEquals(await client.call("Values.echo", [[5n, "a\ud800"]]), [small, "a\ufffd"]);
-    if (name === "cbor/2") continue;
-    await assertRejects(() => client.call("Values.echo", [2n ** 70n]), Error, "earlier release");
-  }
 });
 
 Deno.test("MessagePack refuses a mark before any other string or binary data", () => {

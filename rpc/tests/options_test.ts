@@ -33,7 +33,8 @@ Deno.test("Options with a wrong name or type are refused, nested ones too", asyn
     [balanced, { circuitBreaker: { failure: 1 } }, '"failures"?'],
     [balanced, { hedging: { budget: { ratio: "0.1" } } }, "ratio"],
     [balanced, { backoff: { base: 1 } }, '"baseMs"?'],
-    [(options) => new rpc.RpcRegistry(options), { token: undefined }, "token"],
+    [(options) => new rpc.RpcRegistry(options), { password: undefined }, "password"],
+    [(options) => new rpc.RpcRegistry(options), { token: "secret" }, 'unknown option "token"'],
     [(options) => rpc.registerEndpoint(NOWHERE, "A", NOWHERE, options), { ttl: 5 }, '"ttlMs"?'],
     [(options) => rpc.registryResolver(NOWHERE, "A", options), { tokn: "x" }, '"token"?'],
     [(options) => rpc.dnsResolver("a.test", options), { type: "srv" }, "type"],
@@ -101,16 +102,20 @@ ifAllowed.test("A service config holds as JSON text, with an empty method, and b
   assertEquals(error.code, status.DEADLINE_EXCEEDED);
 });
 
-ifAllowed.test("`loadProto()` looks in `importPaths`, and reads UTF-16 and Latin-1", async () => {
+ifAllowed.test("`loadProto()` looks in `importPaths`, and names a file that is not UTF-8", async () => {
   using folder = temporaryFolder();
   const codes = (text: string) => Array.from(text, (character) => character.charCodeAt(0));
   const wide = Uint16Array.from(codes("\ufeffmessage Wide {}"));
   Deno.mkdirSync(`${folder.path}/users`);
-  Deno.writeFileSync(`${folder.path}/users/wide.proto`, new Uint8Array(wide.buffer));
+  Deno.writeTextFileSync(`${folder.path}/users/user.proto`, "\ufeff// café\nmessage User {}");
+  Deno.writeFileSync(`${folder.path}/wide.proto`, new Uint8Array(wide.buffer));
   Deno.writeFileSync(`${folder.path}/old.proto`, Uint8Array.from(codes("// café\nmessage Old {}")));
+
   const options = { importPaths: [folder.path] };
-  assertEquals((await loadProto("users/wide.proto", options)).Wide.file.name, "users/wide.proto");
-  assertEquals((await loadProto("old.proto", options)).Old.name, "Old");
+  assertEquals((await loadProto("users/user.proto", options)).User.file.name, "users/user.proto");
+  for (const name of ["wide.proto", "old.proto"]) {
+    await assertRejects(() => loadProto(name, options), Error, `${name}: it is not UTF-8. Save it`);
+  }
 });
 
 Deno.test("`consoleLog()` takes the entries of a server, and a `Log` those of `logCalls()`", async () => {

@@ -1,6 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { withVersions } from "../codec.ts";
 import * as rpc from "../mod.ts";
 
 const { cborCodec, messagePackCodec, RpcClient, RpcServer, strictCodec } = rpc;
@@ -31,30 +30,32 @@ for (const codec of [messagePackCodec, cborCodec]) {
   });
 }
 
-Deno.test("The codecs read the bytes of version 0.2.0, and keep those that lost nothing", () => {
+Deno.test("The codecs read stored bytes without marks, and mark only what would change", () => {
   assertEquals(messagePackCodec.decode(Uint8Array.fromHex("81a1619201c0")), { a: [1, null] });
   assertEquals(cborCodec.decode(Uint8Array.fromHex("a161618101")), { a: [1] });
   assertEquals(messagePackCodec.encode(new Map([[1, 2]])).toHex(), "810102");
   assertEquals(cborCodec.encode(new Map([[1, 2]])).toHex(), "a10102");
 });
 
-Deno.test("A peer gets no mark that its codec's version lacks", async () => {
-  const second = withVersions([messagePackCodec]).find(({ name }) => name === "msgpack/2")!;
+Deno.test("A program's codec that wraps a built-in one keeps the same types", async () => {
   const wrapper: rpc.RpcCodec = {
     name: "wrapper",
     encode: (value) => messagePackCodec.encode(value),
-    decode: (bytes) => rpc.decodeMessagePack(bytes),
+    decode: (bytes) => messagePackCodec.decode(bytes),
   };
-  const cases = [
-    [second, messagePackCodec, new Set([null])],
-    [messagePackCodec, second, new Set([null])],
-    [wrapper, wrapper, [null]],
-  ] as const;
-  for (const [ofServer, ofClient, expected] of cases) {
-    await using server = new RpcServer({ services, codecs: [ofServer] });
-    await using client = await RpcClient.connect(server, { codecs: [ofClient] });
-    assertEquals(await client.call("Values.echo", [new Set([undefined])]), expected);
-  }
+  await using server = new RpcServer({ services, codecs: [wrapper] });
+  await using client = await RpcClient.connect(server, { codecs: [wrapper] });
+  assertEquals(await client.call("Values.echo", [VALUE]), VALUE);
+});
+
+Deno.test("A peer with another version of the marks is refused", async () => {
+  await using server = new RpcServer({ services });
+  const codecs = [{ ...messagePackCodec, name: "msgpack/3" }];
+  await assertRejects(
+    () => RpcClient.connect(server, { codecs }),
+    rpc.RpcError,
+    "the codecs here are msgpack/4, json, cbor/3",
+  );
 });
 
 Deno.test("The encoders mark Map, Set and undefined with `preserveTypes` only", () => {

@@ -93,7 +93,7 @@ Deno.test("json tells plain objects from instances, whatever their `constructor`
 });
 
 for (const codec of [messagePackCodec, cborCodec]) {
-  Deno.test(`${codec.name} keeps a Map and a Set, and speaks its first version to a peer that has only that`, async () => {
+  Deno.test(`${codec.name} keeps a Map and a Set`, async () => {
     const services = { Values: { echo } };
     await using server = new RpcServer({ services });
     await using client = await RpcClient.connect(server, { codecs: [codec] });
@@ -102,16 +102,6 @@ for (const codec of [messagePackCodec, cborCodec]) {
     assertEquals(back, COLLECTIONS);
     assertEquals([...(back[0] as Map<string, unknown>).keys()], ["b", "1"]);
     assertEquals((await client.call("Values.echo", [large]) as Set<number>).size, large.size);
-
-    // A copy of a codec has no second version.
-    await using oldServer = new RpcServer({ services, codecs: [{ ...codec }] });
-    await using toOld = await RpcClient.connect(oldServer, { codecs: [codec] });
-    await using fromOld = await RpcClient.connect(server, { codecs: [{ ...codec }] });
-    for (const each of [toOld, fromOld]) {
-      assertEquals(await each.call("Values.echo", [COLLECTIONS]), [{ b: [1], 1: [] }, {}, {
-        a: [],
-      }]);
-    }
   });
 }
 

@@ -1,3 +1,4 @@
+import { format as formatSize } from "@std/fmt/bytes";
 import { type ClientDuplexStream, grpcClient, GrpcError, status } from "../../grpc/mod.ts";
 import { chatService, JOINED, type Message } from "./_schema.ts";
 import type { Screen } from "./_terminal.ts";
@@ -169,11 +170,4 @@ function formatAge(ms: number): string {
   if (hours < 24) return `${hours} h ago`;
   const days = Math.floor(hours / 24);
   return days === 1 ? "1 day ago" : `${days} days ago`;
-}
-
-function formatSize(bytes: number): string {
-  if (bytes < 1_000) return `${bytes} bytes`;
-  const unit = bytes < 1_000_000 ? "kB" : bytes < 1_000_000_000 ? "MB" : "GB";
-  const factor = { kB: 1e3, MB: 1e6, GB: 1e9 }[unit]!;
-  return `${(bytes / factor).toFixed(1)} ${unit}`;
 }
