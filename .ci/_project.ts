@@ -33,14 +33,6 @@ export const EXPORTED: ReadonlySet<string> = new Set(
   Object.values(config.exports).map((path) => path.replace("./", "")),
 );
 
-/** The folders into which a library's entry points have moved. */
-const NEW_HOMES = ["./servers/", "./cloud/ml/"];
-
-/** Whether an entry point is named after the library that its file has left, as `./orm/engine` is. */
-export function isOlderName(entry: string, path: string): boolean {
-  return NEW_HOMES.some((home) => path.startsWith(home) && !`${entry}/`.startsWith(home));
-}
-
 /** Turns an absolute path into one from the root, with forward slashes. */
 export function pathFromRoot(path: string): string {
   return relative(ROOT, path).replaceAll("\\", "/");

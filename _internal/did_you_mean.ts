@@ -30,7 +30,6 @@ function plain(name: string): string {
  *
  * @example
  * ```ts
- * import { didYouMean } from "@groundwork/std/parser/command_line";
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals(didYouMean("statsu", ["start", "status"]), ' Did you mean "status"?');

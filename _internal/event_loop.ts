@@ -48,8 +48,6 @@ export function turn(): Promise<void> {
  *
  * @example
  * ```ts
- * import { turnIfDue } from "@groundwork/std/parser/event_loop";
- *
  * async function sum(numbers: Iterable<number>): Promise<number> {
  *   let result = 0;
  *   for (const number of numbers) {

@@ -22,7 +22,6 @@ let isForbidden = false;
  *
  * @example
  * ```ts
- * import { compileFunction } from "@groundwork/std/parser/generated_code";
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals(compileFunction(["a"], "return a + 1")(2), 3);

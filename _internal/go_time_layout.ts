@@ -49,7 +49,7 @@ function patternOf(part: string, next = ""): string {
   const digits = part.slice(1).replace(/\d/g, "\\d");
   if (FRACTION.test(part)) return part[1] === "9" ? ANY_FRACTION : `[.,](?<fraction>${digits})`;
   if (/^.07/.test(part)) return `(?<offset>${first === "Z" ? "Z|" : ""}[+-]${digits})`;
-  return WORDS[part] ?? (first === " " ? " +" : part.replace(/[$()*+.?[\\\]^{|}]/, "\\$&"));
+  return WORDS[part] ?? (first === " " ? " +" : RegExp.escape(part));
 }
 
 export function withFraction(wholeMs: number, digits = ""): Stamp {

@@ -1,4 +1,4 @@
-/** Warnings about a use that works as it was released, but is most likely a mistake. */
+/** Warnings about a use that works, but is most likely a mistake. */
 
 /**
  * Returns a function that warns through `process.emitWarning()` at its first call only.

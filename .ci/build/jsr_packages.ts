@@ -1,5 +1,4 @@
 /** Which package of JSR holds a file of the repository, and by which name it is imported there. */
-import { isOlderName } from "../_project.ts";
 
 export const SCOPE = "@groundwork";
 /** The package of the floor. */
@@ -39,6 +38,12 @@ const RENAMED: Readonly<Record<string, string>> = {
   "./testing/vitest": "./cloud/testing/vitest",
 };
 
+/**
+ * Entry points that no module's package has. The command line of `cloud` is `groundwork`, which includes
+ * the stack's, and the other two are files of `servers/`.
+ */
+const ONLY_IN_STD: ReadonlySet<string> = new Set(["./cloud/cli", "./cache/cli", "./raft/cli"]);
+
 /** Helpers that an entry point exports in `@groundwork/std`, and not in its module's package. */
 export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
@@ -48,20 +53,6 @@ export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "parser/mod.ts": ["excerptOf", "indexOf", "treeLines", "typeName"],
   "raft/mod.ts": ["entriesBytes", "entryBytes", "NO_BYTES", "quoteBytes", "sliceWithin"],
 };
-
-/** How the comment of an entry point ends if the reference leaves it out. */
-export const INTERNAL_MODULE = " * @internal\n * @module";
-
-/** Deprecated entry points. */
-const DEPRECATED: ReadonlySet<string> = new Set([
-  "parser/bcrypt.ts",
-  "parser/command_line.ts",
-  "parser/event_loop.ts",
-  "parser/generated_code.ts",
-  "parser/platform.ts",
-  "parser/platform_rules.ts",
-  "parser/text_file.ts",
-]);
 
 /**
  * For a library's file, the server that it imports only when a program asks for it. In the module's
@@ -90,7 +81,7 @@ const CHAT = "rpc/examples/chat/";
 /** Returns the package that exports a file. */
 export function ownerOf(path: string): string {
   if (path.startsWith("docs/") || path === STD_README) return STD;
-  if (!path.includes("/") || path.includes("/examples/") || DEPRECATED.has(path)) return STD;
+  if (!path.includes("/") || path.includes("/examples/")) return STD;
   if (path.startsWith(POSTGRES_FOLDER)) return POSTGRES;
   const folder = path.slice(0, path.indexOf("/"));
   return folder === "_internal" ? INTERNAL : folder;
@@ -115,9 +106,7 @@ export function pathIn(name: string, path: string): string | undefined {
  * `path` is its file.
  */
 export function publicEntry(entry: string, path: string): string | undefined {
-  // The command line of `cloud` is `groundwork`, which includes the stack's.
-  if (entry === "./cloud/cli" || ownerOf(path) === STD) return undefined;
-  if (isOlderName(entry, `./${path}`)) return undefined;
+  if (ONLY_IN_STD.has(entry) || ownerOf(path) === STD) return undefined;
 
   const packageEntry = `./${folderOfPackage(ownerOf(path))}`.slice(0, -1);
   return `.${(RENAMED[entry] ?? entry).slice(packageEntry.length)}`.replaceAll("_", "-");

@@ -87,8 +87,7 @@ Deno.test("an entry point has the name that `@std` would give it", () => {
     "./servers/postgres": ".",
     "./servers/etcd/server": "./etcd/server",
     "./servers/broker_cluster/cli": "./broker-cluster/cli",
-    "./raft/server": undefined,
-    "./kv/ml": undefined,
+    "./raft/cli": undefined,
   };
   for (const [entry, name] of Object.entries(names)) {
     assertEquals(publicEntry(entry, readConfig().exports[entry].slice("./".length)), name, entry);

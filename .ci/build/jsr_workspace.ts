@@ -9,7 +9,6 @@ import {
   folderOfPackage,
   HELPERS,
   INTERNAL,
-  INTERNAL_MODULE,
   MODULES,
   ON_DEMAND,
   ownerOf,
@@ -207,11 +206,7 @@ class Workspace {
   #addEntriesOfStd(entries: readonly string[], path: string): void {
     const { exports, files } = this.#packages.get(STD)!;
     for (const entry of entries) exports[entry] = `./${path}`;
-    if (ownerOf(path) === STD) {
-      // Only `@ignore` hides a whole module. In the source it would also exempt the module from checks.
-      files.set(path, files.get(path)!.replace(INTERNAL_MODULE, " * @ignore\n * @module"));
-      return;
-    }
+    if (ownerOf(path) === STD) return;
 
     const specifier = this.#specifierOf(path);
     const names = exportsOf(path, this.#read);

@@ -3,7 +3,7 @@
  *
  * - `--build` writes its files to `dist/` instead.
  * - `--prepare` also points `package.json` at them, for an installation from Git.
- * - `--exports` only brings `package.json` and the files of `path_maps.ts` up to date, and `--check`
+ * - `--exports` only brings `package.json` and `import_map.json` up to date, and `--check`
  *   says whether they are.
  *
  * Deno and Node.js 20 run the same files: `using` is written out, and `rewrite.ts` redirects what
@@ -23,7 +23,7 @@ import { compileCommonJs, compileScript, vendorStd, writeFile } from "./compile.
 import { writeDeclarations } from "./_declarations.ts";
 import { NPM, run } from "../_programs.ts";
 import { describeSize, measure } from "./package_size.ts";
-import { mapTexts } from "./path_maps.ts";
+import { IMPORT_MAP, importMapText } from "./import_map.ts";
 import { listFiles, listPublished, readConfig, ROOT } from "../_project.ts";
 import { NODE_FOLDER, relativeSpecifier } from "./rewrite.ts";
 import { withoutCloning } from "./_spreads.ts";
@@ -31,7 +31,7 @@ import { withoutCloning } from "./_spreads.ts";
 /** Exports that need Deno itself: elsewhere their import says so. */
 export const NEEDS_DENO = /^\.\/cloud\/(?:container|platform)/;
 /** Programs, and exports that use `await` at their top level. */
-const ONLY_MODULES = /\/examples\/|\/vitest$|\/cli$|^\.\/cloud$/;
+const ONLY_MODULES = /\/vitest$|\/cli$|^\.\/cloud$/;
 const FEATURES = `${NODE_FOLDER}/features.js`;
 const HELPER = /^var (__\w+) = \(this && [^]*?^\}\)?;\n/gm;
 const VERSION_FILE = "_internal/version.js";
@@ -244,9 +244,8 @@ async function makeTarball(std: string[]): Promise<string> {
     const readmes = listPublished().filter((path) =>
       /^(?:servers\/)?(?:\w+\/)?README\.md$/.test(path)
     );
-    for (
-      const path of [...readmes, "ARCHITECTURE.md", "CONTRIBUTING.md", "LICENSE", "NOTICE", "docs"]
-    ) {
+    const pages = [...readmes, "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"];
+    for (const path of [...pages, "LICENSE", "NOTICE", "docs"]) {
       cpSync(join(ROOT, path), join(out, path), { recursive: true });
     }
     const manual = listFiles(join(ROOT, "docs")).filter((path) => path.endsWith(".md"));
@@ -265,7 +264,7 @@ async function makeTarball(std: string[]): Promise<string> {
 
 if (import.meta.main) {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  const stale = [...mapTexts().set("package.json", packageText())]
+  const stale = Object.entries({ [IMPORT_MAP]: importMapText(), "package.json": packageText() })
     .filter(([path, text]) => Deno.readTextFileSync(join(ROOT, path)) !== text);
   if (Deno.args.includes("--check")) {
     for (const [path] of stale) console.error(`${path} is stale: run \`deno task pack --exports\``);

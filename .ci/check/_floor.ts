@@ -52,9 +52,22 @@ const BANS: readonly Ban[] = [
     "`parseDuration()` or `parseSize()` in _internal/cli/units.ts",
   ],
   [/\bparse\b.*"@std\/yaml"/, "`readYaml()` in _internal/yaml/read.ts"],
+  [/0xedb88320/i, "`crc32()` of node:zlib"],
   [/0x82f63b78/i, "the CRC-32C of _internal/bytes/"],
   [/\bclass Queue</, "`Deque` of @std/data-structures"],
   [/\bnew AsyncLocalStorage<[^>]*[sS]pan/, "the active trace of _internal/trace/tracer.ts"],
+  [
+    /\/\^\\ufeff\/|\bcharCodeAt\(0\) === 0xfeff|"utf-16[lb]e"/i,
+    "`decodeText()` in _internal/decode_text.ts",
+  ],
+  [/"\\\\\$&"/, "`RegExp.escape()`"],
+  [/\b2 \*\* -24\b|\bfunction fromHalf\(/, "`DataView.getFloat16()`"],
+  [/\bfunction (?:concat|join)(?:Bytes)?\([^)]*Uint8Array/, "`concat()` of @std/bytes"],
+  [/\bfunction format(?:Size|Bytes)\(/, "`format()` of @std/fmt/bytes"],
+  [/0123456789ABCDEFGHJKMNPQRSTVWXYZ/, "`ulid()` of @std/ulid"],
+  [/\bfunction (?:read|parse|to|write)Csv\(/, "`parse()` or `stringify()` of @std/csv"],
+  [/\b0x115f\b|\\u115f/i, "`unicodeWidth()` of @std/cli/unicode-width"],
+  [/\b(?:function |#)?sift(?:Up|Down)\(/, "`BinaryHeap` of @std/data-structures"],
 ];
 
 /** Tests may use real timers and sockets, but share these helpers. */

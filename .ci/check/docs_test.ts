@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { NAMES } from "../../cloud/command_table.ts";
-import { INTERNAL_MODULE, STD_README } from "../build/jsr_packages.ts";
+import { STD_README } from "../build/jsr_packages.ts";
 import { listFiles, readConfig, ROOT } from "../_project.ts";
 
 const PAGES = listFiles().filter((path) => path.endsWith(".md"));
@@ -32,15 +32,23 @@ Deno.test("ARCHITECTURE.md and its pages name files that exist", () => {
   assertEquals(missing, []);
 });
 
-Deno.test("each entry point has a module comment, and the manual links to the visible ones", () => {
+Deno.test("each entry point has a module comment, and the manual links to it", () => {
   const page = Deno.readTextFileSync(join(ROOT, "docs/reference/imports.md"));
   for (const path of Object.values(readConfig().exports)) {
     const source = Deno.readTextFileSync(join(ROOT, path));
     assert(source.includes(" * @module\n"), `${path} has no module comment`);
-
-    const isLinked = page.includes(`](../../${path.slice("./".length)})`);
-    assertEquals(isLinked, !source.includes(INTERNAL_MODULE), path);
+    assert(page.includes(`](../../${path.slice("./".length)})`), `The manual lacks ${path}`);
   }
+});
+
+Deno.test("no two paths export one file, apart from the broker's", () => {
+  const byFile = Map.groupBy(Object.entries(readConfig().exports), ([, path]) => path);
+  const shared = [...byFile.values()].filter(({ length }) => length > 1);
+  assertEquals(shared.flat().map(([entry]) => entry), [
+    "./servers/broker",
+    "./servers/kafka",
+    "./servers/rabbitmq",
+  ]);
 });
 
 Deno.test("the package describes itself with one sentence everywhere", () => {

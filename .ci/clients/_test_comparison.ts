@@ -2,8 +2,7 @@
 /**
  * Runs an original client and ours, on each runtime, against equal faulty servers.
  *
- * - `GROUNDWORK_BUILD` is the package that Node.js and Bun run. `deno task e2e` sets it.
- * - `GROUNDWORK_CLIENTS_OF` names a release, such as `0.5.0`, whose source Deno runs instead.
+ * `GROUNDWORK_BUILD` is the package that Node.js and Bun run. `deno task e2e` sets it.
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, resolve, toFileUrl } from "@std/path";
@@ -11,17 +10,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { Random } from "../../_internal/random.ts";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
-import { ROOT } from "../_project.ts";
+import { readConfig, ROOT } from "../_project.ts";
 import { findTool } from "../_tools.ts";
-import { releaseOf } from "../compatibility/programs/releases.ts";
 
 const DRIVER = fromFileUrl(new URL("testdata/driver.mjs", import.meta.url));
-const EXPORTS = ["git", "rpc/broker/client", "raft/client", "web/telemetry"];
+const EXPORTS = ["git", "servers/broker/client", "servers/etcd/client", "web/telemetry"];
 const BUILD = setting("GROUNDWORK_BUILD");
-const RELEASE = releaseOf(setting("GROUNDWORK_CLIENTS_OF") ?? "now");
 /** Cases mostly wait. A soak counts its cases one by one. */
 const LANES = IS_SOAK ? 1 : 10;
 /** An original that takes longer has not finished. */
@@ -65,13 +63,12 @@ function startDriver(runtime, [program, ...flags], fileOf) {
 }
 
 async function startDrivers() {
-  const deno = [Deno.execPath(), "run", "-A", "--no-check", ...RELEASE.flags];
+  const deno = [Deno.execPath(), "run", "-A", "--no-check", ...STD_FLAGS];
   const others = BUILD === undefined ? [] : [["Node.js", "node"], ["Bun", await findTool("bun")]];
-  const built = (name) =>
-    resolve(ROOT, BUILD, RELEASE.fileOf(name).slice(RELEASE.root.length).replace(/^\/|ts$/g, "")) +
-    "js";
+  const sourceOf = (name) => readConfig().exports[`./${name}`];
+  const built = (name) => resolve(ROOT, BUILD, sourceOf(name).replace(/ts$/, "js"));
   return [
-    startDriver("Deno", deno, RELEASE.fileOf),
+    startDriver("Deno", deno, (name) => resolve(ROOT, sourceOf(name))),
     ...others.map(([runtime, program]) => startDriver(runtime, [program], built)),
   ];
 }

@@ -175,7 +175,7 @@ async function checkBundles(project: Project): Promise<void> {
   const elsewhere = project.another("bundles");
   const imports = [
     ["jsr:@groundwork/orm", "jsr:@groundwork/postgres"],
-    ["jsr:@groundwork/std/orm", "jsr:@groundwork/std/orm/engine"],
+    ["jsr:@groundwork/std/orm", "jsr:@groundwork/std/servers/postgres"],
   ];
   for (const [orm, engine] of imports) {
     const program = project.write("bundled.ts", `import "${engine}";${engineProgram(orm!)}`);
@@ -193,9 +193,9 @@ async function checkLibraries(project: Project): Promise<void> {
   const downloads = await project.downloadsOf(() => project.deno("cache", libraries));
   assertEquals([...forFlushes, ...downloads].filter((path) => SERVER.test(path)), []);
 
-  const released = project.write("released.ts", engineProgram("jsr:@groundwork/std/orm"));
-  await project.afterCaching(released, async () => {
-    assertStringIncludes(await project.deno(...OFFLINE, released), "sum: 2");
+  const throughStd = project.write("through_std.ts", engineProgram("jsr:@groundwork/std/orm"));
+  await project.afterCaching(throughStd, async () => {
+    assertStringIncludes(await project.deno(...OFFLINE, throughStd), "sum: 2");
   });
   const onDemand = project.write("on_demand.ts", engineProgram("jsr:@groundwork/orm"));
   assertStringIncludes(await project.deno("run", "-A", onDemand), "sum: 2");
@@ -257,7 +257,7 @@ async function checkCommands(project: Project): Promise<void> {
 }
 
 /** Checks that `@groundwork/std` has every path of `deno.json`, with the names that it has in the clone. */
-async function checkReleasedPaths(project: Project, std: string[]): Promise<void> {
+async function checkPaths(project: Project, std: string[]): Promise<void> {
   const { name, version, exports } = readConfig();
   const specifiers = Object.keys(exports).map((entry) => name + entry.slice(1));
   const files = Object.values(exports).map((path) => toFileUrl(join(ROOT, path)).href);
@@ -307,7 +307,7 @@ export async function fromJsr(folder: string): Promise<void> {
   await checkCommands(project);
   console.log("ok     JSR: the test helpers, `up` and the stack, from the cache alone");
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  await checkReleasedPaths(project, std);
+  await checkPaths(project, std);
   console.log("ok     JSR: every path of @groundwork/std");
   await checkReadmes(folder, packages, project.env);
   console.log("ok     JSR: each package's README, with the permissions that it names");

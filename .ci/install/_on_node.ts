@@ -18,7 +18,7 @@ const COMMON_JS = Object.keys(exports).filter(hasCommonJs).map(specifierOf);
 /** Each marked line must be refused, which shows that the types are not `any`. */
 const USES = `
 import { App, serve } from "${PACKAGE}/web";
-import { RedisServer } from "${PACKAGE}/cache/redis";
+import { RedisServer } from "${PACKAGE}/servers/redis";
 import { startPostgres } from "${PACKAGE}/testing";
 
 export async function use(): Promise<void> {
@@ -68,7 +68,7 @@ async function checkCommonJs(folder: string, node: string): Promise<void> {
   const names = COMMON_JS.filter((specifier) => !specifier.endsWith("/jest"));
   const program = `
     for (const name of ${JSON.stringify(names)}) require(name);
-    const { RedisServer } = require("${PACKAGE}/cache/redis");
+    const { RedisServer } = require("${PACKAGE}/servers/redis");
     const { RedisClient } = require("${PACKAGE}/cache/redis_client");
     if (require("${PACKAGE}/web").App !== require("${PACKAGE}/web/app").App) throw "Two classes";
     RedisServer.start({ port: 0 }).then(async (server) => {

@@ -29,8 +29,8 @@ const examples = {
     const users = new TinyLfuCache({ maxEntries: 10 });
     assert.equal(await users.getOrLoad(7, (id) => Promise.resolve(`user ${id}`)), "user 7");
   },
-  async "cache/redis"() {
-    const { RedisServer } = await load("cache/redis");
+  async "servers/redis"() {
+    const { RedisServer } = await load("servers/redis");
     const { RedisClient } = await load("cache/redis_client");
     for (const expected of [1, 2]) {
       const server = await RedisServer.start({
@@ -69,8 +69,8 @@ const examples = {
     );
     await db.close();
   },
-  async "orm/engine"() {
-    const { Engine } = await load("orm/engine");
+  async "servers/postgres"() {
+    const { Engine } = await load("servers/postgres");
     const db = await Engine.open();
     await db.query(
       "CREATE TABLE t (id serial PRIMARY KEY, name text); INSERT INTO t (name) VALUES ('a')",
@@ -136,8 +136,8 @@ const examples = {
     await server.close();
   },
   async raft() {
-    const { EtcdServer } = await load("raft/etcd");
-    const { EtcdClient } = await load("raft/client");
+    const { EtcdServer } = await load("servers/etcd");
+    const { EtcdClient } = await load("servers/etcd/client");
     for (const expected of [undefined, "green"]) {
       const server = await EtcdServer.start({ port: 0, dataDir: join(folder, "etcd") });
       const client = await EtcdClient.connect(`127.0.0.1:${server.port}`);
@@ -172,7 +172,7 @@ const examples = {
     await server.close();
   },
   async "orm/postgres, with SCRAM"() {
-    const { Engine, EngineServer } = await load("orm/engine");
+    const { Engine, EngineServer } = await load("servers/postgres");
     const { PostgresPool } = await load("orm/postgres");
     const engine = await Engine.open();
     const server = await EngineServer.start({ engine, port: 0 });

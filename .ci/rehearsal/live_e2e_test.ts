@@ -5,10 +5,10 @@
  * A round restarts each replica, kills one, and restarts the backend.
  *
  * By default, each backend has one round on one runtime. `GROUNDWORK_ROUNDS=10` runs ten on each
- * runtime. `GROUNDWORK_LIVE_RELEASE=0.5.0` runs that release with a hand-written bridge, and fails.
+ * runtime.
  */
 import { assertEquals } from "@std/assert";
-import { join, relative } from "@std/path";
+import { join, normalize } from "@std/path";
 import { cpSync } from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
@@ -16,26 +16,31 @@ import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { findNode } from "../_programs.ts";
-import { ROOT } from "../_project.ts";
+import { readConfig, ROOT } from "../_project.ts";
 import { writeFile } from "../build/compile.ts";
-import { compileFrom, scriptOf } from "../compatibility/programs/compile_from.ts";
-import { releaseOf } from "../compatibility/programs/releases.ts";
+import { compileFrom, scriptOf } from "./_test_compile.ts";
 import { Audience } from "./_test_audience.ts";
 import { psql, Server, startNginx, startPostgres, startRedis } from "./_test_servers.ts";
 
 const LISTENERS_OF_KIND = 200;
 const ROUNDS = setting("GROUNDWORK_ROUNDS") ?? (IS_SOAK ? "10" : undefined);
-const RELEASE = releaseOf(setting("GROUNDWORK_LIVE_RELEASE") ?? "now");
 const EXPORTS = ["web", "cache/redis_client", "orm/postgres"];
 /** Long enough for the writers to meet the outage. */
 const OUTAGE_MS = 100;
 
 /** Each prepares a folder, and returns the command. */
 const RUNTIMES = {
-  "Deno": () => [Deno.execPath(), "run", "-A", "--no-check", ...RELEASE.flags],
+  "Deno": () => [
+    Deno.execPath(),
+    "run",
+    "-A",
+    "--no-check",
+    "--no-config",
+    `--import-map=${join(ROOT, "import_map.json")}`,
+  ],
   async "Node.js 24"(folder) {
-    const entries = EXPORTS.map((name) => relative(RELEASE.root, RELEASE.fileOf(name)));
-    const files = await compileFrom(RELEASE.root, ...entries);
+    const entries = EXPORTS.map((name) => normalize(readConfig().exports[`./${name}`]));
+    const files = await compileFrom(...entries);
     const exports = Object.fromEntries(
       EXPORTS.map((name, index) => [`./${name}`, `./${scriptOf(entries[index])}`]),
     );
@@ -100,7 +105,6 @@ async function rehearse(prepareRuntime, startBackend) {
   Deno.chmodSync(folder.path, 0o755);
   const cwd = join(folder.path, "app");
   cpSync(join(ROOT, ".ci/rehearsal/live"), cwd, { recursive: true });
-  if (RELEASE.version !== "now") cpSync(join(cwd, "bridge.ts"), join(cwd, "channels.ts"));
   const runtime = await prepareRuntime(cwd);
 
   await using stack = new AsyncDisposableStack();

@@ -1,5 +1,5 @@
 /**
- * Fails if a run has skipped a test for want of a program, an earlier release or a privilege.
+ * Fails if a run has skipped a test for want of a program or a privilege.
  * The arguments are files with the output of tasks, and `--soak` if the task was `soak`.
  */
 import { reasonForSkipping } from "./_report.ts";
@@ -51,7 +51,7 @@ if (import.meta.main) {
   const skips = paths.flatMap((path) => findAvoidableSkips(Deno.readTextFileSync(path), isSoak));
   for (const line of new Set(skips)) console.error(`FAILED since it was ${line}`);
   if (skips.length > 0) {
-    console.error("`.ci/programs` installs the programs, and `.ci/releases` unpacks the releases.");
+    console.error("`.ci/programs` installs the programs.");
     Deno.exit(1);
   }
 }

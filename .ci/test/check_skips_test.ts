@@ -3,14 +3,14 @@ import { findAvoidableSkips } from "./check_skips.ts";
 
 const TOTALS = "9 passed, 0 failed, 1 skipped";
 
-Deno.test("a skip for want of a program, a release or a privilege is avoidable, and so is one without a reason", () => {
+Deno.test("a skip for want of a program or a privilege is avoidable, and so is one without a reason", () => {
   const lines = [
     "skipped: a_test.ts: it exchanges files (ignored: git-lfs is not installed)",
     "skipped: a_test.ts: it makes descriptors (needs protoc)",
     "skipped: a_test.ts: it reads a backup (Deno) (ignored: no etcd)",
     "skipped: a_test.ts: the commands > etcdctl get a (ignored: the program is not in PATH)",
-    "skipped: a_test.ts: it opens a folder (needs GROUNDWORK_V0_1_0_BUILD_2)",
-    "skipped: a_test.ts: it runs beside the core of GROUNDWORK_V0_1_0",
+    "skipped: a_test.ts: it boots (needs GROUNDWORK_KERNEL)",
+    "skipped: a_test.ts: it gives no reason",
     "skipped: a_test.ts: it runs a container (needs root on Linux)",
     "skipped: a_test.ts: it passes the suite, and soaks (needs h2spec)",
     "skipped on Deno: a_test.ts: it prints as Lua does (lua5.1 is missing)",
@@ -24,7 +24,7 @@ Deno.test("a skip for want of a program, a release or a privilege is avoidable, 
 Deno.test("a skip that no machine would remove is not avoidable", () => {
   const lines = [
     "skipped: a_test.ts: it grows (soak)",
-    "skipped: a_test.ts: it upgrades (needs GROUNDWORK_V0_1_0_BUILD_2 and GROUNDWORK_SOAK)",
+    "skipped: a_test.ts: it boots (needs GROUNDWORK_KERNEL and GROUNDWORK_SOAK)",
     "skipped: a_test.ts: a method (left out: any token is a method (RFC 9110, section 9.1))",
     "skipped: a_test.ts: it may not read a folder (not as root)",
     "skipped: a_test.ts: it passes (ignored: the suite etcd3 is absent)",

@@ -1,7 +1,7 @@
 /**
  * Runs all that `.ci/run` shortens or leaves out, for some files and folders or for the whole project:
- * every test at its full size on Deno, the unit tests on each version of Node.js, the previous release's
- * tests and examples, and plain `deno test` in each module, which also checks the types of its tests.
+ * every test at its full size on Deno, the unit tests on each version of Node.js, and plain
+ * `deno test` in each module, which also checks the types of its tests.
  *
  * `docs/contributing/soak.md` describes the parts and the flags.
  */
@@ -40,9 +40,6 @@ if (wanted.includes("node") && modules.length > 0) {
     if (chosen.length === 0) continue;
     runs.set(`${feature} on Node.js ${version}`, [...onNode, `--node=${version}`, ...chosen]);
   }
-}
-if (wanted.includes("release")) {
-  runs.set("the previous release", ["run", "-A", ...std, ".ci/compatibility/run.ts", ...targets]);
 }
 for (const module of wanted.includes("plain") ? modules : []) {
   runs.set(`deno test ${module}/`, ["test", "--no-prompt", "--reporter=dot", ...std, `${module}/`]);

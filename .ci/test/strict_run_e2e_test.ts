@@ -1,38 +1,19 @@
 /** The scripts that make a run complete or fail it, each in a clone with stand-ins for their programs. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { dirname, join } from "@std/path";
-import { existsSync } from "node:fs";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { run } from "../_programs.ts";
 import { ROOT } from "../_project.ts";
 
 fixEnvironment();
 
 const ON_LINUX = { ignore: Deno.build.os !== "linux" };
-const GIT = ["git", "-c", "user.name=Ada", "-c", "user.email=ada@example.com"];
-const SCRIPTS = [".ci/run", ".ci/releases", ".ci/programs"];
 
 const read = (path: string) => Deno.readTextFileSync(join(ROOT, path));
 
 function write(folder: string, path: string, text: string): void {
   Deno.mkdirSync(dirname(join(folder, path)), { recursive: true });
   Deno.writeTextFileSync(join(folder, path), text, { mode: 0o755 });
-}
-
-/** Makes a repository with one commit, and returns that commit. */
-async function makeRepository(folder: string, message: string): Promise<string> {
-  for (const path of SCRIPTS) write(folder, path, read(path));
-  await run(folder, [...GIT, "init"]);
-  await run(folder, [...GIT, "add", "."]);
-  await run(folder, [...GIT, "commit", "--message", message]);
-  return (await run(folder, [...GIT, "rev-parse", "HEAD"])).trim();
-}
-
-/** Makes a clone's scripts take one commit for every earlier release. */
-function useAsReleases(folder: string, commit: string): void {
-  const script = read(".ci/releases").replaceAll(/(?<=^unpack \w+ )[\da-f]+$/gm, commit);
-  write(folder, ".ci/releases", script);
 }
 
 /** Runs a script with the clone's folder `stand_ins` first in `PATH`. */
@@ -44,34 +25,11 @@ async function runScript(folder: string, args: string[], variables: Record<strin
 }
 
 Deno.test(
-  "`.ci/releases` fails after a new first commit, until the old history is fetched",
-  ON_LINUX,
-  async () => {
-    using old = temporaryFolder();
-    using clone = temporaryFolder();
-    const release = await makeRepository(old.path, "An earlier release");
-    await makeRepository(clone.path, "A new first commit");
-    useAsReleases(clone.path, release);
-
-    const without = await runScript(clone.path, [".ci/releases", "out"]);
-    assertEquals([without.code, without.out], [1, ""]);
-    assertStringIncludes(without.err, `Cannot unpack the releases ${release}`);
-
-    await run(clone.path, ["git", "fetch", "--no-tags", "--no-write-fetch-head", old.path]);
-    const { code, out } = await runScript(clone.path, [".ci/releases", "out"]);
-    assertEquals(code, 0);
-    const folder = /^GROUNDWORK_V0_4_0=(.*)/m.exec(out)![1]!;
-    assert(existsSync(join(folder, ".ci", "run")), out);
-    assertEquals((await run(clone.path, ["git", "rev-list", "--all", "--count"])).trim(), "1");
-  },
-);
-
-Deno.test(
-  "`.ci/run` fails for a missing program or release only if it is strict or full",
+  "`.ci/run` fails for a missing program only if it is strict or full",
   ON_LINUX,
   async () => {
     using clone = temporaryFolder();
-    const release = await makeRepository(clone.path, "An earlier release");
+    write(clone.path, ".ci/run", read(".ci/run"));
     const check = `"${Deno.execPath()}" run --allow-read --no-config "${ROOT}/$script" "$@"`;
     write(clone.path, "stand_ins/node", "#!/bin/sh\n");
     write(
@@ -90,11 +48,8 @@ Deno.test(
         return (await runScript(clone.path, [".ci/run", "test"], variables)).code;
       }));
 
-    useAsReleases(clone.path, release);
     assertEquals(await codesWith("soak"), [0, 0, 0]);
     assertEquals(await codesWith("needs protoc"), [0, 1, 1]);
-    useAsReleases(clone.path, "0123abcd");
-    assertEquals(await codesWith("soak"), [0, 1, 1]);
   },
 );
 

@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { SOURCES } from "./_suite_sources.ts";
 import { listFiles } from "../_project.ts";
 import { SUITE_USES } from "./_suites.ts";
@@ -25,12 +25,11 @@ Deno.test("`deno task suites` fetches every suite but those that the manual sets
   assertEquals(others, SET_UP_BY_HAND);
 });
 
-Deno.test("the workflow skips the suites that it cannot fetch, and clones the earlier releases", () => {
+Deno.test("the workflow skips the suites that it cannot fetch", () => {
   const workflow = Deno.readTextFileSync(
     new URL("../../.github/workflows/ci.yml", import.meta.url),
   );
   const skipped = /GROUNDWORK_SKIP_SUITES: (?<list>\S+)/.exec(workflow)!.groups!["list"]!;
 
   assertEquals(skipped.split(",").sort(), SET_UP_BY_HAND.toSorted());
-  assertStringIncludes(workflow, "fetch-depth: 0");
 });

@@ -9,7 +9,7 @@
  * all of a file's tests.
  */
 import { join, toFileUrl } from "@std/path";
-import { examplesOf } from "./_examples.ts";
+import { examplesOf, runExample } from "./_examples.ts";
 import { ROOT } from "../_project.ts";
 import { definitionOf } from "./definition.ts";
 import {
@@ -36,8 +36,6 @@ const realDeno = Deno.execPath();
 const standIn = Deno.env.get("GROUNDWORK_STAND_IN");
 const wantsQuick = Deno.env.get("GROUNDWORK_SHARE") === "quick";
 const slowFiles = Deno.env.get("GROUNDWORK_SHARE_OF")?.split(",") ?? [];
-/** The specifiers that depend on where the importing file is. */
-const LOCAL_SPECIFIER = /(?<=\bfrom "|\bimport[ (]")[@.][^"]*/g;
 /** The tests that have begun and not ended. At the end, these are the ones that met their deadline. */
 let unfinished = 0;
 
@@ -103,19 +101,9 @@ async function addTests(file: string): Promise<void> {
 function addExamples(file: string): void {
   for (const [line, source] of examplesOf(file)) {
     const path = join(scratch, `${file.replaceAll("/", "_")}.${line}.ts`);
-    const resolve = (specifier: string) =>
-      specifier.startsWith(".")
-        ? new URL(specifier, urlOf(file)).href
-        : import.meta.resolve(specifier);
     add(file, {
       name: `the example at line ${line}`,
-      async fn(context) {
-        const tests: Deno.TestDefinition[] = [];
-        Object.assign(Deno, { test: (...args: unknown[]) => tests.push(definitionOf(args)) });
-        Deno.writeTextFileSync(path, source.replaceAll(LOCAL_SPECIFIER, resolve));
-        await import(toFileUrl(path).href);
-        for (const test of tests) await context.step(test);
-      },
+      fn: (context) => runExample(file, source, path, context),
     });
   }
 }

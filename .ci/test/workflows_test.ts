@@ -9,14 +9,12 @@ interface Job {
   if?: string;
   needs?: string[];
   strategy?: { matrix: unknown };
-  secrets?: string;
   steps?: { run?: string; uses?: string }[];
   uses?: string;
   with?: Record<string, unknown>;
 }
 
-const RUNS_TESTS =
-  /\.ci\/run\b|task (?:test|e2e|conformance|soak|install-check|script \.ci\/compatibility\/)/;
+const RUNS_TESTS = /\.ci\/run\b|task (?:test|e2e|conformance|soak|install-check)/;
 
 const jobs = listFiles().filter((path) => path.startsWith(".github/workflows/")).flatMap((path) => {
   const workflow = parse(Deno.readTextFileSync(join(ROOT, path))) as { jobs: Record<string, Job> };
@@ -40,12 +38,6 @@ Deno.test("each job whose tests can fail a workflow installs their programs, and
       else assertStringIncludes(steps[index + 1]?.run ?? "", ".ci/test/check_skips.ts", name);
     }
   }
-});
-
-Deno.test("a workflow that calls another passes on the secret of the old history", () => {
-  const callers = jobs.filter(({ uses }) => uses !== undefined);
-  assert(callers.length > 0);
-  for (const { name, secrets } of callers) assertEquals(secrets, "inherit", name);
 });
 
 Deno.test("publication needs a soak of every folder that has tests", () => {

@@ -8,9 +8,6 @@ on:
       full:
         description: Leave nothing out, as for a release
         type: boolean
-    secrets:
-      HISTORY_URL:
-        description: See docs/contributing/releasing.md
 permissions:
   contents: read
 jobs:
@@ -31,22 +28,16 @@ jobs:
       options: --privileged --init
     timeout-minutes: 60
     env:
-      # A fork's pull request gets no secret, so it may lack the earlier releases.
-      GROUNDWORK_STRICT: ${{ !github.event.pull_request.head.repo.fork && '1' || '' }}
+      GROUNDWORK_STRICT: "1"
       GROUNDWORK_FULL: ${{ inputs.full && '1' || '' }}
       GROUNDWORK_SHARD: ${{ matrix.shard }}
       # Only these are set up by hand; any other suite that is missing fails the run.
       GROUNDWORK_SKIP_SUITES: cache-tests,grpc-node,etcd3,sample_databases,compose
     steps:
       - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the upgrade tests unpack earlier releases
-          persist-credentials: false # they would replace those for the old history
       - uses: ./.github/actions/set_up
         with:
           programs: ${{ matrix.stage == 'install-check' && 'install-check' || 'tests' }}
-          releases: ${{ env.GROUNDWORK_STRICT == '1' }}
-          history: ${{ secrets.HISTORY_URL }}
       - run: npx -y deno@2.9.6 task suites
       - run: .ci/run ${{ matrix.stage }}
 

@@ -15,7 +15,6 @@ jobs:
     uses: ./.github/workflows/soak.yml
     with:
       fixed-seeds: true
-    secrets: inherit
 
   check:
     runs-on: ubuntu-latest

@@ -89,7 +89,6 @@ function dashed(name: string): string {
  *
  * @example
  * ```ts
- * import { readArguments } from "@groundwork/std/parser/command_line";
  * import { assert, assertEquals } from "@std/assert";
  *
  * const read = readArguments(["--port", "80", "public"], { text: ["port"], flags: ["quiet"] });

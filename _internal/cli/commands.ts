@@ -45,8 +45,6 @@ interface Named {
    * directly after `groundwork` too, whose help then leaves it out of the group.
    */
   readonly name?: string;
-  /** Older names. They work, and the help does not show them. */
-  readonly oldNames?: readonly string[];
   /** Keeps it out of its parent's help and completions. */
   readonly isHidden?: boolean;
 }
@@ -60,7 +58,7 @@ export interface Command<Context, Table extends Options = Options> extends Named
   /** The words that a shell offers in place of file names. */
   readonly choices?: readonly string[];
   readonly options?: Table;
-  /** Older spellings, each with the option that it stands for. See also `COMMON_ALIASES`. */
+  /** The original tool's spellings, each with the option that it stands for. */
   readonly aliases?: Readonly<Record<string, string>>;
   /** Options whose value may be empty. */
   readonly mayBeEmpty?: readonly string[];
@@ -140,24 +138,13 @@ export function showOnly<Table extends Options>(
   ) as Record<keyof Table, string | null>;
 }
 
-/** Spellings that work for every command with the option, unless it gives them another meaning. */
-const COMMON_ALIASES = {
-  hostname: "host",
-  storage: "data",
-  "data-dir": "data",
-  cert: "tls-cert",
-  key: "tls-key",
-};
-
-/** Returns the short and older spellings of a command's options, each with its option. */
+/** Returns the short and the original tool's spellings of a command's options, each with its option. */
 export function aliasesOf(
   definition: Pick<Command<never>, "options" | "aliases">,
 ): Record<string, string> {
-  const options = optionsOf(definition);
-  const names = new Set(options.map(({ name }) => name));
+  const withShort = optionsOf(definition).filter(({ short }) => short);
   return Object.fromEntries([
-    ...Object.entries(COMMON_ALIASES).filter(([old, name]) => names.has(name) && !names.has(old)),
-    ...options.filter(({ short }) => short).map(({ short, name }) => [short, name]),
+    ...withShort.map(({ short, name }) => [short, name]),
     ...Object.entries(definition.aliases ?? {}),
   ]);
 }

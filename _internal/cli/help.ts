@@ -1,13 +1,6 @@
 /** The help of a command or a group, from its table. */
 import { ownCommandLine } from "./command_name.ts";
-import {
-  aliasesOf,
-  type Command,
-  type Group,
-  optionsOf,
-  shownEntries,
-  walkCommands,
-} from "./commands.ts";
+import { type Command, type Group, optionsOf, shownEntries, walkCommands } from "./commands.ts";
 
 const WIDTH = 100;
 /** The help of a longer option starts on the next line. */
@@ -63,12 +56,11 @@ export function groupHelp(name: string, group: Group<never>): string {
 }
 
 /**
- * Lists every option below a group, older spellings too. A module's own entry point ends its help
+ * Lists every option below a group. A module's own entry point ends its help
  * with this, since its users look for options there.
  */
 export async function optionIndex(group: Group<never>): Promise<string> {
   const rows: [string, string][] = [];
-  const older = new Set<string>();
   const hidden = new Set<string>();
   for await (const [path, entry] of walkCommands(group)) {
     if ("commands" in entry) continue;
@@ -78,15 +70,9 @@ export async function optionIndex(group: Group<never>): Promise<string> {
       else names.push(`--${name}`);
     }
     if (names.length > 0) rows.push([path.join(" "), names.join(" ")]);
-    for (const [old, name] of Object.entries(aliasesOf(entry))) {
-      if (old.length > 1) older.add(`--${old} for --${name}`);
-    }
   }
   const shown = new Set(rows.flatMap(([, names]) => names.split(" ")));
   const others = [...hidden].filter((name) => !shown.has(name));
   if (others.length > 0) rows.push(["others", others.join(" ")]);
-  return paragraphs(
-    formatTerms("Options of the commands (each also takes --help and --version)", rows),
-    older.size > 0 ? wrap(`Older spellings still work: ${[...older].join(", ")}.`, 2) : "",
-  );
+  return formatTerms("Options of the commands (each also takes --help and --version)", rows);
 }

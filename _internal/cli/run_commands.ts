@@ -114,9 +114,7 @@ function choose(group: Group<never>, args: readonly string[]): [string, readonly
     if (group.fallback !== undefined) return [group.fallback, args];
     throw new UsageError(`A command is missing: ${shown.join(", ")}.`);
   }
-  const [found] = Object.entries(group.commands)
-    .find(([name, { oldNames }]) => name === word || oldNames?.includes(word)) ?? [];
-  if (found !== undefined) return [found, args.toSpliced(index, 1)];
+  if (Object.hasOwn(group.commands, word)) return [word, args.toSpliced(index, 1)];
   const meant = didYouMean(word, shown);
   if (group.fallback === undefined) throw new UsageError(`Unknown command "${word}".${meant}`);
   // The fallback would take a misspelt command for a path, and might create it.

@@ -1,6 +1,6 @@
 /** The options of every `serve` command. */
 import { formatJsonLog, formatTextLog, type Log } from "../log.ts";
-import { decodeText } from "../text_file.ts";
+import { decodeText } from "../decode_text.ts";
 import { readDuration, readNumber, readPort, readSize, UsageError } from "./command_line.ts";
 
 /** The options of every server, with their help. */
@@ -53,7 +53,7 @@ export function readSecretFile(path: string): string {
     const reason = cause instanceof Deno.errors.NotFound ? "there is no such file" : cause;
     throw new Error(`Cannot read ${path}: ${reason}`, { cause });
   }
-  const secret = decodeText(bytes, path).text.trim();
+  const secret = decodeText(bytes, path).trim();
   if (secret === "") throw new Error(`Cannot use ${path}: it is empty`);
   return secret;
 }

@@ -1,8 +1,9 @@
 /** Rules of options that hold PEM text. */
 import type { CustomRule } from "../options.ts";
-import { decodeText } from "../text_file.ts";
+import { decodeText } from "../decode_text.ts";
 
-const toText = (value: unknown) => value instanceof Uint8Array ? decodeText(value).text : value;
+const toText = (value: unknown) =>
+  value instanceof Uint8Array ? decodeText(value, "the PEM text") : value;
 
 /** The rule for PEM text. The bytes of a file are decoded, since `node:tls` takes those too. */
 export const PEM_TEXT: CustomRule = {

@@ -4,7 +4,7 @@ import { messageOf } from "../message_of.ts";
 import { checkOptions, type CustomRule, either, type OptionPolicy } from "../options.ts";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
 import { absolutePath } from "../platform.ts";
-import { decodeText } from "../text_file.ts";
+import { decodeText } from "../decode_text.ts";
 import { PEM_TEXT, PEM_TEXTS } from "./pem_rules.ts";
 
 export { PEM_TEXT, PEM_TEXTS };
@@ -204,7 +204,7 @@ function load(texts: TlsCertificate, names: TlsCertificate, refuse: Refuse): Loa
 
 function readFile(file: string | URL, what: string): string {
   try {
-    return decodeText(Deno.readFileSync(file)).text;
+    return decodeText(Deno.readFileSync(file), "it");
   } catch (error) {
     const message = `Cannot read the ${what} "${file}": ${messageOf(error)}`;
     throw new CertificateError("not_readable", message, { cause: error });

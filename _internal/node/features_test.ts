@@ -43,3 +43,23 @@ Deno.test("`Array.fromAsync()` keeps its caller's async context", async () => {
   const collect = () => Array.fromAsync(readTwice(), (user) => [user, users.getStore()]);
   assertEquals(await users.run("ada", collect), [["ada", "ada"], ["ada", "ada"]]);
 });
+
+Deno.test("`RegExp.escape()` makes any text match only itself, also in a class", () => {
+  const ascii = String.fromCharCode(...Array(128).keys());
+  for (const flags of ["", "u", "v"]) {
+    const whole = new RegExp(`^(a)\\1${RegExp.escape(`1${ascii}é😀`)}$`, flags);
+    assertEquals(whole.test(`aa1${ascii}é😀`), true);
+    assertEquals(new RegExp(`[${RegExp.escape("a-c")}]`, flags).test("b"), false);
+  }
+  assertEquals(new RegExp(RegExp.escape("a.c")).test("abc"), false);
+});
+
+Deno.test("`getFloat16()` reads each class of half-precision floats", () => {
+  const bits = Uint8Array.fromHex("3c00c00000017bff7c007e008000");
+  const view = new DataView(bits.buffer);
+  assertEquals(
+    Array.from({ length: 7 }, (_, index) => view.getFloat16(2 * index)),
+    [1, -2, 2 ** -24, 65_504, Infinity, NaN, -0],
+  );
+  assertEquals(view.getFloat16(0, true), 60 * 2 ** -24);
+});

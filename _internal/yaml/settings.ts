@@ -3,7 +3,7 @@ import { dirname, resolve } from "@std/path";
 import { didYouMean } from "../did_you_mean.ts";
 import { parsePrometheusDuration, quote } from "../go_text.ts";
 import { messageOf } from "../message_of.ts";
-import { decodeText } from "../text_file.ts";
+import { decodeText } from "../decode_text.ts";
 import type { ContainerView } from "../cli/container_view.ts";
 import { findFiles, isPattern } from "../cli/find_files.ts";
 import { parseSize } from "../cli/units.ts";
@@ -39,7 +39,7 @@ function refuse(place: string, reason: string): never {
 
 export function readText(path: string): string {
   try {
-    return decodeText(Deno.readFileSync(path), "it").text;
+    return decodeText(Deno.readFileSync(path), "it");
   } catch (error) {
     const isMissing = error instanceof Deno.errors.NotFound;
     refuse(path, isMissing ? "there is no such file" : messageOf(error));

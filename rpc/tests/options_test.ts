@@ -13,6 +13,7 @@ import {
   reflectServer,
   status,
 } from "../grpc/mod.ts";
+import { checkServiceConfig } from "../grpc/service_config.ts";
 import * as rpc from "../mod.ts";
 import { loadProto, parseProto } from "../protobuf/mod.ts";
 
@@ -59,11 +60,16 @@ Deno.test("Options with a wrong name or type are refused, nested ones too", asyn
   }
 });
 
-ifAllowed.test("Numbers as text and `true` for a feature keep their effect", async () => {
-  await using server = await rpc.RpcServer.start({ port: "0" as never, services });
-  const options = { retries: "1", connectTimeoutMs: "5000", hedging: true };
-  await using client = await rpc.BalancedClient.connect([server.url], options as never);
-  assertEquals(await client.call("Echo.same", [1]), 1);
+Deno.test("Numbers as text and `true` for a feature are refused", async () => {
+  for (const options of [{ retries: "1" }, { connectTimeoutMs: "5000" }, { hedging: true }]) {
+    const connect = async () => await rpc.BalancedClient.connect([NOWHERE], options as never);
+    await assertRejects(connect, TypeError, `"${Object.keys(options)[0]}" must be`);
+  }
+});
+
+Deno.test("A service config may have numbers as strings, as JSON of Protocol Buffers may", () => {
+  const text = '{ "methodConfig": [{ "name": [{}], "maxRequestMessageBytes": "1024" }] }';
+  assertEquals(checkServiceConfig(text, false).methodConfig?.[0]?.maxRequestMessageBytes, 1_024);
 });
 
 Deno.test("Encoders and decoders can be the callback of `map()`", () => {

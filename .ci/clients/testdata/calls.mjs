@@ -5,7 +5,7 @@ const TIMEOUT_MS = 120_000;
 const decoder = new TextDecoder();
 
 async function withKafka(load, address, run) {
-  const { KafkaClient } = await load("rpc/broker/client");
+  const { KafkaClient } = await load("servers/broker/client");
   const client = await KafkaClient.connect(address, { timeoutMs: TIMEOUT_MS });
   try {
     return await run(client);
@@ -43,7 +43,7 @@ const CALLS = {
     }),
 
   async etcd(load, { endpoints, user, operation, key }) {
-    const { EtcdClient } = await load("raft/client");
+    const { EtcdClient } = await load("servers/etcd/client");
     const options = { timeoutMs: TIMEOUT_MS, ...(user && { user }) };
     const client = await EtcdClient.connect(endpoints, options);
     try {

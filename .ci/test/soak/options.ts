@@ -5,7 +5,7 @@ import { ROOT } from "../../_project.ts";
 
 /** The parts that run tests at their full size on Deno. `full` stands for all three. */
 export const FULL_PARTS = ["generators", "long", "rest"] as const;
-export const PARTS: readonly string[] = [...FULL_PARTS, "node", "release", "plain"];
+export const PARTS: readonly string[] = [...FULL_PARTS, "node", "plain"];
 
 export type FullPart = typeof FULL_PARTS[number];
 

@@ -37,7 +37,7 @@ Deno.test("`soak` reports cases, failures and skips, and resumes at the seed tha
     `SEEDS=${seed} deno task test kv/a_test.ts --filter 'it'\\''s faulty (seeded)'`,
   );
   assertStringIncludes(first.out, "skipped: kv/a_test.ts: absent");
-  assertStringIncludes(first.out, "Parts that did not run: node, release, plain.");
+  assertStringIncludes(first.out, "Parts that did not run: node, plain.");
 
   const second = await clone.soak(source(false), "--only=full", "--resume");
   assertEquals(second.code, 0, second.out);

@@ -2,7 +2,6 @@
 import { fromFileUrl, join, toFileUrl } from "@std/path";
 import { toText } from "@std/streams";
 import { freePort } from "../../../_internal/testing/free_port.ts";
-import { fileIn } from "../../../_internal/testing/moved_paths.ts";
 import { setting } from "../../../_internal/testing/settings.ts";
 import { run } from "../../../orm/testdata/run.ts";
 
@@ -90,7 +89,7 @@ export async function startEngine(
   runtime: string,
   entry: string,
 ): Promise<Server> {
-  const urlOf = (root: string, file: string) => toFileUrl(fileIn(root, `${entry}/${file}`)).href;
+  const urlOf = (root: string, file: string) => toFileUrl(join(root, entry, file)).href;
   const importMap = `--import-map=${join(clone, "import_map.json")}`;
   const args = runtime !== "deno"
     ? [ENGINE_SERVER, urlOf(join(clone, "dist"), "mod.js")]

@@ -63,7 +63,6 @@ interface Room {
  * @example
  * ```ts
  * import { GrpcServer } from "@groundwork/std/rpc/grpc";
- * import { ChatRooms } from "@groundwork/std/rpc/examples/chat";
  *
  * const server = new GrpcServer();
  * await new ChatRooms({ uploads: "./files" }).addToServer(server);
