@@ -1,12 +1,12 @@
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import {
-  aliasedOption,
   checkLimits,
   checkOptions,
   either,
   integer,
   oneOf,
   pickOptions,
+  refuseBoth,
 } from "./options.ts";
 
 const RULES = {
@@ -63,9 +63,7 @@ Deno.test("`checkOptions()` refuses the wrong type and the wrong range", () => {
   assertThrows(() => check({ mode: "slow" }), TypeError, `must be "fast" or "safe"`);
   assertThrows(() => check({ signal: new AbortController() }), TypeError, "AbortController");
   for (
-    const options of [{ timeoutMs: NaN }, { retries: 10 }, { retries: 1.5 }, { port: 65_536 }, {
-      port: "-1",
-    }]
+    const options of [{ timeoutMs: NaN }, { retries: 10 }, { retries: 1.5 }, { port: 65_536 }]
   ) {
     assertThrows(() => check(options), RangeError);
   }
@@ -74,9 +72,11 @@ Deno.test("`checkOptions()` refuses the wrong type and the wrong range", () => {
   }
 });
 
-Deno.test("`checkOptions()` converts in a copy what has always worked", () => {
-  const given = Object.freeze({ port: "80", reverse: 1, signal: null });
-  assertEquals(check(given), { port: 80, reverse: true });
+Deno.test("`checkOptions()` converts no number or boolean, and drops `null` in a copy", () => {
+  for (const options of [{ port: "80" }, { reverse: 1 }]) {
+    assertThrows(() => check(options), TypeError, "must be");
+  }
+  assertEquals(check(Object.freeze({ port: 80, signal: null })), { port: 80 });
 });
 
 Deno.test("`checkOptions()` keeps secrets out of its messages", () => {
@@ -108,16 +108,15 @@ Deno.test("`checkLimits()` fills in defaults, and `pickOptions()` takes a part",
   assertEquals(pickOptions({ a: 1, b: 2 }, { a: "number" }), { a: 1 });
 });
 
-Deno.test("`aliasedOption()` takes either name, but not both", () => {
-  const folderOf = (options: { dataDir?: string | undefined; path?: string }) =>
-    aliasedOption("f()", options, "dataDir", "path");
-  assertEquals(folderOf({}), undefined);
-  assertEquals(folderOf({ dataDir: "a" }), "a");
-  assertEquals(folderOf({ dataDir: undefined, path: "b" }), "b");
+Deno.test("`refuseBoth()` takes either option, but not both", () => {
+  const refuse = (options: { dataDir?: string | undefined; database?: string }) =>
+    refuseBoth("f()", options, "dataDir", "database");
+  refuse({ dataDir: "a" });
+  refuse({ dataDir: undefined, database: "b" });
   assertThrows(
-    () => folderOf({ dataDir: "a", path: "a" }),
+    () => refuse({ dataDir: "a", database: "b" }),
     TypeError,
-    'Cannot use f(): give "dataDir" or "path", not both',
+    'Cannot use f(): give "dataDir" or "database", not both',
   );
 });
 
