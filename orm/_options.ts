@@ -31,7 +31,6 @@ export const DATABASE_RULES = {
   log: "log",
   slowMs: AMOUNT,
   checkStoredValues: "boolean",
-  legacyRun: "boolean",
   timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
 } as const;

@@ -8,7 +8,7 @@ import { bounded, event, type Executor } from "./execution/executor.ts";
 import { CheckedTemplate } from "./values/foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./statements/missing_members.ts";
-import { type Outcome, requireRow, withRun } from "./statements/outcome.ts";
+import { type Outcome, requireRow } from "./statements/outcome.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
@@ -150,13 +150,11 @@ export interface ChangeResult {
  */
 export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   readonly #table: string | undefined;
-  readonly #addsRun: boolean;
   #outcome: Promise<Outcome<Row>> | undefined;
 
   /** Programs call `db.insert()`, `db.update()` and `db.delete()`. */
-  constructor(executor?: Executor, table?: string) {
+  constructor(table?: string) {
     this.#table = table;
-    this.#addsRun = executor?.legacyRun !== false;
   }
 
   /** Runs it. */
@@ -237,8 +235,7 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   ): Promise<A | B> {
     const run = async () => {
       const { changes, rows } = await this.execute();
-      const outcome = this.returnsRows() ? rows : changes;
-      return (this.#addsRun ? withRun(outcome) : outcome) as unknown as Outcome<Row>;
+      return (this.returnsRows() ? rows : changes) as Outcome<Row>;
     };
     return (this.#outcome ??= run()).then(onFulfilled, onRejected);
   }
@@ -312,7 +309,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     operation: "update" | "delete",
     state: ChangeState = NO_CHANGE,
   ) {
-    super(executor, info.name);
+    super(info.name);
     this.#executor = executor;
     this.#info = info;
     this.#operation = operation;

@@ -57,19 +57,18 @@ databaseTest("A change runs when it is awaited, once, and gives its outcome", as
   }, DatabaseError);
 });
 
-databaseTest("An async function that returns a change may be followed by run()", async (db) => {
+databaseTest("An awaited change gives a plain number or array", async (db) => {
   await fill(db);
   // deno-lint-ignore require-await
   const make = async () => db.insert(users).values({ name: "Cid" });
-  const outcome = await make();
-  assertEquals(await outcome.run(), 1);
+  assertEquals(await make(), 1);
+  assertEquals("run" in Number.prototype, false);
   assertEquals(await names(db), ["Ada", "Bob", "Cid"]);
-  // deno-lint-ignore require-await
-  const change = async () => db.update(users).set({ age: 5 }).all().returning();
-  const rows = await change();
-  assert(await (rows as unknown as { run(): Promise<unknown> }).run() === rows);
+
+  const rows = await db.update(users).set({ age: 5 }).all().returning();
   assertEquals(rows.find(({ name }) => name === "Ada")?.age, 5);
-  assertEquals(Object.keys(rows), ["0", "1", "2"]);
+  assertEquals(Reflect.ownKeys(rows), ["0", "1", "2", "length"]);
+
   // A transaction's function may return its last change.
   assertEquals(await db.transaction((tx) => tx.delete(users).all().run()), 3);
 });

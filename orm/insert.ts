@@ -151,7 +151,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /** Programs call `db.insert()`. */
   constructor(executor: Executor, info: TableInfo, state?: InsertState) {
-    super(executor, info.name);
+    super(info.name);
     this.#executor = executor;
     this.#info = info;
     this.#state = state ??

@@ -70,13 +70,6 @@ export interface DatabaseOptions {
    */
   checkStoredValues?: boolean;
   /**
-   * Supports the deprecated `(await change).run()`, for which the first awaited change adds `run()`
-   * to `Number.prototype`. Set it to `false` on every database to prevent that.
-   *
-   * @default {true}
-   */
-  legacyRun?: boolean;
-  /**
    * How long a caller waits for one savepoint, or on SQLite for one transaction, to end before it fails
    * with code `busy`, in milliseconds; 10,000 by default, and 0 for no limit.
    */
@@ -155,8 +148,6 @@ const SQLITE = { "db.system.name": "sqlite" };
 export abstract class Session implements Executor {
   /** The database's SQL dialect. */
   readonly dialect: Dialect;
-  /** Whether the result of an awaited change gets the deprecated `run()`. */
-  readonly legacyRun: boolean;
   /** By moment, operation and table; shared by a database and its transactions. */
   readonly #hooks: Map<string, Hook[]>;
   /** Whether this is a handle from `actAs()`, or a transaction of one. */
@@ -174,7 +165,6 @@ export abstract class Session implements Executor {
     isActing = false,
   ) {
     this.dialect = dialect;
-    this.legacyRun = options.legacyRun !== false;
     this.#options = options;
     this.#hooks = hooks;
     this.#isActing = isActing;

@@ -48,8 +48,6 @@ export type HookMoment = "before" | "after";
 export interface Executor {
   /** The database's SQL dialect. */
   readonly dialect: Dialect;
-  /** Whether the result of an awaited change gets the deprecated `run()`. */
-  readonly legacyRun?: boolean;
   /** Runs one statement; with `replica`, a read replica may serve it. */
   execute(
     query: CompiledQuery,
