@@ -208,7 +208,7 @@ databaseTest("An upsert decides by a partial index", async (db) => {
   }, (t) => ({
     indexes: [{ columns: [t.place], unique: true, where: eq(t.state, "taken") }],
   }));
-  await db.createTable(seats);
+  await db.createTables(seats);
   const take = (guest: string) =>
     db.insert(seats).values({ place: "1A", state: "taken", guest }).onConflict({
       columns: [seats.place],
@@ -224,7 +224,7 @@ databaseTest("An upsert decides by a partial index", async (db) => {
   if (db.dialect.name === "postgres") {
     const byName = db.insert(teams).values({ name: "red", bonus: 1 })
       .onConflict({ constraint: "teams_pkey", set: { bonus: 9 } });
-    await db.createTable(teams);
+    await db.createTables(teams);
     await byName.run();
     await byName.run();
     assertEquals(await db.select().from(teams).find(), [{ name: "red", bonus: 9 }]);

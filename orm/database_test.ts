@@ -23,7 +23,7 @@ const items = table("items", { id: integer().primaryKey(), name: text().notNull(
 
 Deno.test("`Database.transaction()` commits on return and rolls back on throw", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   const id = await db.transaction(async (tx) => {
     await tx.insert(items).values({ name: "a" }).run();
     return 7;
@@ -43,7 +43,7 @@ Deno.test("`Database.transaction()` commits on return and rolls back on throw", 
 
 Deno.test("`Transaction.transaction()` is a savepoint", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   await db.transaction(async (tx) => {
     await tx.insert(items).values({ name: "outer" }).run();
     await assertRejects(() =>
@@ -64,7 +64,7 @@ Deno.test("`Transaction.transaction()` is a savepoint", async () => {
 
 Deno.test("`Transaction.transaction()` keeps parallel savepoints apart", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   await db.transaction(async (tx) => {
     await Promise.allSettled([0, 1, 2, 3].map((n) =>
       tx.transaction(async (inner) => {
@@ -79,7 +79,7 @@ Deno.test("`Transaction.transaction()` keeps parallel savepoints apart", async (
 
 Deno.test("A query on the outer handle inside a transaction is refused", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   await db.transaction(async () => {
     for (
       const run of [
@@ -96,7 +96,7 @@ Deno.test("A query on the outer handle inside a transaction is refused", async (
 
 Deno.test("A query beside a transaction waits and does not see it", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   const order: string[] = [];
   const { promise, resolve } = Promise.withResolvers<void>();
   const transaction = db.transaction(async (tx) => {
@@ -115,7 +115,7 @@ Deno.test("A query beside a transaction waits and does not see it", async () => 
 
 Deno.test("A transaction's handle is closed after its function", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   const kept = await db.transaction((tx) => Promise.resolve(tx));
   const error = await assertRejects(() => kept.select().from(items).find(), DatabaseError);
   assertEquals(error.code, "closed");
@@ -136,7 +136,7 @@ ifAllowed.test("Two processes' writers exclude each other", async () => {
   try {
     await using one = sqlite(path, { busyTimeoutMs: 0 });
     await using two = sqlite(path, { busyTimeoutMs: 0 });
-    await one.createTable(items);
+    await one.createTables(items);
     assertEquals(await two.hasTable(items), true);
     await one.transaction(async (tx) => {
       await tx.insert(items).values({ name: "a" }).run();
@@ -155,7 +155,7 @@ ifAllowed.test("Two processes' writers exclude each other", async () => {
 
 Deno.test("Hooks see and change what is written", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   const seen: string[] = [];
   const remove = db.hook("before", "insert", items, ({ values }) => {
     for (const row of values) row.name = String(row.name).toUpperCase();
@@ -193,7 +193,7 @@ Deno.test("A soft delete marks, and everything else leaves marked rows out", asy
     version: integer().notNull().default(1),
   }, (t) => ({ softDelete: t.deletedAt, version: t.version }));
   await using db = memory();
-  await db.createTable(notes);
+  await db.createTables(notes);
   await db.insert(notes).values([{ body: "a" }, { body: "b" }]).run();
   assertEquals(await db.delete(notes).where(eq(notes.id, 1)).run(), 1);
   assertEquals(await db.delete(notes).where(eq(notes.id, 1)).run(), 0);
@@ -212,7 +212,7 @@ Deno.test("A soft delete marks, and everything else leaves marked rows out", asy
   assertEquals(await db.delete(notes).all().hard().run(), 2);
 });
 
-Deno.test("`createTable()` writes keys, checks, indexes and generated columns", async () => {
+Deno.test("`createTables()` writes keys, checks, indexes and generated columns", async () => {
   const parts = table("parts", {
     a: integer().notNull(),
     b: integer().notNull(),
@@ -224,7 +224,7 @@ Deno.test("`createTable()` writes keys, checks, indexes and generated columns", 
     indexes: [{ columns: [t.note], unique: true, where: sql`${t.note} <> ${"it's"}` }],
   }));
   await using db = memory();
-  await db.createTable(parts);
+  await db.createTables(parts);
   assertEquals(await db.insert(parts).values({ a: 1, b: 2 }).returning().first(), {
     a: 1,
     b: 2,
@@ -247,7 +247,7 @@ ifAllowed.test("A session is handed on without what the last one left open", asy
     const path = `${folder}/${workers}.db`;
     {
       await using db = sqlite(path, { workers });
-      await db.createTable(items);
+      await db.createTables(items);
       await assertRejects(
         () => db.script("BEGIN; INSERT INTO items (name) VALUES ('lost'); SELECT nonsense"),
         DatabaseError,
@@ -268,7 +268,7 @@ ifAllowed.test("A session is handed on without what the last one left open", asy
 
 Deno.test("A transaction that SQLite has rolled back does not go on", async () => {
   await using db = memory();
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values({ name: "first" });
   const run = db.transaction(async (tx) => {
     await tx.insert(items).values({ name: "second" });
@@ -331,7 +331,7 @@ ifAllowed.test("`open()` takes SQLite's URLs as they are meant", async () => {
       ]
     ) {
       await using db = open(url);
-      await db.createTable(items);
+      await db.createTables(items);
     }
     {
       await using db = open(`sqlite:${nearby}/a.db?mode=ro`);

@@ -1,4 +1,4 @@
-import { checkOptions, integer, pickOptions } from "../_internal/options.ts";
+import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { EngineDriver } from "./drivers/engine_driver.ts";
 import {
   DATABASE_RULES,
@@ -22,12 +22,6 @@ import { toPoolOptions } from "./postgres/pool_driver.ts";
  * @category Database
  */
 export interface OpenOptions extends SqliteDatabaseOptions {
-  /**
-   * An alias of `maxConnections`.
-   *
-   * @deprecated Use `maxConnections`.
-   */
-  connections?: number;
   /** The most connections to a server at a time; 10 by default. For SQLite see `workers`. */
   maxConnections?: number;
   /**
@@ -57,7 +51,6 @@ export interface OpenOptions extends SqliteDatabaseOptions {
 
 const RULES = {
   ...SQLITE_DATABASE_RULES,
-  connections: integer(1),
   ...POSTGRES_DATABASE_RULES,
   replicas: "array",
 } as const;
@@ -115,8 +108,12 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * @category Start here
  */
 export function open(url: string, options: OpenOptions = {}): Database {
-  const { connections, maxConnections = connections, prepare, postgres, replicas = [], ...own } =
-    checkOptions("open()", options, RULES, GUARDS_READ_ONLY);
+  const { maxConnections, prepare, postgres, replicas = [], ...own } = checkOptions(
+    "open()",
+    options,
+    RULES,
+    GUARDS_READ_ONLY,
+  );
   const rest = /^sqlite:(.+)$/s.exec(url)?.[1];
   if (rest !== undefined) {
     if (replicas.length > 0) {

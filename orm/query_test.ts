@@ -56,8 +56,8 @@ const posts = table("posts", {
 
 async function filled(): Promise<Database> {
   const db = memory();
-  await db.createTable(users);
-  await db.createTable(posts);
+  await db.createTables(users);
+  await db.createTables(posts);
   await db.insert(users).values([
     { name: "Ada", email: "ada@example.org", age: 36 },
     { name: "Bob", age: 25 },
@@ -190,7 +190,7 @@ Deno.test("`Insert` keeps the declared kinds without loss", async () => {
     data: json<{ a: (number | null)[] }>(),
     color: enumeration("red", "green"),
   });
-  await db.createTable(kinds);
+  await db.createTables(kinds);
   const row = {
     id: 1,
     big: 2n ** 63n - 1n,
@@ -225,7 +225,7 @@ Deno.test("`Insert` keeps the declared kinds without loss", async () => {
 
 Deno.test("`Insert` chunks many rows, all or none", async () => {
   await using db = memory();
-  await db.createTable(users);
+  await db.createTables(users);
   const rows = Array.from({ length: 20_000 }, (_, index) => ({ name: `n${index}`, age: index }));
   assertEquals(db.insert(users).values(rows).compile().length, 2);
   assertEquals(await db.insert(users).values(rows).run(), 20_000);
@@ -324,7 +324,7 @@ Deno.test("Empty lists and left-out conditions", async () => {
 
 Deno.test("`Select.stream()` reads in batches while others write", async () => {
   await using db = memory();
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values(Array.from({ length: 1_000 }, () => ({ name: "n" }))).run();
   let seen = 0;
   for await (const user of db.select().from(users).stream({ batchRows: 10 })) {
@@ -395,7 +395,7 @@ Deno.test("`now()` is the present moment, and what SQLite writes by itself is re
     at: timestamp().notNull().default(now()),
     then: timestamp().default(sql`CURRENT_TIMESTAMP`),
   });
-  await db.createTable(events);
+  await db.createTables(events);
   const event = await db.insert(events).values({}).returning().first();
   for (const at of [event!.at, event!.then!]) {
     assertEquals(Math.abs(at.valueOf() - Date.now()) < 60_000, true, at.toISOString());

@@ -50,7 +50,7 @@ const schema = new Schema({ artists, albums, tracks, genres, albumGenres }, {
 
 async function filled(statements: string[] = []): Promise<Database> {
   const db = memory({ log: ({ text }) => statements.push(text) });
-  for (const one of [artists, albums, tracks, genres, albumGenres]) await db.createTable(one);
+  for (const one of [artists, albums, tracks, genres, albumGenres]) await db.createTables(one);
   await db.insert(artists).values([{ name: "A" }, { name: "B" }]).run();
   await db.insert(albums).values([
     { artistId: 1, title: "a1" },

@@ -652,11 +652,6 @@ export abstract class Session implements Executor {
     return query;
   }
 
-  /** @deprecated Use {@linkcode Session.createTables}, which does the same for one table or more. */
-  createTable(table: TableBase): Promise<void> {
-    return this.createTables(table);
-  }
-
   /**
    * Creates tables atomically. They may reference each other.
    *

@@ -6,7 +6,7 @@ import { databaseTest } from "./testdata/databases.ts";
 const numbers = table("numbers", { n: integer() });
 
 databaseTest("A transaction does not end while one of its savepoints still runs", async (db) => {
-  await db.createTable(numbers);
+  await db.createTables(numbers);
   for (
     const [failing, kept] of [["savepoint", [1]], ["transaction", []], ["neither", [
       1,
@@ -38,7 +38,7 @@ databaseTest("A transaction does not end while one of its savepoints still runs"
 });
 
 databaseTest("A read-only transaction refuses writes, and the next one takes them", async (db) => {
-  await db.createTable(numbers);
+  await db.createTables(numbers);
   const write = (readOnly: boolean) =>
     db.transaction((tx) => tx.insert(numbers).values({ n: 1 }).run(), { readOnly });
   await assertRejects(() => write(true), DatabaseError, "only");
@@ -79,7 +79,7 @@ serverTest(
 
 databaseTest("A transaction survives a caught error that a savepoint contains", async (db) => {
   const keys = table("keys", { id: integer().primaryKey() });
-  await db.createTable(keys);
+  await db.createTables(keys);
 
   await db.transaction(async (tx) => {
     await tx.insert(keys).values({ id: 1 });

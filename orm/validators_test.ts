@@ -97,7 +97,7 @@ databaseTest("A column may be named like a member of `Object.prototype`", async 
     constructor: text(),
     valueOf: text().onUpdateWith(() => "changed"),
   });
-  await db.createTable(cars);
+  await db.createTables(cars);
   await db.insert(cars).values([{ id: 1 }, { id: 2, constructor: "x", valueOf: "new" }] as never);
   const read = async () =>
     (await db.select().from(cars).orderBy(cars.id).find()).map((row) => Object.values(row));

@@ -35,7 +35,7 @@ function checkViewOptions(name: string, options: ViewOptions | undefined): ViewO
 }
 
 /**
- * Declares a view by its query. It is read like a table; `createTable()` and migrations create it, and
+ * Declares a view by its query. It is read like a table; `createTables()` and migrations create it, and
  * migrations replace it when the query changes. Over a table with policies, give it
  * `securityInvoker`: see {@linkcode ViewOptions}.
  *

@@ -61,7 +61,7 @@ const examples = {
     const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
     if (!hasSqlite) return assert.throws(() => memory(), /SQLite needs/);
     const db = memory();
-    await db.createTable(users);
+    await db.createTables(users);
     await db.insert(users).values([{ name: "Tom" }, { name: "Sam" }]).run();
     assert.deepEqual(
       { ...await db.select().from(users).where(eq(users.name, "Sam")).first() },

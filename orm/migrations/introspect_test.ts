@@ -293,7 +293,7 @@ Deno.test("`adoptDatabase()` notes migrations that make what is there, and no ot
   const users = table("users", { id: integer().primaryKey(), name: text() });
   const first = await generateMigration([], [users], "start");
   await using db = memory();
-  await db.createTable(users);
+  await db.createTables(users);
   assertEquals(await adoptDatabase(db, [first!]), [first]);
   assertEquals(await migrateUp(db, [first!]), []);
   await assertRejects(() => adoptDatabase(db, [first!]), DatabaseError, "already");

@@ -64,7 +64,7 @@ const model = (value: orm.ColumnBuilder) => table("t", { value });
 async function change(from: orm.ColumnBuilder, to: orm.ColumnBuilder, value: unknown) {
   const [before, after] = [model(from), model(to)];
   await using db = memory();
-  await db.createTable(before);
+  await db.createTables(before);
   await db.insert(before).values([{ value }, { value: null }] as never).run();
   const statements = await orm.pushSchema(db, [after], { allowLoss: true }).catch((error) => {
     assertEquals([error.code, error.message.slice(0, 22)], ["bad_value", "Cannot convert t.value"]);
@@ -171,7 +171,7 @@ Deno.test("`modelSource()` writes the kinds that a table records (Deno)", async 
   const columns = Object.entries(KINDS).flatMap((
     [kind, [column]],
   ) => [[`a_${kind}`, column], [`many_${kind}`, column.array()]]);
-  await db.createTable(table("t", Object.fromEntries(columns)));
+  await db.createTables(table("t", Object.fromEntries(columns)));
   assertEquals((await checkSchema(db, await modelsIn(await sourceOf(db)))).statements, []);
 });
 
@@ -214,7 +214,7 @@ Deno.test("SQLite's own spellings of the present become the format of a timestam
   const present = orm.sql`CURRENT_TIMESTAMP`;
   const t = table("t", { at: orm.timestamp().default(present), text: orm.text().default(present) });
   await using db = memory();
-  await db.createTable(t);
+  await db.createTables(t);
   await db.script("INSERT INTO t DEFAULT VALUES");
   const marks = orm.sql`SELECT substr(at, 11, 1) || substr(text, 11, 1) AS marks FROM t`;
   assertEquals(await db.query(marks), [{ marks: "T " }]);

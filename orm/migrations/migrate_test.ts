@@ -82,7 +82,7 @@ Deno.test("`migrateUp()` and `migrateDown()` rename, rebuild and keep the rows",
 
 Deno.test("`diffSchemas()` keeps views and triggers through a rebuild", async () => {
   await using db = memory();
-  await db.createTable(users1);
+  await db.createTables(users1);
   await db.script(`INSERT INTO users VALUES (1, 'a');
     CREATE VIEW names AS SELECT name FROM users;
     CREATE TABLE log (id INTEGER PRIMARY KEY);

@@ -28,7 +28,7 @@ const CHANGES = [
 databaseTest("A migration gives every value its column's new scale or length", async (db) => {
   for (const [at, { from, value, to, result, loses }] of CHANGES.entries()) {
     const [before, after] = [model(from, `t${at}`), model(to, `t${at}`)];
-    await db.createTable(before);
+    await db.createTables(before);
     await db.insert(before).values({ value });
 
     const { statements, losses } = await checkSchema(db, [after]);
@@ -63,7 +63,7 @@ Deno.test("A migration on SQLite brings the elements of an array to their new si
   const before = table("t", { prices: numeric(10, 2).array(), codes: varchar(5).array() });
   const after = table("t", { prices: numeric(10, 1).array(), codes: varchar(2).array() });
   await using db = memory();
-  await db.createTable(before);
+  await db.createTables(before);
   await db.insert(before).values([{ prices: ["1.25", null], codes: ["abcde"] }, {}]);
 
   await pushSchema(db, [after], { allowLoss: true });
@@ -76,7 +76,7 @@ Deno.test("A migration on SQLite brings the elements of an array to their new si
 databaseTest("`insert().select()` stores values as their columns declare", async (db) => {
   const source = table("source", { price: numeric(), count: orm.real() });
   const target = table("target", { price: numeric(10, 2), count: orm.integer() });
-  for (const one of [source, target]) await db.createTable(one);
+  for (const one of [source, target]) await db.createTables(one);
   await db.insert(source).values({ price: "1.2345", count: 1.75 });
 
   await db.insert(target).select(db.select().from(source));

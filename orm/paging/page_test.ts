@@ -101,7 +101,7 @@ async function checkOrders(db: orm.Database, seed: number): Promise<void> {
 }
 
 databaseTest("`page()` gives the rows of `find()` in orders of every kind (seeded)", async (db) => {
-  await db.createTable(things);
+  await db.createTables(things);
   for (const seed of drawSeeds(1)) {
     await checkOrders(db, seed);
     await db.delete(things).all();
@@ -110,7 +110,7 @@ databaseTest("`page()` gives the rows of `find()` in orders of every kind (seede
 
 databaseTest("`page()` tells apart times that one `Date` stands for", async (db) => {
   const events = table("events", { id: integer().primaryKey(), at: orm.timestamp().notNull() });
-  await db.createTable(events);
+  await db.createTables(events);
   for (const [id, micros] of [[1, 3], [2, 1], [3, 2]]) {
     const at = orm.raw(`'2020-01-01 00:00:00.00000${micros}+00:00'`);
     await db.run(sql`INSERT INTO events (id, at) VALUES (${id}, ${at})`);
@@ -244,7 +244,7 @@ databaseTest("A late page starts in an index, and sorts nothing", async (db) => 
   const feed = table("feed", { id: integer().primaryKey(), rank: integer().notNull() }, (t) => ({
     indexes: [{ columns: [t.rank, t.id] }],
   }));
-  await db.createTable(feed);
+  await db.createTables(feed);
   await db.insert(feed).values(Array.from({ length: 3_000 }, (_, at) => ({ rank: at % 500 })));
   await db.script("ANALYZE");
 

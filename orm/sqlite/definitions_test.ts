@@ -77,7 +77,7 @@ Deno.test("A definition that SQLite cannot compute exactly stays, and a warning 
   const warnings = await warningsOf(async () => {
     const next = await orm.generateMigration([released(loose)], [loose], "next");
     assertEquals(next?.up, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
-    await db.createTable(loose);
+    await db.createTables(loose);
   });
   assertEquals(
     warnings.map((warning) => /^SQLite may compute (.*?) differently/.exec(warning)?.[1]),
@@ -103,7 +103,7 @@ Deno.test("A generated column is exact for short decimals, and takes long ones t
     product: numeric(19, 4).generatedAs(raw("a * b")),
   });
   await using db = orm.memory();
-  const warnings = await warningsOf(() => db.createTable(wide));
+  const warnings = await warningsOf(() => db.createTables(wide));
   assertMatch(warnings.join("\n"), /check of wide\.b .*\n.*column wide\.product /);
 
   const rows = await db.insert(wide).values([
@@ -125,7 +125,7 @@ Deno.test("A refused definition is named", async () => {
     checks: { small: orm.lte(orm.add(t.a, t.a), "100") },
   }));
   await using db = orm.memory();
-  await assertRejects(() => db.createTable(sums), DatabaseError, "the check small of sums");
+  await assertRejects(() => db.createTables(sums), DatabaseError, "the check small of sums");
 });
 
 databaseTest("A generated column rounds its cast, and a product of many digits", async (db) => {
@@ -136,7 +136,7 @@ databaseTest("A generated column rounds its cast, and a product of many digits",
     label: orm.text().generatedAs(raw("cast(cast(price * 2 as integer) as text)")),
     converted: money().generatedAs(raw("price * rate")),
   });
-  await db.createTable(rates);
+  await db.createTables(rates);
   const row = await db.insert(rates).values({ price: "-25000000.50", rate: "1.01" }).returning()
     .first();
   assertEquals([row?.whole, row?.label, row?.converted], [-25000001, "-50000001", "-25250000.51"]);
@@ -170,7 +170,7 @@ databaseTest(
         start: date().default("2027-01-01"),
         a: column().check(raw(condition)),
       });
-      assertEquals(await warningsOf(() => db.createTable(checked)), []);
+      assertEquals(await warningsOf(() => db.createTables(checked)), []);
 
       const outcomes = [];
       for (const a of [...admits, ...refuses]) {
@@ -188,7 +188,7 @@ databaseTest("A default in SQL is stored as its column stores intervals and time
     length: interval().default(orm.sql<string>`'1 day 2 hours'`),
     opens: time().default(orm.sql<string>`'9:00'`),
   });
-  await db.createTable(slots);
+  await db.createTables(slots);
   assertEquals(await db.insert(slots).values({}).returning().first(), {
     length: "P1DT2H",
     opens: "09:00:00",
@@ -204,7 +204,7 @@ Deno.test("A cast or a comparison that only our functions can do stays as in rel
     indexes: [{ columns: [t.weight], where: orm.gt(orm.jsonGet(t.data, "n"), 0) }],
   }));
   await using db = orm.memory();
-  const warnings = await warningsOf(() => db.createTable(parts));
+  const warnings = await warningsOf(() => db.createTables(parts));
   assertMatch(warnings.join("\n"), /check short of parts.*\n.*index of parts/);
   await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
 });
@@ -216,7 +216,7 @@ Deno.test("A check of a timestamp against an instant stays as in release 0.3", a
       checks: { c: orm.lte(t.a, t.b as never), d: orm.eq(t.a, t.b as never) },
     }));
     await using db = orm.memory();
-    await warningsOf(() => db.createTable(pairs));
+    await warningsOf(() => db.createTables(pairs));
 
     const at = "2024-02-29T10:00:00Z";
     assertEquals(await db.insert(pairs).values({ a: new Date(at), b: at }).run(), 1);
@@ -246,13 +246,13 @@ Deno.test("A call in a definition keeps an argument that starts with two parenth
     half: integer().generatedAs(orm.cast(half, "integer")),
   });
   await using db = orm.memory();
-  assertEquals(await warningsOf(() => db.createTable(halves)), []);
+  assertEquals(await warningsOf(() => db.createTables(halves)), []);
   assertEquals((await db.insert(halves).values({ price: 6 }).returning().first())?.half, 4);
 });
 
 Deno.test("`introspect` gives back the exact definitions as they are (Deno)", async () => {
   await using db = orm.memory();
-  await db.createTable(table("exact", {
+  await db.createTables(table("exact", {
     price: money(),
     gross: money().generatedAs(raw("price * 1.19")),
     length: interval().check(raw("length <= 'PT8H'")),
@@ -302,11 +302,11 @@ ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of"
   for (const workers of [0, 1]) {
     await using db = orm.memory({ exact: true, workers });
     await assertRejects(
-      () => db.createTable(shown),
+      () => db.createTables(shown),
       DatabaseError,
       "Cannot compute the generated column shown.label on SQLite as PostgreSQL does",
     );
-    await db.createTable(prices);
+    await db.createTables(prices);
     await assertRejects(
       async () => await db.select().from(prices).where(between).find(),
       DatabaseError,
@@ -315,5 +315,5 @@ ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of"
   }
 
   await using lenient = orm.memory();
-  assertEquals((await warningsOf(() => lenient.createTable(shown))).length, 1);
+  assertEquals((await warningsOf(() => lenient.createTables(shown))).length, 1);
 });

@@ -51,7 +51,7 @@ for (const [inFile, workers] of [[false, 0], [true, 0], [false, 1], [true, 2]] a
     const folder = await Deno.makeTempDir();
     try {
       await using db = sqlite(inFile ? join(folder, "app.db") : ":memory:", { workers });
-      await db.createTable(items);
+      await db.createTables(items);
       await checkWrites(db);
       await db.transaction(checkWrites);
     } finally {
@@ -64,7 +64,7 @@ Deno.test("`Select.stream()` keeps rows that are too large to copy in memory", a
   const files = table("files", { id: integer().primaryKey(), content: blob().notNull() });
   const content = (id: number) => new Uint8Array(id % 2 * 2 ** 21).fill(id);
   await using db = memory();
-  await db.createTable(files);
+  await db.createTables(files);
   for (let id = 1; id <= 12; id++) await db.insert(files).values({ id, content: content(id) });
   let seen = 0;
   for await (const row of db.select().from(files).stream({ batchRows: 1 })) {
@@ -79,7 +79,7 @@ Deno.test("`Select.stream()` keeps rows that are too large to copy in memory", a
 for (const workers of [0, 1]) {
   ifAllowed.test(`A query that a transaction awaits fails with busy (${workers} workers)`, async () => {
     await using db = memory({ workers, waitTimeoutMs: 20 });
-    await db.createTable(items);
+    await db.createTables(items);
     const deadlock = async (outer: Handle) => {
       const begun = Promise.withResolvers<void>();
       const loaded = begun.promise.then(() => outer.select().from(items).find());

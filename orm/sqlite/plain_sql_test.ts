@@ -84,7 +84,7 @@ databaseTest("The clock of plain SQL compares with timestamps, and fills a date"
     day: date().default(sql`CURRENT_TIMESTAMP`),
     due: date().default(sql`CURRENT_DATE + 30`),
   });
-  await db.createTable(events);
+  await db.createTables(events);
   const at = new Date(Date.now() - 60_000);
   const { day, due } = await db.insert(events).values({ at }).returning().first();
 
@@ -98,7 +98,7 @@ for (const exact of [false, true]) {
   Deno.test(`Plain SQL finds the times that it wrote in another format (exact: ${exact})`, async () => {
     const t = orm.table("t", { id: integer(), at: timestamp(), tm: orm.time() });
     await using db = orm.memory({ exact });
-    await db.createTable(t);
+    await db.createTables(t);
     await db.run(sql`INSERT INTO ${t} VALUES (1, ${"2020-03-01 10:00:00"}, ${"08:00"})`);
 
     const conditions = [
@@ -257,7 +257,7 @@ Deno.test("A builder needs the kind of plain SQL that gives a decimal", async ()
 Deno.test("With `exact`, a check is read through the builders around its plain SQL", async () => {
   await using db = orm.memory({ exact: true });
   const create = (name, c) =>
-    db.createTable(
+    db.createTables(
       orm.table(name, { p: money(), d: date(), j: json() }, () => ({ checks: { c } })),
     );
 

@@ -87,7 +87,7 @@ Deno.test("`like()` knows wildcards, escapes and characters beyond the first pla
 Deno.test("The functions bear what is no JSON and no decimal", async () => {
   await using db = memory();
   const odd = table("odd", { id: integer().primaryKey(), data: json(), price: numeric() });
-  await db.createTable(odd);
+  await db.createTables(odd);
   const deep = "[".repeat(200_000) + "]".repeat(200_000);
   await db.run(sql`INSERT INTO odd (data, price) VALUES
     ('{broken', 'no number'), (${deep}, ''), (x'00ff', x'0102'), ('[1, [2]]', 1.5), ('{"a": 1}', 2)`);

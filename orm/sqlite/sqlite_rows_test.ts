@@ -18,7 +18,7 @@ const notes = table("notes", { id: integer().primaryKey(), body: text() });
 ifAllowed.test("A stream of SQLite's keeps its order, and does not end at an error as if complete", async () => {
   for (const workers of [0, 1]) {
     await using db = memory({ workers });
-    await db.createTable(notes);
+    await db.createTables(notes);
     await db.insert(notes).values([{ body: "1" }, { body: "{" }, { body: null }, { body: "3" }]);
     const sorted = db.select({ body: notes.body }).from(notes).orderBy(desc(notes.body));
     for (const query of [sorted, sorted.distinct(), sorted.groupBy(notes.body), sorted.offset(1)]) {
@@ -57,7 +57,7 @@ ifAllowed.test("A change that returns rows is stored in full, or reports its fai
 ifAllowed.test("Writes succeed after the insert of a key past 2^53", async () => {
   for (const workers of [0, 1]) {
     await using db = memory({ workers });
-    await db.createTable(notes);
+    await db.createTables(notes);
 
     await db.run(sql`INSERT INTO notes (id) VALUES (9007199254740993)`);
     await db.update(notes).set({ body: "a" }).where(sql`body IS NULL`);

@@ -31,7 +31,7 @@ ifAllowed.test("`SqliteWorkerDriver` keeps the order of writes, and reads while 
   const folder = await Deno.makeTempDir();
   try {
     await using db = sqlite(`${folder}/a.db`, { workers: 3 });
-    await db.createTable(items);
+    await db.createTables(items);
     const writes = Array.from(
       { length: 50 },
       (_, index) => db.insert(items).values({ name: `${index}` }).run(),
@@ -103,7 +103,7 @@ Deno.test("`SqliteWorkerDriver` works in this thread where there are no workers"
   } as unknown as typeof Worker;
   try {
     await using db = memory({ workers: 1 });
-    await db.createTable(items);
+    await db.createTables(items);
     assertEquals(await db.insert(items).values({ name: "a" }).run(), 1);
     assertEquals(await db.transaction((tx) => tx.select().from(items).count()), 1);
     for await (const row of db.select().from(items).stream()) assertEquals(row.id, 1);
@@ -143,7 +143,7 @@ Deno.test("A program's functions run in SQL, except in workers", async () => {
 
 ifAllowed.test("a second release of a session leaves the next session alone", async () => {
   await using db = memory({ workers: 1 });
-  await db.createTable(items);
+  await db.createTables(items);
   const session = await db.reserve();
   session.release();
 

@@ -19,7 +19,7 @@ const items = table("items", { n: integer() });
 const others = table("others", { n: integer() });
 
 databaseTest("`Select.having()` adds to the conditions given before", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values([1, 2, 2, 3, 3, 3].map((n) => ({ n })));
   const groups = db.select({ n: items.n }).from(items).groupBy(items.n);
   assertEquals(await groups.having(gt(count(), 1)).having(lt(count(), 3)).find(), [{ n: 2 }]);
@@ -57,7 +57,7 @@ Deno.test("An extra argument is refused rather than dropped", async () => {
 
 databaseTest("isNull() and isNotNull() take a text parameter", async (db) => {
   const one = orm.table("one", { id: orm.integer() });
-  await db.createTable(one);
+  await db.createTables(one);
   await db.insert(one).values({ id: 1 });
   const size = orm.value("small", "text");
   const fields = { absent: orm.isNull(size), present: orm.isNotNull(size) };

@@ -90,7 +90,7 @@ function inTable(d, code, more, options) {
   const names = [...d.columns];
   const made = orm.table("made", { ...declareAll(names), ...more }, options);
   const run = async (db) => {
-    await db.createTable(made);
+    await db.createTables(made);
     try {
       const refused = [];
       for (const row of rowsOf(names).slice(0, d.isConstant ? 1 : undefined)) {

@@ -56,7 +56,7 @@ databaseTest(
       documents: json<{ a: number }>().array(),
       early: timestamp({ format: "milliseconds" }),
     });
-    await db.createTable(things);
+    await db.createTables(things);
     const row = {
       id: crypto.randomUUID() as string,
       day: "2025-01-15",
@@ -108,7 +108,7 @@ databaseTest(
       at: instant().notNull().default(now()),
       seconds: timestamp({ format: "seconds" }).default(now()),
     });
-    await db.createTable(events);
+    await db.createTables(events);
     const [first, second] = ["2025-01-15T10:00:00.000001Z", "2025-01-15T10:00:00.000002Z"];
     await db.insert(events).values([{ at: first }, { at: second }, {
       seconds: new Date("2999-01-01"),
@@ -130,7 +130,7 @@ databaseTest(
     const files = tableWith({ casing: "snake_case" })("files", {
       fullPath: path.default(["a", "b"]),
     });
-    await db.createTable(files);
+    await db.createTables(files);
     await db.insert(files).values([{}, { fullPath: null }]);
     await db.insert(files).values({ fullPath: placeholder("path") }).prepare().run({
       path: ["c", "d"],
@@ -151,7 +151,7 @@ databaseTest(
 databaseTest("A prepared change computes its defaults at each run", async (db) => {
   let calls = 0;
   const rows = table("rows", { n: integer().onUpdateWith(() => ++calls), name: varchar(1) });
-  await db.createTable(rows);
+  await db.createTables(rows);
   const name = placeholder("name");
   for (const change of [db.insert(rows).values({ name }), db.update(rows).set({ name }).all()]) {
     const prepared = change.prepare();
@@ -163,7 +163,7 @@ databaseTest("A prepared change computes its defaults at each run", async (db) =
 
 databaseTest("A prepared change reports a stale version", async (db) => {
   const rows = table("rows", { version: integer() }, (t) => ({ version: t.version }));
-  await db.createTable(rows);
+  await db.createTables(rows);
   await db.insert(rows).values({ version: 2 });
   const removal = db.delete(rows).all().ifVersion(1).prepare();
   assertEquals((await assertRejects(() => removal.run(), DatabaseError)).code, "stale");
@@ -179,7 +179,7 @@ Deno.test("`insertSchema()` and `updateSchema()` validate requests", async () =>
     photo: blob(),
   });
   await using db = memory();
-  await db.createTable(members);
+  await db.createTables(members);
   const app = new App();
   app.post(
     "/",

@@ -30,7 +30,7 @@ import { databaseTest } from "../testdata/databases.ts";
 const users = table("users", { id: integer().primaryKey(), name: text(), role: text() });
 
 async function addUsers(db: Database): Promise<void> {
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values([{ id: 3, name: "ann", role: "guest" }, {
     id: 4,
     name: "bob",
@@ -74,7 +74,7 @@ databaseTest("an upsert follows the rules of an update", async (db) => {
     version: integer().notNull().default(1),
     deletedAt: timestamp(),
   }, (t) => ({ version: t.version, softDelete: t.deletedAt }));
-  await db.createTable(notes);
+  await db.createTables(notes);
   const upsert = (body: string, more = {}) =>
     db.insert(notes).values({ id: 1, body })
       .onConflict({ columns: [notes.id], set: { body: excluded(notes.body), ...more } });
@@ -111,7 +111,7 @@ databaseTest("JSON compares equal in any order of keys, and a Map is refused", a
     { data: json<object>() },
     (t) => ({ checks: { filled: ne(t.data, {}) } }),
   );
-  await db.createTable(docs);
+  await db.createTables(docs);
   await db.insert(docs).values({ data: { a: 2, b: [{ x: 1, y: {} }] } });
   const same = { b: [{ y: {}, x: 1 }], a: 2 };
   const others = Array.from({ length: 9 }, (_, a) => ({ a }));
@@ -134,7 +134,7 @@ databaseTest("JSON compares equal in any order of keys, and a Map is refused", a
 
 databaseTest("`distinct()` and set operations ignore the order of JSON's keys", async (db) => {
   const docs = table("docs", { id: integer(), data: json<object>() });
-  await db.createTable(docs);
+  await db.createTables(docs);
   await db.insert(docs).values([{ id: 1, data: { a: 1, b: 2 } }, { id: 2, data: { b: 2, a: 1 } }]);
   const all = db.select({ data: docs.data }).from(docs);
   const [first, second] = [all.where(eq(docs.id, 1)), all.where(eq(docs.id, 2))];
@@ -150,7 +150,7 @@ databaseTest("`distinct()` and set operations ignore the order of JSON's keys", 
 
 databaseTest("a set operation sorts intervals by their length", async (db) => {
   const spans = table("spans", { span: interval() });
-  await db.createTable(spans);
+  await db.createTables(spans);
   await db.insert(spans).values([{ span: "PT10H" }, { span: "PT9H" }]);
   const all = db.select().from(spans);
   assertEquals(await all.union(all).orderBy(spans.span).find(), [{ span: "PT9H" }, {
@@ -159,7 +159,7 @@ databaseTest("a set operation sorts intervals by their length", async (db) => {
 });
 
 databaseTest("`{ unicode: true }` folds the case of all letters", async (db) => {
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values({ name: "Émile ΟΔΟΣ groß é" });
   const unicode = { unicode: true };
   const fields = {
@@ -178,12 +178,12 @@ databaseTest("`{ unicode: true }` folds the case of all letters", async (db) => 
   const checked = table("checked", { name: text() }, (t) => ({
     checks: { low: eq(t.name, lower(t.name, unicode)) },
   }));
-  await assertRejects(() => db.createTable(checked), DatabaseError, "other programs");
+  await assertRejects(() => db.createTables(checked), DatabaseError, "other programs");
 });
 
 // The engine's `lower` ignores collations.
 databaseTest("`text()` folds the case of A to Z only", async (db) => {
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values({ name: "ÉMILE" });
   const fields = { low: lower(users.name), fits: ilike(users.name, "ém%") };
   assertEquals(await db.select(fields).from(users).first(), { low: "Émile", fits: false });
@@ -193,7 +193,7 @@ databaseTest(
   "a column of the database's own text type folds case as the database does",
   async (db) => {
     const words = table("words", { word: text().databaseType("text") });
-    await db.createTable(words);
+    await db.createTables(words);
     await db.insert(words).values({ word: "ÉMILE" });
     const expected = await db.query(sql`SELECT lower('ÉMILE') AS low`);
     assertEquals(await db.select({ low: lower(words.word) }).from(words).find(), expected);

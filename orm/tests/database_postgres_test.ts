@@ -69,7 +69,7 @@ serverTest(
   async () => {
     const url = await cluster.createDatabase();
     await using direct = open(url);
-    await direct.createTable(accounts);
+    await direct.createTables(accounts);
     for (
       const [fatal, code] of [["pg_sleep", "connection"], ["COMMIT", "unknown_outcome"]] as const
     ) {
@@ -97,7 +97,7 @@ serverTest(
 
 serverTest("Transactions that fail to serialize run again", async () => {
   await using db = open(await cluster.createDatabase());
-  await db.createTable(accounts);
+  await db.createTables(accounts);
   await db.insert(accounts).values([{ name: "a", balance: "10" }, { name: "b", balance: "10" }])
     .run();
   let runs = 0;
@@ -130,7 +130,7 @@ serverTest("Transactions that fail to serialize run again", async () => {
 
 serverTest("Isolation levels, read-only transactions, and locks on rows", async () => {
   await using db = open(await cluster.createDatabase());
-  await db.createTable(accounts);
+  await db.createTables(accounts);
   await db.insert(accounts).values([{ name: "a" }, { name: "b" }]).run();
   for (const isolation of ["read committed", "repeatable read", "serializable"] as const) {
     const level = await db.transaction(
@@ -183,7 +183,7 @@ postgresTest("Values at the edges come back as they were", async () => {
     words: text(),
     made: timestamp().notNull().default(now()),
   });
-  await db.createTable(edges);
+  await db.createTables(edges);
   const rows = [
     {
       id: 2n ** 63n - 1n,
@@ -211,7 +211,7 @@ postgresTest("Values at the edges come back as they were", async () => {
 serverTest("`Select.explain()` and `Database.ping()` on PostgreSQL", async () => {
   await using db = open(await cluster.createDatabase());
   await db.ping();
-  await db.createTable(accounts);
+  await db.createTables(accounts);
   const plan = await db.select().from(accounts).where(eq(accounts.name, "a")).explain();
   assert(plan[0]!.includes("accounts"), plan.join("\n"));
   assert(plan.slice(1).some((line) => /^ {2}Index Cond|^ {2}Filter|^ {2}Recheck/.test(line)));
@@ -227,7 +227,7 @@ postgresTest(
   "Rows with more parameters than a statement may have are inserted all or none",
   async () => {
     await using db = open(await cluster.createDatabase());
-    await db.createTable(accounts);
+    await db.createTables(accounts);
     const rows = Array.from(
       { length: 33_000 },
       (_, index) => ({ name: `n${index}`, balance: "1" }),
@@ -252,7 +252,7 @@ postgresTest(
 );
 
 postgresTest("`open()` takes no more connections than it is allowed", async () => {
-  await using db = open(await cluster.createDatabase(), { connections: 2 });
+  await using db = open(await cluster.createDatabase(), { maxConnections: 2 });
   const pids = await Promise.all(
     Array.from({ length: 12 }, () => db.query(sql`SELECT pg_backend_pid() AS pid, pg_sleep(0.01)`)),
   );
@@ -270,7 +270,7 @@ serverTest(
     assertEquals([second, first[0]!.kept], [first, 0]);
     for (const id of [integer(), bigint()]) {
       const counted = table(`counted_${id.definition.kind}`, { id: id.primaryKey() });
-      await db.createTable(counted);
+      await db.createTables(counted);
       await db.insert(counted).values({ id: 5 } as never);
       await db.advanceIdentity(counted);
       assertEquals(String((await db.insert(counted).values({}).returning())[0]!.id), "6");

@@ -16,7 +16,7 @@ databaseTest("a column's first argument is its name in the database", async (db)
     price: numeric("cost", { precision: 5, scale: 2 }),
     seenAt: timestamp("seen", { withTimezone: true }),
   });
-  await db.createTable(people);
+  await db.createTables(people);
   await db.insert(people).values({ fullName: "Ada", code: "abc", price: "1.005" });
   const [row] = await db.query(sql`SELECT * FROM people`);
   assertEquals(Object.keys(row), ["legal_name", "short_code", "cost", "seen"]);
@@ -111,14 +111,14 @@ Deno.test("a method that is missing here says what to write", async () => {
 
 Deno.test("`all()` after a condition, which runs a change in drizzle, keeps the condition", async () => {
   await using db = memory();
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values([{ name: "Ada" }, { name: "Alan" }]);
   const deleted = await db.delete(users).where(eq(users.id, 1)).returning().all();
   assertEquals(deleted, [{ id: 1, name: "Ada" }]);
 });
 
 databaseTest("an error's `cause` has the database's own code", async (db) => {
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values({ id: 1 });
   const { code, cause } = await assertRejects(() => db.insert(users).values({ id: 1 }).run());
   assertEquals(code, "unique");
@@ -132,6 +132,6 @@ databaseTest("an index on an expression is refused with what to write", async (d
     const people = table("people", { email: text() }, (t) => ({
       indexes: [{ columns: [expression(t.email)] }],
     }));
-    await assertRejects(() => db.createTable(people), orm.DatabaseError, "generatedAs()");
+    await assertRejects(() => db.createTables(people), orm.DatabaseError, "generatedAs()");
   }
 });

@@ -24,7 +24,7 @@ ifAllowed.test("an integer column is compared and calculated with fractions", as
 
   for (const url of ["sqlite::memory:", postgres]) {
     await using db = open(url);
-    await db.createTable(prices);
+    await db.createTables(prices);
     await db.insert(prices).values([{ cents: 152 }, { cents: 153 }]);
     const { cents } = prices;
     const countOf = (condition) => db.select().from(prices).where(condition).count();
@@ -45,7 +45,7 @@ ifAllowed.test("an integer column is compared and calculated with fractions", as
 
 databaseTest("An integer with a fraction becomes a decimal with all of its digits", async (db) => {
   const lines = table("lines", { qty: integer(), amount: orm.numeric(), label: orm.text() });
-  await db.createTable(lines);
+  await db.createTables(lines);
   await db.insert(lines).values({ qty: 2 });
   const triple = orm.multiply(lines.qty, 1.5);
 

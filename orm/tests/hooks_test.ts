@@ -7,8 +7,8 @@ const posts = table("posts", { id: integer().primaryKey(), author: integer() });
 
 async function openBlog() {
   const db = memory();
-  await db.createTable(users);
-  await db.createTable(posts);
+  await db.createTables(users);
+  await db.createTables(posts);
   await db.insert(users).values({ id: 1, pw: "one" }).run();
   await db.insert(posts).values([{ id: 7, author: 1 }, { id: 8, author: null }]).run();
   return db;

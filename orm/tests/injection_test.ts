@@ -91,7 +91,7 @@ const any = (attack: string): any => attack;
 
 /** Hands each attack to every parameter that takes a text, and looks whether it stayed one. */
 async function attackAll(db: Database): Promise<void> {
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values([{ name: "Ada" }, { name: "Bob" }, { name: "Cy" }]).run();
   for (const attack of ATTACKS) {
     await attackValues(db, attack);
@@ -157,7 +157,7 @@ async function attackNames(db: Database, attack: string): Promise<void> {
     uniques: [[t.id, t[attack]!]],
   }));
   const column = strange[attack]!;
-  await db.createTable(strange);
+  await db.createTables(strange);
   assertEquals(await db.hasTable(strange), true);
   const data = { [attack]: [attack, { deep: 1 }] };
   const row = await db.insert(strange).values({ kind: attack, data, price: "1.5" } as never)

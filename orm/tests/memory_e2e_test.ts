@@ -11,7 +11,7 @@ ifAllowed.test("The code that reads rows is freed, however many shapes a program
     import { compileRow } from ${specifier("../postgres/_rows.ts")};
     const items = table("items", { id: integer() });
     await using db = memory();
-    await db.createTable(items);
+    await db.createTables(items);
     await db.insert(items).values({ id: 1 });`,
     `await db.select({ ["key" + i]: items.id }).from(items).find();
     compileRow([{ name: "key" + i, binary: true, reader: { inline: "int4" } }], false);`,

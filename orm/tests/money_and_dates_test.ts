@@ -30,7 +30,7 @@ async function column<T>(db: orm.Database, from: orm.TableBase, cell: orm.Sql<T>
 }
 
 databaseTest("A check with bare names compares decimals by their values", async (db) => {
-  await db.createTable(offers);
+  await db.createTables(offers);
   await db.insert(offers).values([{ pct: "20" }, { pct: "100" }]);
   for (const pct of ["0", "100.01", "1000"]) {
     const error = await assertRejects(() => db.insert(offers).values({ pct }).run(), DatabaseError);
@@ -39,7 +39,7 @@ databaseTest("A check with bare names compares decimals by their values", async 
 });
 
 databaseTest("Price times quantity is exact, in a query and in a generated column", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values({ price: "10.10" });
   const totals: orm.Sql<string | null>[] = [
     items.total,
@@ -52,7 +52,7 @@ databaseTest("Price times quantity is exact, in a query and in a generated colum
 });
 
 databaseTest("A CASE that starts with a plain value is a decimal", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values([{ price: "9.99" }, { price: "100" }, { price: "50", free: true }]);
   const due = orm.caseWhen([[eq(items.free, true), orm.value("0")]], items.price);
   assertEquals(await db.select({ due }).from(items).where(gt(due, "20")).find(), [{
@@ -62,7 +62,7 @@ databaseTest("A CASE that starts with a plain value is a decimal", async (db) =>
 });
 
 databaseTest("A decimal has its column's scale after an update in SQL", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values([{ price: "10.10" }, { price: "1.00" }]);
   await db.run(sql`UPDATE items SET price = price * 1.055`);
   assertEquals(await column(db, items, items.price), ["1.06", "10.66"]);
@@ -72,7 +72,7 @@ databaseTest("A decimal has its column's scale after an update in SQL", async (d
 
 databaseTest("Sums in a window, and halves from a subquery, are as in PostgreSQL", async (db) => {
   const loose = table("loose", { id: integer().primaryKey(), amount: numeric(), qty: integer() });
-  await db.createTable(loose);
+  await db.createTables(loose);
   await db.insert(loose).values([{ amount: "1.125" }, { amount: "2.5" }]);
   const frame = { unit: "rows", start: { preceding: 0 } } as const;
   const own = orm.over(orm.sum(loose.amount), { orderBy: [loose.id], frame });
@@ -85,14 +85,14 @@ databaseTest("Sums in a window, and halves from a subquery, are as in PostgreSQL
 });
 
 databaseTest("`now()` is the default of a day and of a time of day", async (db) => {
-  await db.createTable(events);
+  await db.createTables(events);
   const { at, day, clock } = (await db.insert(events).values({}).returning().first())!;
   assertEquals(day, at!.toISOString().slice(0, 10));
   assertEquals(clock!.slice(0, 8), at!.toISOString().slice(11, 19));
 });
 
 databaseTest("Casts, intervals and JSON go by their values", async (db) => {
-  await db.createTable(events);
+  await db.createTables(events);
   await db.insert(events).values([
     { at: new Date("2027-03-01T10:00Z"), length: "PT45M", data: { n: 10 } },
     { at: new Date("2027-03-01T23:59Z"), length: "PT2H", data: { n: 9 } },
@@ -117,7 +117,7 @@ databaseTest("Casts, intervals and JSON go by their values", async (db) => {
 });
 
 databaseTest("Days and months follow the calendar of a time zone", async (db) => {
-  await db.createTable(events);
+  await db.createTables(events);
   await db.insert(events).values({ at: new Date("2027-03-27T23:30Z") });
   const berlin = { timeZone: "Europe/Berlin" };
   const cases: [orm.Sql<Date | null>, string][] = [
@@ -162,7 +162,7 @@ async function countFuture(db: orm.Database, isExact: boolean): Promise<number> 
 
 serverTest("A row that is stamped with `now()` is never in the future", async () => {
   await using db = orm.postgres(await cluster.createDatabase());
-  await db.createTable(events);
+  await db.createTables(events);
   assertEquals(await countFuture(db, true), 0);
 
   // An existing default of `CURRENT_TIMESTAMP` needs no migration.
@@ -239,9 +239,13 @@ Deno.test("SQLite refuses by name what a table cannot compute exactly", async ()
   const loose = table("loose", { a: numeric() }, ({ a }) => ({
     checks: { small: gt(orm.multiply(a, 3), "0") },
   }));
-  await assertRejects(() => db.createTable(loose), DatabaseError, "decimals in a schema of SQLite");
+  await assertRejects(
+    () => db.createTables(loose),
+    DatabaseError,
+    "decimals in a schema of SQLite",
+  );
 
-  await db.createTable(items);
+  await db.createTables(items);
   const huge = db.insert(items).values({ price: "9999999999.99" });
   await assertRejects(() => huge.run(), DatabaseError, "Cannot compute a decimal");
 
@@ -271,7 +275,7 @@ databaseTest("A union compares and sorts timestamps of different formats", async
   const early = new Date("2027-01-01T00:00:01Z");
   const middle = new Date("2027-01-01T00:00:01.001Z");
   const late = new Date("2027-01-01T00:00:02Z");
-  await db.createTable(moments);
+  await db.createTables(moments);
   await db.insert(moments).values([
     { iso: early, text: middle, milliseconds: middle, seconds: early },
     { iso: late, text: late, milliseconds: early, seconds: late },
@@ -290,7 +294,7 @@ databaseTest("A union compares and sorts timestamps of different formats", async
 });
 
 databaseTest("An interval may have weeks, a sign before it, or units in words", async (db) => {
-  await db.createTable(events);
+  await db.createTables(events);
   const spans = ["P1W", "P1W2DT1H", "-P1DT1.5S", "1 month 2 weeks 90 minutes"];
   const rows = await db.insert(events).values(spans.map((length) => ({ length }))).returning()
     .find();
@@ -306,7 +310,7 @@ databaseTest("`sql` compares and calculates by the kinds of its columns", async 
     start: orm.date(),
     end: orm.date(),
   });
-  await db.createTable(stays);
+  await db.createTables(stays);
   await db.insert(stays).values([
     { price: "10.10", length: "P1D", opens: "18:00", start: "2027-01-01", end: "2027-01-05" },
     { price: "-9.99", length: "PT45M", opens: "19:00", start: "2027-01-01", end: "2027-01-02" },
@@ -332,7 +336,7 @@ databaseTest("`sql` compares and calculates by the kinds of its columns", async 
 
 databaseTest("A decimal times a double is read as a decimal, as its type says", async (db) => {
   const parcels = table("parcels", { price: numeric(12, 2), weight: orm.real() });
-  await db.createTable(parcels);
+  await db.createTables(parcels);
   await db.insert(parcels).values({ price: "10.10", weight: 3 });
   const cost = orm.multiply(parcels.price, parcels.weight);
   assertEquals(await db.select({ cost }).from(parcels).where(gt(cost, "4")).find(), [{

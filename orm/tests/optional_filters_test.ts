@@ -12,7 +12,7 @@ const items = table("items", {
 });
 
 databaseTest("An empty `optionalOr()` filters nothing, and never changes every row", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   await db.insert(items).values([{ id: 1 }, { id: 2 }, { id: 3 }]);
   const count = (where: orm.Sql | undefined) => db.select().from(items).where(where).count();
   const [first, empty] = [eq(items.id, 1), orm.optionalOr(undefined, undefined)];

@@ -611,7 +611,7 @@ async function program(db: Database): Promise<Map<string, unknown>> {
   await keep("generated", db.select({ sum: sum(details.total) }).from(details).first());
 
   const prices = table("prices", { id: integer().primaryKey(), p: numeric(6, 2).default("1.005") });
-  await db.createTable(prices);
+  await db.createTables(prices);
   await keep(
     "rounded",
     db.insert(prices).values(

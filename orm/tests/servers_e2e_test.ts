@@ -108,7 +108,7 @@ postgresTest("Replicas take turns at plain selects, and the primary does the res
   for (const name of ["primary", "a", "b"]) {
     urls.push(await cluster.createDatabase());
     await using one = open(urls.at(-1)!);
-    await one.createTable(places);
+    await one.createTables(places);
     await one.insert(places).values({ name });
   }
   await using db = open(urls[0]!, { replicas: urls.slice(1) });

@@ -19,7 +19,7 @@ for (const [url, system] of [["sqlite::memory:", "sqlite"], ["engine::memory:", 
   Deno.test(`A query on ${system} has one span in the active trace, without its values`, async () => {
     const { tracer, spans } = recorder();
     await using db = open(url!);
-    await db.createTable(items);
+    await db.createTables(items);
     await tracer.run("request", async () => {
       await db.insert(items).values({ id: 987654321 });
       assertEquals(await Array.fromAsync(db.select().from(items).stream()), [{ id: 987654321 }]);

@@ -13,7 +13,7 @@ const items = table("items", {
 });
 
 databaseTest("`avg()` with `exact` keeps the digits of decimals", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   const price = orm.avg(items.price, { exact: true });
   const means = db.select({ price, stock: orm.avg(items.stock, { exact: true }) }).from(items);
   assertEquals(await means.first(), { price: null, stock: null });
@@ -30,7 +30,7 @@ databaseTest("`avg()` with `exact` keeps the digits of decimals", async (db) => 
 });
 
 databaseTest("A refused value names its column", async (db) => {
-  await db.createTable(items);
+  await db.createTables(items);
   for (const column of ["stock", "code", "price"] as const) {
     const wrong = { [column]: "many" };
     const open = { [column]: orm.placeholder(column) };
@@ -57,7 +57,7 @@ databaseTest("A refused value names its column", async (db) => {
 databaseTest("`insertSchema()` reads a row as `c.json()` writes it", async (db) => {
   const files = table("files", { size: orm.bigint(), content: orm.blob() });
   const value = { size: 2n ** 62n + 1n, content: Uint8Array.of(1, 255) };
-  await db.createTable(files);
+  await db.createTables(files);
   await db.insert(files).values(value);
 
   const app = new App().get("/", async (c) => c.json(await db.select().from(files).first()));

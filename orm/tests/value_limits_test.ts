@@ -235,7 +235,7 @@ Deno.test("a query is refused for each argument that does not fit", async () => 
 Deno.test("removing a hook leaves the others, and a quotient is rounded away from zero", async () => {
   await using db = orm.memory();
   const t = orm.table("t", { a: orm.integer() });
-  await db.createTable(t);
+  await db.createTables(t);
   const calls: number[] = [];
   const [remove] = [1, 2].map((n) => db.hook("before", "insert", t, () => void calls.push(n)));
   remove!();

@@ -73,7 +73,7 @@ Deno.test("A table's own moments stay comparable beside CURRENT_TIMESTAMP as its
     at: timestamp().notNull().default(sql`CURRENT_TIMESTAMP`),
   });
   await using db = memory();
-  await db.createTable(events);
+  await db.createTables(events);
   await db.insert(events).values({});
   const past = new Date(Date.now() - 60_000);
   assertEquals(await db.select().from(events).where(gt(events.at, past)).count(), 1);
@@ -143,7 +143,7 @@ Deno.test("Booleans and numbers that are text in SQLite are read, or refused by 
 
 databaseTest("An expression with a value can be grouped and sorted by", async (db) => {
   const users = table("users", { id: integer().primaryKey(), city: text(), born: timestamp() });
-  await db.createTable(users);
+  await db.createTables(users);
   await db.insert(users).values([{ city: "Rome" }, {}, {}]);
   const city = () => coalesce(users.city, "unknown");
   assertEquals(

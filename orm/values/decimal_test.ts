@@ -30,7 +30,7 @@ const accounts = table("accounts", {
 });
 
 databaseTest("Decimals are calculated with exactly", async (db) => {
-  await db.createTable(accounts);
+  await db.createTables(accounts);
   await db.insert(accounts).values([
     { balance: "12345678901234567890.10", price: "9" },
     { balance: "0.10", price: "-0.5" },
@@ -69,7 +69,7 @@ databaseTest("Decimals are calculated with exactly", async (db) => {
 });
 
 databaseTest("Decimals in `sql` compare and sort by their value", async (db) => {
-  await db.createTable(accounts);
+  await db.createTables(accounts);
   await db.insert(accounts).values(["9.5", "10", "-2", "-10.25"].map((price) => ({ price })));
   const { price, id } = accounts;
   const found = async (condition: ReturnType<typeof sql>) =>
@@ -117,7 +117,7 @@ databaseTest("Checks of decimals hold, and their order is that of their values",
       sane: sql`${t.price} < ${"1000000"} AND ${t.price} >= ${t.cost}`,
     },
   }));
-  await db.createTable(goods);
+  await db.createTables(goods);
   await db.insert(goods).values([{ price: "10", cost: "9.5" }, { price: "9.75", cost: "-1" }]);
   for (const row of [{ price: "0" }, { price: "1000000.0" }, { price: "9.5", cost: "10" }]) {
     const error = await assertRejects(
@@ -137,7 +137,7 @@ ifAllowed.test("A file with checks of decimals is written by other programs, too
   const goods = table("goods", { price: numeric().check(gt(accounts.price, "9.5")) });
   {
     await using db = sqlite(`${folder}/a.db`);
-    await db.createTable(goods);
+    await db.createTables(goods);
   }
   const other = new DatabaseSync(`${folder}/a.db`);
   other.exec("INSERT INTO goods VALUES ('10')");

@@ -117,7 +117,7 @@ ifAllowed.test("open() takes engine: URLs", async () => {
   try {
     for (const url of ["engine::memory:", `engine:${path}`]) {
       await using db = open(url);
-      await db.createTable(users);
+      await db.createTables(users);
       assertEquals([...(await introspect(db)).tables.keys()], ["users"]);
       await db.insert(users).values([{ name: "Ada" }]).run();
     }
