@@ -18,8 +18,8 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   end: "to",
   min: "gte",
   max: "lte",
-  expireIn: "ttl",
-  expiresIn: "ttl",
+  expireIn: "ttlMs",
+  expiresIn: "ttlMs",
   expiresAt: "expires",
   cacheSize: "cacheBytes",
   writeBufferSize: "memtableBytes",
@@ -77,7 +77,6 @@ export const ITERATOR_RULES: OptionRules<IteratorOptions> = {
 export const WRITE_RULES: OptionRules<WriteOptions> = { sync: "boolean" };
 
 const LIFETIME_RULES = {
-  ttl: CHECKED_LATER,
   ttlMs: CHECKED_LATER,
   expires: CHECKED_LATER,
 } as const;
@@ -138,7 +137,6 @@ function checkOperation(operation: Operation): void {
       case "to":
       case "sequence": // events of `watch()` can be written as they are
         break;
-      case "ttl":
       case "ttlMs":
       case "expires": {
         const time = (operation as PutOperation)[name];

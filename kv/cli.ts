@@ -103,7 +103,7 @@ interface Settings {
   readonly format: Format;
   readonly range: IteratorOptions;
   readonly sync: boolean;
-  readonly ttl: number | undefined;
+  readonly ttlMs: number | undefined;
   readonly lifetimes: boolean;
   readonly num: number;
   readonly valueSize: number;
@@ -139,7 +139,7 @@ function settingsOf({ text, flags, words }: Given<typeof OPTIONS>): Settings {
     format: flags.json ? "json" : format,
     range,
     sync: flags.sync,
-    ttl: readDuration("ttl", text.ttl, "ms"),
+    ttlMs: readDuration("ttl", text.ttl, "ms"),
     lifetimes: flags.lifetimes,
     num: readNumber("num", text.num) ?? 100_000,
     valueSize: readSize("value-size", text["value-size"]) ?? 100,
@@ -229,12 +229,12 @@ class Run {
   }
 
   async set(): Promise<number> {
-    const { args, hex, sync, ttl } = this.#command;
+    const { args, hex, sync, ttlMs } = this.#command;
     const [key, value] = args.map((text) => parseBytes(text, hex)) as [Uint8Array, Uint8Array];
-    await using db = ttl === undefined
+    await using db = ttlMs === undefined
       ? await this.#open(true)
       : await Database.open(this.#command.db, { ttl: true });
-    await db.put(key, value, ttl === undefined ? { sync } : { sync, ttl });
+    await db.put(key, value, { sync, ttlMs });
     return 0;
   }
 

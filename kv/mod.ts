@@ -71,7 +71,6 @@ export {
   type NamespaceEvent,
   type NamespaceIteratorOptions,
   type NamespaceOptions,
-  type NamespacePutOptions,
   type NamespaceRange,
   type NamespaceTarget,
 } from "./namespace.ts";

@@ -104,16 +104,6 @@ export interface NamespaceIteratorOptions<K>
   extends NamespaceRange<K>, Pick<IteratorOptions, "snapshot" | "reverse" | "limit" | "signal"> {}
 
 /**
- * Options of {@linkcode Namespace.put}.
- *
- * @category Namespaces and encodings
- */
-export interface NamespacePutOptions extends PutOptions {
-  /** A lifetime in milliseconds, for a database opened with `ttl`. @default {no expiry} */
-  readonly ttl?: number | undefined;
-}
-
-/**
  * One operation on a key of a namespace that is watched.
  *
  * @category Namespaces and encodings
@@ -402,7 +392,7 @@ export class Namespace<K, V> {
    * assertEquals(await stock.get("tea"), 3);
    * ```
    */
-  async put(key: K, value: V, options?: NamespacePutOptions): Promise<void> {
+  async put(key: K, value: V, options?: PutOptions): Promise<void> {
     const operation = putOperation(this.encodeKey(key), this.#value.encode(value), options);
     await this.#target.write([operation], options && { sync: options.sync });
   }

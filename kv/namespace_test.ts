@@ -254,7 +254,7 @@ Deno.test("`Namespace.sum()`, `min()` and `max()` lose no update, keep a lifetim
     5,
     9,
   ]);
-  await hits.put("session", 1, { ttl: 60_000 });
+  await hits.put("session", 1, { ttlMs: 60_000 });
   const ends = db.expiresSync(hits.encodeKey("session"));
   await hits.sum("session", 1);
   assertEquals(db.expiresSync(hits.encodeKey("session")), ends);

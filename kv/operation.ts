@@ -12,8 +12,6 @@ export interface PutOperation {
   readonly key: Uint8Array;
   /** The value, up to 1 GiB. */
   readonly value: Uint8Array;
-  /** @deprecated Use `ttlMs`, which is the same. */
-  readonly ttl?: number | undefined;
   /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttlMs?: number | undefined;
   /** The expiry time in epoch milliseconds; only in a database opened with `ttl`. */
@@ -90,8 +88,6 @@ export interface WriteOptions {
  * @category Batches and transactions
  */
 export interface PutOptions extends WriteOptions {
-  /** @deprecated Use `ttlMs`, which is the same. */
-  readonly ttl?: number | undefined;
   /**
    * Lifetime in milliseconds from the write on; only in a database opened with `ttl`.
    *

@@ -196,8 +196,8 @@ export class Transaction {
     if (this.getSync(key) === undefined) return undefined;
     const own = this.#writes.writes.get(textOf(key));
     if (own === undefined) return this.#db.expiresSync(key, this.#read);
-    const { ttl, expires } = own.lifetime ?? {};
-    return ttl === undefined ? expires ?? Infinity : this.#clock.now() + ttl;
+    const { ttlMs, expires } = own.lifetime ?? {};
+    return ttlMs === undefined ? expires ?? Infinity : this.#clock.now() + ttlMs;
   }
 
   /** As {@linkcode Transaction.hasSync}, in a promise. */
@@ -219,8 +219,6 @@ export class Transaction {
     key: Uint8Array,
     value: Uint8Array,
     options?: {
-      /** The same as `ttlMs`. @default {no expiry} */
-      readonly ttl?: number | undefined;
       /** The entry's lifetime in milliseconds. @default {no expiry} */
       readonly ttlMs?: number | undefined;
       /** The time at which the entry expires, in epoch milliseconds. @default {no expiry} */
@@ -273,11 +271,11 @@ export class Transaction {
     for (const operation of operations) {
       checkOwner(this.#db, operation);
       if (operation.type === "put") {
-        const { key, value, ttl = operation.ttlMs, expires } = operation;
+        const { key, value, ttlMs, expires } = operation;
         this.put(
           key,
           value,
-          ttl === undefined && expires === undefined ? undefined : { ttl, expires },
+          ttlMs === undefined && expires === undefined ? undefined : { ttlMs, expires },
         );
       } else if (operation.type === "delete") this.delete(operation.key);
       else this.deleteRange(operation.from, operation.to);

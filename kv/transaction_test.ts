@@ -489,7 +489,7 @@ ifAllowed.test("`Transaction.put()` sets the lives of entries, from the commit o
     await using db = await Database.open(path, { ttl: true });
     Date.now = () => 1000;
     await db.transaction({}, async (tx) => {
-      tx.put(bytes("a"), bytes("1"), { ttl: 50 });
+      tx.put(bytes("a"), bytes("1"), { ttlMs: 50 });
       tx.put(bytes("b"), bytes("1"), { expires: 5000 });
       await tx.write([{ type: "put", key: bytes("c"), value: bytes("1"), expires: 6000 }]);
       tx.put(bytes("d"), bytes("1"));

@@ -207,8 +207,8 @@ Deno.test("`Database` with `ttl` judges entries at the time of the read or the s
   {
     await using db = await Database.open("/db", options);
     using _listener = db.onCommit((batch) => commits.push(batch));
-    await db.put(bytes("short"), bytes("1"), { ttl: 30 });
-    await db.put(bytes("long"), bytes("2"), { ttl: 1e6 });
+    await db.put(bytes("short"), bytes("1"), { ttlMs: 30 });
+    await db.put(bytes("long"), bytes("2"), { ttlMs: 1e6 });
     await db.put(bytes("none"), bytes("3"));
     await db.write([{ type: "put", key: bytes("past"), value: bytes("4"), expires: 5 }]);
     assertEquals(keysOf(db), ["long", "none", "short"]);
@@ -225,13 +225,13 @@ Deno.test("`Database` with `ttl` judges entries at the time of the read or the s
     snapshot[Symbol.dispose]();
     await db.compactRange();
     assertEquals((await db.verify()).entries, 2);
-    await assertRejects(() => db.put(bytes("a"), bytes("b"), { ttl: 0 }), DatabaseOptionsError);
+    await assertRejects(() => db.put(bytes("a"), bytes("b"), { ttlMs: 0 }), DatabaseOptionsError);
   }
   await assertRejects(() => Database.open("/db", { fileSystem, ttl: false }), DatabaseOptionsError);
   await using db = await Database.open("/db", { fileSystem });
   assertEquals(text(db.getSync(bytes("none"))), "3");
   await using plain = await Database.open("/plain", { fileSystem });
-  await assertRejects(() => plain.put(bytes("a"), bytes("b"), { ttl: 5 }), DatabaseOptionsError);
+  await assertRejects(() => plain.put(bytes("a"), bytes("b"), { ttlMs: 5 }), DatabaseOptionsError);
 });
 
 Deno.test("`Database` writes zstd only where it is declared not to be LevelDB's", async () => {

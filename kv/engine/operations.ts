@@ -33,9 +33,9 @@ export function putOperation(
 ): PutOperation {
   if (options === undefined) return { type: "put", key, value };
   options = checkOptions("put()", options, PUT_RULES, POLICY);
-  const { ttl = options.ttlMs, expires } = options;
-  return ttl !== undefined
-    ? { type: "put", key, value, ttl }
+  const { ttlMs, expires } = options;
+  return ttlMs !== undefined
+    ? { type: "put", key, value, ttlMs }
     : expires !== undefined
     ? { type: "put", key, value, expires }
     : { type: "put", key, value };
@@ -101,7 +101,7 @@ export function sizeOfBatch(operations: readonly CommittedOperation[], ttl: bool
       if (valueLength > MAX_VALUE + (ttl ? EXPIRING_BYTES : 0)) {
         throw new LimitError("value", MAX_VALUE, valueLength);
       }
-      if (!ttl && (operation.ttl ?? operation.ttlMs ?? operation.expires) !== undefined) {
+      if (!ttl && (operation.ttlMs ?? operation.expires) !== undefined) {
         throw new DatabaseOptionsError(
           "Cannot give an entry a lifetime: the database was not created with `ttl: true`",
         );
@@ -118,11 +118,11 @@ export function sizeOfBatch(operations: readonly CommittedOperation[], ttl: bool
 function wrapValues(operations: readonly CommittedOperation[], now: number): CommittedOperation[] {
   return operations.map((operation) => {
     if (operation.type !== "put") return operation;
-    const { key, ttl = operation.ttlMs } = operation;
+    const { key, ttlMs } = operation;
     let { expires } = operation;
-    if (ttl !== undefined) {
-      if (!(ttl > 0)) throw new DatabaseOptionsError(`A lifetime of ${ttl} ms is not positive`);
-      expires = now + ttl;
+    if (ttlMs !== undefined) {
+      if (!(ttlMs > 0)) throw new DatabaseOptionsError(`A lifetime of ${ttlMs} ms is not positive`);
+      expires = now + ttlMs;
     }
     if (expires !== undefined) {
       checkValue("an operation", "expires", expires, "number", POLICY);

@@ -187,7 +187,7 @@ Deno.test("`Database` refuses a condition made of nothing, and switches that are
       () => db.deleteRange({}),
       () => db.deleteRange({ gte: undefined }),
       () => db.deleteRange({ gte: null, lt: bytes("z") } as Any),
-      () => db.put(bytes("a"), bytes("2"), { ttl: null } as Any),
+      () => db.put(bytes("a"), bytes("2"), { ttlMs: null } as Any),
       () => db.put(bytes("a"), bytes("2"), { expires: NaN }),
       () => db.transaction((tx) => tx.getSync(bytes("a")), { readOnly: "false" } as Any),
       () => db.transaction(() => {}, { signal: new AbortController() } as Any),
@@ -266,15 +266,15 @@ Deno.test("A lifetime that would be lost is refused", async () => {
   await sample(async (db, users) => {
     const put = users.putOperation("x", "1");
     const calls = [
-      () => db.write([put], { ttl: 5 } as never),
+      () => db.write([put], { ttlMs: 5 } as never),
       () => db.write([{ ...put, expires: new Date() } as never]),
-      () => users.put("x", "1", { ttl: "5" as never }),
+      () => users.put("x", "1", { ttlMs: "5" as never }),
     ];
     for (const call of calls) await assertRejects(call, DatabaseOptionsError);
   });
 });
 
-Deno.test("`ttlMs` is `ttl` in every way to write", async () => {
+Deno.test("Every way to write takes `ttlMs`, and refuses `ttl`", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem(), ttl: true });
   const [value, life] = [bytes("1"), { ttlMs: 1e9 }];
   await db.put(bytes("a"), value, life);
@@ -283,6 +283,16 @@ Deno.test("`ttlMs` is `ttl` in every way to write", async () => {
   await db.transaction((tx) => tx.put(bytes("d"), value, life));
   await db.namespace("n").put(bytes("e"), value, life);
   assertEquals([...db.keys()].filter((key) => db.expiresSync(key)! < Infinity).length, 5);
+
+  const wrong: Any = { ttl: 1e9 };
+  const calls = [
+    () => db.put(bytes("f"), value, wrong),
+    () => db.write([{ type: "put", key: bytes("f"), value, ...wrong }]),
+    async () => await db.batch().put(bytes("f"), value, wrong).write(),
+    () => db.transaction((tx) => tx.put(bytes("f"), value, wrong)),
+    () => db.namespace("n").put(bytes("f"), value, wrong),
+  ];
+  for (const call of calls) await assertRejects(call, DatabaseOptionsError, 'Did you mean "ttlMs"');
 });
 
 Deno.test("`Database` takes the loose spellings of options that have always worked", async () => {

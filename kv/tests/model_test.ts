@@ -86,11 +86,11 @@ class SortedMap {
   apply(operations: readonly Operation[]): void {
     for (const operation of operations) {
       if (operation.type === "put") {
-        const { key, value, ttl, expires } = operation;
+        const { key, value, ttlMs, expires } = operation;
         this.set(
           text(key),
           text(value),
-          expires ?? (ttl === undefined ? Infinity : Date.now() + ttl),
+          expires ?? (ttlMs === undefined ? Infinity : Date.now() + ttlMs),
         );
       } else if (operation.type === "delete") this.delete(text(operation.key));
       else this.deleteRange(text(operation.from), text(operation.to));

@@ -19,7 +19,7 @@ interface OwnWrite {
 
 /** How long an entry is to live, from the commit on, or until when. */
 interface Lifetime {
-  readonly ttl?: number | undefined;
+  readonly ttlMs?: number | undefined;
   readonly expires?: number | undefined;
 }
 
@@ -97,10 +97,10 @@ export class WriteSet {
       if (value === undefined) operations.push({ type: "delete", key });
       else if (lifetime === undefined) operations.push({ type: "put", key, value });
       else {
-        const { ttl, expires } = lifetime;
+        const { ttlMs, expires } = lifetime;
         operations.push(
-          ttl !== undefined
-            ? { type: "put", key, value, ttl }
+          ttlMs !== undefined
+            ? { type: "put", key, value, ttlMs }
             : expires !== undefined
             ? { type: "put", key, value, expires }
             : { type: "put", key, value },

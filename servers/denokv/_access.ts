@@ -55,7 +55,6 @@ const OPERATION_RULES = {
       type: "any",
       key: "bytes",
       value: "bytes",
-      ttl: "positive",
       ttlMs: "positive",
       expires: "number",
     },
@@ -116,15 +115,15 @@ export function rangeOperation(
 }
 
 export function hasTtl(operation: Operation): boolean {
-  return operation.type === "put" && (operation.ttl ?? operation.ttlMs) !== undefined;
+  return operation.type === "put" && operation.ttlMs !== undefined;
 }
 
 /** A TTL counts from `nowTs`: the cluster's time, not the client's. */
 export function mutationOf(operation: PutOperation | DeleteOperation, nowTs: Timestamp): Mutation {
   const { type, key } = operation;
   if (type === "delete") return { type, key, value: EMPTY, expiresAt: 0, expected: undefined };
-  const { value, ttl = operation.ttlMs, expires = Infinity } = operation;
-  const endMs = Math.max(1, Math.ceil(ttl === undefined ? expires : nowTs / 1_000 + ttl));
+  const { value, ttlMs, expires = Infinity } = operation;
+  const endMs = Math.max(1, Math.ceil(ttlMs === undefined ? expires : nowTs / 1_000 + ttlMs));
   const expiresAt = endMs > Number.MAX_SAFE_INTEGER ? 0 : endMs;
   return { type, key, value, expiresAt, expected: undefined };
 }

@@ -367,7 +367,7 @@ Deno.test("a transaction finishes sums that nobody awaited, which keep their exp
 });
 
 Deno.test("mutationOf() turns TTLs and times into an expiry", () => {
-  const cases = [[{}, 0], [{ ttlMs: 5 }, 8], [{ ttl: 5 }, 8], [{ expires: 9.5 }, 10], [{
+  const cases = [[{}, 0], [{ ttlMs: 5 }, 8], [{ expires: 9.5 }, 10], [{
     expires: -1,
   }, 1], [{ expires: 1e16 }, 0]] as const;
   for (const [fields, expiresAt] of cases) {

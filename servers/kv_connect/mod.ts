@@ -50,7 +50,6 @@ export type {
   NamespaceEvent,
   NamespaceIteratorOptions,
   NamespaceOptions,
-  NamespacePutOptions,
   NamespaceRange,
   NamespaceTarget,
   PutOperation,

@@ -56,7 +56,6 @@ export type {
   NamespaceEvent,
   NamespaceIteratorOptions,
   NamespaceOptions,
-  NamespacePutOptions,
   NamespaceRange,
   NamespaceTarget,
   Operation,

@@ -46,7 +46,6 @@ export type {
   NamespaceEvent,
   NamespaceIteratorOptions,
   NamespaceOptions,
-  NamespacePutOptions,
   NamespaceRange,
   NamespaceTarget,
 } from "../../../kv/namespace.ts";
