@@ -372,6 +372,9 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGSSLMINPROTOCOLVERSION: "ssl_min_protocol_version",
   PGSSLMAXPROTOCOLVERSION: "ssl_max_protocol_version",
   PGCLIENTENCODING: "client_encoding",
+  PGSSLNEGOTIATION: "sslnegotiation",
+  PGLOADBALANCEHOSTS: "load_balance_hosts",
+  PGSSLCERTMODE: "sslcertmode",
   // Protections that are not implemented are refused, not passed over.
   PGGSSENCMODE: "gssencmode",
   PGSSLCRL: "sslcrl",
@@ -380,17 +383,9 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGREQUIRESSL: "requiressl",
 };
 
-/** Read only if they are granted. A new variable goes here, so that no `--allow-env` list breaks. */
-const OPTIONAL_VARIABLES: Readonly<Record<string, string>> = {
-  PGSSLNEGOTIATION: "sslnegotiation",
-  PGLOADBALANCEHOSTS: "load_balance_hosts",
-  PGSSLCERTMODE: "sslcertmode",
-};
-
 /**
  * Reads libpq's environment variables (`PGHOST`, `PGUSER`, …). Nothing else here does: pass the result
- * on, with what should override it. Needs `--allow-env`, in whose list `PGSSLNEGOTIATION`,
- * `PGLOADBALANCEHOSTS` and `PGSSLCERTMODE` are optional: they are skipped unless they are granted.
+ * on, with what should override it. Needs `--allow-env=PG*`.
  *
  * @throws {DatabaseError} With code `bad_query` if one has a value that cannot be.
  */
@@ -402,10 +397,6 @@ export function environmentOptions(): ConnectionOptions {
   });
   for (const [variable, name] of Object.entries(VARIABLES)) {
     const value = process.env[variable];
-    if (value) setParameter(options, name, value);
-  }
-  for (const [variable, name] of Object.entries(OPTIONAL_VARIABLES)) {
-    const value = optionalVariable(variable);
     if (value) setParameter(options, name, value);
   }
   return finishDraft(options).connection;
