@@ -93,11 +93,6 @@ export class PostgresConnection extends BasicConnection {
     return await connectToFirst(servers, connect, signal);
   }
 
-  /** The server's process ID. */
-  override get processId(): number {
-    return super.processId;
-  }
-
   /** Whether the bytes are encrypted. */
   get encrypted(): boolean {
     return this.#login.transport.encrypted;
@@ -177,109 +172,6 @@ export class PostgresConnection extends BasicConnection {
       );
       this.enqueue(operation, undefined, reject);
     });
-  }
-
-  // The released members of the base class follow, since `deno doc` lists no inherited ones.
-
-  /** Settles when the connection has ended, for whatever reason; never rejects. */
-  declare readonly ended: Promise<void>;
-
-  /** Called with each NOTIFY that arrives. */
-  override get onNotification(): BasicConnection["onNotification"] {
-    return super.onNotification;
-  }
-
-  /** The listener runs in the async context of this assignment. */
-  override set onNotification(listener: BasicConnection["onNotification"]) {
-    super.onNotification = listener;
-  }
-
-  /** The server's settings as it last reported them. */
-  override get parameters(): ReadonlyMap<string, string> {
-    return super.parameters;
-  }
-
-  /** The transaction's state after the last query. */
-  override get transactionStatus(): "idle" | "open" | "failed" {
-    return super.transactionStatus;
-  }
-
-  /** Whether it is closed. */
-  override get closed(): boolean {
-    return super.closed;
-  }
-
-  /** Why it ended; `undefined` while it has not. */
-  override get lost(): unknown {
-    return super.lost;
-  }
-
-  /** How many queries wait or run. */
-  override get pending(): number {
-    return super.pending;
-  }
-
-  /** Whether a command may have left something in the session. */
-  override get touched(): boolean {
-    return super.touched;
-  }
-
-  /** Returns `touched`, and resets it. */
-  override takeTouched(): boolean {
-    return super.takeTouched();
-  }
-
-  /** Runs one statement; see {@linkcode BasicConnection.query}. */
-  override query<Row = Record<string, unknown>>(
-    text: string,
-    parameters?: readonly unknown[],
-    options?: QueryOptions,
-  ): Promise<QueryResult<Row>> {
-    return super.query(text, parameters, options);
-  }
-
-  /** Runs several statements; see {@linkcode BasicConnection.script}. */
-  override script(text: string, options?: QueryOptions): Promise<QueryResult[]> {
-    return super.script(text, options);
-  }
-
-  /** Reads rows a batch at a time; see {@linkcode BasicConnection.cursor}. */
-  override cursor<Row = Record<string, unknown>>(
-    text: string,
-    parameters?: readonly unknown[],
-    options?: CursorOptions,
-  ): AsyncGenerator<Row[], void, void> {
-    return super.cursor(text, parameters, options);
-  }
-
-  /** Ends a half-read cursor outside a transaction. */
-  override endCursor(): void {
-    super.endCursor();
-  }
-
-  /** Checks that the server responds, and destroys the connection if not. */
-  override ping(): Promise<boolean> {
-    return super.ping();
-  }
-
-  /** Asks the server to cancel the running query. */
-  override cancel(): Promise<void> {
-    return super.cancel();
-  }
-
-  /** Waits for the queries in progress, then ends the session. */
-  override close(): Promise<void> {
-    return super.close();
-  }
-
-  /** Closes at once. Queued and running queries fail. */
-  override destroy(): void {
-    super.destroy();
-  }
-
-  /** The same as {@linkcode close}. */
-  override [Symbol.asyncDispose](): Promise<void> {
-    return super[Symbol.asyncDispose]();
   }
 }
 
