@@ -462,7 +462,6 @@ function define(
   return command({
     ...definition,
     options: showOnly(OPTIONS, ["data", ...shown]),
-    aliases: { db: "data" },
     mayBeEmpty: ["from", "to", "prefix"],
     run: (given, context) =>
       withAdvice(context.signal, () => new Run(settingsOf(given), context)[method]()),
@@ -514,7 +513,6 @@ export const COMMANDS: Group<Context> = {
         "--format <form>": "text: columns between tabs. json: an object a line. [default: text]",
         "--json": "Print JSON.",
       },
-      aliases: { db: "data" },
       details:
         `A namespace is the table of the same name: its key, then the properties of its values, or a column
 "value". Conditions on text and integer keys narrow the range that is read.`,
@@ -576,7 +574,6 @@ export const COMMANDS: Group<Context> = {
         ...serverFlags(4_512),
         "--password-file <file>": "Require the token in this file. [default: DENO_KV_ACCESS_TOKEN]",
       },
-      aliases: { db: "data" },
       examples: ["--data data --password-file token"],
       run: (given, context) => withAdvice(context.signal, () => serve(given.text, context)),
     }),

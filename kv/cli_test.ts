@@ -33,7 +33,7 @@ async function withFolder(
     return { code, output: new TextDecoder().decode(Uint8Array.from(output)), errors };
   };
   try {
-    await run((...args) => any(["--db", path, ...args]), path, any);
+    await run((...args) => any(["--data", path, ...args]), path, any);
   } finally {
     await Deno.remove(root, { recursive: true });
   }
@@ -88,22 +88,22 @@ ifAllowed.test("`kv export` and `kv import` carry every byte over, through files
     assertEquals([exported.code, exported.output], [0, ""]);
     assertMatch(exported.errors[0]!, /^Exported 256 entries, /);
     const copy = `${path}-copy`;
-    const imported = await any(["--db", copy, "import", file]);
+    const imported = await any(["--data", copy, "import", file]);
     assertEquals(imported.code, 0, imported.errors[0]);
     assertMatch(imported.errors[0]!, /^Imported 256 entries, /);
     const text = await db("export");
     assertEquals(text.output, await Deno.readTextFile(file));
-    assertEquals((await any(["--db", copy, "export"])).output, text.output);
+    assertEquals((await any(["--data", copy, "export"])).output, text.output);
     const stream = `${path}-stream`;
-    assertEquals((await any(["--db", stream, "import"], bytes(text.output))).code, 0);
-    assertEquals((await any(["--db", stream, "export"])).output, text.output);
+    assertEquals((await any(["--data", stream, "import"], bytes(text.output))).code, 0);
+    assertEquals((await any(["--data", stream, "export"])).output, text.output);
     const bad = await any(
-      ["--db", stream, "import"],
+      ["--data", stream, "import"],
       bytes('{"key":"a","value":"1"}\n{"key":2}\n'),
     );
     assertEquals(bad.code, 1);
     assertStringIncludes(bad.errors[0]!, "line 2");
-    const none = await any(["--db", stream, "import", `${path}-none`]);
+    const none = await any(["--data", stream, "import", `${path}-none`]);
     assertEquals(none.code, 1);
   }));
 
@@ -120,7 +120,7 @@ ifAllowed.test("`kv stats`, `verify`, `compact` and `backup` show and do what th
     assertMatch((await db("verify")).output, /^Sound: 1 table, 1 version of keys, /);
     const copy = `${path}-copy`;
     assertEquals((await db("backup", copy)).code, 0);
-    assertEquals((await any(["--db", copy, "get", "a"])).output, "1\n");
+    assertEquals((await any(["--data", copy, "get", "a"])).output, "1\n");
     const again = await db("backup", copy);
     assertEquals(again.code, 1);
     assertStringIncludes(again.errors[0]!, "name a new folder");
@@ -163,19 +163,19 @@ ifAllowed.test("`kv set --ttl` makes a database whose entries end", () =>
     assertMatch(output, /^{"key":"b","value":"1","expires":\d+}\n$/);
     assertEquals((await db("get", "b", "--json")).output, output);
     const copy = `${path}-copy`;
-    const plain = await any(["--db", copy, "import"], bytes(output));
+    const plain = await any(["--data", copy, "import"], bytes(output));
     assertEquals(plain.code, 1);
     assertStringIncludes(plain.errors[0]!, "ttl");
     await Deno.remove(copy, { recursive: true });
-    assertEquals((await any(["--db", copy, "import", "--lifetimes"], bytes(output))).code, 0);
-    assertEquals((await any(["--db", copy, "export"])).output, output);
+    assertEquals((await any(["--data", copy, "import", "--lifetimes"], bytes(output))).code, 0);
+    assertEquals((await any(["--data", copy, "export"])).output, output);
     await Deno.remove(`${copy}/CURRENT`);
     for (const { name } of [...Deno.readDirSync(copy)]) {
       if (name.startsWith("MANIFEST")) await Deno.remove(`${copy}/${name}`);
     }
-    const repaired = await any(["--db", copy, "repair", "--lifetimes"]);
+    const repaired = await any(["--data", copy, "repair", "--lifetimes"]);
     assertEquals(repaired.code, 0, repaired.errors[0]);
-    assertEquals((await any(["--db", copy, "export"])).output, output);
+    assertEquals((await any(["--data", copy, "export"])).output, output);
   }));
 
 ifAllowed.test("`kv` says what is wrong with a database that is missing or no database", () =>
@@ -224,17 +224,18 @@ ifAllowed.test("`kv bench` runs workloads by name in a new folder, and leaves no
 
 for (
   const [args, message] of [
-    [["--db", "x", "nope"], 'Unknown command "nope"'],
+    [["--data", "x", "nope"], 'Unknown command "nope"'],
     [["get", "a"], "--data needs"],
-    [["--db", "x"], "A command is missing"],
-    [["--db", "x", "get"], "An argument is missing"],
-    [["--db", "x", "get", "a", "b"], 'Unexpected argument "b"'],
-    [["--db", "x", "scan", "--format", "xml"], "--format"],
-    [["--db", "x", "scan", "--limit", "many"], "--limit needs"],
-    [["--db", "x", "scan", "--nope"], 'Unknown option "--nope"'],
-    [["--db", "x", "get", "--hex", "xy"], "hexadecimal"],
-    [["--db", "x", "toString"], "Unknown command"],
-    [["--db", "x/y", "bench", "nope"], "Unknown workload"],
+    [["--data", "x"], "A command is missing"],
+    [["--data", "x", "get"], "An argument is missing"],
+    [["--data", "x", "get", "a", "b"], 'Unexpected argument "b"'],
+    [["--data", "x", "scan", "--format", "xml"], "--format"],
+    [["--data", "x", "scan", "--limit", "many"], "--limit needs"],
+    [["scan", "--db", "x"], 'Unknown option "--db"'],
+    [["--data", "x", "scan", "--nope"], 'Unknown option "--nope"'],
+    [["--data", "x", "get", "--hex", "xy"], "hexadecimal"],
+    [["--data", "x", "toString"], "Unknown command"],
+    [["--data", "x/y", "bench", "nope"], "Unknown workload"],
     [[], "A command is missing"],
   ] as [string[], string][]
 ) {
@@ -261,6 +262,9 @@ Deno.test("`kv` names the permissions that it lacks", { permissions: "none" }, a
     error: (line: string) => said = line,
     input: ReadableStream.from([]),
   };
-  assertEquals(await main(["--db", `${import.meta.dirname}/absent`, "set", "a", "1"], streams), 1);
+  assertEquals(
+    await main(["--data", `${import.meta.dirname}/absent`, "set", "a", "1"], streams),
+    1,
+  );
   assertStringIncludes(said, "writing also --allow-write");
 });

@@ -4,9 +4,9 @@
  * @module
  */
 import { resolve, toFileUrl } from "@std/path";
-import { readNumber, runCommand, UsageError } from "../_internal/cli/command_line.ts";
+import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
-import { type Command, type Given, type Group, loadEntry } from "../_internal/cli/commands.ts";
+import type { Command, Given, Group } from "../_internal/cli/commands.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readLog } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
@@ -522,9 +522,6 @@ branches of migrations that are not joined yet.`,
   },
 };
 
-const OLD_POSTGRES_NAMES = ["sql", "postgresql"];
-const POSTGRES_NAMES = ["postgres", ...OLD_POSTGRES_NAMES];
-
 /** These commands are the server's, which the library's own commands do not load. */
 async function loadPostgres(): Promise<Group<void>> {
   const server = await import("../servers/postgres/cli.ts");
@@ -602,7 +599,6 @@ export const COMMANDS: Group<void> = {
     }),
     postgres: {
       name: "postgres",
-      oldNames: OLD_POSTGRES_NAMES,
       summary: "Serve, query, dump and repair a PostgreSQL-compatible database.",
       load: loadPostgres,
     },
@@ -611,17 +607,7 @@ export const COMMANDS: Group<void> = {
 
 /** Runs the command line; returns the exit code: 0, 1 for a failure, 2 for a wrong command line. */
 export function main(args: readonly string[]): Promise<number> {
-  const startsWithOption = args[0]?.startsWith("-") ?? false;
-  if (!startsWithOption || !args.some((word) => POSTGRES_NAMES.includes(word))) {
-    return runCommands(COMMANDS, args, undefined);
-  }
-
-  // Only the loaded table tells whether an option before `postgres` takes a value.
-  return runCommand(async () => {
-    const postgres = await loadEntry(COMMANDS.commands["postgres"]!);
-    const table = { ...COMMANDS, commands: { ...COMMANDS.commands, postgres } };
-    return await runCommands(table, args, undefined);
-  });
+  return runCommands(COMMANDS, args, undefined);
 }
 
 export { main as runProgram };

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { PostgresError, PostgresPool } from "./postgres/mod.ts";
 
-ifAllowed.test("`sql serve` takes memory limits, and one PEM file as an editor saves it", async () => {
+ifAllowed.test("`postgres serve` takes memory limits, and one PEM file as an editor saves it", async () => {
   using folder = temporaryFolder();
   const { ca, cert, key } = makeCertificates();
   const [both, authority] = [`${folder.path}/both.pem`, `${folder.path}/ca.pem`];
@@ -14,7 +14,14 @@ ifAllowed.test("`sql serve` takes memory limits, and one PEM file as an editor s
   Deno.writeTextFileSync(authority, `\ufeff${ca}\n`);
   await using child = new Deno.Command(Deno.execPath(), {
     args: [
-      ...["run", "-A", ...STD_FLAGS, fromFileUrl(import.meta.resolve("./cli.ts")), "sql", "serve"],
+      ...[
+        "run",
+        "-A",
+        ...STD_FLAGS,
+        fromFileUrl(import.meta.resolve("./cli.ts")),
+        "postgres",
+        "serve",
+      ],
       ...["--port", "0", "--password", "secret", "--tls-cert", both, "--tls-key", both],
       ...["--max-query-bytes", "100000", "--max-database-bytes", "20000"],
     ],

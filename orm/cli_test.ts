@@ -82,7 +82,7 @@ ifAllowed.test("`main()` gives 2 for a wrong command line and 1 for a failure", 
     const args of [
       [],
       ["fly"],
-      ["sql", "serv"],
+      ["sql", "shell"],
       ["postgres", "serv"],
       ["--nope"],
       ["shell"],

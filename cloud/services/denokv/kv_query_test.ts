@@ -39,7 +39,7 @@ ifAllowed.test("`kv query` joins namespaces of a folder and of a cluster, and wr
   const before = Deno.env.get("DENO_KV_ACCESS_TOKEN");
   Deno.env.set("DENO_KV_ACCESS_TOKEN", cluster.token);
   try {
-    for (const place of [["--db", folder.path], ["--url", cluster.urls[0]!]]) {
+    for (const place of [["--data", folder.path], ["--url", cluster.urls[0]!]]) {
       assertEquals(
         await query(...place, "--table", "orders:tuple:json:customer,id", sql),
         "0\nkey\tborn\tsum\nada\t1815\t30",
@@ -76,7 +76,7 @@ ifAllowed.test("`kv query` keeps the digits of long integers", async () => {
   const users = db.namespace("users", { keyEncoding: "utf8", valueEncoding: "utf8" });
   await users.put("ada", '{"id": 1234567890123456789}');
   assertEquals(
-    await query("--db", folder.path, "SELECT id FROM users"),
+    await query("--data", folder.path, "SELECT id FROM users"),
     "0\nid\n1234567890123456789",
   );
 });
