@@ -20,7 +20,7 @@ import { ENTRY_RULES } from "./_options.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 
 const CACHE_RULES = { prefix: "string", loadOnError: "function", timeoutMs: "positive" } as const;
-const RULES = { ...ENTRY_RULES, ttlMs: "nonNegative" };
+const RULES = { ...ENTRY_RULES, ttlMs: "nonNegative" } as const;
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
 /** The default of `timeoutMs` for a cache that can do without its store. */

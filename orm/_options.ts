@@ -1,10 +1,4 @@
-import {
-  checkOptions,
-  type CustomRule,
-  integer,
-  oneOf,
-  type OptionPolicy,
-} from "../_internal/options.ts";
+import { checkOptions, integer, oneOf, type OptionPolicy } from "../_internal/options.ts";
 import { DatabaseError } from "./errors.ts";
 
 /** Refuses a bad option with a {@linkcode DatabaseError} whose code is `bad_query`. */
@@ -20,16 +14,13 @@ export function guarding(...guards: string[]): OptionPolicy {
 /** The policy of everything that can be opened read-only. */
 export const GUARDS_READ_ONLY: OptionPolicy = guarding("readOnly");
 
-/** A count, size or duration that may also be given as a decimal string. */
-export const AMOUNT: CustomRule = "nonNegative";
-
 /** The rules of the options that end a call early. */
 export const DEADLINE_RULES = { signal: "signal", timeoutMs: "nonNegative" } as const;
 
 /** The rules of the options that a database has whatever its driver. */
 export const DATABASE_RULES = {
   log: "log",
-  slowMs: AMOUNT,
+  slowMs: "nonNegative",
   checkStoredValues: "boolean",
   timeoutMs: "nonNegative",
   waitTimeoutMs: integer(0),
@@ -65,7 +56,7 @@ export const REFERENCE_RULES = { onDelete: "string", onUpdate: "string" } as con
 export const TRANSACTION_RULES = {
   isolation: oneOf("read committed", "repeatable read", "serializable"),
   readOnly: "boolean",
-  retries: AMOUNT,
+  retries: "nonNegative",
   acquireSignal: "signal",
   ...DEADLINE_RULES,
 } as const;

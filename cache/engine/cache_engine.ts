@@ -23,17 +23,16 @@ const MAX_ENTRIES = 16_777_215;
 const FIRST_CAPACITY = 64;
 /** Steps of promises within which whoever awaits a load has got its value. */
 const HAND_OVER_STEPS = 16;
-const DURATION = "nonNegative";
 const RULES: OptionRules<CacheOptions<unknown, unknown>> = {
   maxEntries: integer(1, MAX_ENTRIES),
   maxBytes: "positive",
   sizeOf: "function",
   ttlMs: "nonNegative",
-  staleWhileRevalidateMs: DURATION,
-  staleIfErrorMs: DURATION,
-  refreshAheadMs: DURATION,
+  staleWhileRevalidateMs: "nonNegative",
+  staleIfErrorMs: "nonNegative",
+  refreshAheadMs: "nonNegative",
   renewOnUse: "boolean",
-  sweepIntervalMs: DURATION,
+  sweepIntervalMs: "nonNegative",
   onEvict: "function",
   now: "function",
 };

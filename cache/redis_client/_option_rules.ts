@@ -19,18 +19,20 @@ export const WORD: CustomRule = {
   isRange: false,
 };
 
-const COUNT = "nonNegative";
-
-export const COMMAND_RULES = { bytes: "boolean", signal: "signal", timeoutMs: COUNT } as const;
+export const COMMAND_RULES = {
+  bytes: "boolean",
+  signal: "signal",
+  timeoutMs: "nonNegative",
+} as const;
 export const SESSION_RULES = { signal: "signal" } as const;
-export const TRANSACTION_RULES = { maxAttempts: COUNT, signal: "signal" } as const;
+export const TRANSACTION_RULES = { maxAttempts: "nonNegative", signal: "signal" } as const;
 export const SUBSCRIBE_RULES = {
   bytes: "boolean",
-  maxWaiting: COUNT,
-  maxWaitingSize: COUNT,
+  maxWaiting: "nonNegative",
+  maxWaitingSize: "nonNegative",
   signal: "signal",
 } as const;
-export const CACHE_RULES = { maxEntries: COUNT, maxReplySize: COUNT };
+export const CACHE_RULES = { maxEntries: "nonNegative", maxReplySize: "nonNegative" } as const;
 export const SCRIPT_RULES = { readOnly: "boolean", decode: "function" } as const;
 
 const EXPIRY_RULES = { ex: NUMBER, px: NUMBER, exat: NUMBER, pxat: NUMBER };
@@ -44,8 +46,8 @@ export const COMPARISON_RULES = {
 export const SET_RULES = { ...SETEX_RULES, ...COMPARISON_RULES } as const;
 /** A comparison that is `undefined` must not turn into a write without one. */
 export const GUARDED = { guards: Object.keys(COMPARISON_RULES) };
-export const GETEX_RULES = { ...EXPIRY_RULES, persist: "boolean" };
-export const REPLACE_RULES = { replace: "boolean" };
+export const GETEX_RULES = { ...EXPIRY_RULES, persist: "boolean" } as const;
+export const REPLACE_RULES = { replace: "boolean" } as const;
 export const SORT_RULES = {
   by: WORD,
   limit: "array",
@@ -80,9 +82,9 @@ export const TRIM_RULES = {
   policy: "string",
 } as const;
 export const XADD_RULES = { ...TRIM_RULES, id: WORD, nomkstream: "boolean" } as const;
-export const XGROUP_RULES = { mkstream: "boolean" };
+export const XGROUP_RULES = { mkstream: "boolean" } as const;
 export const XREAD_RULES = { count: NUMBER, block: NUMBER };
-export const XREADGROUP_RULES = { ...XREAD_RULES, noack: "boolean" };
+export const XREADGROUP_RULES = { ...XREAD_RULES, noack: "boolean" } as const;
 export const XPENDING_RULES = {
   start: WORD,
   end: WORD,

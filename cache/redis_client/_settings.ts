@@ -164,7 +164,6 @@ const SENTINEL_RULES = {
   tls: either("boolean", "object"),
 } as const;
 const NODE_RULES = { hostname: "string", port: AT_LEAST_ONE } as const;
-const COUNT = "nonNegative";
 const TLS_RULES = {
   ...CLIENT_TLS_RULES,
   rejectUnauthorized: "boolean" as const,
@@ -173,7 +172,11 @@ const TLS_RULES = {
     test: (value: unknown) => typeof value === "string" && value !== "",
   },
 };
-const RECONNECT_RULES = { baseMs: COUNT, maxMs: COUNT, maxAttempts: COUNT };
+const RECONNECT_RULES = {
+  baseMs: "nonNegative",
+  maxMs: "nonNegative",
+  maxAttempts: "nonNegative",
+} as const;
 
 /** Checks the options of connecting, nested ones too, and returns those to go on with. */
 export function checkConnectOptions<Options extends RedisClientOptions>(

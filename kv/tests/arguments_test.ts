@@ -295,13 +295,18 @@ Deno.test("Every way to write takes `ttlMs`, and refuses `ttl`", async () => {
   for (const call of calls) await assertRejects(call, DatabaseOptionsError, 'Did you mean "ttlMs"');
 });
 
-Deno.test("`Database` takes the loose spellings of options that have always worked", async () => {
+Deno.test("`Database` refuses a string for a number and a number for a boolean", async () => {
   await sample(async (db) => {
-    const loose: Any = { retries: "2", readOnly: 1, signal: null };
-    assertEquals(await db.transaction((tx) => tx.readOnly, loose), true);
-    await assertRejects(() => db.transaction(() => {}, { retries: -1 }), RangeError);
-    await using changes = db.changes({ since: "1" } as Any);
-    assertEquals((await changes.next()).value.sequence, 2);
+    const run = (options: Any) => db.transaction((tx) => tx.readOnly, options);
+    await assertRejects(() => run({ retries: "2" }), Error, '"retries" must be a number');
+    await assertRejects(() => run({ retries: -1 }), RangeError);
+    await assertRejects(() => run({ readOnly: 1 }), DatabaseOptionsError, '"readOnly" must be');
+    assertEquals(await run({ readOnly: true, signal: null }), true);
+    await assertRejects(
+      async () => await db.changes({ since: "1" } as Any).next(),
+      DatabaseOptionsError,
+      '"since" must be a number',
+    );
   });
 });
 

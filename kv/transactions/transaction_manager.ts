@@ -163,7 +163,6 @@ const TRANSACTION_RULES: OptionRules<TransactionOptions> = {
   signal: "signal",
   readOnly: "boolean",
 };
-const RETRIES = "nonNegative";
 const RETRIES_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
 const DEFAULT_RETRIES = 16;
 /** A transaction that has lost so often runs while the others' commits wait. */
@@ -217,7 +216,7 @@ export class TransactionManager {
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const retries = options.retries == null
       ? DEFAULT_RETRIES
-      : checkValue("transaction()", "retries", options.retries, RETRIES, RETRIES_POLICY);
+      : checkValue("transaction()", "retries", options.retries, "nonNegative", RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
     try {
       let attempt = new Attempt();

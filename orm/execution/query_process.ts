@@ -4,14 +4,14 @@ import { checkOptions } from "../../_internal/options.ts";
 import { isDeno, runtimePath, whyNoSqlite } from "../../_internal/runtime.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { IS_BUNDLED } from "../_bundled.ts";
-import { AMOUNT, GUARDS_READ_ONLY } from "../_options.ts";
+import { GUARDS_READ_ONLY } from "../_options.ts";
 import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
 
 const START_TIMEOUT_MS = 60_000;
 const RULES = {
-  timeoutMs: AMOUNT,
-  maxRows: AMOUNT,
-  maxCellLength: AMOUNT,
+  timeoutMs: "nonNegative",
+  maxRows: "nonNegative",
+  maxCellLength: "nonNegative",
   readOnly: "boolean",
   types: "boolean",
   signal: "signal",

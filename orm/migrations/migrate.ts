@@ -1,6 +1,6 @@
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
-import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
+import { BAD_QUERY, guarding } from "../_options.ts";
 import {
   describeConflict,
   examine,
@@ -233,11 +233,11 @@ export function migrationStatus(
   );
 }
 
-const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: "boolean" };
+const PUSH_RULES = { allowLoss: either("boolean", "strings"), dryRun: "boolean" } as const;
 const MIGRATE_RULES = {
   ...PUSH_RULES,
   ...TRIAL_RULES,
-  steps: AMOUNT,
+  steps: "nonNegative",
   resume: "boolean",
   onMigration: "function",
 } as const;

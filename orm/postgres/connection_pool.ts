@@ -4,7 +4,6 @@ import { integer, oneOf, type OptionRules, pickOptions } from "../../_internal/o
 import { deadline, immediate, systemClock, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError } from "../execution/deadline.ts";
-import { AMOUNT } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
 import { type Effects, effectsOf } from "./_effects.ts";
@@ -83,11 +82,11 @@ const RULES: OptionRules<PoolOptions<never>> = {
   ...CONNECTION_RULES,
   max: integer(1),
   acquireTimeoutMs: "nonNegative",
-  maxWaiting: AMOUNT,
-  idleTimeoutMs: AMOUNT,
-  maxLifetimeMs: AMOUNT,
-  healthCheckAfterMs: AMOUNT,
-  pipelining: AMOUNT,
+  maxWaiting: "nonNegative",
+  idleTimeoutMs: "nonNegative",
+  maxLifetimeMs: "nonNegative",
+  healthCheckAfterMs: "nonNegative",
+  pipelining: "nonNegative",
   autoPipelining: "boolean",
   reset: oneOf("auto", "always", "never"),
   onConnect: "function",

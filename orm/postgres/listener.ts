@@ -3,7 +3,7 @@ import { backoffMs } from "../../_internal/backoff.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
-import { AMOUNT, BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../_options.ts";
 import { quote } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./_call_listener.ts";
@@ -31,7 +31,7 @@ const LISTENER_RULES = {
   onRestored: "function",
   heartbeatMs: "positive",
 } as const;
-const LISTEN_RULES = { signal: "signal", maxQueued: AMOUNT } as const;
+const LISTEN_RULES = { signal: "signal", maxQueued: "nonNegative" } as const;
 
 /** One who listens. */
 class ChannelSubscriber {

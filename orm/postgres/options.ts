@@ -9,7 +9,7 @@ import {
   type Rule,
 } from "../../_internal/options.ts";
 import { optionalVariable } from "../../_internal/permissions.ts";
-import { AMOUNT, BAD_QUERY, guarding } from "../_options.ts";
+import { BAD_QUERY, guarding } from "../_options.ts";
 import {
   CHANNEL_BINDINGS,
   choice,
@@ -436,13 +436,13 @@ export const CONNECTION_RULES: OptionRules<ConnectionOptions> = {
   channelBinding: oneOf(...CHANNEL_BINDINGS),
   allowCleartextPassword: "boolean",
   settings: "object",
-  connectTimeoutMs: AMOUNT,
+  connectTimeoutMs: "nonNegative",
   queryTimeoutMs: "nonNegative",
   cancelTimeoutMs: "positive",
   keepAlive: "boolean",
-  maxMessageBytes: AMOUNT,
-  maxStatements: AMOUNT,
-  maxQueued: AMOUNT,
+  maxMessageBytes: "nonNegative",
+  maxStatements: "nonNegative",
+  maxQueued: "nonNegative",
   prepare: "boolean",
   integers: INTEGER_MODE,
   columnName: "function",
