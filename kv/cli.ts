@@ -27,7 +27,6 @@ import { formatTable } from "../_internal/cli/table.ts";
 import { turn } from "../_internal/event_loop.ts";
 import { writeLine } from "../_internal/line_writer.ts";
 import { formatTextLog, type Log } from "../_internal/log.ts";
-import { Utf8Stream } from "../_internal/text_file.ts";
 import { withStopSignal } from "../_internal/platform.ts";
 import { DEFAULT_WORKLOADS, type Workload, WORKLOADS } from "./_workloads.ts";
 import {
@@ -339,14 +338,17 @@ class Run {
   async import(): Promise<number> {
     const [file] = this.#command.args;
     using opened = file === undefined ? undefined : await Deno.open(file);
-    const given = opened?.readable ?? this.#streams.input;
-    const source = ReadableStream.from(given).pipeThrough(new Utf8Stream());
+    const source = opened?.readable ?? this.#streams.input;
     await using db = this.#command.lifetimes
       ? await Database.open(this.#command.db, { ttl: true })
       : await this.#open(true);
     const result = await importJsonLines(db, source, {
       signal: this.#signal,
       onProgress: this.#progress("Imported"),
+    }).catch((cause) => {
+      if (!(cause instanceof EncodingError)) throw cause;
+      const failure = `Cannot import ${file ?? "standard input"}: ${cause.message}`;
+      throw new Error(`${failure}; what came before may have been written`, { cause });
     });
     this.#streams.error(`Imported ${describe(result)}`);
     return 0;
@@ -414,9 +416,6 @@ function explain(error: unknown): string {
   // An error of opening has its own advice.
   if (error instanceof CorruptionError && message.endsWith(error.reason)) {
     return `${message}; "verify" lists what is damaged, "repair" keeps what can be read`;
-  }
-  if (error instanceof EncodingError && error.codec === "json lines") {
-    return `${message}; what came before may have been written`;
   }
   if (/^Requires (read|write) access/.test(message)) {
     return `${message}; reading needs --allow-read for the folder, writing also --allow-write`;

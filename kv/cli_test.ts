@@ -103,6 +103,11 @@ ifAllowed.test("`kv export` and `kv import` carry every byte over, through files
     );
     assertEquals(bad.code, 1);
     assertStringIncludes(bad.errors[0]!, "line 2");
+    Deno.writeFileSync(file, Uint8Array.of(0xff, 0xfe, 0x7b, 0, 0x7d, 0, 0x0a, 0));
+    const utf16 = await any(["--data", stream, "import", file]);
+    assertEquals(utf16.code, 1);
+    assertStringIncludes(utf16.errors[0]!, `Cannot import ${file}`);
+    assertStringIncludes(utf16.errors[0]!, "line 1: it is not UTF-8; save the file as UTF-8");
     const none = await any(["--data", stream, "import", `${path}-none`]);
     assertEquals(none.code, 1);
   }));

@@ -15,7 +15,6 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { importOutsideContext } from "../_internal/async_context.ts";
 import { LineSplitter } from "../_internal/bytes/line_splitter.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import { ITERATOR_RULES, POLICY } from "./_arguments.ts";
@@ -263,7 +262,9 @@ export async function importJsonLines(
       operation = fromJsonLine(text);
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error;
-      const reason = error.codec === "utf8" ? await whyNotUtf8(line) : error.message;
+      const reason = error.codec === "utf8"
+        ? "it is not UTF-8; save the file as UTF-8"
+        : error.message;
       throw new EncodingError("json lines", `line ${number}: ${reason}`, { cause: error });
     }
     // Not behind the push: something is left for the last batch, which is to be durable.
@@ -273,15 +274,4 @@ export async function importJsonLines(
   }
   if (operations.length > 0) await flush(true);
   return { entries, bytes };
-}
-
-/** What the encoding of a line seems to be. */
-async function whyNotUtf8(line: Uint8Array): Promise<string> {
-  const { decodeText } = await importOutsideContext(() => import("../_internal/text_file.ts"));
-  try {
-    decodeText(line, "it");
-    return "it is not UTF-8";
-  } catch (error) {
-    return (error as Error).message;
-  }
 }

@@ -166,13 +166,13 @@ ifAllowed.test("`exportJsonLines()` and `importJsonLines()` keep the ends of liv
   }
 });
 
-Deno.test("`importJsonLines()` names the encoding of a file that is not UTF-8", async () => {
+Deno.test("`importJsonLines()` names the line of a file that is not UTF-8", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   const line = Uint8Array.from('{"key":"caf\xe9","value":"1"}\n', (char) => char.charCodeAt(0));
   await assertRejects(
     () => importJsonLines(db, ReadableStream.from([line])),
     Error,
-    "Windows-1252",
+    "line 1: it is not UTF-8",
   );
   const marked = new TextEncoder().encode('\ufeff{"key":"a","value":"1"}\n');
   assertEquals((await importJsonLines(db, ReadableStream.from([marked]))).entries, 1);

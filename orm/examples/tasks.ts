@@ -9,7 +9,7 @@
  */
 import { parseArgs } from "@std/cli";
 import { dirname, join, resolve } from "@std/path";
-import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { drawBox, printable } from "../shell/box.ts";
 import {
   asc,
@@ -181,11 +181,11 @@ export class JsonTaskStore implements TaskStore {
       );
     let data: Partial<TaskFile> | null;
     try {
-      data = JSON.parse(decodeText(content, "it").text);
+      data = JSON.parse(decodeText(content, this.#path));
     } catch (error) {
       // Read leniently, it would be written back with its accents destroyed.
       if (!(error instanceof TextEncodingError)) throw damaged("it is not JSON", error);
-      throw damaged(`it is not UTF-8, and looks like ${error.encoding}`, error);
+      throw damaged("it is not UTF-8", error);
     }
     const tasks = data?.tasks;
     if (!Array.isArray(tasks) || !tasks.every(isTask)) throw damaged("it is not a list of tasks");

@@ -113,14 +113,14 @@ ifAllowed.test("A file with a byte order mark is read; one in Windows-1252 is re
   await Deno.writeTextFile(path, `\ufeff${text}`);
   await runTask(new JsonTaskStore(path), ["add", "tea"]);
   assertEquals(JSON.parse(await Deno.readTextFile(path)).tasks[0].title, "café au lait");
-  const legacy = Uint8Array.from(text, (character) => character.charCodeAt(0));
-  await Deno.writeFile(path, legacy);
+  const latin1 = Uint8Array.from(text, (character) => character.charCodeAt(0));
+  await Deno.writeFile(path, latin1);
   await assertRejects(
     () => runTask(new JsonTaskStore(path), ["add", "x"]),
     TaskError,
-    "Windows-1252",
+    "it is not UTF-8",
   );
-  assertEquals(await Deno.readFile(path), legacy);
+  assertEquals(await Deno.readFile(path), latin1);
 });
 
 ifAllowed.test("Twenty commands at once lose no task", async () => {

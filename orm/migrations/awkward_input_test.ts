@@ -63,7 +63,8 @@ ifAllowed.test("`migrate generate` refuses models with conflict markers or in La
   const cases = [
     [conflict, 1, "line 3 starts a merge conflict"],
     [`${IMPORT}export const t = table("t", { a: text().default("Zoë") });`, 1, "not UTF-8"],
-    [`${IMPORT}// By Zoë\nexport const t = table("t", { a: text() });`, 0, "Wrote"],
+    [`${IMPORT}// By Zoë\nexport const t = table("t", { a: text() });`, 1, "not UTF-8"],
+    [`${IMPORT}export const t = table("t", { a: text() });`, 0, "Wrote"],
   ] as const;
 
   for (const [source, code, message] of cases) {

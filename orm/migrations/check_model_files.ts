@@ -1,6 +1,6 @@
 /** Checks the source of models for what a runtime would accept and misread. */
 import { dirname, resolve } from "@std/path";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 
 const CONFLICT = /^<{7}(?: .*)?\r?$[^]*?^={7}\r?$[^]*?^>{7}(?: |\r?$)/m;
 const RELATIVE_IMPORT = /\b(?:from|import)\s*\(?\s*["'](?<path>\.\.?\/[^"'\n]+)["']/g;
@@ -25,7 +25,7 @@ async function readFirst(paths: string[]): Promise<[string, Uint8Array] | undefi
  * Checks a module and those that it imports by relative paths.
  *
  * @throws {Error} If one has Git's conflict markers, of which Deno would keep both sides.
- * @throws {TextEncodingError} If the code of one is not UTF-8.
+ * @throws {TextEncodingError} If one is not UTF-8.
  */
 export async function checkModelFiles(entry: string): Promise<void> {
   const paths = new Set([resolve(entry)]);
@@ -33,7 +33,7 @@ export async function checkModelFiles(entry: string): Promise<void> {
     const [path, bytes] = await readFirst(candidatesFor(wanted)) ?? [];
     if (path === undefined) continue;
 
-    const text = new TextDecoder().decode(bytes);
+    const text = decodeText(bytes!, path);
     const conflict = CONFLICT.exec(text);
     if (conflict !== null) {
       const line = text.slice(0, conflict.index).split("\n").length;
@@ -43,7 +43,6 @@ export async function checkModelFiles(entry: string): Promise<void> {
     }
 
     const code = text.replaceAll(STRING_OR_COMMENT, (all, comment) => comment ? " " : all);
-    if (code.includes("\ufffd")) decodeText(bytes!, path);
     for (const { groups } of code.matchAll(RELATIVE_IMPORT)) {
       paths.add(resolve(dirname(path), groups!.path!));
     }

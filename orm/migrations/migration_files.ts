@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { BAD_QUERY } from "../_options.ts";
 import { DatabaseError } from "../errors.ts";
 import { compareNames } from "./_order.ts";
@@ -20,7 +20,7 @@ const SET_ASIDE = /\.(?:replaced|bak|orig|rej|old|swp|tmp|disabled|skip|md)$/i;
 /** A folder of one migration, as Diesel and Prisma write it. */
 const NUMBERED = /^v?\d/i;
 
-const readText = async (path: string) => decodeText(await Deno.readFile(path), path).text;
+const readText = async (path: string) => decodeText(await Deno.readFile(path), path);
 
 /** The contents of a folder of migrations. */
 export interface MigrationFolder {

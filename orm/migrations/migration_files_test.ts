@@ -12,18 +12,22 @@ import {
 } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
-ifAllowed.test("`readMigrations()` reads byte order marks and UTF-16, and refuses other encodings", async () => {
+ifAllowed.test("`readMigrations()` skips a byte order mark, and refuses all but UTF-8", async () => {
   const folder = await Deno.makeTempDir();
   await Deno.writeTextFile(`${folder}/1.up.sql`, "\ufeffSELECT 1");
-  await Deno.writeFile(`${folder}/1.down.sql`, Uint8Array.of(0xff, 0xfe, 0x3b, 0));
+  await Deno.writeTextFile(`${folder}/1.down.sql`, ";\r\n");
   const migrations = await readMigrations(folder);
-  assertEquals(migrations, [{ name: "1", up: "SELECT 1", down: ";" }]);
+  assertEquals(migrations, [{ name: "1", up: "SELECT 1", down: ";\r\n" }]);
   // One that was applied with its mark is still the same.
   await using db = memory();
   await migrateUp(db, [{ name: "1", up: "\ufeffSELECT 1", down: "" }]);
   assertEquals(await migrateUp(db, migrations), []);
-  await Deno.writeFile(`${folder}/1.up.sql`, Uint8Array.of(0x27, 0xe9, 0x27));
-  await assertRejects(() => readMigrations(folder), Error, "1.up.sql");
+
+  const [latin1, utf16] = [Uint8Array.of(0x27, 0xe9, 0x27), Uint8Array.of(0xff, 0xfe, 0x3b, 0)];
+  for (const bytes of [latin1, utf16]) {
+    await Deno.writeFile(`${folder}/1.up.sql`, bytes);
+    await assertRejects(() => readMigrations(folder), Error, "1.up.sql: it is not UTF-8");
+  }
   await Deno.remove(folder, { recursive: true });
 });
 
@@ -57,7 +61,7 @@ databaseTest(
     const migrations = await readMigrations(folder.path);
     const [a, b, c] = migrations;
     const revertAll = () => migrateDown(db, migrations, { steps: 4, allowLoss: true });
-    // Earlier versions sorted the names as text.
+    // A history in the order of the names as text.
     await migrateUp(db, [c!, a!, b!]);
     assertEquals(await migrateUp(db, migrations), ["11_d"]);
     assertEquals(namesOf(await migrationStatus(db, migrations)), ["1_a", "2_b", "10_c", "11_d"]);

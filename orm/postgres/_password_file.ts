@@ -1,7 +1,7 @@
 import { readFile, stat } from "node:fs/promises";
 import process from "node:process";
 import { isPermitted, optionalVariable } from "../../_internal/permissions.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { ConnectError } from "./errors.ts";
 import { endpointOf } from "./_transport.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -66,12 +66,13 @@ export async function readPassword(options: ConnectionOptions): Promise<string |
     if (process.platform !== "win32" && (mode & 0o077) !== 0) {
       throw new ConnectError(`Refused to use ${path}: others may read it; set its mode to 0600`);
     }
-    text = decodeText(await readFile(path), path).text;
+    text = decodeText(await readFile(path), path);
   } catch (cause) {
     if (options.passwordFile === undefined && (cause as { code?: string }).code === "ENOENT") {
       return undefined;
     }
     if (cause instanceof ConnectError) throw cause;
+    if (cause instanceof TextEncodingError) throw new ConnectError(cause.message, { cause });
     throw new ConnectError(`Cannot read the password file ${path}`, { cause });
   }
   return findPassword(text, options);

@@ -3,7 +3,7 @@
  * tunes something that this driver lacks.
  */
 import { readFileSync } from "node:fs";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { DatabaseError } from "../errors.ts";
 import type {
@@ -143,7 +143,7 @@ function stricter(mode: SslMode | undefined, other: SslMode): SslMode {
 }
 
 function readText(path: string): string {
-  return decodeText(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path).text;
+  return decodeText(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path);
 }
 
 /** How a parameter of a URL becomes an option. */

@@ -44,7 +44,8 @@ export async function* inputLines(
       const decoded = isAscii(lines) ? undefined : decode(lines);
       if (decoded === undefined && !isUtf8(lines)) {
         throw new Error(
-          `Line ${number} of the input is not valid UTF-8. Convert the file, or for "orm sql" begin it with SET client_encoding.`,
+          `Line ${number} of the input is not UTF-8. Save it as UTF-8, or for ` +
+            '"postgres shell" begin it with SET client_encoding.',
         );
       }
       const text = decoded ?? lines.toString();

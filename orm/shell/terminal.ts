@@ -3,7 +3,6 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { join } from "@std/path";
 import { homeFolder, isWindows } from "../../_internal/platform.ts";
-import { Utf8Stream } from "../../_internal/text_file.ts";
 import { inputLines } from "./input_lines.ts";
 import { TypeAhead } from "./type_ahead.ts";
 
@@ -106,7 +105,7 @@ export async function runInput(session: Conversation): Promise<number> {
     if (result.output !== "") console.log(result.output.trimEnd());
     failed += result.failed;
   };
-  const bytes = Deno.stdin.readable.pipeThrough(new Utf8Stream());
+  const bytes = Deno.stdin.readable;
   for await (const [lines, ahead] of inputLines(bytes, (raw) => session.decode?.(raw))) {
     const result = await session.feed(lines, ahead);
     print(result);

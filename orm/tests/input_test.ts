@@ -32,6 +32,10 @@ Deno.test("`inputLines()` goes line by line where the encoding may change", asyn
   await assertRejects(() => read(["a\n\nb\n", "c\n\xe9\n"]), Error, "Line 5 of the input");
 });
 
+Deno.test("`inputLines()` refuses UTF-16", async () => {
+  await assertRejects(() => read(["\xff\xfea\0\n\0"]), Error, "Line 1 of the input is not UTF-8");
+});
+
 Deno.test("`TypeAhead` holds input while a statement runs, and Ctrl-C drops it", () => {
   const terminal = new PassThrough();
   const seen: string[] = [];
