@@ -89,16 +89,3 @@ export function writeFixed64(bytes: Uint8Array, at: number, value: number): void
   writeFixed32(bytes, at, value >>> 0);
   writeFixed32(bytes, at + 4, Math.floor(value / 0x1_0000_0000));
 }
-
-/** Joins byte strings. */
-export function concatBytes(...parts: Uint8Array[]): Uint8Array<ArrayBuffer> {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const joined = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    joined.set(part, at);
-    at += part.length;
-  }
-  return joined;
-}

@@ -20,11 +20,12 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { Buffer } from "node:buffer";
 import { deserialize, serialize } from "node:v8";
 import { findCloneLoss } from "../_internal/clone_loss.ts";
 import { findJsonLoss } from "../_internal/json_loss.ts";
-import { ByteWriter, concatBytes, EMPTY } from "./_bytes.ts";
+import { ByteWriter, EMPTY } from "./_bytes.ts";
 import { Slab } from "./reads/scan.ts";
 import { EncodingError } from "./errors.ts";
 
@@ -436,7 +437,7 @@ const slab = new Slab();
 /** Encodes a value after a prefix. */
 export function encodeBehind<T>(prefix: Uint8Array, codec: Codec<T>, value: T): Uint8Array {
   const write = (codec as Partial<AppendingCodec<T>>)[append];
-  if (write === undefined) return concatBytes(prefix, codec.encode(value));
+  if (write === undefined) return concat([prefix, codec.encode(value)]);
   const out = scratch ?? new ByteWriter(256);
   scratch = undefined;
   try {

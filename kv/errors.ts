@@ -399,7 +399,7 @@ function showKey(key: Uint8Array): string {
   if (start.every((byte) => byte >= 0x20 && byte < 0x7f)) {
     return `${JSON.stringify(String.fromCharCode(...start))}${more}`;
   }
-  return `0x${Array.from(start, (byte) => byte.toString(16).padStart(2, "0")).join("")}${more}`;
+  return `0x${start.toHex()}${more}`;
 }
 
 /**

@@ -1,13 +1,5 @@
 /** The parts of `kv` that other units of the package use. Users cannot import this file. */
-export {
-  compareBytes,
-  concatBytes,
-  EMPTY,
-  readFixed32,
-  readFixed64,
-  textOf,
-  writeFixed64,
-} from "./_bytes.ts";
+export { compareBytes, EMPTY, readFixed32, readFixed64, textOf, writeFixed64 } from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";

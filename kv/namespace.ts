@@ -13,10 +13,11 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, either, type OptionRules } from "../_internal/options.ts";
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
-import { concatBytes, EMPTY } from "./_bytes.ts";
+import { EMPTY } from "./_bytes.ts";
 import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
 import { KeySource, PairSource } from "./reads/scan.ts";
 import { ScanDecoder } from "./reads/scan_decoder.ts";
@@ -156,7 +157,7 @@ function nameBytes(name: string): Uint8Array {
       `a name has 1 to ${MAX_NAME_BYTES} bytes and no "!", unlike ${JSON.stringify(name)}`,
     );
   }
-  return concatBytes(Uint8Array.of(OPEN), bytes, Uint8Array.of(OPEN));
+  return concat([Uint8Array.of(OPEN), bytes, Uint8Array.of(OPEN)]);
 }
 
 /**
@@ -226,7 +227,7 @@ export class Namespace<K, V> {
     this.path = path;
     this.#root = root;
     this.#mark = mark;
-    this.#prefix = concatBytes(root, mark);
+    this.#prefix = concat([root, mark]);
     this.#end = endOf(this.#prefix)!;
     this.#key = key;
     this.#value = value;
@@ -273,7 +274,7 @@ export class Namespace<K, V> {
     let end = prefix === undefined ? this.#end : endOf(start) ?? this.#end;
     // 0xff behind the last element of a tuple would be a part of that element.
     if (prefix !== undefined && this.#key.name === "tuple") {
-      end = concatBytes(start, Uint8Array.of(0xff));
+      end = concat([start, Uint8Array.of(0xff)]);
     }
     const encode = (key: K | undefined) => key === undefined ? undefined : this.encodeKey(key);
     const inner = boundsOf({ from: start, to: end, gte: encode(range.from), lt: encode(range.to) });
@@ -735,7 +736,7 @@ export function namespaceOf<K, V>(
   return new Namespace<K, V>(
     target,
     [...path, name],
-    concatBytes(root, nameBytes(name)),
+    concat([root, nameBytes(name)]),
     codecOf((options.keyEncoding ?? encoding) as Codec<K>),
     codecOf((options.valueEncoding ?? encoding) as Codec<V>),
     kind === "namespace" ? ENTRY_MARK : EMPTY,

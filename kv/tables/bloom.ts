@@ -8,7 +8,8 @@
  * Probe i of a key is bit (h + i * d) mod 2^32 mod the number of bits, counted from the low bit of
  * each byte, where h is the key's hash and d is h rotated right by 17.
  */
-import { ByteWriter, concatBytes, readFixed32 } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { ByteWriter, readFixed32 } from "../_bytes.ts";
 
 /** The name in the metaindex block. */
 export const FILTER_NAME = "filter.leveldb.BuiltinBloomFilter2";
@@ -90,7 +91,7 @@ export class FilterBuilder {
       if (hashes !== undefined) appendFilter(filters, hashes);
     }
     offsets.fixed32(filters.length);
-    return concatBytes(filters.view(), offsets.view(), Uint8Array.of(RANGE_LOG));
+    return concat([filters.view(), offsets.view(), Uint8Array.of(RANGE_LOG)]);
   }
 }
 

@@ -7,11 +7,12 @@
  *                with the block's handle: offset(varint) size(varint)
  *     footer  := metaindex handle, index handle, zeros up to 40 bytes, magic number(8 bytes)
  */
+import { concat } from "@std/bytes";
 import zlib from "node:zlib";
 import { runtimeHas } from "../../_internal/runtime_has.ts";
 import { BlockBuilder } from "./block.ts";
 import { bloomHash, FILTER_NAME, FilterBuilder } from "./bloom.ts";
-import { ByteWriter, commonPrefix, compareRanges, concatBytes, EMPTY } from "../_bytes.ts";
+import { ByteWriter, commonPrefix, compareRanges, EMPTY } from "../_bytes.ts";
 import { crc32c, maskCrc } from "../../_internal/bytes/crc32c.ts";
 import { internalKey, TRAILER_BYTES, writeTrailer } from "./internal_key.ts";
 import { snappyBound, snappyCompress } from "../snappy.ts";
@@ -153,7 +154,7 @@ export class TableBuilder {
     const handles = [metaindex, this.#index]
       .map((block) => this.#appendBlock(contentsOf(block), this.#compression));
     const footer = new Uint8Array(FOOTER_BYTES);
-    footer.set(concatBytes(...handles));
+    footer.set(concat(handles));
     footer.set(MAGIC, FOOTER_BYTES - MAGIC.length);
     this.#unwritten.append(footer);
 

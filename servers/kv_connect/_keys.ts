@@ -12,9 +12,9 @@
  * range ends, so only a range inside the queue lists them.
  */
 import { Buffer } from "node:buffer";
-import { startsWith } from "@std/bytes";
+import { concat, startsWith } from "@std/bytes";
 import { checkOptions, type CustomRule, pickOptions } from "../../_internal/options.ts";
-import { concatBytes, EMPTY } from "../../kv/internal.ts";
+import { EMPTY } from "../../kv/internal.ts";
 
 export type Key = readonly (Uint8Array | string | number | bigint | boolean)[];
 
@@ -57,7 +57,7 @@ export function decodeKey(key: Uint8Array): Key {
 
 /** Encodes strings, numbers and booleans. Bytes stand for parts that are encoded already. */
 export function encodeKey(parts: Key): Uint8Array {
-  return concatBytes(...parts.map((part) => {
+  return concat(parts.map((part) => {
     if (part instanceof Uint8Array) return part;
     if (typeof part === "boolean") return Uint8Array.of(part ? TRUE : FALSE);
     if (typeof part === "string") {
@@ -78,11 +78,11 @@ export const SIGNAL: Key = [QUEUE, FORMAT, "signal"];
 const QUEUE_START = encodeKey([QUEUE]);
 /** In front of a queue's stored keys. */
 const HIDDEN: Uint8Array = Uint8Array.of(0xff);
-const HIDDEN_START = concatBytes(HIDDEN, QUEUE_START);
+const HIDDEN_START = concat([HIDDEN, QUEUE_START]);
 
 /** Returns the key under which a client's key is stored in the database with this prefix. */
 export function storedKey(prefix: Uint8Array, key: Uint8Array): Uint8Array {
-  return concatBytes(prefix, startsWith(key, QUEUE_START) ? HIDDEN : EMPTY, key);
+  return concat([prefix, startsWith(key, QUEUE_START) ? HIDDEN : EMPTY, key]);
 }
 
 /** Undoes {@linkcode storedKey}. */

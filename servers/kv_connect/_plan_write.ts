@@ -1,6 +1,7 @@
 /** Checks an atomic write and turns it into one change for each key. */
+import { concat } from "@std/bytes";
 import { encodeHex } from "@std/encoding";
-import { concatBytes, EMPTY, textOf } from "../../kv/internal.ts";
+import { EMPTY, textOf } from "../../kv/internal.ts";
 import { storedKey } from "./_keys.ts";
 import {
   type AtomicWrite,
@@ -94,7 +95,7 @@ export function planWrite(
     versioned: (version) =>
       [...versioned.values()].map((mutation) => {
         const keyWith = (part: string) =>
-          concatBytes(prefix, mutation.key, encoder.encode(STRING_PART + part));
+          concat([prefix, mutation.key, encoder.encode(STRING_PART + part)]);
         const key = keyWith(`${encodeHex(versionstampOf(version))}\0`);
         // In hexadecimal, every safe integer sorts before this.
         return { ...changeOf(key, [mutation]), end: keyWith("002") };

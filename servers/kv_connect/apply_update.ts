@@ -1,5 +1,5 @@
+import { concat } from "@std/bytes";
 import { deserialize, serialize } from "node:v8";
-import { concatBytes } from "../../kv/internal.ts";
 import {
   decodeWrite,
   DELETE,
@@ -19,7 +19,7 @@ const NUMBER_TAGS = [0x49, 0x55, DOUBLE_TAG, 0x5a];
 const NAMES: Readonly<Record<number, string>> = { [SUM]: "sum", [MIN]: "min", [MAX]: "max" };
 
 export function storedValue({ encoding, data }: Pick<Mutation, "encoding" | "data">): Uint8Array {
-  return concatBytes(Uint8Array.of(encoding), data);
+  return concat([Uint8Array.of(encoding), data]);
 }
 
 function readU64(bytes: Uint8Array): bigint {
@@ -90,7 +90,7 @@ function sumNumbers(old: Uint8Array | undefined, mutation: Mutation): Uint8Array
   if (passed !== undefined && !mutation.sumClamp) {
     throw invalid("The result of a Sum operation would exceed its range limit");
   }
-  const data = concatBytes(mutation.data.subarray(0, 2), encodeNumber(passed ?? sum));
+  const data = concat([mutation.data.subarray(0, 2), encodeNumber(passed ?? sum)]);
   return storedValue({ encoding: V8, data });
 }
 

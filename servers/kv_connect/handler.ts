@@ -1,3 +1,4 @@
+import { concat } from "@std/bytes";
 import { createHash } from "node:crypto";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
@@ -5,7 +6,7 @@ import { Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
-import { compareBytes, concatBytes, KvError } from "../../kv/internal.ts";
+import { compareBytes, KvError } from "../../kv/internal.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
 import { clientKey, storedKey } from "./_keys.ts";
 import {
@@ -225,7 +226,7 @@ export class KvConnectHandler {
       const short = stored.map((range) => ({ ...range, limit: Math.min(range.limit, few) }));
       const found = await this.#backend.read(short);
       if (found.every(({ length }) => length < few)) {
-        return concatBytes(...encodeRanges(found, prefix.length));
+        return concat(encodeRanges(found, prefix.length));
       }
     }
     const reservation = mostBytes > SMALL_RESPONSE_BYTES
@@ -238,7 +239,7 @@ export class KvConnectHandler {
       const foundBytes = found.flat().reduce((sum, it) => sum + it.key.length + it.value.length, 0);
       if (reservation === undefined || foundBytes <= SMALL_RESPONSE_BYTES) {
         const all = [...pieces];
-        return all.length === 1 ? all[0]! : concatBytes(...all);
+        return all.length === 1 ? all[0]! : concat(all);
       }
       sizeBytes = foundBytes;
       return this.#budget.stream(pieces, reservation);
