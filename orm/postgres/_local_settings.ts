@@ -34,9 +34,6 @@ import type { MessageWriter } from "./writer.ts";
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
 
-const UNDEFINED_TABLE = "42P01";
-const PUBLIC = /\bpublic\b/;
-
 const NONE: SettingValues = new Map();
 
 const noop = (): void => {};
@@ -80,7 +77,6 @@ export class LocalSettings {
   readonly #warnOfProcedure = warnOnce("GROUNDWORK_POOL_SESSION");
   readonly #warnOfChange = warnOnce("GROUNDWORK_POOL_SESSION");
   readonly #warnOfReset = warnOnce("GROUNDWORK_POOL_SESSION");
-  readonly #warnOfPath = warnOnce("GROUNDWORK_POOL_SCHEMA");
   /** The commands in progress. One that has its own message adds no text. */
   #pieces: Piece[] = [];
   #nextPiece = Infinity;
@@ -201,14 +197,6 @@ export class LocalSettings {
   refused(fields: ServerFields): ServerFields {
     // The server now skips everything up to a Sync, which a script does not have.
     if (this.#isForSession && this.isPending) throw new PostgresError(fields);
-
-    const path = this.#initial.get("search_path");
-    if (path !== undefined && !PUBLIC.test(path) && fields.sqlState === UNDEFINED_TABLE) {
-      this.#warnOfPath(
-        `A table is missing from the schema ${path}. If groundwork 0.4 made it through this pooler, ` +
-          "it is in public: move it with ALTER TABLE … SET SCHEMA, or write schema=public",
-      );
-    }
 
     this.#nextPiece = Infinity;
     this.#hasFailed = true;
