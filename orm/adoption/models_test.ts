@@ -154,7 +154,7 @@ serverTest("The JSON functions work on a column of type json", async () => {
   assertEquals(row, { number: 2, length: 1, contains: true, text: "2", has: true });
 });
 
-serverTest("A check with JSON functions from release 0.4 needs no migration", async () => {
+serverTest("A stored check with plain JSON functions needs no migration", async () => {
   await using db = open(await cluster.createDatabase());
   const up = `CREATE TABLE t (data jsonb, CONSTRAINT has CHECK (data @> '[1]'), CONSTRAINT short
     CHECK (CASE jsonb_typeof(data) WHEN 'array' THEN jsonb_array_length(data) END < 3))`;

@@ -17,8 +17,8 @@ export const BOOKKEEPING_TABLES: readonly string[] = [
 ];
 
 /**
- * The keys of the tables that start with an underscore and have no model. Releases up to 0.4 wrote
- * no model for such a table, so its absence never means that the table should be dropped.
+ * The keys of the tables that start with an underscore and have no model. Adopted models may
+ * leave such a table out, so its absence never means that the table should be dropped.
  */
 export function unmanagedTables(
   present: SchemaDescription,

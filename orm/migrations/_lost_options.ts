@@ -1,5 +1,5 @@
 /**
- * Releases up to 0.5 wrote migrations that create a view again without its options. A replay runs
+ * A generated migration may create a view again by a statement without its options. A replay runs
  * them as they are written, so only the texts tell which options the view should still have.
  *
  * @module

@@ -13,8 +13,8 @@ export function compareNames(a: string, b: string): number {
 
 /**
  * Returns the applied migrations, oldest first. That is the order of the list, except where sorting
- * the names as text gives another order than sorting them by number. Earlier versions sorted them as
- * text, so only the database's own `history` can tell in which order they ran.
+ * the names as text gives another order than sorting them by number. A database may have applied
+ * them in either order, so only its own `history` can tell.
  */
 export function inAppliedOrder<T extends { readonly name: string }>(
   migrations: readonly T[],

@@ -350,8 +350,8 @@ class Replay {
   }
 
   /**
-   * Earlier versions dropped what a rebuild never saw, and a later migration may add it again. That
-   * migration must run both where the column or index was lost, and where it was kept.
+   * A rebuild that ran as it is written dropped what it never saw, and a later migration may add that
+   * again. It must run both where the column or index was lost, and where it was kept.
    */
   #allowRepair({ statements, replacements }: Draft, at: number): void {
     const statement = statements[at]!;

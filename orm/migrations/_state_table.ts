@@ -68,7 +68,7 @@ export class StateTable {
     return rows.map(([name]) => name as string);
   }
 
-  /** Makes the table where there is none, and gives an older one the column that it lacks. */
+  /** Makes the table where there is none, and adds `progress` to a table without that column. */
   async prepare(): Promise<void> {
     if (this.#dialect.name === "postgres") {
       const [[schema]] = await this.#run("SELECT current_schema()::text") as [[string | null]];
@@ -82,8 +82,8 @@ export class StateTable {
   }
 
   /**
-   * The applied migrations, oldest first. It only reads, so that an older table can be inspected
-   * without being upgraded.
+   * The applied migrations, oldest first. It only reads, so that a table without `progress` can be
+   * inspected without being upgraded.
    */
   async applied(): Promise<Map<string, AppliedMigration>> {
     const columns = await this.#columns();
@@ -142,7 +142,7 @@ export interface AppliedMigration {
   readonly checksum: string;
   /**
    * `up 2 CHECKSUM` after two statements of a migration that is not one transaction; null once it is
-   * through. The checksum is of those statements, and earlier releases neither write nor read it.
+   * through. The checksum is of those statements. A stored row may lack it: `up 2`.
    */
   readonly progress: string | null;
 }

@@ -1,6 +1,6 @@
 /**
- * Releases up to 0.4 left the tables whose names start with an underscore out of migrations, so
- * programs made them in other ways. Such a table may exist already, and its model may be partial.
+ * A history of migrations may leave out the tables whose names start with an underscore, which the
+ * program made in other ways. Such a table may exist already, and its model may be partial.
  *
  * @module
  */

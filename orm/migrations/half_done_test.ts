@@ -69,7 +69,7 @@ databaseTest(
   },
 );
 
-databaseTest("A dirty migration of an earlier release resumes", async (db) => {
+databaseTest("A dirty migration whose progress has no checksum resumes", async (db) => {
   const migrations = history(`-- no transaction\n${SCALE} INSERT INTO later VALUES (1);`);
   await assertRejects(() => migrateUp(db, migrations), DatabaseError, "later");
   await db.script(`UPDATE _migrations SET progress = 'up 1' WHERE name = '0002_scale';

@@ -40,7 +40,7 @@ function cut(name: string, bytes: number): string {
 
 /**
  * Returns a function that ends a default name of an index in a checksum, if PostgreSQL would cut it
- * down to another name of its schema. All other names stay as earlier releases made them.
+ * down to another name of its schema. All other names have no checksum, as in stored schemas.
  */
 function shortenerOf(models: readonly TableBase[], schema: string | undefined) {
   const names = () =>

@@ -90,10 +90,10 @@ async function apply(
   for (const statement of statementsIn(text, "postgres")) await runStatement(connection, statement);
 }
 
-/** `default(now())` as releases up to 0.3 wrote it, and as it is written now. */
+/** `default(now())` in both of its stored forms: plain, and cut to milliseconds. */
 const NOW = /^(?:CURRENT_TIMESTAMP|date_trunc\('milliseconds'(?:::text)?, CURRENT_TIMESTAMP\))$/;
 
-/** The wanted schema with the spellings of `now()` that are there, so that an upgrade needs no migration. */
+/** The wanted schema with the spellings of `now()` that are there, so that neither needs a migration. */
 function keepingNow(from: SchemaDescription, to: SchemaDescription): SchemaDescription {
   const tables = [...to.tables].map(([key, table]) => {
     const columns = table.columns.map((column) => {

@@ -123,7 +123,7 @@ function fieldsOfAll(state: SelectState, selection: Selection): Fields[] {
   return selection.expressions.map((field, at) => [field, ...others.flatMap((all) => all[at]!)]);
 }
 
-/** Brings a field into the form of the first select's. A view keeps the SQL of earlier releases. */
+/** Brings a field into the form of the first select's. A view's stored SQL converts only formats. */
 function inFormOf(state: SelectState, first: Sql, field: Sql): Sql {
   const constant = constantFor(first, field);
   if (constant !== undefined) return typed(valueFor(first, constant));

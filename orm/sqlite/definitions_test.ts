@@ -8,14 +8,14 @@ import { modelsIn, sourceOf } from "../testdata/round_trip.ts";
 import { warningsOf } from "../testdata/warnings.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
 
-/** The migration that release 0.3 generated: it took every expression as it was written. */
-function released(model: orm.TableBase): orm.Migration {
+/** A migration that has every expression as it was written. */
+function verbatim(model: orm.TableBase): orm.Migration {
   return { name: "0001_init", up: `${createTableSql(sqliteDialect, model)};`, down: "" };
 }
 
 const money = () => numeric(12, 2);
 
-Deno.test("A migration corrects a generated column of release 0.3 that has wrong values", async () => {
+Deno.test("A migration corrects a verbatim generated column that has wrong values", async () => {
   const lines = table("lines", {
     price: money(),
     qty: integer(),
@@ -24,7 +24,7 @@ Deno.test("A migration corrects a generated column of release 0.3 that has wrong
     cents: integer().generatedAs(raw("cast(price * 100 as integer)")),
   });
   await using db = orm.memory();
-  const first = released(lines);
+  const first = verbatim(lines);
   await orm.migrateUp(db, [first]);
   await db.insert(lines).values([{ price: "10.10", qty: 3 }, { price: "10.50" }, {
     price: "19.99",
@@ -40,7 +40,7 @@ Deno.test("A migration corrects a generated column of release 0.3 that has wrong
   assertEquals(await orm.generateMigration(history, [lines], "again"), undefined);
 });
 
-Deno.test("Definitions of release 0.3 that have right values need no migration", async () => {
+Deno.test("Verbatim definitions that have right values need no migration", async () => {
   const right = table("right", {
     price: money().check(raw("price >= 0")),
     cents: integer(),
@@ -54,7 +54,7 @@ Deno.test("Definitions of release 0.3 that have right values need no migration",
     length: interval().default(orm.sql<string>`'P1D'`),
   });
   const warnings = await warningsOf(async () => {
-    assertEquals(await orm.generateMigration([released(right)], [right], "next"), undefined);
+    assertEquals(await orm.generateMigration([verbatim(right)], [right], "next"), undefined);
   });
   assertEquals(warnings, []);
 });
@@ -75,7 +75,7 @@ Deno.test("A definition that SQLite cannot compute exactly stays, and a warning 
   }));
   await using db = orm.memory();
   const warnings = await warningsOf(async () => {
-    const next = await orm.generateMigration([released(loose)], [loose], "next");
+    const next = await orm.generateMigration([verbatim(loose)], [loose], "next");
     assertEquals(next?.up, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
     await db.createTables(loose);
   });
@@ -195,7 +195,7 @@ databaseTest("A default in SQL is stored as its column stores intervals and time
   });
 });
 
-Deno.test("A cast or a comparison that only our functions can do stays as in release 0.3", async () => {
+Deno.test("A cast or a comparison that only our functions can do stays as it is written", async () => {
   const parts = table("parts", {
     weight: orm.real(),
     data: orm.json<{ n: number }>(),
@@ -209,7 +209,7 @@ Deno.test("A cast or a comparison that only our functions can do stays as in rel
   await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
 });
 
-Deno.test("A check of a timestamp against an instant stays as in release 0.3", async () => {
+Deno.test("A check of a timestamp against an instant stays as it is written", async () => {
   for (const format of ["iso", "datetime"] as const) {
     const columns = { a: orm.timestamp({ format }), b: orm.instant() };
     const pairs = table("pairs", columns, (t) => ({
@@ -225,7 +225,7 @@ Deno.test("A check of a timestamp against an instant stays as in release 0.3", a
   }
 });
 
-Deno.test("A comparison that release 0.3 got wrong for ordinary values is refused", async () => {
+Deno.test("A comparison that SQLite would get wrong for ordinary values is refused", async () => {
   const columns = {
     at: orm.timestamp({ format: "seconds" }),
     until: orm.timestamp(),

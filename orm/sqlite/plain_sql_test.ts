@@ -319,8 +319,8 @@ Deno.test("Everyday plain SQL gets no warning, and its definitions stay as writt
     }, (t) => ({
       checks: Object.fromEntries(conditions.map((text, at) => [`c${at}`, template(text, t)])),
     }));
-    const released = { name: "0001", up: `${createTableSql(orm.sqliteDialect, model)};`, down: "" };
-    assertEquals(await orm.generateMigration([released], [model], "next"), undefined);
+    const verbatim = { name: "0001", up: `${createTableSql(orm.sqliteDialect, model)};`, down: "" };
+    assertEquals(await orm.generateMigration([verbatim], [model], "next"), undefined);
   });
   assertEquals(warnings, []);
 });

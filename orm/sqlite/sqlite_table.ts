@@ -121,7 +121,7 @@ function meaningOf(expression: string): string {
 const PRESENT =
   /^(?:current_timestamp|datetime \( 'now' \)|strftime \( '%Y-%m-%dT%H:%M:%fZ' , 'now' \))$/;
 
-/** The present day and time of day, in whose place releases up to 0.3 wrote the present moment. */
+/** The present day and time of day, in whose place a stored default may have the present moment. */
 const PRESENT_PART =
   /^(?:date \( 'now' \)|rtrim \( rtrim \( strftime \( '%H:%M:%f' , 'now' \) , '0' \) , '\.' \))$/;
 
@@ -190,7 +190,7 @@ function readClause(reader: Reader, column: string): Clause {
   if (reader.skip("CHECK")) {
     const condition = reader.parentheses();
     reader.conflict();
-    // The first release wrote checks with functions that other programs lack; a rebuild replaces them.
+    // A stored check may call our functions, which other programs lack; a rebuild replaces them.
     return { kind: "check", meaning: meaningOf(condition), written: portable(reader.from(start)) };
   }
   if (reader.skip("DEFAULT")) {

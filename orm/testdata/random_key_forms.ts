@@ -112,8 +112,6 @@ export async function checkKeyForms(orm, db, choices) {
   const faults = [];
   for (const { uses, of, read } of waysToRead(orm, db, schema, parents, children)) {
     if (IN_SQL.includes(uses[0])) continue;
-    // Earlier releases run this too.
-    if (uses.includes("prepare") && schema.prepare === undefined) continue;
 
     const expected = groups.map(of);
     const actual = await read().catch((error) => `${error.code}: ${error.message}`);

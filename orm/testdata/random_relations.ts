@@ -322,8 +322,6 @@ export async function checkRelations(orm, db, choices) {
   const schema = schemaOf(orm, parents, children, names);
   const faults = [];
   for (const { uses, needsKeys, of, read } of waysToRead(orm, db, schema, parents, children)) {
-    // Earlier releases run this too.
-    if (uses.includes("prepare") && schema.prepare === undefined) continue;
     // A row that the program passes has only what its mapping has left of the key.
     if (needsKeys && own.some(({ mapping }) => mapping === "rounded")) continue;
 

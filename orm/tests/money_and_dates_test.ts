@@ -172,15 +172,15 @@ serverTest("A row that is stamped with `now()` is never in the future", async ()
   assertEquals(await orm.pushSchema(db, [events]), []);
 });
 
-/** The tables as release 0.3 created them. */
-const RELEASED_ITEMS = `CREATE TABLE "items" ( /* kinds v2 */
+/** Tables of the format `kinds v2`, with their expressions as they were written. */
+const VERBATIM_ITEMS = `CREATE TABLE "items" ( /* kinds v2 */
   "id" INTEGER PRIMARY KEY AUTOINCREMENT,
   "price" /* kind: numeric(12,2) */ TEXT NOT NULL CHECK (price >= 0),
   "qty" INTEGER NOT NULL DEFAULT 3,
   "free" /* kind: boolean */ INTEGER DEFAULT 0,
   "total" /* kind: numeric(12,2) */ TEXT GENERATED ALWAYS AS (price * qty) VIRTUAL
 )`;
-const RELEASED_EVENTS = `CREATE TABLE "events" ( /* kinds v2 */
+const VERBATIM_EVENTS = `CREATE TABLE "events" ( /* kinds v2 */
   "id" INTEGER PRIMARY KEY AUTOINCREMENT,
   "at" /* kind: timestamp */ TEXT DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
   "day" /* kind: date */ TEXT DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now')),
@@ -188,16 +188,16 @@ const RELEASED_EVENTS = `CREATE TABLE "events" ( /* kinds v2 */
   "length" /* kind: interval */ TEXT,
   "data" /* kind: json */ TEXT
 )`;
-const RELEASED_OFFERS = `CREATE TABLE "offers" ( /* kinds v2 */
+const VERBATIM_OFFERS = `CREATE TABLE "offers" ( /* kinds v2 */
   "pct" /* kind: numeric(12,2) */ TEXT CHECK (pct > 0 AND pct <= 100)
 )`;
 
-Deno.test("SQLite tables of release 0.3 read correctly, and only wrong definitions need a migration", async () => {
+Deno.test("SQLite tables with verbatim expressions read correctly, and only wrong definitions need a migration", async () => {
   await using db = orm.memory();
-  await db.run(raw(RELEASED_EVENTS));
+  await db.run(raw(VERBATIM_EVENTS));
   await db.insert(events).values({});
   assertEquals(await orm.pushSchema(db, [events]), []);
-  await db.run(raw(RELEASED_ITEMS));
+  await db.run(raw(VERBATIM_ITEMS));
   await db.insert(items).values({ price: "10.10" });
 
   assertEquals(await db.select({ total: items.total }).from(items).first(), { total: "30.30" });
@@ -206,7 +206,7 @@ Deno.test("SQLite tables of release 0.3 read correctly, and only wrong definitio
   assertEquals(new Date(`${day}T${clock}Z`), at);
   assertEquals(await db.select().from(events).where(eq(events.day, day)).count(), 1);
 
-  await db.run(raw(RELEASED_OFFERS));
+  await db.run(raw(VERBATIM_OFFERS));
   await db.insert(offers).values({ pct: "10" });
   await orm.pushSchema(db, [items, events, offers]);
   await db.insert(offers).values({ pct: "20" });
@@ -254,16 +254,19 @@ Deno.test("SQLite refuses by name what a table cannot compute exactly", async ()
   await assertRejects(() => column(db, items, near), DatabaseError, "range");
 });
 
-serverTest("The default `now()` of release 0.3 needs no migration on PostgreSQL", async () => {
-  await using db = orm.postgres(await cluster.createDatabase());
-  const stamps = table("stamps", { at: orm.timestamp().default(now()) });
-  const { name, up } = (await orm.generateMigration([], [stamps], "init", {}, db))!;
-  const released = up.replace(/date_trunc\(.*?CURRENT_TIMESTAMP\)/, "CURRENT_TIMESTAMP");
-  assert(released !== up);
+serverTest(
+  "A default of plain `CURRENT_TIMESTAMP` for `now()` needs no migration on PostgreSQL",
+  async () => {
+    await using db = orm.postgres(await cluster.createDatabase());
+    const stamps = table("stamps", { at: orm.timestamp().default(now()) });
+    const { name, up } = (await orm.generateMigration([], [stamps], "init", {}, db))!;
+    const plain = up.replace(/date_trunc\(.*?CURRENT_TIMESTAMP\)/, "CURRENT_TIMESTAMP");
+    assert(plain !== up);
 
-  const history = [{ name, up: released, down: "" }];
-  assertEquals(await orm.generateMigration(history, [stamps], "next", {}, db), undefined);
-});
+    const history = [{ name, up: plain, down: "" }];
+    assertEquals(await orm.generateMigration(history, [stamps], "next", {}, db), undefined);
+  },
+);
 
 databaseTest("A union compares and sorts timestamps of different formats", async (db) => {
   const moments = table("moments", {

@@ -147,7 +147,7 @@ export function readDay(content: unknown): string | undefined {
   return /^(.*)T00:00:00\.000Z$/.exec(readMoment(content)?.toISOString() ?? "")?.[1];
 }
 
-/** The form of `now()`, which releases up to 0.3 stored as it is in columns of days and times. */
+/** The form of `now()`, which stored rows may have in columns of days and times. */
 const STAMP = /^(?<day>\d{4}-\d\d-\d\d)T(?<time>\d\d:\d\d:\d\d\.\d{3})Z$/;
 
 /** The value of a column of days in SQLite. */
