@@ -1,6 +1,6 @@
 /**
  * A generated migration may create a view again by a statement without its options. A replay runs
- * them as they are written, so only the texts tell which options the view should still have.
+ * it as it is written, so only the texts tell which options the view should still have.
  *
  * @module
  */
