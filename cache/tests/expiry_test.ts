@@ -61,3 +61,15 @@ Deno.test("`LruCache` stores without options as it does with them, and serves no
     }
   }
 });
+
+Deno.test("`onEvict` hears of entries that expire together, the last written first", () => {
+  let nowMs = 0;
+  const expired = [];
+  const onEvict = (key, _, reason) => reason === "expired" && expired.push(key);
+  const cache = new LruCache({ maxEntries: 9, ttlMs: 500, now: () => nowMs, onEvict });
+
+  for (const key of "aba") cache.set(key, 1);
+  nowMs = 9_000;
+  cache.sweep();
+  assertEquals(expired, ["a", "b"]);
+});

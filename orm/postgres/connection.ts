@@ -16,13 +16,7 @@ import { type ConnectionOptions, optionsOf } from "./options.ts";
 import { catalogOf } from "./_types.ts";
 import { TypeRegistry } from "./types.ts";
 import { type Login, logIn } from "./_login.ts";
-import {
-  BasicConnection,
-  checkQuery,
-  type CursorOptions,
-  QUERY_RULES,
-  type QueryOptions,
-} from "./basic_connection.ts";
+import { BasicConnection, checkQuery, QUERY_RULES, type QueryOptions } from "./basic_connection.ts";
 import { type CopyIn, startCopyIn } from "./copy_in.ts";
 
 export type { BatchQuery, CopyIn, Field, QueryOptions, QueryResult };

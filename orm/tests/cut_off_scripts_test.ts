@@ -37,3 +37,11 @@ Deno.test("A script with CR line ends is split into all of its statements", () =
     assertEquals(statements, [{ text: "SELECT 1;" }, { text: "SELECT 2;" }]);
   }
 });
+
+Deno.test("SQLite runs a script that has no statement after its NUL", async () => {
+  for (const end of [";\0", "\0", ";\0\0\n", ";\0 -- end", "; -- \0 end", "\0;"]) {
+    await using db = memory();
+    await db.script(`CREATE TABLE t (a); INSERT INTO t VALUES (1)${end}`);
+    assertEquals(await db.query(raw("SELECT a FROM t")), [{ a: 1 }], JSON.stringify(end));
+  }
+});

@@ -86,3 +86,17 @@ Deno.test("the hooks of a select see a table's rows however they are read", asyn
   const counts = queries.map((query) => () => query.count());
   for (const read of [...reads, ...counts]) await assertRejects(read, Error, "private");
 });
+
+Deno.test("a hook can give its event a `session` of its own", async () => {
+  await using db = memory();
+  const t = table("t", { id: integer() });
+  await db.createTables(t);
+
+  const logged = [];
+  db.hook("after", "insert", t, (event) => {
+    event.session = "web-1";
+    logged.push({ ...event }.session);
+  });
+  await db.insert(t).values({ id: 1 }).run();
+  assertEquals(logged, ["web-1"]);
+});

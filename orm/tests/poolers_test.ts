@@ -245,3 +245,15 @@ pooledTest("a setting that may not outlast a commit gets a warning", async (url)
     assertEquals(found.length, count, String(call));
   }
 });
+
+pooledTest("only `schema=public` finds the tables in `public`", async (url, directUrl) => {
+  await using direct = open(directUrl);
+  await direct.script("CREATE SCHEMA app; CREATE TABLE public.t AS SELECT 7 AS n");
+
+  await using app = open(`${url}&pgbouncer=true&schema=app`);
+  const error = await assertRejects(() => app.query(sql`SELECT n FROM t`));
+  assertEquals(error.code, "missing_table");
+
+  await using plain = open(`${url}&pgbouncer=true&schema=public`);
+  assertEquals(await plain.query(sql`SELECT n FROM t`), [{ n: 7 }]);
+}, { ignore_startup_parameters: "search_path" });
