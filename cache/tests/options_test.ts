@@ -10,7 +10,8 @@ Deno.test("caches refuse values that they would misread, and keep those that wor
   assertThrows(() => new Group({ name: "a", maxBytes: 8, load: 1 as never }), Error, "load");
   assertThrows(() => new PeerPool({ self: "http://a", peers: "http://b" }), TypeError, "peers");
   assertThrows(() => new ReplyParser({ maxDepht: 1 } as never), TypeError, '"maxDepth"');
-  const cache = new LruCache<string, number>({ maxBytes: "10" as never, sizeOf: () => 6 });
+  assertThrows(() => new LruCache({ maxBytes: "10" as never }), RangeError, '"maxBytes" must be');
+  const cache = new LruCache<string, number>({ maxBytes: 10, sizeOf: () => 6 });
   cache.set("a", 1);
   cache.set("b", 2);
   assertEquals([...cache.keys()], ["b"]);

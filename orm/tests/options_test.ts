@@ -12,7 +12,9 @@ Deno.test("An option that is misspelt or of the wrong type has the code bad_quer
   const calls: [call: (options: never) => unknown, options: unknown, message: string][] = [
     [memory, { readOnly: "false" }, '"readOnly" must be true or false'],
     [memory, { log: "debug" }, '"log" must be a function'],
-    [(o) => open(url, o), { conections: 1 }, 'Did you mean "connections"?'],
+    [memory, { slowMs: "0" }, '"slowMs" must be a number'],
+    [(o) => open(url, o), { maxConections: 1 }, 'Did you mean "maxConnections"?'],
+    [(o) => open(url, o), { connections: 1 }, 'unknown option "connections"'],
     [(o) => open(url, o), { postgres: { sslmode: "require" } }, 'Did you mean "sslMode"?'],
     [timestamp, { fromat: "iso" }, 'Did you mean "format"?'],
     [(o) => db.dropTable(items, o), { ifExist: true }, 'Did you mean "ifExists"?'],
@@ -26,6 +28,7 @@ Deno.test("An option that is misspelt or of the wrong type has the code bad_quer
     [(o) => Engine.open(undefined, o), { dataDir: "data" }, "Did you mean Engine.open(dataDir)?"],
     [(o) => Engine.open(o), { user: "ada" }, "Did you mean Engine.open(undefined, options)?"],
     [(o) => Engine.open(undefined, o), { readableFolders: "/" }, "an array of strings"],
+    [(o) => Engine.open(undefined, o), { maxQueryBytes: "1000" }, '"maxQueryBytes" must be'],
   ];
   for (const [call, options, message] of calls) {
     const error = await assertRejects(
@@ -35,17 +38,4 @@ Deno.test("An option that is misspelt or of the wrong type has the code bad_quer
     );
     assertEquals(error.code, "bad_query");
   }
-});
-
-Deno.test("A number from an environment variable keeps its effect", async () => {
-  const slow: boolean[] = [];
-  await using db = memory({ slowMs: "0" as never, log: (entry) => slow.push(entry.slow) });
-  await db.ping();
-  assertEquals(slow, [true]);
-  await using engine = await Engine.open(undefined, { maxQueryBytes: "1000" as never });
-  await assertRejects(
-    () => engine.query("SELECT generate_series(1, 1000)"),
-    Error,
-    "out of memory",
-  );
 });
