@@ -108,6 +108,8 @@ serverTest(
     };
     await Deno.chmod(passwordFile, 0o600);
     await (await PostgresConnection.connect(options)).close();
+    await Deno.writeFile(passwordFile, Uint8Array.of(0xff, 0xfe, 0x2a, 0));
+    await assertRejects(() => PostgresConnection.connect(options), ConnectError, "not UTF-8");
     await Deno.chmod(passwordFile, 0o644);
     await assertRejects(() => PostgresConnection.connect(options), ConnectError, "0600");
     await Deno.remove(passwordFile);
