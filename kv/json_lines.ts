@@ -257,6 +257,7 @@ export async function importJsonLines(
     bytes += line.length + 1;
     let operation: PutOperation;
     try {
+      // floor-ignore: each line is decoded by itself, so that an error names it.
       const text = codecs.utf8.decode(line).replace(number === 1 ? /^\ufeff/ : "", "");
       if (text.trim() === "") continue;
       operation = fromJsonLine(text);

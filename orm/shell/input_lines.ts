@@ -50,6 +50,7 @@ export async function* inputLines(
       }
       const text = decoded ?? lines.toString();
       yield [
+        // floor-ignore: a statement may name the encoding of the lines after it.
         number === 1 ? text.replace(/^\ufeff/, "") : text,
         bytes.toString("utf8", end, end + LOOKAHEAD_BYTES),
       ];
