@@ -226,7 +226,7 @@ export class KvConnectHandler {
       const short = stored.map((range) => ({ ...range, limit: Math.min(range.limit, few) }));
       const found = await this.#backend.read(short);
       if (found.every(({ length }) => length < few)) {
-        return concat(encodeRanges(found, prefix.length));
+        return concat([...encodeRanges(found, prefix.length)]);
       }
     }
     const reservation = mostBytes > SMALL_RESPONSE_BYTES
