@@ -35,7 +35,6 @@ export const APP_RULES = {
   ...PATH_RULES,
   logError: "function" as const,
   fallbackAddress: { expected: "an IP address", test: isIpAddress },
-  copyResponses: oneOf("always", "reused"),
 };
 
 /** For limits: an unknown name is a `TypeError`, and a wrong value a `RangeError`. */

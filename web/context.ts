@@ -1054,8 +1054,7 @@ export class Context<
    */
   handOver(response: Response): Response {
     const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.hasRes ||
-      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response) ||
-      this.features.copyIfReused !== undefined;
+      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
     let final = needsCopy ? this.accept(response) : response;
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
@@ -1109,8 +1108,7 @@ export class Context<
     // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
 
-    const copy = this.features.copyIfReused?.(response, this.#identity ??= {}) ??
-      copyResponse(response);
+    const copy = copyResponse(response);
     const owner = cookieOwners.get(response);
     if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
     this.#copied = response;

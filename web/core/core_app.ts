@@ -34,7 +34,6 @@ import { type RouterOptions, RouteSet } from "../routing/route_set.ts";
 import type { Features } from "../features/features.ts";
 import { connectionOf, HostConnection, testConnection } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
-import { copyIfReused } from "../response/first_use.ts";
 import { guardUpgrade, needsUpgradeGuard } from "../request/upgrade_guard.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { RouteMatch } from "../routing/route_tree.ts";
@@ -72,14 +71,6 @@ export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
    * @default {none: such a peer reads `0.0.0.0`, and is not trusted}
    */
   fallbackAddress?: string;
-  /**
-   * When `next()` resolves to a copy of the handler's response. With `"reused"`, the first request
-   * that returns an object gets that very object, and changes its headers. Later requests get copies
-   * with the original headers, but a `clone()` that you make of it has the first user's cookies.
-   *
-   * @default {"always"}
-   */
-  copyResponses?: "always" | "reused";
 }
 
 /**
@@ -139,7 +130,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
     const table: RouteTable = {
       router,
-      features: { ...features, ...options.copyResponses === "reused" && { copyIfReused } },
+      features: { ...features },
       groups: [],
       passing: [],
       unchecked: [],

@@ -97,8 +97,6 @@ export interface Features {
   compilerFor?(strategy?: RouterOptions["matcher"]): Compile;
   /** Applies what a trusted proxy says of the client. */
   forwarded?(request: Request, info: ConnectionInfo): [Request, ConnectionInfo];
-  /** Replaces the copy that a request makes of each response. */
-  copyIfReused?(response: Response, owner: object): Response;
   keepBody?(request: Request): Request;
   inflated?(request: Request): Request;
   withUrl?(request: Request, url: string): Request;

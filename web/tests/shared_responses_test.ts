@@ -4,8 +4,8 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App, HttpClient, serve, session } from "../mod.ts";
 
 /** Logs in whoever sends a name. */
-function createApp(options) {
-  return new App(options).use(session({ keys: ["sixteen characters"] }), (c, next) => {
+function createApp() {
+  return new App().use(session({ keys: ["sixteen characters"] }), (c, next) => {
     if (c.query("name")) c.get("session").set("user", c.query("name"));
     return next();
   });
@@ -32,23 +32,6 @@ Deno.test("a constant response is never changed, however it is given", async () 
   for (const app of apps) {
     assertEquals(await cookiesOfAdaAndGuest(app), [1, 0]);
     assertEquals([...constant.headers], [["x-own", "1"]]);
-  }
-});
-
-Deno.test('with `copyResponses: "reused"`, a constant response passes on no header', async () => {
-  const ways = [
-    (app, constant) => app.get("/", () => constant),
-    (app, constant) => app.get("/", () => Promise.reject(constant)),
-    (app, constant) => app.get("/", (c) => void (c.res = constant)),
-    (app, constant) => app.notFound(() => constant),
-    (app, constant) => app.mount("/", () => constant),
-  ];
-
-  for (const respondWith of ways) {
-    const app = createApp({ copyResponses: "reused" });
-    respondWith(app, new Response(null, { status: 204, headers: { "x-own": "1" } }));
-    assertEquals(await cookiesOfAdaAndGuest(app), [1, 0]);
-    assertEquals([...(await app.request("/")).headers], [["x-own", "1"]]);
   }
 });
 
