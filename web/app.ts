@@ -20,7 +20,7 @@ import { spanNameOf } from "./telemetry/http_spans.ts";
 import { requestIds } from "./request/request_labels.ts";
 import { Signer } from "./_signer.ts";
 import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
-import type { Context, Middleware, RouteHandler } from "./context.ts";
+import type { Context, Middleware } from "./context.ts";
 import { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core/core_app.ts";
 import { adviseOnHonoMembers } from "./features/advice.ts";
 import { ALL_FEATURES } from "./features/all.ts";
@@ -283,82 +283,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   #cookieSigner(): Signer {
     if (this.#signer !== undefined) return this.#signer;
     throw new TypeError("Cannot sign cookies: the App has no cookieKeys");
-  }
-
-  // The released members of the base class follow, since `deno doc` lists no inherited ones.
-
-  /** Exists for the type checker only. */
-  declare readonly "~base"?: Base;
-
-  /** Answers a request; see {@linkcode CoreApp.fetch}. */
-  declare readonly fetch: CoreApp["fetch"];
-
-  /** The routes in the order of registration. */
-  override get routes(): CoreApp["routes"] {
-    return super.routes;
-  }
-
-  /**
-   * Sets the handler for requests that match no route.
-   *
-   * @example
-   * ```ts
-   * import { App } from "@groundwork/std/web";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const app = new App().notFound((c) => c.json({ missing: c.path }, 404));
-   * assertEquals(await (await app.request("/a")).json(), { missing: "/a" });
-   * ```
-   */
-  override notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
-    return super.notFound(handler);
-  }
-
-  /**
-   * Sets the handler for uncaught errors.
-   *
-   * @example
-   * ```ts
-   * import { App } from "@groundwork/std/web";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const app = new App().onError((error, c) => c.json({ error: String(error) }, 500));
-   * app.get("/", () => {
-   *   throw new Error("Disk full");
-   * });
-   *
-   * assertEquals(await (await app.request("/")).json(), { error: "Error: Disk full" });
-   * ```
-   */
-  override onError(handler: ErrorHandler<Variables>): this {
-    return super.onError(handler);
-  }
-
-  /**
-   * Makes a request without a server; see {@linkcode CoreApp.request}.
-   *
-   * @example
-   * ```ts
-   * import { App } from "@groundwork/std/web";
-   * import { assertEquals } from "@std/assert";
-   *
-   * const app = new App().post("/echo", async (c) => c.text(await c.req.text()));
-   * const response = await app.request("/echo", { method: "POST", body: "Hello" });
-   * assertEquals(await response.text(), "Hello");
-   * ```
-   */
-  override request(...args: Parameters<CoreApp["request"]>): Promise<Response> {
-    return super.request(...args);
-  }
-
-  /** Makes the response for a request that matches no route. */
-  override notFoundResponse(context: Context): Response | Promise<Response> {
-    return super.notFoundResponse(context);
-  }
-
-  /** Turns an error into a response. */
-  override errorResponse(thrown: unknown, context: Context): Promise<Response> {
-    return super.errorResponse(thrown, context);
   }
 }
 

@@ -445,7 +445,11 @@ export class Context<
     this.info.waitUntil?.(logged);
   }
 
-  /** @deprecated Use {@linkcode Context.hasRes}. Hono's middleware knows it by this name. */
+  /**
+   * {@linkcode Context.hasRes} under the name that Hono's middleware reads.
+   *
+   * @internal
+   */
   get finalized(): boolean {
     return this.hasRes;
   }
@@ -776,7 +780,11 @@ export class Context<
     return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
   }
 
-  /** @deprecated Use {@linkcode Context.body}. Hono's middleware knows it by this name. */
+  /**
+   * {@linkcode Context.body} under the name that Hono's middleware calls.
+   *
+   * @internal
+   */
   newResponse(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response {
     return bound(this).body(body, status, headers);
   }

@@ -108,7 +108,11 @@ export class HttpError extends Error {
     return new Response(text, { status: this.status, headers });
   }
 
-  /** @deprecated Use {@linkcode HttpError.toResponse}. Hono knows it by this name. */
+  /**
+   * {@linkcode HttpError.toResponse} under the name that Hono calls.
+   *
+   * @internal
+   */
   getResponse(): Response {
     return this.toResponse();
   }

@@ -162,6 +162,15 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
 
   /**
    * Sets the handler for requests that match no route. The application's middleware runs around it.
+   *
+   * @example
+   * ```ts
+   * import { CoreApp } from "@groundwork/std/web/core";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new CoreApp().notFound((c) => c.json({ missing: c.path }, 404));
+   * assertEquals(await (await app.request("/a")).json(), { missing: "/a" });
+   * ```
    */
   notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     this.#notFoundHandler = handler;
@@ -169,7 +178,22 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     return this;
   }
 
-  /** Sets the handler for uncaught errors, which are then not logged. */
+  /**
+   * Sets the handler for uncaught errors, which are then not logged.
+   *
+   * @example
+   * ```ts
+   * import { CoreApp } from "@groundwork/std/web/core";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new CoreApp().onError((error, c) => c.json({ error: String(error) }, 500));
+   * app.get("/", () => {
+   *   throw new Error("Disk full");
+   * });
+   *
+   * assertEquals(await (await app.request("/")).json(), { error: "Error: Disk full" });
+   * ```
+   */
   onError(handler: ErrorHandler<Variables>): this {
     checkNotJoined(this.#table, "set the error handler");
     this.#table.onError = handler;

@@ -12,6 +12,7 @@ const RULES = { log: "log" } as const;
  * this logs the error, shuts the server down, and then exits with 1. The program's state is unknown
  * after such an error, so it must not continue: let a supervisor restart it.
  *
+ * @param server A server of `serve()`, `serveWorkers()` or `Deno.serve()`.
  * @returns A disposable that removes the listeners.
  *
  * @example
@@ -25,7 +26,7 @@ const RULES = { log: "log" } as const;
  * @category Server
  */
 export function drainOnUnhandled(
-  server: { shutdown(): Promise<void> },
+  server: { close(): Promise<void> } | { shutdown(): Promise<void> },
   options: {
     /** Receives each unhandled error. @default {standard error} */
     log?: Log;
@@ -44,7 +45,8 @@ export function drainOnUnhandled(
     if (isEnding) return;
     isEnding = true;
     const exit = (): never => Deno.exit(1);
-    server.shutdown().then(exit, exit);
+    const closed = "shutdown" in server ? server.shutdown() : server.close();
+    closed.then(exit, exit);
   };
   return onUncaught(end);
 }

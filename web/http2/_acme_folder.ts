@@ -5,8 +5,7 @@
  *     NAME.pem      a certificate chain and its key; NAME is its first host name
  *     NAME.json     {"version":1,"directoryUrl":…,"fingerprint":…}: where that certificate came from
  *
- * Earlier releases wrote no NAME.json. Such a certificate is assigned to the authority that is in use
- * when it is first read.
+ * A certificate without NAME.json is assigned to the authority that is in use when it is first read.
  */
 import { X509Certificate } from "node:crypto";
 import { resolve } from "@std/path";

@@ -35,7 +35,7 @@ export function startTestServer(
       }
     },
     async [Symbol.asyncDispose]() {
-      await server.shutdown();
+      await server.close();
     },
   };
 }

@@ -60,7 +60,7 @@ async function setUp() {
     folder,
     client: (path = "/directory") =>
       new AcmeClient({ directoryUrl: server.url + path, folder, agreesToTerms: true }),
-    /** Stores a certificate as earlier releases did, without the record of its authority. */
+    /** Stores a certificate without the record of its authority. */
     store(days: number): TlsCertificate {
       const made = new TestAuthority().issue("shop", NAMES, days);
       Deno.writeTextFileSync(`${folder}/shop.test.pem`, made.cert + made.key);

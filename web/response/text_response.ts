@@ -139,7 +139,7 @@ function replaceHeaders(target: Headers, source: Headers): void {
   for (const [name, value] of source) target.append(name, value);
 }
 
-/** Passes each other member of `Response` on, and the slots in which older versions keep their state. */
+/** Passes each other member of `Response` on, and the slots in which Node.js 20 keeps its state. */
 function completePrototype(): typeof Response {
   const { prototype } = TextResponse;
   const slots = Object.getOwnPropertySymbols(new Response());

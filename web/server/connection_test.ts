@@ -295,7 +295,7 @@ ifAllowed.test("A shutdown answers what lies unread, and ends event streams at o
   const events = await fetch(`${server.url}/events`);
   // Sent by a proxy in the moment in which the shutdown begins.
   await idle.write(encoder.encode(ASK));
-  const finished = server.shutdown();
+  const finished = server.close();
   const text = await readAll(idle);
   assertStringIncludes(text, "late");
   assertStringIncludes(text, "Connection: close");
@@ -389,7 +389,7 @@ ifAllowed.test({
     await client.write(encoder.encode(LAST));
     assertStringIncludes(await readAll(client), "http://a.test/");
     client.close();
-    await server.shutdown();
+    await server.close();
     assertEquals([...Deno.readDirSync(folder)], []);
     Deno.removeSync(folder);
   },

@@ -238,7 +238,7 @@ ifAllowed.test(`\`serve()\` and \`Deno.serve()\` answer random requests alike (s
       assertGreater(responses, REQUESTS / 4);
     }
   } finally {
-    await ours.shutdown();
+    await ours.close();
     await theirs.shutdown();
     await Deno.remove(root, { recursive: true });
   }

@@ -460,11 +460,6 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     await this.#listener.reloadCertificate();
   }
 
-  /** @deprecated Use {@linkcode HttpServer.close}, which does the same. */
-  shutdown(): Promise<void> {
-    return this.#shutdown(true);
-  }
-
   /**
    * Shuts down gracefully. It closes the port and tells the handlers (`info.closing`), answers what
    * still comes on idle connections for a tenth of a second, and lets running requests finish with

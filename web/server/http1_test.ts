@@ -839,7 +839,7 @@ ifAllowed.test("Connections beyond the limits are refused with 503", async () =>
   }
 });
 
-ifAllowed.test("`HttpServer.shutdown()` lets what runs finish and closes what idles", async () => {
+ifAllowed.test("`HttpServer.close()` lets what runs finish and closes what idles", async () => {
   const started = Promise.withResolvers<void>();
   const server = serve({ port: 0 }, async () => {
     started.resolve();
@@ -850,7 +850,7 @@ ifAllowed.test("`HttpServer.shutdown()` lets what runs finish and closes what id
   using busy = await Client.connect(server);
   await busy.send(`GET / HTTP/1.1\r\n${HOST}\r\n`);
   await started.promise;
-  const over = server.shutdown();
+  const over = server.close();
   const answer = await busy.rest();
   assertStringIncludes(answer, "Connection: close");
   assertStringIncludes(answer, "finished");
@@ -859,7 +859,7 @@ ifAllowed.test("`HttpServer.shutdown()` lets what runs finish and closes what id
   await assertRejects(() => Client.connect(server));
 });
 
-ifAllowed.test("`HttpServer.shutdown()` cuts off what outlasts its time, and a signal starts it", async () => {
+ifAllowed.test("`HttpServer.close()` cuts off what outlasts its time, and a signal starts it", async () => {
   const controller = new AbortController();
   const { promise, resolve } = Promise.withResolvers<Response>();
   const server = serve(

@@ -251,11 +251,6 @@ export class HttpWorkers implements AsyncDisposable {
     await this.finished;
   }
 
-  /** @deprecated Use {@linkcode HttpWorkers.close}, which does the same. */
-  async shutdown(): Promise<void> {
-    await this.close();
-  }
-
   /** Shuts down. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();

@@ -12,7 +12,7 @@ function startCollector(...statuses: number[]) {
   return {
     options: { url: server.url, serviceName: "shop", intervalMs: 600_000, timeoutMs: 600_000 },
     received: (path: string) => JSON.parse(bodies.get(path)!),
-    [Symbol.asyncDispose]: () => server.shutdown(),
+    [Symbol.asyncDispose]: () => server.close(),
   };
 }
 

@@ -10,7 +10,7 @@ const server = Deno.build.os === "windows"
   ? undefined
   : serve({ path: "socket" }, () => new Response());
 Deno.chdir("elsewhere");
-await server?.shutdown();
+await server?.close();
 console.log(await (await files(new Request("http://localhost/a.txt"))).text());
 console.log(templates.render("a.html", {}));
 console.log([...Deno.readDirSync("..")].map(({ name }) => name).sort().join());

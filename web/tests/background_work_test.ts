@@ -55,7 +55,6 @@ ifAllowed.test("a shutdown gives up on `c.waitUntil()` at its time limit, and sa
 ifAllowed.test("a shutdown does not wait for work that waits for it", async () => {
   const stops = [
     (server) => server.close(),
-    (server) => server.shutdown(),
     (server) => server.finished,
     (server) => server.close().then(() => {}).finally(() => {}),
   ];

@@ -92,7 +92,7 @@ for (const http2 of [false, true]) {
     const idle = await connectWebSocket(server.url, { http2 });
     failing.send("broken");
     assertEquals([(await failing.closed).code, errors], [1011, ["broken"]]);
-    await server.shutdown();
+    await server.close();
     assertEquals((await idle.closed).code, 1001);
   });
 }
@@ -133,7 +133,7 @@ ifAllowed.test("`WebSocketRooms` reaches the others in a room, and forgets who h
   sockets[0].send("hello");
   assertEquals(await sockets[1].receive(), "hello");
   assertEquals(rooms.broadcast("a", "all"), 2);
-  await server.shutdown();
+  await server.close();
   assertEquals(await Promise.all(sockets.map((each) => Array.fromAsync(each))), [
     ["all"],
     ["all"],
