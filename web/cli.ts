@@ -12,10 +12,9 @@ import { messageOf } from "../_internal/message_of.ts";
 import { App } from "./app.ts";
 import type { Handler } from "./handler.ts";
 import { http2 } from "./http2/server.ts";
-import { type HttpServer, serve } from "./server/http1.ts";
+import { serve } from "./server/http1.ts";
 import { DEFAULT_PORT, listen, passwordGuard } from "./commands/command_listen.ts";
 import { writeLine } from "../_internal/line_writer.ts";
-import { describeReach, networkAddresses } from "./commands/exposure_notice.ts";
 import { logger } from "./middleware/logger.ts";
 import { recovery } from "./middleware/recovery.ts";
 import { staticFiles } from "./static/static.ts";
@@ -44,7 +43,7 @@ export interface ServeArguments {
   portIsAsked: boolean;
   /** The folder. */
   root: string;
-  /** The address, or undefined for all. */
+  /** The address, or undefined for 127.0.0.1. */
   host: string | undefined;
   /** Files of the certificate and key. */
   tls: { cert: string; key: string } | undefined;
@@ -67,7 +66,7 @@ export interface ServeArguments {
 }
 
 /**
- * Reads the arguments after `serve`.
+ * Reads the arguments after `files serve`.
  *
  * @throws {UsageError} for an unknown option, a bad port, or half of the TLS pair.
  * @throws {Error} if the file of `--password-file` cannot be read.
@@ -129,11 +128,8 @@ export function createServeHandler(
   return app.fetch;
 }
 
-/** Serves until a signal stops it. Without a `host`, it listens on all addresses. */
-async function serveFolder(
-  options: ServeArguments,
-  greeting: (server: HttpServer) => string,
-): Promise<void> {
+/** Serves until a signal stops it. */
+async function serveFolder(options: ServeArguments): Promise<void> {
   try {
     if (!Deno.statSync(options.root).isDirectory) {
       throw new Error(`"${options.root}" is not a folder`);
@@ -143,7 +139,7 @@ async function serveFolder(
     const logging = options.logFormat && { log: readLog("json", writeLine) };
     const server = await listen(
       options,
-      "0.0.0.0",
+      "127.0.0.1",
       (address) =>
         serve({
           ...address,
@@ -154,10 +150,7 @@ async function serveFolder(
           lazyRequests: true,
         }, handler),
     );
-    console.log(greeting(server));
-    if (options.host === undefined) {
-      console.log(describeReach(server.url, networkAddresses(), options));
-    }
+    console.log(`Listening on ${server.url}, with the files in ${options.root}`);
     await server.finished;
   } catch (error) {
     const message = messageOf(error);
@@ -168,28 +161,9 @@ async function serveFolder(
 const SERVE: Command<void, typeof OPTIONS> = {
   summary: "Serve a folder over HTTP/1.1 and HTTP/2.",
   options: OPTIONS,
-  aliases: { root: "data" },
   details: "Permissions: --allow-net --allow-read; --unstable-net for --http3",
   examples: ["--data public --listing"],
-  run(given) {
-    const options = argumentsOf(given);
-    return serveFolder(
-      { ...options, host: options.host ?? "127.0.0.1" },
-      ({ url }) => `Listening on ${url}, with the files in ${options.root}`,
-    );
-  },
-};
-
-/** The older `serve` keeps its default address and its first line. */
-const SERVE_TO_ALL: Command<void, typeof OPTIONS> = {
-  ...SERVE,
-  name: "serve",
-  isHidden: true,
-  options: { ...OPTIONS, "--host <address>": "The address to listen on. [default: all]" },
-  run(given) {
-    const options = argumentsOf(given);
-    return serveFolder(options, ({ port }) => `Server listening on ${options.host ?? ""}:${port}`);
-  },
+  run: (given) => serveFolder(argumentsOf(given)),
 };
 
 /**
@@ -202,7 +176,6 @@ export const COMMANDS: Group<void> = {
   summary: "Crawl a site, and try a rate limiter.",
   commands: {
     files: { name: "files", summary: "Serve a folder over HTTP.", commands: { serve: SERVE } },
-    serve: SERVE_TO_ALL,
     proxy: {
       name: "proxy",
       summary: "Run a reverse proxy and load balancer.",

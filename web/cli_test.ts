@@ -1,7 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { describeReach } from "./commands/exposure_notice.ts";
 import { HttpClient } from "./http_client/http_client.ts";
 import { command } from "./tests/_test_cli.ts";
 import { createServeHandler, parseServeArguments, UsageError } from "./cli.ts";
@@ -42,7 +41,7 @@ Deno.test("`parseServeArguments()` reads options and refuses others", () => {
     quiet: false,
   });
   const parsed = parseServeArguments(
-    "--port 81 --root ./public --host ::1 --tls-cert c --tls-key k --echo --listing".split(" "),
+    "--port 81 --data ./public --host ::1 --tls-cert c --tls-key k --echo --listing".split(" "),
   );
   assert(parsed !== "help");
   assertEquals([parsed.port, parsed.portIsAsked, parsed.root, parsed.host], [
@@ -55,7 +54,7 @@ Deno.test("`parseServeArguments()` reads options and refuses others", () => {
   assertEquals(parseServeArguments(["--help"]), "help");
   for (
     const args of [["--port", "x"], ["--port", "70000"], ["--tls-cert", "c"], ["--nope"], ["x"], [
-      "--root=",
+      "--data=",
     ]]
   ) assertThrows(() => parseServeArguments(args), UsageError);
 });
@@ -102,25 +101,12 @@ ifAllowed.test("`createServeHandler()` has no echo unless it is asked for", asyn
   });
 });
 
-ifAllowed.test("`describeReach()` says who can read what", async () => {
-  await withFolder(async (root) => {
-    const folder = await Deno.realPath(root);
-    const options = { root, dotfiles: false };
-    assertEquals(describeReach("http://localhost:8080", ["192.0.2.7"], options).split("\n"), [
-      "  http://localhost:8080",
-      "  http://192.0.2.7:8080",
-      `Whoever reaches this machine can read ${folder}, names with a dot left out; ` +
-      "--host 127.0.0.1 keeps it to yourself.",
-    ]);
-  });
-});
-
 ifAllowed.test("the command line says what is wrong (e2e)", async () => {
   const [help, none, unknown, missing] = await Promise.all([
-    run(["serve", "--help"]),
+    run(["files", "serve", "--help"]),
     run([]),
-    run(["serve", "--nope"]),
-    run(["serve", "--root", "/does/not/exist"]),
+    run(["files", "serve", "--nope"]),
+    run(["files", "serve", "--data", "/does/not/exist"]),
   ]);
   assertEquals(help.code, 0);
   assertStringIncludes(help.stdout, "Permissions: --allow-net --allow-read");
@@ -132,11 +118,11 @@ ifAllowed.test("the command line says what is wrong (e2e)", async () => {
   assertMatch(missing.stderr, /^Cannot serve "\/does\/not\/exist": /);
 });
 
-ifAllowed.test("`serve` fails in one line when its port is taken (e2e)", async () => {
+ifAllowed.test("`files serve` fails in one line when its port is taken (e2e)", async () => {
   await withFolder(async (root) => {
-    using listener = Deno.listen({ port: 0 });
+    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const { port } = listener.addr as Deno.NetAddr;
-    const { code, stderr } = await run(["serve", "--port", String(port), "--root", root]);
+    const { code, stderr } = await run(["files", "serve", "--port", String(port), "--data", root]);
     assertEquals(code, 1);
     assertEquals(
       stderr,
@@ -145,11 +131,11 @@ ifAllowed.test("`serve` fails in one line when its port is taken (e2e)", async (
   });
 });
 
-ifAllowed.test("`serve` listens, logs, and stops on a signal (e2e)", {
+ifAllowed.test("`files serve` listens, logs, and stops on a signal (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   await withFolder(async (root) => {
-    const args = ["serve", "--port", "0", "--host", "127.0.0.1", "--root", root, "--echo"];
+    const args = ["files", "serve", "--port", "0", "--data", root, "--echo"];
     const process = command(args).spawn();
     const reader = process.stdout.pipeThrough(new TextDecoderStream()).getReader();
     let output = "";
@@ -161,7 +147,7 @@ ifAllowed.test("`serve` listens, logs, and stops on a signal (e2e)", {
       }
     };
     await until("\n");
-    const port = /^Server listening on 127\.0\.0\.1:(\d+)\n/.exec(output)![1]!;
+    const port = /^Listening on http:\/\/127\.0\.0\.1:(\d+), /.exec(output)![1]!;
     const response = await fetch(`http://127.0.0.1:${port}/echo`, { method: "POST", body: "[1]" });
     assertEquals(await response.text(), '{"received": [1]}\n');
     await until("ms\n");

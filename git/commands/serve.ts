@@ -39,7 +39,6 @@ const OPTIONS = {
 export const SERVE: Command<Cli, typeof OPTIONS> = {
   summary: "Host the repositories below a folder: plain git clones from it and pushes to it.",
   options: OPTIONS,
-  aliases: { root: "data" },
   details: `A push to a repository that is not there makes it, unless --read-only is given.
 A push runs the repository's hooks, such as pre-receive. They are listed at the start.
 

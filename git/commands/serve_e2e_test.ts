@@ -48,7 +48,7 @@ ifAllowed.test({
         `--import-map=${map}`,
         fromFileUrl(new URL("../cli.ts", import.meta.url)),
         "serve",
-        "--root",
+        "--data",
         join(folder, "repositories"),
         "--port",
         "0",

@@ -141,15 +141,15 @@ testWith(
   },
 );
 
-for (const name of ["serve", "proxy"]) {
-  ifAllowed.test(`\`web ${name} --http3\` serves HTTP/3, and exits after a signal`, async () => {
+for (const name of ["files", "proxy"]) {
+  ifAllowed.test(`\`web ${name} serve --http3\` serves HTTP/3, and exits after a signal`, async () => {
     using folder = temporaryFolder();
     await using upstream = serve({ port: 0 }, () => new Response("hello"));
     const pem = join(folder.path, ".tls.pem");
     await Deno.writeTextFile(pem, tls.cert + tls.key);
     await Deno.writeTextFile(join(folder.path, "index.html"), "hello");
-    const source = name === "serve" ? ["--root", folder.path] : ["--upstream", upstream.url];
-    const flags = [name, ...source, "--host", "127.0.0.1", "--port", "0", "--http3", "--quiet"];
+    const source = name === "files" ? ["--data", folder.path] : ["--upstream", upstream.url];
+    const flags = [name, "serve", ...source, "--port", "0", "--http3", "--quiet"];
     assertEquals((await command(flags).output()).code, 2);
     await using child = command([...flags, "--tls-cert", pem, "--tls-key", pem]).spawn();
     const reader = child.stdout.getReader();
