@@ -137,51 +137,6 @@ export class HistoryGraph {
     return this.#text(filler ?? this.#takeRow().cells);
   }
 
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode HistoryGraph.isDrawn}.
-   */
-  get finished(): boolean {
-    return this.isDrawn;
-  }
-
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode HistoryGraph.drawRow}.
-   */
-  nextLine(): { text: string; commit: boolean } {
-    return this.drawRow();
-  }
-
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode HistoryGraph.drawSpacer}.
-   */
-  paddingLine(): string {
-    return this.drawSpacer();
-  }
-
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode HistoryGraph.addCommit}.
-   */
-  update(commit: GraphCommit): void {
-    this.addCommit(commit);
-  }
-
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode HistoryGraph.marginColumns}.
-   */
-  get width(): number {
-    return this.marginColumns;
-  }
-
   /** Takes the next row. After those of the commit, the lanes run straight on. */
   #takeRow(): Row {
     if (this.isDrawn) this.#column = -1;

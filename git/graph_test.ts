@@ -92,11 +92,3 @@ Deno.test("`HistoryGraph` says that lines were left out, and colours branch line
   graph.addCommit({ id: "a", parents: ["r"] });
   assertEquals(graph.drawRow().text.startsWith("..."), true);
 });
-
-Deno.test("`HistoryGraph` answers to its deprecated names", () => {
-  const graph = new HistoryGraph();
-  graph.update({ id: "b", parents: ["a"] });
-  assertEquals([graph.finished, graph.width], [false, 2]);
-  assertEquals(graph.nextLine(), { text: "* ", commit: true });
-  assertEquals([graph.finished, graph.paddingLine()], [true, "| "]);
-});

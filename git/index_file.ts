@@ -300,15 +300,6 @@ export class GitIndex {
     });
   }
 
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode GitIndex.rememberConflict}.
-   */
-  recordResolveUndo(path: ByteString): void {
-    this.rememberConflict(path);
-  }
-
   /** Removes a path in all stages. Returns whether it was there. */
   remove(path: ByteString): boolean {
     let at = this.search(path, 0);

@@ -88,15 +88,6 @@ export class Pathspec {
     }
   }
 
-  /**
-   * The selectors, with other names for their fields.
-   *
-   * @deprecated Use {@linkcode Pathspec.selectors}.
-   */
-  get items(): readonly { readonly original: ByteString; readonly match: ByteString }[] {
-    return this.selectors.map(({ typed, rooted }) => ({ original: typed, match: rooted }));
-  }
-
   /** Whether there is no restriction. */
   get empty(): boolean {
     return this.selectors.length === 0;

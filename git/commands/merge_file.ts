@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
-import { mergeFile } from "../diff/merge_file.ts";
+import { mergeWithByteLabels } from "../diff/merge_file.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import type { Cli } from "./cli.ts";
 import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
@@ -63,7 +63,7 @@ export function run(cli: Cli, args: ByteString[]): number {
 
   const defaultStyle = cli.findRepository() ? conflictStyle(cli) : "merge";
   const choosesStyle = o.given("diff3") || o.given("zdiff3");
-  const result = mergeFile(base.text, ours.text, theirs.text, {
+  const result = mergeWithByteLabels(base.text, ours.text, theirs.text, {
     labels: { ours: ours.label, base: base.label, theirs: theirs.label },
     style: choiceOf(o, ["diff3", "zdiff3"]) ?? (choosesStyle ? "merge" : defaultStyle),
     favor: choiceOf(o, ["ours", "theirs", "union"]),

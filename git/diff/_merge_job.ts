@@ -152,7 +152,6 @@ export class MergeJob {
       messages: this.#messages.sort((a, b) => compareByteStrings(a.paths[0]!, b.paths[0]!)),
       submodules: this.submodules.sort(byPath),
       sufficientLimit: this.sufficientLimit,
-      neededRenameLimit: this.sufficientLimit,
     };
   }
 }

@@ -7,7 +7,9 @@
  *
  * @module
  */
+import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
 import { align, UNMATCHED } from "./_alignment.ts";
 import { placeChanges, type TextPair } from "./_placement.ts";
 import { bytesOfLines, equalLines, Lines, linesWithin, wordsOf } from "./lines.ts";
@@ -32,8 +34,6 @@ export interface LineDiffOptions {
   minimal?: boolean;
   /** Place a block that could sit at several lines by its indentation. Default true. */
   indentHeuristic?: boolean;
-  /** Has no effect: the equal ends of the texts are always skipped. @default {false} */
-  trimTail?: boolean;
   /**
    * `myers`, the default, looks for the fewest changed lines. `patience` first pairs the lines that
    * are unique in each text, and `histogram` also pairs rare ones.
@@ -48,6 +48,22 @@ export interface LineDiffOptions {
    */
   anchors?: readonly ByteString[];
 }
+
+/** The rules for {@linkcode LineDiffOptions}. */
+export const LINE_DIFF_RULES: OptionRules<LineDiffOptions> = {
+  ignoreAllSpace: "boolean",
+  ignoreSpaceChange: "boolean",
+  ignoreSpaceAtEol: "boolean",
+  ignoreCrAtEol: "boolean",
+  ignoreBlankLines: "boolean",
+  minimal: "boolean",
+  indentHeuristic: "boolean",
+  algorithm: oneOf("myers", "patience", "histogram"),
+  anchors: "strings",
+};
+
+/** Makes a wrong option a `GitError`. */
+export const USAGE_POLICY = { error: (message: string) => new GitError("usage", message) };
 
 /** The options of {@linkcode compareLines}. */
 interface ComparisonOptions extends LineDiffOptions {
@@ -82,6 +98,8 @@ const LANDMARK_OCCURRENCES = { myers: 0, patience: 1, histogram: 4 };
 /**
  * The changes between two texts, in order. At least one unchanged line separates two of them.
  *
+ * @throws {GitError} With the code `usage` for an unknown option or a wrong value.
+ *
  * @example
  * ```ts
  * import { diffLines, fromByteString, Lines } from "@groundwork/std/git";
@@ -99,6 +117,7 @@ export function diffLines(
   after: Uint8Array,
   options: LineDiffOptions = {},
 ): LineChange[] {
+  options = checkOptions("diffLines()", options, LINE_DIFF_RULES, USAGE_POLICY);
   return compareLines(new Lines(before), new Lines(after), options);
 }
 

@@ -6,7 +6,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { looksBinary } from "./diff_format.ts";
-import { mergeFile, type MergeFileOptions } from "./merge_file.ts";
+import { type MergeFileOptions, mergeWithByteLabels } from "./merge_file.ts";
 
 /**
  * The input of a merge driver.
@@ -67,7 +67,7 @@ export function mergeContents(
   if (hasLines) {
     const favor = preferred === "base" ? undefined : preferred;
     const rules = { ...policy.lines, algorithm: "histogram", favor, markerSize } as const;
-    const { data, conflicts } = mergeFile(base, ours, theirs, rules);
+    const { data, conflicts } = mergeWithByteLabels(base, ours, theirs, rules);
     return { data, clean: conflicts === 0 };
   }
 

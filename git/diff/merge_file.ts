@@ -8,19 +8,17 @@
  *
  * @module
  */
-import { checkValue, oneOf } from "../../_internal/options.ts";
-import {
-  type ByteString,
-  concatBytes,
-  encodeText,
-  equalBytes,
-  fromByteString,
-  toByteString,
-} from "../_bytes.ts";
-import { GitError } from "../errors.ts";
+import { checkOptions, checkValue, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { concatBytes, encodeText, equalBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { widenDoubtfulChanges } from "./_merge_doubts.ts";
 import { looksBinary } from "./diff_format.ts";
-import { compareLines, type LineChange, type LineDiffOptions } from "./line_diff.ts";
+import {
+  compareLines,
+  LINE_DIFF_RULES,
+  type LineChange,
+  type LineDiffOptions,
+  USAGE_POLICY,
+} from "./line_diff.ts";
 import { bytesOfLines, Lines } from "./lines.ts";
 
 /**
@@ -29,15 +27,8 @@ import { bytesOfLines, Lines } from "./lines.ts";
  * @category Diffs and merges
  */
 export interface MergeFileOptions extends LineDiffOptions {
-  /** The labels that follow the conflict markers. @default {none} */
-  labels?: { ours?: ByteString; base?: ByteString; theirs?: ByteString };
-  /**
-   * Whether the labels are text, such as people's names, to be written as UTF-8. Otherwise they are
-   * byte strings.
-   *
-   * @default {true only if a label has a character that a byte string cannot have}
-   */
-  textLabels?: boolean;
+  /** The labels that follow the conflict markers, which are written as UTF-8. @default {none} */
+  labels?: { ours?: string; base?: string; theirs?: string };
   /**
    * Whether a file with a NUL in its first 8,000 bytes is binary, and is taken whole. If both sides
    * have changed it, each in its own way, the result is `ours` with one conflict, unless `favor`
@@ -61,12 +52,6 @@ export interface MergeFileOptions extends LineDiffOptions {
    * @default {"lines"}
    */
   agreement?: "none" | "changes" | "lines" | "text";
-  /**
-   * Other names for the values of `agreement`, in the same order.
-   *
-   * @deprecated Use {@linkcode MergeFileOptions.agreement}.
-   */
-  level?: "minimal" | "eager" | "zealous" | "zealous-alnum";
 }
 
 /**
@@ -100,20 +85,16 @@ interface Chunk extends Readonly<Record<Version, Range>> {
 export const DEFAULT_MARKER_SIZE = 7;
 /** Two conflicts this close are shown as one, which takes no more lines than the markers would. */
 const MAX_LINES_INSIDE = 3;
-const AGREEMENT_OF_LEVEL = {
-  "eager": "changes",
-  "minimal": "none",
-  "zealous": "lines",
-  "zealous-alnum": "text",
-} as const;
-const CHOICES = {
-  agreement: oneOf("none", "changes", "lines", "text"),
-  favor: oneOf("ours", "theirs", "union"),
-  level: oneOf("minimal", "eager", "zealous", "zealous-alnum"),
+const RULES: OptionRules<MergeFileOptions> = {
+  ...LINE_DIFF_RULES,
+  labels: "object",
+  detectBinary: "boolean",
   style: oneOf("merge", "diff3", "zdiff3"),
-} as const;
-const POLICY = { error: (message: string) => new GitError("usage", message) };
-const BEYOND_BYTES = /[\u0100-\uffff]/;
+  favor: oneOf("ours", "theirs", "union"),
+  markerSize: "number",
+  agreement: oneOf("none", "changes", "lines", "text"),
+};
+const LABEL_RULES = { ours: "string", base: "string", theirs: "string" } as const;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
@@ -123,7 +104,7 @@ const CARRIAGE_RETURN = 13;
  * It merges any bytes by lines. Pass `detectBinary: true` if a file may be binary, such as an upload:
  * otherwise two versions of an image can merge cleanly into a broken one.
  *
- * @throws {GitError} With the code `usage` if a version is not bytes, or an option has an unknown value.
+ * @throws {GitError} With the code `usage` if a version is not bytes, or an option is unknown or wrong.
  *
  * @example
  * ```ts
@@ -143,12 +124,25 @@ export function mergeFile(
   theirs: Uint8Array,
   options: MergeFileOptions = {},
 ): MergeFileResult {
-  checkArguments({ base, ours, theirs }, options);
+  for (const [name, data] of Object.entries({ base, ours, theirs })) {
+    checkValue("mergeFile()", name, data, "bytes", USAGE_POLICY);
+  }
+  options = checkOptions("mergeFile()", options, RULES, USAGE_POLICY);
+  return mergeWithByteLabels(base, ours, theirs, { ...options, labels: encodeLabels(options) });
+}
+
+/** {@linkcode mergeFile} for labels that are byte strings, such as the names of refs and paths. */
+export function mergeWithByteLabels(
+  base: Uint8Array,
+  ours: Uint8Array,
+  theirs: Uint8Array,
+  options: MergeFileOptions,
+): MergeFileResult {
   const isBinary = options.detectBinary && [base, ours, theirs].some(looksBinary);
   if (isBinary) return mergeWhole(base, ours, theirs, options);
 
   const texts = { base: new Lines(base), ours: new Lines(ours), theirs: new Lines(theirs) };
-  const { level, agreement = level ? AGREEMENT_OF_LEVEL[level] : "lines" } = options;
+  const { agreement = "lines" } = options;
   // Indentation differs between the sides, and could put the same change at two places.
   const rules = { ...options, agreement, indentHeuristic: false };
 
@@ -164,17 +158,7 @@ export function mergeFile(
   const chunks = agreement === "none" ? coarse : redraw(coarse, texts, rules);
 
   const conflicts = options.favor ? 0 : chunks.filter(({ winner }) => winner === "conflict").length;
-  return { data: render(chunks, texts, { ...options, labels: byteLabels(options) }), conflicts };
-}
-
-function checkArguments(versions: Record<Version, Uint8Array>, options: MergeFileOptions): void {
-  for (const [name, data] of Object.entries(versions)) {
-    checkValue("mergeFile()", name, data, "bytes", POLICY);
-  }
-  for (const [name, rule] of Object.entries(CHOICES)) {
-    const value = options[name as keyof typeof CHOICES];
-    if (value) checkValue("mergeFile()", name, value, rule, POLICY);
-  }
+  return { data: render(chunks, texts, options), conflicts };
 }
 
 /** Merges a file that has no lines. */
@@ -189,11 +173,10 @@ function mergeWhole(
   return { data: ours, conflicts: favor === "ours" ? 0 : 1 };
 }
 
-function byteLabels({ labels, textLabels }: MergeFileOptions): Labels {
-  const given = Object.entries(labels ?? {}).filter(([, label]) => label !== undefined);
-  const isText = textLabels ?? given.some(([, label]) => BEYOND_BYTES.test(label));
+function encodeLabels({ labels = {} }: MergeFileOptions): Labels {
+  const checked = checkOptions("the labels of mergeFile()", labels, LABEL_RULES, USAGE_POLICY);
   return Object.fromEntries(
-    given.map(([side, label]) => [side, isText ? encodeText(String(label)) : label]),
+    Object.entries(checked).map(([version, label]) => [version, label && encodeText(label)]),
   );
 }
 

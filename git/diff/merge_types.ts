@@ -178,10 +178,4 @@ export interface MergeTreesResult {
   readonly submodules: readonly MergeSubmodule[];
   /** The `renameLimit` with which all renames would have been looked for, if it was too low. */
   readonly sufficientLimit?: number | undefined;
-  /**
-   * An alias.
-   *
-   * @deprecated Use {@linkcode MergeTreesResult.sufficientLimit}.
-   */
-  readonly neededRenameLimit: number | undefined;
 }

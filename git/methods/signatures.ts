@@ -53,7 +53,6 @@ const TEXT: CustomRule = { expected: "a string without NUL", test: isText };
 /** Text that names a ref or a remote. A wrong one has the code `invalid`. */
 const NAME: CustomRule = { ...TEXT };
 const OPTIONAL_NAME = optional(NAME);
-const COUNT = "nonNegative";
 const PATHS = arrayOf(
   'an array of paths, such as ["."] for everything',
   (path) => isText(path) && path !== "",
@@ -94,7 +93,7 @@ const DIFF: Signature = {
   options: { from: TEXT, to: TEXT, commit: TEXT, staged: "boolean", paths: PATHS },
   exclusive: [["to", "staged"], ["commit", "from"], ["commit", "to"], ["commit", "staged"]],
 };
-const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: COUNT } };
+const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: "nonNegative" } };
 const TARGET = { branch: TEXT, author: TEXT } as const;
 const COMMIT_FILES: Signature = {
   parameters: { message: TEXT, files: FILES },
@@ -131,7 +130,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     options: {
       bare: "boolean",
       branch: TEXT,
-      depth: COUNT,
+      depth: "nonNegative",
       submodules: "boolean",
       ...TRANSFER,
       ...INSTANCE,
@@ -158,7 +157,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   diffBytes: DIFF,
   fetch: {
     parameters: { remote: OPTIONAL_NAME },
-    options: { prune: "boolean", tags: "boolean", depth: COUNT, ...TRANSFER },
+    options: { prune: "boolean", tags: "boolean", depth: "nonNegative", ...TRANSFER },
   },
   findFile: READ,
   findTextFile: { ...READ, options: { keepByteOrderMark: "boolean" } },
@@ -175,11 +174,11 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
   log: {
     parameters: { revision: OPTIONAL_NAME },
     options: {
-      limit: COUNT,
+      limit: "nonNegative",
       paths: PATHS,
       since: DATE,
       follow: "boolean",
-      skip: COUNT,
+      skip: "nonNegative",
       signal: "signal",
     },
   },

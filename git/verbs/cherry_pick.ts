@@ -258,7 +258,7 @@ class Picker {
       const match = /^\t([a-z-]+) = (.*)$/.exec(line);
       if (match === null) continue;
       const [, name, value] = match as unknown as [string, string, string];
-      // Files of earlier releases have a prefix before `reference`.
+      // The file may have a prefix before `reference`.
       const known = SWITCHES.find(([ending]) => name.endsWith(ending));
       if (known !== undefined) settings[known[1]] = value === "true";
       else if (name === "edit") settings.edit = value === "true";

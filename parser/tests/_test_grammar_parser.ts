@@ -15,7 +15,7 @@ import {
 
 const TEXTS_PER_GRAMMAR = 12;
 
-/** The classes under test, which may be those of an earlier release. */
+/** The classes under test. */
 export interface Toolkit {
   readonly Lexer: typeof Lexer;
   readonly TokenStream: typeof TokenStream;

@@ -149,7 +149,7 @@ function reuse({ context, folder, step, parents, isRoot }: Job): Build | undefin
 type Fate = "changes" | "conflicts" | "ask" | "drop" | "keep";
 
 function emptiedFate(folder: RebaseFolder): Fate {
-  // Earlier versions wrote the word into one file.
+  // A folder may have the word in the file `empty`, in place of a file for each setting.
   const word = folder.read("empty");
   if (folder.setting("keepsEmptied") || word === "keep") return "keep";
   return folder.setting("dropsEmptied") || word === "drop" ? "drop" : "ask";
