@@ -1,7 +1,6 @@
 /** The command lines as processes: pipes, exit codes, signals and files. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { encodeText } from "../_internal/text_file.ts";
 
 const ignore = Deno.build.os === "windows";
 const IMPORT_MAP = `--import-map=${import.meta.resolve("../import_map.json")}`;
@@ -25,15 +24,19 @@ ifAllowed.test("`monkey` fails when a piped program does", async () => {
   assertEquals([code, ...text.split("\n", 2)], [1, "42", "error: division by zero"]);
 });
 
-ifAllowed.test("`monkey` reads a pipe as it reads a file: UTF-16, CR, and no other code page", async () => {
-  const utf16 = encodeText('// note\rputs("é")\r', { encoding: "utf-16le", mark: true });
+ifAllowed.test("`monkey` reads a pipe as it reads a file: a byte order mark, CR, and only UTF-8", async () => {
+  const utf16 = Uint8Array.of(0xff, 0xfe, 0x31, 0x00);
+  const latin1 = Uint8Array.of(0x22, 0xe9, 0x22, 0x0a);
   for (const args of [["monkey"], ["monkey", "-"]]) {
-    const { code, text } = await run([...CLI, ...args], utf16);
+    const { code, text } = await run([...CLI, ...args], '\ufeff// note\rputs("é")\r');
     assertEquals([code, text.split("\n")[0]], [0, "é"]);
+
+    for (const bytes of [utf16, latin1]) {
+      const refused = await run([...CLI, ...args], bytes);
+      assertEquals(refused.code, 1);
+      assertStringIncludes(refused.text, "Cannot read <stdin>: it is not UTF-8");
+    }
   }
-  const latin1 = await run([...CLI, "monkey"], Uint8Array.of(34, 0xe9, 34, 10));
-  assertEquals(latin1.code, 1);
-  assertStringIncludes(latin1.text, "UTF-8");
 });
 
 ifAllowed.test("`monkey` ends when the reader of its output has left", async () => {

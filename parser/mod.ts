@@ -25,14 +25,6 @@
  * @module
  */
 export * from "./span.ts";
-export {
-  type DecodedText,
-  decodeText,
-  encodeText,
-  TextEncodingError,
-  type TextForm,
-  Utf8Stream,
-} from "../_internal/text_file.ts";
 export * from "./diagnostic.ts";
 export * from "./lexer.ts";
 export * from "./token_stream.ts";

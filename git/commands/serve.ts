@@ -13,7 +13,7 @@ import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { type Arrival, SiteGuard } from "../../_internal/net/site_guard.ts";
-import { decodeText as decodeFileText } from "../../_internal/text_file.ts";
+import { decodeText as decodeFileText } from "../../_internal/decode_text.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
@@ -65,7 +65,7 @@ function rulesOf(
   password: string | undefined,
 ): (access: HostAccess) => boolean | "challenge" {
   if (auth !== undefined) {
-    return accessRules(decodeFileText(fromByteString(cli.readArgument(encodeText(auth)))).text);
+    return accessRules(decodeFileText(fromByteString(cli.readArgument(encodeText(auth))), auth));
   }
   warnOfLiteralSecrets("the Git host", { password });
   const secrets = new Secrets(password);

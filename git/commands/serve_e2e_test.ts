@@ -1,5 +1,4 @@
 // @ts-nocheck: tests need no type annotations
-import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, join } from "@std/path";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
@@ -34,10 +33,10 @@ ifAllowed.test({
   ignore,
   async fn() {
     const folder = await Deno.makeTempDir();
-    // As PowerShell writes it: UTF-16 with a byte order mark.
-    await Deno.writeFile(
+    // As editors on Windows write it.
+    await Deno.writeTextFile(
       join(folder, "access"),
-      Buffer.from("\ufeffada s3cret write *\r\n* - read team/*\r\n", "utf16le"),
+      "\ufeffada s3cret write *\r\n* - read team/*\r\n",
     );
     const map = fromFileUrl(new URL("../../import_map.json", import.meta.url));
     const server = new Deno.Command(Deno.execPath(), {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import type { Commit } from "../objects/objects.ts";
 

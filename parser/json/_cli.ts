@@ -1,4 +1,5 @@
 /** The command line of JSON; everything that it touches comes in, so tests run it in process. */
+import { startsWith } from "@std/bytes";
 import { blue, cyan, dim, green, magenta, yellow } from "@std/fmt/colors";
 import { readChoice, readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import {
@@ -8,12 +9,7 @@ import {
   type Group,
   showOnly,
 } from "../../_internal/cli/commands.ts";
-import {
-  decodeText,
-  encodeText,
-  TextEncodingError,
-  Utf8Stream,
-} from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { quote } from "./_quote.ts";
 import { edit, locate } from "./edit.ts";
@@ -69,6 +65,8 @@ interface Call extends Given<typeof OPTIONS> {
 
 /** A text larger than this is not read again to say what might be wrong with it. */
 const EXPLAINED_BYTES = 64 << 20;
+
+const BYTE_ORDER_MARK = Uint8Array.of(0xef, 0xbb, 0xbf);
 
 const PROGRESS_FROM_BYTES = 16 << 20;
 const PROGRESS_EVERY_MS = 200;
@@ -194,7 +192,7 @@ export const JSON_COMMANDS: Omit<Group<CommandIo>, "summary"> = {
   },
   details:
     `Without FILE, or with -, standard input is read; set and remove then print the changed text.
-Files are UTF-8, or UTF-16 with its byte order mark, and stay what they are.
+Files are UTF-8. set and remove keep a byte order mark.
 
 Exit codes: 0 done, 1 the text is not valid or cannot be read, 2 usage.
 Permissions: --allow-read for FILE, --allow-write for its folder (set and remove); none for standard input.`,
@@ -210,7 +208,7 @@ async function printTree({ words: [word], flags, reading, input, io }: Call): Pr
 
 async function printFormatted({ words, text, flags, writing, input, io }: Call): Promise<void> {
   const indent = readNumber("indent", text.indent, 0, 100) ?? 2;
-  const source = decodeText(await input.bytes(words[0])).text;
+  const source = await input.text(words[0]);
   const { dialect } = input;
   const layout = {
     indent: flags.compact ? 0 : indent,
@@ -232,7 +230,7 @@ function valueOf(text: string, isText: boolean): unknown {
   }
 }
 
-/** Changes one value of a file and writes the rest back as it was, in its own encoding. */
+/** Changes one value of a file and writes the rest back as it was. */
 async function change(
   { words, input, io }: Call,
   value: unknown,
@@ -240,14 +238,16 @@ async function change(
 ): Promise<number> {
   const [file, path] = words as [string, string];
   const pointer = pointerOf(path);
-  const read = decodeText(await input.raw(file), input.name);
+  const bytes = await input.bytes(file);
+  const text = decodeText(bytes, input.name);
   const dialect = input.dialect === "json5" ? "json5" : "jsonc";
-  const changed = edit(read.text, pointer, value, { dialect, insert });
+  const changed = edit(text, pointer, value, { dialect, insert });
   if (file === "-") io.write(changed);
-  if (file === "-" || changed === read.text) return 0;
+  if (file === "-" || changed === text) return 0;
 
+  const mark = startsWith(bytes, BYTE_ORDER_MARK) ? "\ufeff" : "";
   try {
-    await io.replace(file, encodeText(changed, read));
+    await io.replace(file, new TextEncoder().encode(mark + changed));
     return 0;
   } catch (error) {
     const { message } = error as Error;
@@ -276,7 +276,7 @@ async function checkSchema({ words, lists, input, io }: Call): Promise<number> {
     documents,
     uri: uriOf(schemaFile),
   });
-  const { text } = decodeText(await input.bytes(file));
+  const text = await input.text(file);
   const issues = schema.validate(parse(text, { dialect, numbers: "source" }));
   const { name } = input;
   if (issues.length === 0) io.write(`${name}: valid\n`);
@@ -358,10 +358,9 @@ async function validateFiles({ words: files, reading, input, io }: Call): Promis
       await validateStream(await input.open(file), reading);
       io.write(`${input.name}: valid\n`);
     } catch (error) {
-      if (!(error instanceof JsonSyntaxError || error instanceof TextEncodingError)) throw error;
+      if (!(error instanceof JsonSyntaxError)) throw error;
       failed++;
-      const hint = error instanceof JsonSyntaxError ? await input.hint(error) : "";
-      io.writeError(`${input.name}: ${error.message}\n${hint}`);
+      io.writeError(`${input.name}: ${error.message}\n${await input.hint(error)}`);
     }
   }
   return failed === 0 ? 0 : 1;
@@ -384,12 +383,8 @@ class Input {
     this.#io = io;
   }
 
-  /** A stream of UTF-8. */
+  /** The bytes as a stream. The parsers refuse those that are not UTF-8. */
   async open(file: string | undefined): Promise<ReadableStream<Uint8Array>> {
-    return (await this.#openRaw(file)).pipeThrough(new Utf8Stream());
-  }
-
-  async #openRaw(file: string | undefined): Promise<ReadableStream<Uint8Array>> {
     const io = this.#io;
     this.#bytes = undefined;
     this.#file = file === "-" ? undefined : file;
@@ -417,22 +412,23 @@ class Input {
     );
   }
 
-  /** The bytes as they are. */
-  async raw(file: string | undefined): Promise<Uint8Array> {
-    const readable = await this.#openRaw(file);
+  /** All the bytes. */
+  async bytes(file: string | undefined): Promise<Uint8Array> {
+    const readable = await this.open(file);
     return this.#bytes = await new Response(readable as ReadableStream<Uint8Array<ArrayBuffer>>)
       .bytes();
   }
 
-  /** The whole text in UTF-8. */
-  async bytes(file: string | undefined): Promise<Uint8Array> {
-    const bytes = await this.raw(file);
-    const read = decodeText(bytes, this.name);
-    return read.encoding === "utf-8" ? bytes : new TextEncoder().encode(read.text);
+  /** The whole text, without a byte order mark. */
+  async text(file: string | undefined): Promise<string> {
+    const bytes = await this.bytes(file);
+    return decodeText(bytes, this.name);
   }
 
   /** Advice for a text that is not JSON: another encoding, dialect or command. Empty if there is none. */
   async hint(error: JsonSyntaxError): Promise<string> {
+    if (error.code === "bad-utf8") return `${new TextEncodingError(this.name).message}\n`;
+
     let bytes = this.#bytes;
     try {
       if (bytes === undefined && this.#file !== undefined) {
@@ -442,7 +438,7 @@ class Input {
             .bytes();}
       }
       if (bytes === undefined) return "";
-      const { text } = decodeText(bytes, this.name);
+      const text = decodeText(bytes, this.name);
       if (text.trim() === "") return "It is empty\n";
       if (/^\s*```/.test(text)) {
         return "It has Markdown around it: take the lines between the fences\n";

@@ -4,7 +4,6 @@ import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { COMMANDS } from "../cli.ts";
 import type { CommandIo } from "./_cli.ts";
 import { parse } from "./parse.ts";
-import { decodeText, encodeText } from "../../_internal/text_file.ts";
 import { treeLines } from "./tree.ts";
 
 interface Run {
@@ -173,7 +172,7 @@ Deno.test("`json set` and `json remove` change one value and keep the file's for
     new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes as Uint8Array);
   const files: Record<string, string | Uint8Array> = {
     a: '\ufeff{\r\n  "port": 80, // http\r\n  "names": ["x"]\r\n}\r\n',
-    wide: encodeText('{"a": "ä"}\n', { encoding: "utf-16le", mark: true }),
+    plain: '{"a": "ä"}\n',
   };
   const changes: [string[], string][] = [
     [["set", "a", "/port", "8080"], '"port": 8080, // http'],
@@ -187,8 +186,8 @@ Deno.test("`json set` and `json remove` change one value and keep the file's for
     assert(text(files.a!).includes(expected), text(files.a!));
   }
   assert(text(files.a!).startsWith("\ufeff{\r\n"));
-  assertEquals((await run(["set", "wide", "/b", "1"], "", files)).code, 0);
-  assertEquals(decodeText(files.wide as Uint8Array).text, '{"a": "ä", "b": 1}\n');
+  assertEquals((await run(["set", "plain", "/b", "1"], "", files)).code, 0);
+  assertEquals(text(files.plain!), '{"a": "ä", "b": 1}\n');
   assertEquals((await run(["set", "-", "/a", "[1]"], "{}")).out, '{"a": [1]}');
   assertEquals((await run(["set", "a", "/x/y/z", "[1"], "", files)).code, 2);
   assertEquals((await run(["remove", "a", "/none"], "", files)).code, 1);
@@ -234,20 +233,36 @@ Deno.test("`json query --raw` prints texts without quotes, and jq's notation is 
   }
 });
 
-Deno.test("`json` reads UTF-16, and says what may be wrong with a text", async () => {
-  const wide = encodeText('["ä"]', { encoding: "utf-16be", mark: true });
-  for (
-    const args of [["wide"], ["query", "$[0]", "wide"], ["format", "wide"], ["validate", "wide"]]
-  ) {
-    assertEquals((await run(args, "", { wide })).code, 0, args[0]);
+Deno.test("`json` names a file that is not UTF-8", async () => {
+  const utf16 = Uint8Array.of(0xff, 0xfe, 0x31, 0x00);
+  const latin1 = Uint8Array.of(0x22, 0xe9, 0x22);
+  const commands = [
+    "f",
+    "query $[0] f",
+    "query $[-1] f",
+    "format f",
+    "validate f",
+    "lines f",
+    "set f /a 1",
+    "schema f schema",
+    "schema schema f",
+  ];
+  for (const f of [utf16, latin1]) {
+    for (const command of commands) {
+      const { code, err } = await run(command.split(" "), "", { f, schema: "{}" });
+      assertEquals(code, 1, command);
+      assert(err.endsWith("Cannot read f: it is not UTF-8. Save it as UTF-8.\n"), err);
+    }
   }
-  const hints: [string | Uint8Array, string][] = [
+});
+
+Deno.test("`json` says what may be wrong with a text", async () => {
+  const hints: [string, string][] = [
     ['{"a": 1,}', "--dialect jsonc"],
     ["// x\n[]", "--dialect jsonc"],
     ["{a: 1}", "--dialect json5"],
     ['{"a": 1}\n{"a": 2}\n', "json lines"],
     ['{"a":\u00a01}', "no-break space (U+00A0)"],
-    [Uint8Array.from('["caf\xe9"]', (char) => char.charCodeAt(0)), "Windows-1252"],
   ];
   for (const [file, hint] of hints) {
     for (const args of [["f"], ["validate", "f"], ["query", "$", "f"]]) {

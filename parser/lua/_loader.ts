@@ -1,6 +1,5 @@
 /** Turns source into functions of a state, and knows what functions are made of. */
-import { Buffer } from "node:buffer";
-import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { TextEncodingError } from "../../_internal/decode_text.ts";
 import { compileFunction } from "../../_internal/generated_code.ts";
 import { type CompiledChunk, compileLua, type Prototype } from "./_compiler.ts";
 import { chunkName } from "./_errors.ts";
@@ -58,20 +57,16 @@ type OnLine = (at: LuaLine) => boolean;
 type Factory = (environment: { t: LuaTable }, ...cells: { v: unknown }[]) => LuaFunction;
 
 /**
- * Removes the byte order mark that an editor may put before a program, and converts UTF-16 to UTF-8.
- * Any other bytes stay as they are, since Lua has no encoding.
+ * Removes the byte order mark that an editor may put before a program. Any other bytes stay as they
+ * are, since Lua has no encoding.
  *
- * @throws {LuaSyntaxFault} If the mark is that of UTF-16 and the rest is not.
+ * @throws {LuaSyntaxFault} If the mark is that of UTF-16.
  */
 export function withoutByteOrderMark(source: string, name: string): string {
-  if (source.startsWith("\xef\xbb\xbf")) return source.slice(3);
-  if (!source.startsWith("\xff\xfe") && !source.startsWith("\xfe\xff")) return source;
-  try {
-    const { text } = decodeText(Buffer.from(source, "latin1"), chunkName(name));
-    return Buffer.from(text).toString("latin1");
-  } catch (error) {
-    throw error instanceof TextEncodingError ? new LuaSyntaxFault(error.message, false) : error;
+  if (source.startsWith("\xff\xfe") || source.startsWith("\xfe\xff")) {
+    throw new LuaSyntaxFault(new TextEncodingError(chunkName(name)).message, false);
   }
+  return source.startsWith("\xef\xbb\xbf") ? source.slice(3) : source;
 }
 
 /** Loads chunks, and remembers what their functions are made of. */

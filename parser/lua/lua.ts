@@ -184,7 +184,7 @@ export class Lua {
   /**
    * Compiles a program; its function takes its arguments as `...`.
    *
-   * @param source The program, as text or as bytes. It may begin with the byte order mark of UTF-8 or UTF-16.
+   * @param source The program, as text or as bytes. It may begin with the byte order mark of UTF-8.
    * @param name Its name in messages: `@file`, `=name`, or the source itself by default.
    * @throws {LuaError} With the code `syntax`.
    */

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { encodeText } from "../../_internal/text_file.ts";
 import { encodeLua, Lua, LuaError, LuaLimitError, LuaTable, raiseLuaError } from "./mod.ts";
 
 const run = (source: string): unknown[] => new Lua().run(source);
@@ -190,24 +189,22 @@ ifAllowed.test("a Lua program may begin with a byte order mark, in `load()` and 
   const folder = Deno.makeTempDirSync();
   try {
     assertEquals(run(`\ufeff${program}`), [encodeLua("é")]);
-    for (const encoding of ["utf-8", "utf-16le", "utf-16be"] as const) {
-      const bytes = encodeText(program, { encoding, mark: true });
-      assertEquals(new Lua().run(bytes), [encodeLua("é")], encoding);
-      Deno.writeFileSync(`${folder}/marked.lua`, bytes);
-      const results = new Lua({ system: true }).run(
-        `local folder = ...; package.path = folder .. "/?.lua"; local file = folder .. "/marked.lua"
+    const bytes = new TextEncoder().encode(`\ufeff${program}`);
+    assertEquals(new Lua().run(bytes), [encodeLua("é")]);
+    Deno.writeFileSync(`${folder}/marked.lua`, bytes);
+    const results = new Lua({ system: true }).run(
+      `local folder = ...; package.path = folder .. "/?.lua"; local file = folder .. "/marked.lua"
         return dofile(file), loadfile(file)(), (require "marked")`,
-        [encodeLua(folder)],
-      );
-      assertEquals(results, Array(3).fill(encodeLua("é")), encoding);
-    }
+      [encodeLua(folder)],
+    );
+    assertEquals(results, Array(3).fill(encodeLua("é")));
   } finally {
     Deno.removeSync(folder, { recursive: true });
   }
   assertThrows(
-    () => new Lua().load(Uint8Array.of(0xff, 0xfe, 0x41), "@cut.lua"),
+    () => new Lua().load(Uint8Array.of(0xff, 0xfe, 0x41, 0x00), "@wide.lua"),
     LuaError,
-    "cut.lua",
+    "Cannot read wide.lua: it is not UTF-8",
   );
   // As in Lua 5.1 and Redis, a string that a program compiles is not a file.
   assertEquals(run("return (loadstring('\\239\\187\\191return 1'))"), [undefined]);

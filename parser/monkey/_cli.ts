@@ -1,5 +1,5 @@
 /** The command line of Monkey; `parser/cli.ts monkey` calls it. */
-import { Buffer } from "node:buffer";
+import { decodeText, pieceDecoder, TextEncodingError } from "../../_internal/decode_text.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { writeAll } from "../internal.ts";
 import {
@@ -15,7 +15,7 @@ import {
   type Group,
   showOnly,
 } from "../../_internal/cli/commands.ts";
-import { decodeText, encodeText, SourceText, TextEncodingError, Utf8Stream } from "../mod.ts";
+import { SourceText } from "../mod.ts";
 import { MonkeyDebugger } from "./debugger.ts";
 import { Interrupt } from "./_interrupt.ts";
 import { MonkeyError, MonkeySyntaxError } from "./errors.ts";
@@ -152,7 +152,7 @@ function readOptions({ text, flags }: Flags): MonkeyOptions {
   const given = Object.fromEntries(
     Object.entries(limits).filter(([, value]) => value !== undefined),
   );
-  const readText = (path: string) => decodeText(Deno.readFileSync(path), path).text;
+  const readText = (path: string) => decodeText(Deno.readFileSync(path), path);
   const files = flags["allow-files"]
     ? { files: { read: readText, write: writeText }, readModule: readText }
     : {};
@@ -168,15 +168,9 @@ function output(line: string): void {
   writeAll(Deno.stdout, `${line}\n`);
 }
 
-/** Writes a file, one that exists in the encoding that it has. */
 function writeText(path: string, text: string): void {
-  let form = { encoding: "utf-8" as const, mark: false } as Parameters<typeof encodeText>[1];
-  try {
-    form = decodeText(Deno.readFileSync(path), path);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound || error instanceof TextEncodingError)) throw error;
-  }
-  Deno.writeFileSync(path, encodeText(text, form));
+  if (!text.isWellFormed()) throw new TypeError("Cannot write the text: it has half a character");
+  Deno.writeTextFileSync(path, text);
 }
 
 async function read(path: string): Promise<SourceText> {
@@ -185,7 +179,7 @@ async function read(path: string): Promise<SourceText> {
     ? await new Response(Deno.stdin.readable).bytes()
     : await Deno.readFile(path);
   const name = isInput ? "<stdin>" : path;
-  return new SourceText(decodeText(bytes, name).text, name);
+  return new SourceText(decodeText(bytes, name), name);
 }
 
 function bench(options: MonkeyOptions): number {
@@ -225,15 +219,15 @@ async function* lines(prompt: () => string, history: readonly string[]): AsyncGe
       yield line;
     }
   }
-  // Bytes are split as Latin-1, so that each line is decoded whole and refused if it is not UTF-8.
-  const decode = (line: string) => decodeText(Buffer.from(line, "latin1"), "<stdin>").text;
+  const decode = pieceDecoder("<stdin>");
   let rest = "";
-  for await (const chunk of Deno.stdin.readable.pipeThrough(new Utf8Stream())) {
-    const parts = (rest + Buffer.from(chunk).toString("latin1")).split(/\r?\n|\r(?!$)/);
+  for await (const chunk of Deno.stdin.readable) {
+    const parts = (rest + decode(chunk)).split(/\r?\n|\r(?!$)/);
     rest = parts.pop()!;
-    yield* parts.map(decode);
+    yield* parts;
   }
-  if (rest !== "") yield decode(rest);
+  rest += decode();
+  if (rest !== "") yield rest;
 }
 
 async function repl(options: MonkeyOptions): Promise<number> {

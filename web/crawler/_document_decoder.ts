@@ -1,5 +1,5 @@
 /** Finds the character encoding of a document as a browser does, and decodes it. */
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { isAscii } from "node:buffer";
 import { type Chunks, latin1, withHead } from "./_body.ts";
 import { HtmlTokenizer } from "./html_tokenizer.ts";

@@ -2,7 +2,7 @@
  * Browsers send the query of a link in the encoding of its page (URL Standard, "query state"). The
  * platform can only decode legacy encodings, so each encoder here is its decoder's table, inverted.
  */
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { Buffer } from "node:buffer";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 

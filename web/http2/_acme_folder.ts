@@ -13,7 +13,7 @@ import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { loadCertificates, type TlsCertificate } from "../../_internal/net/server_tls.ts";
 import { pemCertificates, pemPrivateKey } from "../../_internal/pem.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 
 /** A stored certificate with its period of validity, in epoch milliseconds. */
 export interface StoredCertificate {
@@ -77,7 +77,7 @@ export class AcmeFolder {
   #read(file: string): string | undefined {
     const path = `${this.#path}/${file}`;
     try {
-      return decodeText(Deno.readFileSync(path), path).text;
+      return decodeText(Deno.readFileSync(path), path);
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return undefined;
       throw error;

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
@@ -46,7 +45,7 @@ ifAllowed.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) 
   );
   const next = cleanup.use(startServer(() => new Response("new")));
   const file = cleanup.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
-  await Deno.writeFile(file, Buffer.from(`\ufeff{"upstreams":["${old.url}"]}`, "utf16le"));
+  await Deno.writeTextFile(file, `\ufeff{"upstreams":["${old.url}"]}`);
   const child = cleanup.use(command(["proxy", "--port=0", "--config", file]).spawn());
   let output = "";
   const reading = [child.stdout, child.stderr].map(async (stream) => {

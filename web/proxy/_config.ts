@@ -4,7 +4,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
 import type { AcmeOptions } from "../http2/internal.ts";
 import { withRemovals } from "./_fields.ts";
@@ -105,12 +105,16 @@ const ACME_POLICY = {
 const ADMIN_RULES: OptionRules<AdminConfig> = { hostname: "string", port: "port", token: "string" };
 const HOST_ALIAS = { aliases: { host: "hostname" } };
 
-function readText(path: string): string {
+function readBytes(path: string): Uint8Array {
   try {
-    return decodeText(Deno.readFileSync(path), path).text;
+    return Deno.readFileSync(path);
   } catch (cause) {
     throw new Error(`Cannot read "${path}": ${messageOf(cause)}`, { cause });
   }
+}
+
+function readText(path: string): string {
+  return decodeText(readBytes(path), path);
 }
 
 /** Reads a file of JSON with comments. Relative paths in it start at its folder. */

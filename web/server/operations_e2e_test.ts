@@ -97,7 +97,7 @@ ifAllowed.test("`drainOnUnhandled()` lets running requests finish, and ends with
   await program.until("Unhandled error: Error: forgotten");
 });
 
-ifAllowed.test("Relative paths survive `Deno.chdir()`, and a template may be UTF-16", async () => {
+ifAllowed.test("Relative paths survive `Deno.chdir()`, and a template may have a byte order mark", async () => {
   const cwd = await Deno.makeTempDir();
   const args = argumentsFor("moving_program.ts");
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" })

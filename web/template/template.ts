@@ -9,7 +9,7 @@ import { checkOptions, oneOf, type OptionRules, pickOptions } from "../../_inter
 import { absolutePath } from "../../_internal/platform.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { compile, type Environment, type RunLimits } from "./_compile.ts";
 import { TemplateError, type TemplateErrorCode } from "./_error.ts";
 import { BUILTINS, type TemplateFunction, TEXT_BUILTINS } from "./_functions.ts";
@@ -341,7 +341,7 @@ export class TemplateSet {
     }
     for (const [name, version] of versions) {
       if (folder.versions.get(name) === version) continue;
-      this.add(name, decodeText(Deno.readFileSync(join(folder.root, name)), name).text);
+      this.add(name, decodeText(Deno.readFileSync(join(folder.root, name)), name));
       folder.versions.set(name, version);
     }
   }

@@ -3,7 +3,7 @@ import { loadTemplates, serve, staticFiles } from "../mod.ts";
 
 Deno.mkdirSync("elsewhere");
 Deno.writeTextFileSync("a.txt", "file");
-Deno.writeFileSync("a.html", Uint8Array.of(0xff, 0xfe, 0xe4, 0x00));
+Deno.writeTextFileSync("a.html", "\ufeffä");
 const files = staticFiles({ root: "." });
 const templates = loadTemplates(".", { reload: true });
 const server = Deno.build.os === "windows"
