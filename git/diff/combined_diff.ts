@@ -13,7 +13,7 @@ import type { ObjectStore } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
 import { type DiffFormatOptions, isBinaryFile, octal } from "./diff_format.ts";
 import { headingsAbove } from "./hunks.ts";
-import { compareLines, diffLines, type LineDiffOptions } from "./line_diff.ts";
+import { compareLines, type LineDiffOptions } from "./line_diff.ts";
 import { Lines } from "./lines.ts";
 import { marked } from "./patch_painter.ts";
 import { type DiffFile, fileContent, idOf } from "./tree_diff.ts";
@@ -178,7 +178,8 @@ function interleave(earlier: Row[], later: Row[], options: LineDiffOptions): Row
   let i = 0;
   let j = 0;
 
-  for (const change of [...diffLines(bytesOf(earlier), bytesOf(later), options), end]) {
+  const changes = compareLines(new Lines(bytesOf(earlier)), new Lines(bytesOf(later)), options);
+  for (const change of [...changes, end]) {
     while (i < change.oldStart) {
       earlier[i]!.differing.push(...later[j++]!.differing);
       rows.push(earlier[i++]!);
