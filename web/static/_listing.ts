@@ -1,5 +1,6 @@
 /** The page that lists a directory. */
 import { createHash } from "node:crypto";
+import { format as formatBytes } from "@std/fmt/bytes";
 import { join } from "@std/path";
 import { escape } from "@std/html";
 import { type DotfileRule, isVisible } from "./_lookup.ts";
@@ -88,17 +89,7 @@ export function listingPolicy(): string {
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 }
 
-const UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
-
-function formatSize(sizeBytes: number): string {
-  let unit = 0;
-  let value = sizeBytes;
-  while (value >= 1024 && unit < UNITS.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${unit === 0 ? value : value.toFixed(value < 10 ? 1 : 0)} ${UNITS[unit]}`;
-}
+const SIZE_FORMAT = { binary: true, locale: "en", maximumFractionDigits: 1 };
 
 /** The HTML page for a listing; every name is escaped as text and percent-encoded in its link. */
 export function renderListing(
@@ -121,7 +112,7 @@ export function renderListing(
       : new Date(entry.mtimeMs).toISOString().slice(0, 16).replace("T", " ");
     rows.push(
       `<tr><td><a href="${escape(href)}">${escape(entry.name)}${slash}</a></td><td class="n">${
-        entry.isDirectory ? "" : formatSize(entry.sizeBytes)
+        entry.isDirectory ? "" : formatBytes(entry.sizeBytes, SIZE_FORMAT)
       }</td><td class="n d">${date}</td></tr>`,
     );
   }

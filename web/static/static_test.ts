@@ -515,7 +515,7 @@ ifAllowed.test("`staticFiles()` lists directories with escaped names, and only w
   assertStringIncludes(html, `href="./javascript%3Aalert(1)"`);
   assertStringIncludes(html, `href="./50%25.txt"`);
   assertStringIncludes(html, `<a href="../">`);
-  assertStringIncludes(html, "2.0 KiB");
+  assertStringIncludes(html, "2 kiB");
   assert(!html.includes(".hidden") && !html.includes("escape<"), html);
   assert(html.indexOf("sub/") < html.indexOf("50%.txt"), "folders come first");
   assertStringIncludes(response.headers.get("content-security-policy")!, "default-src 'none'");
