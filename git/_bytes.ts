@@ -121,19 +121,6 @@ export function trimSpace(text: ByteString): ByteString {
   return trimSpaceStart(trimSpaceEnd(text));
 }
 
-/** Joins byte arrays. */
-export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (let i = 0; i < parts.length; i++) length += parts[i]!.length;
-  const out = new Uint8Array(length);
-  let at = 0;
-  for (let i = 0; i < parts.length; i++) {
-    out.set(parts[i]!, at);
-    at += parts[i]!.length;
-  }
-  return out;
-}
-
 /** Lower-case hexadecimal of `data[start..end)`. Throws `GitError` ("corrupt") as above. */
 export function toHex(data: Uint8Array, start = 0, end: number = data.length): string {
   if (end > data.length) throw corrupt("data ends early");

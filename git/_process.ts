@@ -147,7 +147,21 @@ export function ownCommand(): string[] | undefined {
   if (isBundled() && !commandIsMain) return undefined;
   const program = commandIsMain ? Deno.mainModule : import.meta.resolve("./cli.ts");
   if (!isDeno()) return [runtimePath(), nodeUrl().fileURLToPath(program)];
-  return [Deno.execPath(), "run", "-A", "--no-check", "--no-config", "--quiet", program];
+
+  const flags = ["-A", "--no-check", "--no-config", "--quiet", ...importMapFlags()];
+  return [Deno.execPath(), "run", ...flags, program];
+}
+
+/** The packages that the command imports, unless it serves. */
+const PACKAGES = ["@std/bytes", "@std/cli/unicode-width", "@std/data-structures"];
+
+/** Lets a child find the packages where this process does. Only a clone imports them by bare names. */
+function importMapFlags(): string[] {
+  const isClone = /^file:.*\/_process\.ts$/.test(import.meta.url);
+  if (!isClone) return [];
+
+  const imports = Object.fromEntries(PACKAGES.map((name) => [name, import.meta.resolve(name)]));
+  return [`--import-map=data:application/json,${encodeURIComponent(JSON.stringify({ imports }))}`];
 }
 
 /** The id of the user, or `undefined` where the system has none or the program may not ask. */

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, decodeText, fromByteString } from "./_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, decodeText, fromByteString } from "./_bytes.ts";
 import { zlib } from "./system/builtins.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 
@@ -260,8 +261,8 @@ function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): Z
 
   const name = fromByteString(entry.path);
   const isUtf8 = name.some((byte) => byte > 0x7f) && !decodeText(entry.path).includes("\ufffd");
-  const extra = concatBytes([u16(TIMESTAMP_FIELD, 5), Uint8Array.of(1), u32(time)]);
-  const description = concatBytes([
+  const extra = concat([u16(TIMESTAMP_FIELD, 5), Uint8Array.of(1), u32(time)]);
+  const description = concat([
     u16(VERSION_NEEDED, isUtf8 ? UTF8_FLAG : 0, body === data ? METHODS.stored : METHODS.deflated),
     u16(...dosTime(time)),
     u32(zlib().crc32(data), body.length, data.length),
@@ -269,11 +270,11 @@ function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): Z
   ]);
 
   return {
-    pieces: [concatBytes([u32(SIGNATURES.local), description]), name, extra, body].filter((
+    pieces: [concat([u32(SIGNATURES.local), description]), name, extra, body].filter((
       { length },
     ) => length > 0),
     centralRecord: (offset) =>
-      concatBytes([
+      concat([
         u32(SIGNATURES.central),
         u16(madeBy),
         description,
@@ -307,9 +308,9 @@ export function* writeZip(
     yield* pieces;
   }
 
-  const directory = concatBytes(records);
+  const directory = concat(records);
   const comment = fromByteString(options.commit ?? "");
-  yield concatBytes([
+  yield concat([
     directory,
     u32(SIGNATURES.end),
     u16(0, 0, records.length, records.length),

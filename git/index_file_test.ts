@@ -1,5 +1,6 @@
+import { concat } from "@std/bytes";
 import { assertEquals, assertThrows } from "@std/assert";
-import { concatBytes, fromByteString } from "./_bytes.ts";
+import { fromByteString } from "./_bytes.ts";
 import { withChecksum } from "./tests/_test_fuzz.ts";
 import { GitError } from "./errors.ts";
 import { SHA1 } from "./objects/hash_algorithm.ts";
@@ -54,11 +55,11 @@ Deno.test("`parseIndex()` refuses entries out of order and names that take back 
 Deno.test("`parseIndex()` skips extensions in capitals and refuses others", () => {
   const extension = (name: string): Uint8Array => fromByteString(`${name}\0\0\0\x02xx`);
   const withExtension = (name: string): Uint8Array =>
-    changed(sample(), (data) => concatBytes([data, extension(name)]));
+    changed(sample(), (data) => concat([data, extension(name)]));
   assertEquals(parseIndex(withExtension("ZZZZ"), SHA1).entries.length, 3);
   refused(withExtension("zzzz"), "unknown extension");
   refused(
-    changed(sample(), (data) => concatBytes([data, fromByteString("ZZZZ\0\0\0\x09xx")])),
+    changed(sample(), (data) => concat([data, fromByteString("ZZZZ\0\0\0\x09xx")])),
     "truncated",
   );
 });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { BinaryHeap } from "@std/data-structures";
 import { fromByteString, toByteString } from "./_bytes.ts";
 import { corrupt, GitError } from "./errors.ts";
 import type { CommitGraph } from "./objects/commit_graph.ts";
@@ -182,19 +183,9 @@ interface Waiting {
   readonly order: number;
 }
 
-function goesBefore(first: Waiting, second: Waiting): boolean {
-  return first.time === second.time ? first.order < second.order : first.time > second.time;
-}
-
-/**
- * A priority queue, largest time first, first in first out among equals.
- *
- * It cannot use the `BinaryHeap` of `@std`: the command restarts itself without an import map (see
- * `ownCommand()`), so nothing that it loads may import a package.
- */
+/** A priority queue, largest time first, first in first out among equals. */
 export class TimeQueue {
-  /** A binary heap: the children of the entry at `i` are at `2i + 1` and `2i + 2`. */
-  readonly #heap: Waiting[] = [];
+  readonly #heap = new BinaryHeap<Waiting>((a, b) => b.time - a.time || a.order - b.order);
   #added = 0;
 
   /** How many are waiting. */
@@ -204,40 +195,13 @@ export class TimeQueue {
 
   /** Adds a commit. */
   push(id: ObjectId, time: number): void {
-    const heap = this.#heap;
-    const entry = { id, time, order: this.#added };
+    this.#heap.push({ id, time, order: this.#added });
     this.#added++;
-
-    let at = heap.length;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (!goesBefore(entry, heap[parent]!)) break;
-      heap[at] = heap[parent]!;
-      at = parent;
-    }
-    heap[at] = entry;
   }
 
   /** Takes the newest. */
   pop(): ObjectId | undefined {
-    const newest = this.#heap[0];
-    const last = this.#heap.pop();
-    if (this.#heap.length > 0) this.#replaceRoot(last!);
-    return newest?.id;
-  }
-
-  #replaceRoot(entry: Waiting): void {
-    const heap = this.#heap;
-
-    let at = 0;
-    for (let left = 1; left < heap.length; left = 2 * at + 1) {
-      const right = left + 1;
-      const child = right < heap.length && goesBefore(heap[right]!, heap[left]!) ? right : left;
-      if (!goesBefore(heap[child]!, entry)) break;
-      heap[at] = heap[child]!;
-      at = child;
-    }
-    heap[at] = entry;
+    return this.#heap.pop()?.id;
   }
 }
 

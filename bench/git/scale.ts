@@ -8,6 +8,7 @@
  */
 import { existsSync } from "node:fs";
 import process from "node:process";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { createGitHost } from "../../git/transport/host.ts";
 import { IS_WHOLE } from "../_only.ts";
 import { forgetGitRepository } from "../../_internal/testing/environment.ts";
@@ -15,7 +16,7 @@ import { forgetGitRepository } from "../../_internal/testing/environment.ts";
 forgetGitRepository();
 
 const root = Deno.args[0] ?? Deno.makeTempDirSync();
-const DENO = `'${Deno.execPath()}' run -A -q --no-config`;
+const DENO = `'${Deno.execPath()}' run -A -q ${STD_FLAGS.map((flag) => `'${flag}'`).join(" ")}`;
 const CLI = import.meta.resolve("../../git/cli.ts");
 const OURS = `${DENO} --unstable-lazy-dynamic-imports ${CLI}`;
 

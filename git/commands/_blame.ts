@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, localZone, parseDateStyle } from "../text/date.ts";
@@ -13,7 +14,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, isLinkMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { displayWidth, subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
@@ -199,7 +200,7 @@ function authorColumns(
 
 /** Pads the cells of a column to the widest one. */
 function aligned(cells: ByteString[]): ByteString[] {
-  const widths = cells.map((cell) => displayWidth(decodeText(cell)));
+  const widths = cells.map((cell) => unicodeWidth(decodeText(cell)));
   const widest = widths.reduce((a, b) => Math.max(a, b), 0);
   return cells.map((cell, at) => cell + " ".repeat(widest - widths[at]!));
 }
@@ -241,7 +242,7 @@ function annotateMargin(
   const ids = idColumn(cli, entries, flags, false);
   const { people, dates } = authorColumns(cli, commits, flags);
   const names = people.map((name) =>
-    " ".repeat(Math.max(0, MIN_CELL - displayWidth(decodeText(name)))) + name
+    " ".repeat(Math.max(0, MIN_CELL - unicodeWidth(decodeText(name)))) + name
   );
   return (at, offset) =>
     `${ids[at]}\t(${names[at]}\t${dates[at]!.padStart(MIN_CELL)}\t` +

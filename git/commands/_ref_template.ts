@@ -3,8 +3,8 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
-import { displayWidth } from "../history/pretty.ts";
 import { die } from "../verbs/context.ts";
 
 /** Gives the value of a field, such as `refname:short`. */
@@ -25,7 +25,7 @@ const MAX_NESTING = 500;
 
 /** Pads text with spaces to a number of columns. `lead` is the share that comes first. */
 export function padToWidth(text: ByteString, columns: number, lead = 0): ByteString {
-  const gap = Math.max(0, columns - displayWidth(decodeText(text)));
+  const gap = Math.max(0, columns - unicodeWidth(decodeText(text)));
   const before = Math.floor(gap * lead);
   return " ".repeat(before) + text + " ".repeat(gap - before);
 }

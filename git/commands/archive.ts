@@ -3,14 +3,9 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { zlib } from "../system/builtins.ts";
-import {
-  type ByteString,
-  concatBytes,
-  fromByteString,
-  joinLines,
-  toByteString,
-} from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines, toByteString } from "../_bytes.ts";
 import { baseName, readFileIfAny } from "../_files.ts";
 import { isExecutable, runProgram, shellCommand } from "../system/program.ts";
 import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
@@ -241,7 +236,7 @@ function printInFormat(
 ): void {
   const parts = (format === "zip" ? writeZip : writeTar)(entries, options);
   if (format === "zip" || format === "tar") return parts.forEach((part) => cli.out(part));
-  const input = concatBytes([...parts]), { level } = options;
+  const input = concat([...parts]), { level } = options;
   const command = cli.config.get(`tar.${format}.command`);
   if (command !== undefined && command !== "git archive gzip") {
     const { code, stdout } = runProgram(
@@ -290,7 +285,7 @@ async function fetchArchive(cli: Cli, o: Options, level: number | undefined): Pr
     ...(level === undefined ? [] : [`-${level}`]),
     ...o.rest,
   ];
-  const input = concatBytes([...words.map((word) => packet(`argument ${word}\n`)), FLUSH]);
+  const input = concat([...words.map((word) => packet(`argument ${word}\n`)), FLUSH]);
   const program = o.text("exec") ?? "git-upload-archive";
   const reader = new PacketReader(
     address.kind === "file" && !o.given("exec")

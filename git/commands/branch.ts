@@ -3,13 +3,14 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { displayWidth, subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/pretty.ts";
 import { shortenRef } from "../refs/ref_filter.ts";
 import { currentBranch, spellOutBranch, trackingRef } from "../revision.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
@@ -168,7 +169,7 @@ function listBranches(cli: Cli, o: Options): void {
       : cli.abbrev(id, Number(abbrevText));
   const lines: ByteString[] = [];
   const names = [...(showDetached ? [label] : []), ...rows.map((row) => short(row.name))];
-  const widthOf = (text: ByteString): number => displayWidth(decodeText(text));
+  const widthOf = (text: ByteString): number => unicodeWidth(decodeText(text));
   const width = Math.max(0, ...names.map(widthOf));
   const add = (row: RefRow | undefined, name: ByteString): void => {
     const here = row === undefined || row.name === head;

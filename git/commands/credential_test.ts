@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { compare, FORKED } from "../tests/_test_compare.ts";
 import { maskErrors } from "../tests/_test_prose.ts";
 import { HAVE_GIT } from "../tests/_test_support.ts";
@@ -33,6 +34,7 @@ const OURS = [
   "-A",
   "--no-check",
   "--quiet",
+  ...STD_FLAGS,
   new URL("../cli.ts", import.meta.url).href,
 ];
 const SECRET = "protocol=https\nhost=h.example:8080\nusername=me@x\npassword=a:b/c d!\n";

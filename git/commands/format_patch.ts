@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { type ByteString, concatBytes, fromByteString, joinLines } from "../_bytes.ts";
+import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { parseBool } from "../config.ts";
 import { formatDate } from "../text/date.ts";
@@ -389,7 +390,7 @@ function patchMail(cli: Cli, { o, settings, diff, pathspec }: Request, mail: Let
   } finally {
     cli.capture = previous;
   }
-  return concatBytes(parts);
+  return concat(parts);
 }
 
 function subjectsByAuthor(commits: readonly Commit[]): ByteString[] {
@@ -547,7 +548,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     const ending = body.length === 0
       ? ""
       : (postscripts.pop() ?? "") + endingOf(letter, o.signature);
-    send(letter, concatBytes([body, fromByteString(ending)]));
+    send(letter, concat([body, fromByteString(ending)]));
   }
   return 0;
 }

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString, joinLines } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
 import type { Repository } from "../repository.ts";
 import { refsCalled } from "../revision.ts";
 import { FLUSH, packet, sideBand } from "../transport/pkt_line.ts";
@@ -90,7 +91,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   // Whatever is wrong with the content of a request is told to the client.
   const send = (band: number, text: ByteString) =>
     sideBand(band, fromByteString(text)).forEach((data) => cli.out(data));
-  cli.out(concatBytes([packet("ACK\n"), FLUSH]));
+  cli.out(concat([packet("ACK\n"), FLUSH]));
   try {
     const { args, lists } = permitted(cli, repository, request.map(argumentOf));
     const { out } = await mustRun(cli, ["archive", ...args], {

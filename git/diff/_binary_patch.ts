@@ -6,8 +6,9 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { zlib } from "../system/builtins.ts";
-import { type ByteString, concatBytes, joinLines } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { DeltaIndex } from "../objects/delta.ts";
 
@@ -70,7 +71,7 @@ export function decodeBlock(rows: readonly ByteString[], size: number): Uint8Arr
   if (!rows.every((row) => ROW.test(row))) return undefined;
 
   try {
-    const data = zlib().inflateSync(concatBytes(rows.map(decodeRow)), {
+    const data = zlib().inflateSync(concat(rows.map(decodeRow)), {
       maxOutputLength: size + 1,
     });
     return data.length === size ? data : undefined;

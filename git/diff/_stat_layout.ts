@@ -3,8 +3,8 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { displayWidth } from "../history/pretty.ts";
 import type { DiffColors } from "./patch_painter.ts";
 
 /** A file in the table of `--stat`. The counts of a binary file are its sizes. */
@@ -44,7 +44,7 @@ export function statTable(rows: readonly StatRow[], layout: StatLayout): ByteStr
   );
   const wantedBar = Math.min(mostLines, layout.statGraphWidth || Infinity);
   const nameWidth = Math.min(
-    largest((row) => displayWidth(decodeText(row.name))),
+    largest((row) => unicodeWidth(decodeText(row.name))),
     layout.statNameWidth || Infinity,
     room - Math.min(wantedBar, Math.floor(room / 3)),
   );
@@ -82,16 +82,16 @@ function divideBar(added: number, deleted: number, length: number) {
 /** Pads a name, or keeps its end: whole directories if possible. */
 function fitName(name: ByteString, width: number): ByteString {
   const text = decodeText(name);
-  if (displayWidth(text) <= width) return name + " ".repeat(width - displayWidth(text));
+  if (unicodeWidth(text) <= width) return name + " ".repeat(width - unicodeWidth(text));
 
   let end = "";
   for (const character of [...text].reverse()) {
-    if (displayWidth(ELLIPSIS + character + end) > width) break;
+    if (unicodeWidth(ELLIPSIS + character + end) > width) break;
     end = character + end;
   }
 
   const short = ELLIPSIS + end.slice(Math.max(0, end.indexOf("/")));
-  return encodeText(short) + " ".repeat(Math.max(0, width - displayWidth(short)));
+  return encodeText(short) + " ".repeat(Math.max(0, width - unicodeWidth(short)));
 }
 
 /** `a => b`, with the directories that both paths start with and end with outside of braces. */

@@ -8,8 +8,9 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { checkOptions, checkValue, oneOf, type OptionRules } from "../../_internal/options.ts";
-import { concatBytes, encodeText, equalBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { encodeText, equalBytes, fromByteString, toByteString } from "../_bytes.ts";
 import { widenDoubtfulChanges } from "./_merge_doubts.ts";
 import { looksBinary } from "./diff_format.ts";
 import {
@@ -331,7 +332,7 @@ function render(chunks: readonly Chunk[], texts: Texts, options: MergeFileOption
     chunk,
     at,
   ) => [stableAbove(at), ...piecesOf(chunk, texts, options)]);
-  return concatBytes([...pieces, stableAbove(chunks.length)]);
+  return concat([...pieces, stableAbove(chunks.length)]);
 }
 
 /** A version's lines, or a marker with the label of a version. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import {
   type ByteString,
   decodeText,
@@ -131,30 +132,10 @@ function expandTabs(line: ByteString, width: number): ByteString {
       column += n;
     } else {
       out += c;
-      column += displayWidth(c);
+      column += unicodeWidth(c);
     }
   }
   return encodeText(out);
-}
-
-/** Columns a text takes on a terminal. */
-export function displayWidth(text: string): number {
-  let width = 0;
-  for (const c of text) {
-    const point = c.codePointAt(0)!;
-    if (point < 32 || (point >= 0x7f && point < 0xa0)) continue;
-    if (/\p{M}/u.test(c) || point === 0x200b || point === 0x200d) continue;
-    width += point >= 0x1100 &&
-        (point <= 0x115f || (point >= 0x2e80 && point <= 0xa4cf) ||
-          (point >= 0xac00 && point <= 0xd7a3) ||
-          (point >= 0xf900 && point <= 0xfaff) || (point >= 0xfe30 && point <= 0xfe6f) ||
-          (point >= 0xff00 && point <= 0xff60) ||
-          (point >= 0xffe0 && point <= 0xffe6) || (point >= 0x1f300 && point <= 0x1faff) ||
-          (point >= 0x20000 && point <= 0x3fffd))
-      ? 2
-      : 1;
-  }
-  return width;
 }
 
 function indented(message: ByteString, tabs: number): ByteString {
@@ -387,7 +368,7 @@ const ELLIPSIS = "..";
 
 /** Columns of a byte string without its colours. */
 function columnsOf(text: ByteString): number {
-  return displayWidth(decodeText(text.replace(ESCAPES, "")));
+  return unicodeWidth(decodeText(text.replace(ESCAPES, "")));
 }
 
 /** Shortens a text to its first `head` and last `tail` columns around `..`; colours stay. */

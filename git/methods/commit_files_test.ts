@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
@@ -178,7 +179,7 @@ for (const format of ["files", "reftable"]) {
 
     const [writers, rounds] = [3, IS_SOAK ? 200 : 15];
     const module = new URL("../git.ts", import.meta.url).href;
-    const args = ["eval", "--no-config", WRITER, module, root.path, `${rounds}`];
+    const args = ["eval", ...STD_FLAGS, WRITER, module, root.path, `${rounds}`];
     const results = await Promise.all(
       Array.from(
         { length: writers },

@@ -1,5 +1,6 @@
+import { concat } from "@std/bytes";
 import { assertEquals } from "@std/assert";
-import { concatBytes, fromByteString } from "../_bytes.ts";
+import { fromByteString } from "../_bytes.ts";
 import { checkObject, ObjectChecker } from "./fsck.ts";
 import { SHA1 } from "./hash_algorithm.ts";
 
@@ -7,7 +8,7 @@ const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 /** A tree of entries `mode name`, in the order given. */
 function tree(...entries: string[]): Uint8Array {
-  return concatBytes(
+  return concat(
     entries.flatMap((entry) => [encode(`${entry}\0`), new Uint8Array(20).fill(0x11)]),
   );
 }
@@ -126,7 +127,7 @@ Deno.test("`ObjectChecker` goes by the severities it is given", () => {
 Deno.test("`checkObject()` names links in the place of files that Git reads", () => {
   const raw = encode("\x01".repeat(20));
   const check = (mode: string, name: string): string[] =>
-    checkObject("tree", concatBytes([fromByteString(`${mode} ${name}\0`), raw]), SHA1)
+    checkObject("tree", concat([fromByteString(`${mode} ${name}\0`), raw]), SHA1)
       .map(({ id }) => id);
   assertEquals(check("120000", ".gitmodules"), ["gitmodulesSymlink"]);
   assertEquals(check("120000", "GI7EBA~1"), ["gitmodulesSymlink"]);

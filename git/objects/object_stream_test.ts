@@ -1,10 +1,11 @@
+import { concat } from "@std/bytes";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { zlib } from "../system/builtins.ts";
-import { concatBytes, fromByteString } from "../_bytes.ts";
+import { fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { FileObjectStore } from "./file_object_store.ts";
 import { hashObject, SHA1 } from "./hash_algorithm.ts";
@@ -30,7 +31,7 @@ async function read(pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
     assertEquals(piece.length > 0 && piece.length <= PIECE_SIZE, true);
     parts.push(piece.slice());
   }
-  return concatBytes(parts);
+  return concat(parts);
 }
 
 async function inStore(test: (store: FileObjectStore) => Promise<void>): Promise<void> {
@@ -46,7 +47,7 @@ async function inStore(test: (store: FileObjectStore) => Promise<void>): Promise
 
 ifAllowed.test("`FileObjectStore.writeStream()` and `openStream()` keep a loose blob in pieces", async () => {
   await inStore(async (store) => {
-    const whole = concatBytes([...made(1_000_003)]);
+    const whole = concat([...made(1_000_003)]);
     const id = await store.writeStream("blob", whole.length, made(1_000_003));
     assertEquals(id, hashObject(SHA1, "blob", whole));
     assertEquals(store.read(id)!.data, whole);
@@ -75,12 +76,12 @@ ifAllowed.test("`FileObjectStore.writeStream()` and `openStream()` keep a loose 
 
 ifAllowed.test("`FileObjectStore.openStream()` reads a packed blob in pieces, deltas too", async () => {
   await inStore(async (store) => {
-    const first = concatBytes([...made(400_000)]);
-    const second = concatBytes([first.subarray(0, 300_000), fromByteString("changed"), first]);
+    const first = concat([...made(400_000)]);
+    const second = concat([first.subarray(0, 300_000), fromByteString("changed"), first]);
     const ids = [store.write("blob", first), store.write("blob", second)];
     const parts: Uint8Array[] = [];
     writePack(store, ids.map((id) => ({ id, path: "f" })), (data) => void parts.push(data.slice()));
-    const pack = concatBytes(parts);
+    const pack = concat(parts);
     const { entries, checksum } = indexPack(new MemorySource(pack), SHA1);
     Deno.writeFileSync(`${store.directory}/pack/pack-x.pack`, pack);
     const index = formatPackIndex(entries, checksum, SHA1);
@@ -96,10 +97,10 @@ ifAllowed.test("`FileObjectStore.openStream()` reads a packed blob in pieces, de
 
 ifAllowed.test("`FileObjectStore.openStream()` throws for damaged, short, long and wrong objects", async () => {
   await inStore(async (store) => {
-    const whole = concatBytes([...made(300_000)]);
+    const whole = concat([...made(300_000)]);
     const id = hashObject(SHA1, "blob", whole);
     const content = (size: number, data: Uint8Array): Uint8Array =>
-      new Uint8Array(deflateSync(concatBytes([fromByteString(`blob ${size}\0`), data])));
+      new Uint8Array(deflateSync(concat([fromByteString(`blob ${size}\0`), data])));
     const right = content(whole.length, whole);
     const flipped = right.slice();
     flipped[right.length >> 1]! ^= 1;
@@ -153,7 +154,7 @@ Deno.test("`inflatePieces()` finds the end of a stream, and any damage", () => {
   };
   for (const level of [0, 1]) {
     const packed = new Uint8Array(zlib().deflateSync(new Uint8Array(size), { level }));
-    assertEquals([read(packed), read(concatBytes([packed, packed]))], [
+    assertEquals([read(packed), read(concat([packed, packed]))], [
       packed.length,
       packed.length,
     ]);

@@ -1,3 +1,4 @@
+import { concat } from "@std/bytes";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
 import { applyDelta, DeltaIndex } from "./delta.ts";
@@ -7,7 +8,6 @@ import { indexPack, packEntryHeader } from "./index_pack.ts";
 import { MemoryObjectStore } from "./object_store.ts";
 import { MemorySource, OFS_DELTA, PackFile, REF_DELTA } from "./pack_file.ts";
 import { writePack } from "./pack_writer.ts";
-import { concatBytes } from "../_bytes.ts";
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -23,7 +23,7 @@ Deno.test("`writePack()` makes deltas that `indexPack()` and `PackFile.read()` u
   writePack(store, ids.map((id) => ({ id, path: "f" })), (data) => void parts.push(data), {
     depth: 100,
   });
-  const bytes = concatBytes(parts);
+  const bytes = concat(parts);
   const { entries } = indexPack(new MemorySource(bytes), SHA1);
   assertEquals(new Set(entries.map((entry) => entry.id)), new Set(ids));
   const pack = new PackFile(new MemorySource(bytes), SHA1);
@@ -70,12 +70,12 @@ function packOf(
   let at = 12;
   for (const [type, base, content] of entries) {
     offsets.push(at);
-    const entry = concatBytes([packEntryHeader(type, content.length), base, deflateSync(content)]);
+    const entry = concat([packEntryHeader(type, content.length), base, deflateSync(content)]);
     parts.push(entry);
     at += entry.length;
   }
-  const body = concatBytes(parts);
-  const bytes = concatBytes([body, sha1(body)]);
+  const body = concat(parts);
+  const bytes = concat([body, sha1(body)]);
   return { bytes, offsets };
 }
 
@@ -88,7 +88,7 @@ function sha1(data: Uint8Array): Uint8Array {
 /** Bytes with a right checksum at their end. */
 function sealed(bytes: Uint8Array): Uint8Array {
   const body = bytes.subarray(0, bytes.length - 20);
-  return concatBytes([body, sha1(body)]);
+  return concat([body, sha1(body)]);
 }
 
 const NONE = new Uint8Array(0);
@@ -117,7 +117,7 @@ Deno.test("`indexPack()` survives every flipped bit with a `GitError` or another
   const objects = ["", "x", "yy"].map((end) => ({ id: store.write("blob", encode(text + end)) }));
   const parts: Uint8Array[] = [];
   writePack(store, objects, (data) => void parts.push(data));
-  const bytes = concatBytes(parts);
+  const bytes = concat(parts);
   const original = indexPack(new MemorySource(bytes), SHA1).entries.map(({ id }) => id).join();
   let same = 0;
   for (let bit = 0; bit < (bytes.length - 20) * 8; bit++) {
@@ -180,8 +180,8 @@ Deno.test("`indexPack()` refuses sizes, counts, and instructions that lie", () =
     other[11] = count;
     assertThrows(() => indexPack(new MemorySource(sealed(other)), SHA1), GitError);
   }
-  const trailing = concatBytes([bytes.subarray(0, bytes.length - 20), encode("junk")]);
-  const whole = sealed(concatBytes([trailing, new Uint8Array(20)]));
+  const trailing = concat([bytes.subarray(0, bytes.length - 20), encode("junk")]);
+  const whole = sealed(concat([trailing, new Uint8Array(20)]));
   assertThrows(
     () => indexPack(new MemorySource(whole), SHA1),
     GitError,
@@ -206,7 +206,7 @@ Deno.test("`indexPack()` refuses what inflates beyond a limit before it takes th
   const base = new Uint8Array(65536);
   const first = packOf([[3, NONE, base]]).bytes.length - 32;
   const copies = new Uint8Array(256).fill(0x80);
-  const delta = concatBytes([Uint8Array.of(0x80, 0x80, 4, 0x80, 0x80, 0x80, 8), copies]);
+  const delta = concat([Uint8Array.of(0x80, 0x80, 4, 0x80, 0x80, 0x80, 8), copies]);
   const bomb = packOf([[3, NONE, base], [OFS_DELTA, Uint8Array.of(first), delta]]).bytes;
   assertEquals(indexPack(new MemorySource(bomb), SHA1).count, 2);
   assertThrows(

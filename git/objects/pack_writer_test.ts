@@ -1,6 +1,6 @@
+import { concat } from "@std/bytes";
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { concatBytes } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { FileObjectStore } from "./file_object_store.ts";
 import { SHA1 } from "./hash_algorithm.ts";
@@ -44,7 +44,7 @@ function packed(
 }
 
 function collect(chunks: Iterable<Uint8Array>): Uint8Array {
-  return concatBytes([...chunks]);
+  return concat([...chunks]);
 }
 
 ifAllowed.test("`packChunks()` copies stored deltas as they are", () => {
@@ -105,7 +105,7 @@ ifAllowed.test("`packChunks()` makes thin packs against what the receiver has", 
   const memory = new MemoryObjectStore();
   const [old, young] = versions(memory, 2) as [string, string];
   const tree = (id: string): Uint8Array =>
-    concatBytes([encode("100644 f\0"), Uint8Array.from(id.match(/../g)!, (x) => parseInt(x, 16))]);
+    concat([encode("100644 f\0"), Uint8Array.from(id.match(/../g)!, (x) => parseInt(x, 16))]);
   const oldTree = memory.write("tree", tree(old));
   const oldCommit = memory.write(
     "commit",

@@ -9,7 +9,8 @@
  *
  * @module
  */
-import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { fromByteString, toByteString } from "../_bytes.ts";
 import { writeFileAtomically } from "../_files.ts";
 import { Attributes } from "../worktree/attributes.ts";
 import { editConfig, readConfigText } from "../config.ts";
@@ -420,7 +421,7 @@ function variants(data: Uint8Array): Uint8Array[] {
 export function withChecksum(data: Uint8Array, algorithm: HashAlgorithm): Uint8Array {
   const hasher = algorithm.create(data.length);
   hasher.update(data);
-  return concatBytes([data, hasher.digest()]);
+  return concat([data, hasher.digest()]);
 }
 
 /** Runs parsers over some bytes; returns how many ran. Throws what is no `GitError`. */

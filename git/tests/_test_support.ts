@@ -5,6 +5,7 @@
  * @module
  */
 import { assertEquals, assertNotEquals } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { decodeText, encodeText } from "../_bytes.ts";
 import { runCommand } from "../commands/main.ts";
@@ -66,7 +67,7 @@ export function ourGit(cwd: string, ...args: string[]): Promise<Ran> {
     "run",
     "-A",
     "--no-check",
-    "--no-config",
+    ...STD_FLAGS,
     "--quiet",
     new URL("../cli.ts", import.meta.url).href,
     ...args,

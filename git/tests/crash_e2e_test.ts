@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { TextLineStream } from "@std/streams";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomFractions } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
@@ -47,7 +48,7 @@ async function killAgainAndAgain(
     for (const seed of drawSeeds(shortKills)) {
       const script = new URL("../testdata/crash_writer.ts", import.meta.url).href;
       const child = new Deno.Command(Deno.execPath(), {
-        args: ["run", "-A", "--no-check", "--quiet", script, cwd, String(next), mode],
+        args: ["run", "-A", "--no-check", "--quiet", ...STD_FLAGS, script, cwd, String(next), mode],
         env: { DENO_UNSTABLE_LAZY_DYNAMIC_IMPORTS: "1" },
         stdout: "piped",
         stderr: "piped",

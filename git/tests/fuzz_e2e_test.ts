@@ -1,10 +1,11 @@
+import { concat } from "@std/bytes";
 import { TextLineStream } from "@std/streams";
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { concatBytes } from "../_bytes.ts";
 import { ourGitHere } from "./_test_support.ts";
 
 /** Time for one file through every parser (milliseconds). */
@@ -29,6 +30,7 @@ async function watch(inputs: string[], maxMs = MAX_MS): Promise<Totals> {
       "-A",
       "--no-check",
       "--quiet",
+      ...STD_FLAGS,
       "--v8-flags=--expose-gc",
       new URL("./_test_fuzz.ts", import.meta.url).href,
       list,
@@ -93,10 +95,10 @@ function mutate(data: Uint8Array, next: (below: number) => number): Uint8Array {
         out = out.slice(0, at);
         break;
       case 3:
-        out = concatBytes([out.subarray(0, at), out.subarray(Math.max(0, at - 8))]);
+        out = concat([out.subarray(0, at), out.subarray(Math.max(0, at - 8))]);
         break;
       default:
-        out = concatBytes([out.subarray(0, at), new Uint8Array(1 + next(8)), out.subarray(at)]);
+        out = concat([out.subarray(0, at), new Uint8Array(1 + next(8)), out.subarray(at)]);
     }
   }
   return out;

@@ -4,6 +4,7 @@
  * written outside the worktree or into the Git directory by content, errors are typed, and limits
  * are kept.
  */
+import { concat } from "@std/bytes";
 import {
   assert,
   assertEquals,
@@ -17,7 +18,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
-import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "../_bytes.ts";
+import { encodeText, fromByteString, fromHex, toByteString } from "../_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
 import { ourGitHere, type Ran } from "./_test_support.ts";
 import { mergeCommits } from "../diff/merge_trees.ts";
@@ -531,7 +532,7 @@ ifAllowed.test("bundles with evil ref names and evil trees write nothing outside
     const header = { version: 2, algorithm: SHA1, filter: undefined, prerequisites: [], refs };
     Deno.writeFileSync(
       `${root}/evil.bundle`,
-      concatBytes([formatBundleHeader(header), ...chunks]),
+      concat([formatBundleHeader(header), ...chunks]),
     );
     return [
       { args: ["fetch", "-q", "../evil.bundle", "refs/*:refs/*"] },
@@ -663,7 +664,7 @@ ifAllowed.test("`safe.directory` and `safe.bareRepository` are read from setting
 function pack(entries: readonly Uint8Array[], algorithm: HashAlgorithm = SHA1): Uint8Array {
   const head = fromByteString("PACK\0\0\0\x02\0\0\0\0");
   new DataView(head.buffer, head.byteOffset).setUint32(8, entries.length);
-  return withChecksum(concatBytes([head, ...entries]), algorithm);
+  return withChecksum(concat([head, ...entries]), algorithm);
 }
 
 function packed(
@@ -672,7 +673,7 @@ function packed(
   data: Uint8Array,
   base: Uint8Array = new Uint8Array(0),
 ): Uint8Array {
-  return concatBytes([packEntryHeader(type, size), base, deflateSync(data)]);
+  return concat([packEntryHeader(type, size), base, deflateSync(data)]);
 }
 
 Deno.test("deltas that lie and deltas in circles are typed errors", () => {
@@ -732,7 +733,7 @@ Deno.test("`indexPack()` refuses settings of submodules that do harm where it is
     store.write("tree", formatTree([{ mode: MODE_FILE, name: ".gitmodules", id }]));
     const chunks: Uint8Array[] = [];
     writePack(store, [...store.ids()].map((id) => ({ id })), (data) => chunks.push(data.slice()));
-    return concatBytes(chunks);
+    return concat(chunks);
   };
   const evil = make('[submodule "../../x"]\n\tpath = x\n\turl = -u./payload\n');
   assertEquals(indexPack(new MemorySource(evil), SHA1).entries.length, 2);
@@ -764,8 +765,7 @@ Deno.test("a chain of 20,000 deltas is read without recursion", () => {
 
 ifAllowed.test("sizes that lie take no memory: bombs are refused before or while they inflate", () => {
   const zeros = deflateSync(new Uint8Array(8 << 20));
-  const announce = (size: number): Uint8Array =>
-    pack([concatBytes([packEntryHeader(3, size), zeros])]);
+  const announce = (size: number): Uint8Array => pack([concat([packEntryHeader(3, size), zeros])]);
   // More is announced than deflate can make of so many bytes.
   const huge = new PackFile(new MemorySource(announce(2 ** 31 - 100)), SHA1);
   assertThrows(() => huge.read(12, () => undefined), GitError, "impossible size");
@@ -802,7 +802,7 @@ ifAllowed.test("sizes that lie take no memory: bombs are refused before or while
         "",
       ]
     ) {
-      write(concatBytes([fromByteString(head), new Uint8Array(1 << 20)]));
+      write(concat([fromByteString(head), new Uint8Array(1 << 20)]));
       let object: unknown;
       try {
         object = store.read(id);
@@ -947,11 +947,9 @@ function wholeFiles(algorithm: HashAlgorithm): [name: string, data: Uint8Array][
     parents: i === 3 ? commits.slice(0, 3) : commits.slice(Math.max(0, i - 1), i),
     time: i,
   }]));
-  const checksum = chunks.length > 0
-    ? concatBytes(chunks).slice(-algorithm.rawSize)
-    : new Uint8Array();
+  const checksum = chunks.length > 0 ? concat(chunks).slice(-algorithm.rawSize) : new Uint8Array();
   return [
-    ["pack", concatBytes(chunks)],
+    ["pack", concat(chunks)],
     ["idx", formatPackIndex(written.entries, checksum, algorithm)],
     [
       "idx v1",
@@ -978,7 +976,7 @@ function wholeFiles(algorithm: HashAlgorithm): [name: string, data: Uint8Array][
         refs: [{ id: commits[3]!, name: "refs/heads/x" }],
       }),
     ],
-    ["advertisement", concatBytes([packet(`${commits[3]} HEAD\0side-band-64k\n`), FLUSH])],
+    ["advertisement", concat([packet(`${commits[3]} HEAD\0side-band-64k\n`), FLUSH])],
   ];
 }
 
@@ -1042,6 +1040,6 @@ Deno.test("a strict `indexPack()` examines a `.gitmodules` that is already store
   const chunks: Uint8Array[] = [];
   writePack(store, [{ id: tree }], (data) => chunks.push(data.slice()));
 
-  const source = new MemorySource(concatBytes(chunks));
+  const source = new MemorySource(concat(chunks));
   assertThrows(() => indexPack(source, SHA1, { strict: true, store }), GitError, "gitmodulesName");
 });

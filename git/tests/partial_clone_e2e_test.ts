@@ -31,6 +31,8 @@ ifAllowed.test("a partial clone fetches from a host in the same process", async 
   const url = `http://127.0.0.1:${server.addr.port}/r.git`;
   await source.run(["clone", "--filter=blob:none", url, "../a"]);
   const git = await Git.open(`${root.path}/a`, options);
+  // The child that fetches must not take the working tree for its own project.
+  await Deno.writeTextFile(`${git.directory}/package.json`, '{"dependencies":{}}');
   const read = () => Deno.readTextFile(`${git.directory}/f`);
   assertEquals(await read(), "4");
   assertEquals(await git.readTextFile("HEAD~3", "f"), "1");
@@ -72,7 +74,11 @@ ifAllowed.test("a bundled program uses a partial clone and packs what it hosts",
     `${root.path}/dist/app.ts`,
     code.replaceAll(/(?<= from ")\.[^"]+/g, (path) => new URL(path, original).href),
   );
-  const imports = { [original]: "./dist/app.ts" };
+  const packages = ["@std/bytes", "@std/cli/unicode-width", "@std/data-structures"];
+  const imports = {
+    ...Object.fromEntries(packages.map((name) => [name, import.meta.resolve(name)])),
+    [original]: "./dist/app.ts",
+  };
   await Deno.writeTextFile(`${root.path}/map.json`, JSON.stringify({ imports }));
   await Deno.writeTextFile(
     `${root.path}/main.ts`,

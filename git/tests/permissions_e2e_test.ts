@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
@@ -24,7 +25,7 @@ ifAllowed.test("`Git` works on local repositories with only the permissions to r
   await Deno.writeTextFile(`${folder.path}/program.js`, PROGRAM);
 
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--allow-read", "--allow-write", "--no-config", "--quiet", "program.js"],
+    args: ["run", "--allow-read", "--allow-write", ...STD_FLAGS, "--quiet", "program.js"],
     cwd: folder.path,
     env: { DENO_AUDIT_PERMISSIONS: audit, NO_COLOR: "1" },
   }).output();

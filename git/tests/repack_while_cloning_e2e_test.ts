@@ -1,8 +1,9 @@
 // @ts-nocheck: tests need no type annotations
+import { concat } from "@std/bytes";
 import { assert, assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { concatBytes, toByteString } from "../_bytes.ts";
+import { toByteString } from "../_bytes.ts";
 import { packChunks } from "../objects/pack_writer.ts";
 import { Repository } from "../repository.ts";
 import { createGitHost } from "../transport/host.ts";
@@ -37,7 +38,7 @@ for (const program of ["Git", "us"]) {
     }
     assert(isRepacked);
 
-    Deno.writeFileSync(`${root}/sent`, concatBytes(chunks).subarray("0008NAK\n".length));
+    Deno.writeFileSync(`${root}/sent`, concat(chunks).subarray("0008NAK\n".length));
     await sh(`git init -q copy; cd copy; git index-pack --stdin < ../sent; git fsck ${tip}`);
   });
 }
@@ -68,13 +69,13 @@ testWithGit("a pack is finished after the pack that it copies has gone", async (
   const ids = await packFiles(workshop, ["b", "c", "d"], 100_000);
   using repository = Repository.open(`${workshop.root}/up`);
   const write = () => packChunks(repository.objects, ids.map((id) => ({ id })));
-  const expected = concatBytes([...write()]);
+  const expected = concat([...write()]);
 
   const chunks = write();
   let first;
   do first = chunks.next().value; while (first.length === 0);
   await replacePacks(workshop.sh, repository.objects);
-  assertEquals(concatBytes([first, ...chunks]), expected);
+  assertEquals(concat([first, ...chunks]), expected);
 });
 
 for (const [moment, hasBegun] of [["before its first piece", false], ["halfway", true]]) {
@@ -86,7 +87,7 @@ for (const [moment, hasBegun] of [["before its first piece", false], ["halfway",
 
     await replacePacks(workshop.sh, repository.objects);
     for await (const piece of pieces) read.push(piece.slice());
-    assert(Buffer.from(concatBytes(read)).equals(Deno.readFileSync(`${workshop.root}/up/b`)));
+    assert(Buffer.from(concat(read)).equals(Deno.readFileSync(`${workshop.root}/up/b`)));
   });
 }
 

@@ -3,9 +3,9 @@
  *
  * @module
  */
+import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import { displayWidth } from "../history/pretty.ts";
 
 // deno-lint-ignore no-control-regex
 const COLOR = /\x1b\[[\d;]*m/g;
@@ -54,7 +54,7 @@ export function formatColumns(
     return joinLines(names.map((name) => indent + name));
   }
 
-  const sizes = names.map((name) => displayWidth(decodeText(name.replace(COLOR, ""))));
+  const sizes = names.map((name) => unicodeWidth(decodeText(name.replace(COLOR, ""))));
   const cell = sizes.reduce((most, size) => Math.max(most, size), 0) + padding;
   const room = width - indent.length;
   const gridOf = (rowCount: number, columnCount = Math.ceil(names.length / rowCount)) => {

@@ -7,7 +7,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Negotiator } from "./negotiator.ts";
@@ -45,7 +46,7 @@ function isAck(next: Packet | undefined): boolean {
 }
 
 function havePackets(ids: readonly ObjectId[]): Uint8Array {
-  return concatBytes(ids.map((id) => packet(`have ${id}\n`)));
+  return concat(ids.map((id) => packet(`have ${id}\n`)));
 }
 
 /** The client's knowledge of what both sides have. */
@@ -138,7 +139,7 @@ export abstract class Dialogue {
 
   protected async send(...parts: Uint8Array[]): Promise<void> {
     await this[Symbol.asyncDispose]();
-    this.#response = await this.setup.transport.request("git-upload-pack", concatBytes(parts));
+    this.#response = await this.setup.transport.request("git-upload-pack", concat(parts));
   }
 
   /** Hands over the lines up to a flush or delimiter packet, and returns which it was. */

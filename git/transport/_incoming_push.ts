@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { PacketStream } from "./packet_stream.ts";
@@ -110,7 +111,7 @@ export class IncomingPush {
         reason === undefined ? `ok ${command.name}\n` : `ng ${command.name} ${reason}\n`,
       );
     });
-    const report = concatBytes([
+    const report = concat([
       packet(`unpack ${this.packFailure ?? "ok"}\n`),
       ...verdicts,
       FLUSH,

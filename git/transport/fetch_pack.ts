@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
@@ -252,7 +253,7 @@ export class FetchSession {
     );
     const lines = [...filters, "peel", "symrefs", ...extras].map((line) => packet(`${line}\n`));
     const parts = [...this.#commandHead("ls-refs"), ...lines, FLUSH];
-    const stream = await this.transport.request("git-upload-pack", concatBytes(parts));
+    const stream = await this.transport.request("git-upload-pack", concat(parts));
     try {
       return await readRefs(stream, this.#maxRefs);
     } finally {
@@ -326,7 +327,7 @@ export class FetchSession {
     await using dialogue = new SectionDialogue({
       transport: this.transport,
       haves,
-      opening: concatBytes([...this.#commandHead("fetch"), packet("wait-for-done")]),
+      opening: concat([...this.#commandHead("fetch"), packet("wait-for-done")]),
       onShallow() {},
       signal: request.signal,
     });
@@ -404,7 +405,7 @@ export class FetchSession {
     const setup = {
       transport: this.transport,
       haves: new Haves(state.negotiator),
-      opening: concatBytes(
+      opening: concat(
         isV2
           ? [...this.#commandHead("fetch"), ...features, ...limits, ...wants]
           : [...wants, ...limits, FLUSH],

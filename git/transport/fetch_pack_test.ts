@@ -1,5 +1,6 @@
+import { concat } from "@std/bytes";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { fromByteString, toByteString } from "../_bytes.ts";
 import { listen, makeHistory, makeRepository } from "../tests/_test_history.ts";
 import { GitError } from "../errors.ts";
 import { cloneRepository } from "../exchange.ts";
@@ -18,7 +19,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 fixEnvironment();
 
 const bytes = (...parts: (string | Uint8Array)[]): Uint8Array =>
-  concatBytes(parts.map((part) => typeof part === "string" ? packet(part) : part));
+  concat(parts.map((part) => typeof part === "string" ? packet(part) : part));
 
 /** A server of protocol 2 that says what it is told to. */
 function lying(
@@ -79,7 +80,7 @@ ifAllowed.test("a client refuses packs, bands and sections that are not what was
     writePack(repository.objects, objects, (data) => void pack.push(data.slice()));
     Deno.removeSync(root, { recursive: true });
   }
-  const whole = concatBytes(pack);
+  const whole = concat(pack);
   const damaged = whole.slice();
   damaged[damaged.length >> 1]! ^= 1;
   const sent = (data: Uint8Array): Uint8Array => bytes("packfile\n", ...sideBand(1, data), FLUSH);

@@ -1,7 +1,7 @@
+import { concat } from "@std/bytes";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
-import { concatBytes } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
 import { ENV, ourGitHere } from "../tests/_test_support.ts";
 import { Git } from "../git.ts";
@@ -77,7 +77,7 @@ for (const by of ["callback", "setting"] as const) {
             "content-type": `application/x-${service}-request`,
             "git-protocol": "version=2",
           },
-          body: new Uint8Array(concatBytes([...lines, FLUSH])),
+          body: new Uint8Array(concat([...lines, FLUSH])),
         }),
       );
       return await response.text();

@@ -3,13 +3,14 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { Writable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { checkOptions, type OptionPolicy, type OptionRules } from "../../_internal/options.ts";
 import { immediate, systemClock } from "../../_internal/time.ts";
 import { toWebStream } from "../../_internal/web_stream.ts";
-import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { absolutePath, isDirectory } from "../_files.ts";
 import { holdsRepository } from "../repository/git_directory.ts";
 import { GitError, unlessFailing } from "../errors.ts";
@@ -226,7 +227,7 @@ async function gather(parts: Parts, scope: RequestScope): Promise<Uint8Array | u
 }
 
 function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  return pieces.length === 1 ? pieces[0]! : concatBytes(pieces);
+  return pieces.length === 1 ? pieces[0]! : concat(pieces);
 }
 
 /** An answer as a stream: made as it is read, given up when nobody reads it any more. */
@@ -416,9 +417,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       !isInsideRepository(root, name);
     if (found === undefined && !create) return plain(404, "Repository not found");
     const advertised = (body: Uint8Array): Response => {
-      const whole = version === 2
-        ? body
-        : concatBytes([packet(`# service=${service}\n`), FLUSH, body]);
+      const whole = version === 2 ? body : concat([packet(`# service=${service}\n`), FLUSH, body]);
       return new Response(whole as Uint8Array<ArrayBuffer>, { headers });
     };
     // The repository is made by the push itself, not by asking.
@@ -481,7 +480,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
         const chunks = await Array.fromAsync(bodyChunks(request, requestLimit, scope));
         const settings = uploadOptions(repository, options);
         const serve = version === 2 ? serveV2 : serveV0;
-        parts = serve(repository, concatBytes(chunks), {
+        parts = serve(repository, concat(chunks), {
           ...settings,
           // Between two requests a ref may have moved: what it reaches is still given.
           allow: { tips: false, any: false, ...settings.allow, reachable: true },

@@ -1,8 +1,8 @@
+import { concat } from "@std/bytes";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/mod.ts";
-import { concatBytes } from "../_bytes.ts";
 import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
 import { withProcess } from "../_process.ts";
 import { ENV, HAVE_GIT, ourGitHere, realGit } from "../tests/_test_support.ts";
@@ -159,7 +159,7 @@ ifAllowed.test("`createGitHost()` takes no `want` after the wants have been chec
     new Request("http://localhost/a.git/git-upload-pack", {
       method: "POST",
       headers: { "content-type": "application/x-git-upload-pack-request" },
-      body: new Uint8Array(concatBytes(lines)),
+      body: new Uint8Array(concat(lines)),
     }),
   );
 

@@ -1,8 +1,9 @@
 // Slow: it reaches limits with large inputs.
+import { concat } from "@std/bytes";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { writeU32 } from "../../_internal/bytes/big_endian.ts";
-import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { fromByteString, toByteString } from "../_bytes.ts";
 import { createGitHost, type GitHostOptions } from "./host.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
 import { Repository } from "../repository.ts";
@@ -54,7 +55,7 @@ function post(
 const V2 = { "git-protocol": "version=2" };
 
 const bytes = (...parts: (string | Uint8Array)[]): Uint8Array<ArrayBuffer> =>
-  concatBytes(parts.map((part) => typeof part === "string" ? packet(part) : part)) as Uint8Array<
+  concat(parts.map((part) => typeof part === "string" ? packet(part) : part)) as Uint8Array<
     ArrayBuffer
   >;
 
@@ -186,8 +187,8 @@ ifAllowed.test("`createGitHost()` keeps to its limits on wants, haves, bodies, p
   for (
     const [pack, said] of [
       [head(11), "too many objects"],
-      [concatBytes([head(1), new Uint8Array(1000)]), "larger than the limit"],
-      [concatBytes([head(1), new Uint8Array(9000)]), "request is too large"],
+      [concat([head(1), new Uint8Array(1000)]), "larger than the limit"],
+      [concat([head(1), new Uint8Array(9000)]), "request is too large"],
       [fromByteString("PACK\0\0\0\x09\0\0\0\0"), "unknown version 9"],
     ] as const
   ) {

@@ -3,10 +3,11 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { isDenial } from "../../_internal/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { zlib } from "../system/builtins.ts";
-import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
@@ -530,7 +531,7 @@ const MIN_SAVING_BYTES = 1400;
 
 /** Reads a body into memory, and compresses it if that is allowed and turns out to pay. */
 async function buffered(body: RequestBody, mayCompress: boolean): Promise<Upload> {
-  const plain = concatBytes(await Array.fromAsync(bodyChunks(body))) as Uint8Array<ArrayBuffer>;
+  const plain = concat(await Array.fromAsync(bodyChunks(body))) as Uint8Array<ArrayBuffer>;
   const packed = mayCompress && plain.length > MIN_SAVING_BYTES
     ? new Uint8Array(zlib().gzipSync(plain))
     : plain;

@@ -4,11 +4,12 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { readU32, writeU32 } from "../../_internal/bytes/big_endian.ts";
 import type { ObjectCheckerOptions } from "../objects/fsck.ts";
 import { sealPack } from "../objects/pack_writer.ts";
 import { zlib } from "../system/builtins.ts";
-import { type ByteString, concatBytes, toHex } from "../_bytes.ts";
+import { type ByteString, toHex } from "../_bytes.ts";
 import {
   makeDirectories,
   nativePath,
@@ -214,7 +215,7 @@ export class PackReceiver {
     let at = this.#size - raw;
     file.seekSync(at, Deno.SeekMode.Start);
     for (const { id, type, data } of indexed.appended) {
-      const packed = concatBytes([
+      const packed = concat([
         packEntryHeader(packTypeNumber(type), data.length),
         zlib().deflateSync(data),
       ]);

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { Packet } from "./pkt_line.ts";
 
@@ -39,7 +40,7 @@ export class PacketStream {
         size += next.value.length;
       }
     }
-    this.#buffer = parts.length === 1 ? parts[0]! : concatBytes(parts);
+    this.#buffer = parts.length === 1 ? parts[0]! : concat(parts);
     return this.#buffer.length >= length;
   }
 

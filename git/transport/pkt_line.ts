@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 
 /** The flush packet. */
@@ -18,7 +19,7 @@ export const MAX_PAYLOAD = 65516;
 export function packet(payload: Uint8Array | ByteString): Uint8Array {
   const body = typeof payload === "string" ? fromByteString(payload) : payload;
   if (body.length > MAX_PAYLOAD) throw new GitError("protocol", "packet is too long");
-  return concatBytes([fromByteString((body.length + 4).toString(16).padStart(4, "0")), body]);
+  return concat([fromByteString((body.length + 4).toString(16).padStart(4, "0")), body]);
 }
 
 /** Splits data into packets of a side band: 1 data, 2 progress, 3 error. */
@@ -29,7 +30,7 @@ export function sideBand(
 ): Uint8Array[] {
   const out: Uint8Array[] = [];
   for (let at = 0; at < data.length; at += size) {
-    out.push(packet(concatBytes([Uint8Array.of(band), data.subarray(at, at + size)])));
+    out.push(packet(concat([Uint8Array.of(band), data.subarray(at, at + size)])));
   }
   return out;
 }

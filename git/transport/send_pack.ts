@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, decodeText, toByteString } from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
 import { writeAll } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { realHistory } from "../merge_base.ts";
@@ -280,7 +281,7 @@ function formatRequest(
   const commands = updates.map(({ oldId, newId, name }) => `${oldId} ${newId} ${name}`);
   if (commands.length > 0) commands[0] += `\0 ${capabilities.join(" ")}`;
 
-  return concatBytes([
+  return concat([
     ...section([...shallow.map((id) => `shallow ${id}`), ...commands]),
     ...pushOptions.length > 0 ? section(pushOptions) : [],
   ]);

@@ -4,10 +4,11 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { Connection } from "../../_internal/net/byte_stream.ts";
 import { throwIfDenial } from "../../_internal/permissions.ts";
-import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
 import { childSettings } from "../system/program.ts";
@@ -153,7 +154,7 @@ export class LocalTransport implements Transport {
       })());
     }
     const parts = await Array.fromAsync(bodyChunks(body));
-    const whole = concatBytes(parts);
+    const whole = concat(parts);
     const serve = this.#version === 2 ? serveV2 : serveV0;
     const repository = this.#open();
     const settings = this.#options.upload?.(repository) ?? {};
@@ -195,7 +196,7 @@ export class BundleTransport implements Transport {
     return Promise.resolve(
       new PacketStream(
         bodyChunks(
-          concatBytes([
+          concat([
             packet("version 2\n"),
             packet("ls-refs\n"),
             packet("fetch\n"),
@@ -209,11 +210,11 @@ export class BundleTransport implements Transport {
 
   async request(_service: GitService, body: RequestBody): Promise<PacketStream> {
     const parts = await Array.fromAsync(bodyChunks(body));
-    const reader = new PacketReader(concatBytes(parts));
+    const reader = new PacketReader(concat(parts));
     if (reader.line() === "command=ls-refs") {
       return new PacketStream(
         bodyChunks(
-          concatBytes([
+          concat([
             // Git lists the refs of a bundle from last to first.
             ...this.#header.refs.toReversed().map(({ id, name }) => packet(`${id} ${name}\n`)),
             FLUSH,

@@ -4,9 +4,10 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
 import { FileObjectStore } from "../objects/file_object_store.ts";
@@ -144,7 +145,7 @@ export function advertise(
   source = inNamespace(source, options.namespace);
   const { algorithm } = source.objects;
   if (service === "git-upload-pack" && version === 2) {
-    return concatBytes([
+    return concat([
       packet("version 2\n"),
       packet(`agent=${AGENT}\n`),
       packet(`ls-refs${options.unborn === false ? "" : "=unborn"}\n`),
@@ -204,7 +205,7 @@ export function advertise(
   });
   for (const id of shallowCommits(source.objects)) parts.push(packet(`shallow ${id}\n`));
   parts.push(FLUSH);
-  return concatBytes(parts);
+  return concat(parts);
 }
 
 interface FetchRequest {

@@ -3,10 +3,10 @@
  *
  * @module
  */
+import { concat } from "@std/bytes";
 import { isDenial, throwIfDenial } from "../../_internal/permissions.ts";
 import {
   type ByteString,
-  concatBytes,
   decodeText,
   encodeText,
   fromByteString,
@@ -260,7 +260,7 @@ export class Context {
     for (;;) {
       const chunk = new Uint8Array(65536);
       const n = currentProcess().read(chunk);
-      if (n === null) return concatBytes(chunks);
+      if (n === null) return concat(chunks);
       chunks.push(chunk.subarray(0, n));
     }
   }

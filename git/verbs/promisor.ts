@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { optionalVariable } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
 import { currentProcess, ownCommand } from "../_process.ts";
 import { runChild, type Variables } from "../system/program.ts";
@@ -67,8 +68,11 @@ function fetchPromised(
   if (!currentProcess().real && !context.config.has("http.lowspeedtime")) {
     program.push(...STALL_LIMIT);
   }
+  // A command's own environment may lack it, and the child would download its modules again.
+  const denoFolder = optionalVariable("DENO_DIR");
   const env = {
     ...LAZY_FETCH_VARIABLES,
+    ...denoFolder && { DENO_DIR: denoFolder },
     DENO_UNSTABLE_LAZY_DYNAMIC_IMPORTS: "1",
     GIT_DIR: decodeText(context.repo.paths.gitDir),
   };

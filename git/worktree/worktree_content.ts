@@ -3,13 +3,8 @@
  *
  * @module
  */
-import {
-  type ByteString,
-  concatBytes,
-  fromByteString,
-  shellQuote,
-  toByteString,
-} from "../_bytes.ts";
+import { concat } from "@std/bytes";
+import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
 import { lstat, readFileIfAny, readPieces, readTextIfAny } from "../_files.ts";
 import { runProgram, shellCommand } from "../system/program.ts";
 import { isRawName } from "../system/raw_names.ts";
@@ -309,7 +304,7 @@ function runFilterProcess(
   }
   const { stdout } = runProgram(shellCommand(command), {
     cwd: repository.paths.workTree,
-    input: concatBytes([...request, FLUSH]),
+    input: concat([...request, FLUSH]),
     stdout: "capture",
   });
   const reader = new PacketReader(stdout);
@@ -318,7 +313,7 @@ function runFilterProcess(
     if (typeof next === "string") sections.push([]);
     else sections.at(-1)!.push(next);
   }
-  const [, capabilities, status, content, last, end] = sections.map(concatBytes);
+  const [, capabilities, status, content, last, end] = sections.map(concat);
   if (capabilities && !toByteString(capabilities).includes(direction)) return data;
   return end && /status=success\n?$/.test(toByteString(status!) + toByteString(last!))
     ? content
