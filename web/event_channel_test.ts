@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { App } from "./app.ts";
 import { EventChannel, type EventChannelOptions } from "./event_channel.ts";
 
@@ -48,4 +48,18 @@ Deno.test("`EventChannel` ends the stream of a client that is too slow", async (
   while (!(await reader.read()).done) events++;
   assertEquals(events, 5);
   assertEquals(channel.listeners, 0);
+});
+
+Deno.test("`EventChannel.publish()` throws for an event that cannot be written, and goes on", async () => {
+  const news = new EventChannel();
+  const circular: unknown[] = [];
+  circular.push(circular);
+  assertThrows(() => news.publish({ data: circular }), TypeError);
+  news.publish({ data: "next" });
+
+  const app = new App().get("/", (c) => c.sse((stream) => news.sendTo(stream)));
+  const { body } = await app.request("/", { headers: { "last-event-id": "0" } });
+  const reader = body!.getReader();
+  assertEquals(new TextDecoder().decode((await reader.read()).value), "id: 1\ndata: next\n\n");
+  await reader.cancel();
 });

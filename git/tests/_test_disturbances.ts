@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /**
  * Calls of `Git` and `Repository` beside Git's housekeeping, and in a repository with one damaged
- * file. The functions take the library as an argument, so that they run on earlier releases too.
+ * file.
  *
  * @module
  */
@@ -39,7 +39,7 @@ const lowLevel = (call) => (git, api) => {
   return call(repository, api);
 };
 
-/** Each call, and the script with which Git prints the same. `needs` is a method that 0.5.0 lacks. */
+/** Each call, and the script with which Git prints the same. */
 const CALLS = {
   resolve: { ours: (git) => git.resolve("main~2"), git: "git rev-parse main~2" },
   "resolve a prefix": {
@@ -55,7 +55,6 @@ const CALLS = {
   findFile: {
     ours: (git) => git.findTextFile("HEAD", "docs/Café.md"),
     git: "git show HEAD:docs/Café.md",
-    needs: "findFile",
   },
   listTree: {
     ours: async (git) => paths(await git.listTree("HEAD", { recursive: true })),
@@ -108,17 +107,14 @@ const CALLS = {
         git.commitEdit("End", { "Home.md": "1\n2\n3\n4\n5\n6\n7\n8\n" }, { branch, base: "v1" }),
       ),
     git: `${ON_BRANCH}; (echo top; seq 2 8) > Home.md; git commit -qam End; ${TIP}`,
-    needs: "commitEdit",
   },
   "merge into a branch": {
     ours: (git) => head(git.merge("side", { branch })),
     git: `${ON_BRANCH}; git merge -q --no-edit side; ${TIP}`,
-    needs: "commitEdit",
   },
   "revert on a branch": {
     ours: (git) => head(git.revert("main~", { branch })),
     git: `${ON_BRANCH}; git revert --no-edit main~ > /dev/null; ${TIP}`,
-    needs: "commitEdit",
   },
   commit: {
     ours: async (git) => {
@@ -199,12 +195,10 @@ const CALLS = {
   blame: {
     ours: async (git) => ids((await git.blame("main", "Home.md")).map(({ commit }) => commit)),
     git: "git blame -ls --root Home.md | cut -c1-40",
-    needs: "blame",
   },
   readFiles: {
     ours: async (git) => lines([...(await git.readFiles()).keys()]),
     git: "git -c core.quotePath=false ls-files",
-    needs: "readFiles",
   },
   revList: {
     ours: async (git, api) => {
@@ -373,10 +367,6 @@ function beforeFileOperations(observe) {
   return restore;
 }
 
-function namesOfCalls(api) {
-  return Object.keys(CALLS).filter((name) => (CALLS[name].needs ?? "log") in api.Git.prototype);
-}
-
 /** Makes a call, with each script of `schedule` before the file operation of that number. */
 async function race(api, name, schedule) {
   using copy = copyOfTemplate();
@@ -398,7 +388,7 @@ async function race(api, name, schedule) {
 /** Draws calls and moments for housekeeping, and lists the calls that did not give Git's result. */
 export async function faultsBesideHousekeeping(
   api,
-  { seed, names = [...namesOfCalls(api), ...Object.keys(PACK_CALLS)], cases = names.length },
+  { seed, names = [...Object.keys(CALLS), ...Object.keys(PACK_CALLS)], cases = names.length },
 ) {
   const below = randomIntegers(seed);
   const lengths = new Map();
@@ -457,7 +447,7 @@ function damages() {
  * Damages one file at a time, and lists the calls that gave neither Git's result on the sound
  * repository nor `corrupt`. It draws one in `oneIn` of all combinations.
  */
-export async function faultsAfterDamage(api, { seed, oneIn, names = namesOfCalls(api) }) {
+export async function faultsAfterDamage(api, { seed, oneIn, names = Object.keys(CALLS) }) {
   const below = randomIntegers(seed);
   const faults = [];
 

@@ -18,4 +18,9 @@ const app = new App()
   });
 
 const options = JSON.parse(process.argv[2]!);
-serve({ ...options, signals: true, onListen: (address) => process.send!(address) }, app);
+try {
+  serve({ ...options, signals: true, onListen: (address) => process.send!(address) }, app);
+} catch (error) {
+  console.error("The call itself failed");
+  throw error;
+}

@@ -78,6 +78,7 @@ testOnNode("a worker fails on a port that another program has", async () => {
   await using forked = fork({ port: other.port });
   assertEquals(await forked.exitCode, 1);
   assertStringIncludes(await forked.errors, `${other.port}: it is in use`);
+  assertEquals((await forked.errors).includes("The call itself failed"), false);
 });
 
 testOnNode("workers share neither port 0 nor an exclusive port", async () => {
@@ -88,6 +89,7 @@ testOnNode("workers share neither port 0 nor an exclusive port", async () => {
   await using sharing = await forkOnFreePort();
   await using exclusive = fork({ port: await sharing.port, exclusive: true });
   assertStringIncludes(await exclusive.errors, "it is in use");
+  assertStringIncludes(await exclusive.errors, "The call itself failed");
 });
 
 testOnNode("a worker that exits at once still logs its last request", async () => {

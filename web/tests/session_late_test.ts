@@ -84,7 +84,7 @@ Deno.test("a late `destroy()` logs out, and a late `save()` does not undo a logo
   assertEquals(await visitor.values(), {});
 });
 
-Deno.test("a late change without `save()` works as before, with one warning", async () => {
+Deno.test("a late change without `save()` throws nothing, and warns once", async () => {
   const changes = [
     [{}, (session) => session.set("user", "grace")],
     [{}, (session) => session.delete("user")],
