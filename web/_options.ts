@@ -1,11 +1,5 @@
 /** The rules and policies that the options of several parts of this module share. */
-import {
-  checkOptions,
-  type CustomRule,
-  integer,
-  oneOf,
-  type OptionPolicy,
-} from "../_internal/options.ts";
+import { type CustomRule, integer, oneOf, type OptionPolicy } from "../_internal/options.ts";
 
 /** An integer of at least `least`. Any other value, of whatever type, is a `RangeError`. */
 export function whole(least: number): CustomRule {
@@ -16,12 +10,6 @@ export function whole(least: number): CustomRule {
 export const HEADERS: CustomRule = {
   expected: "headers",
   test: (value) => typeof value === "object" && value !== null && !ArrayBuffer.isView(value),
-};
-
-/** A list whose reader checks the items. */
-export const LIST: CustomRule = {
-  expected: "an array",
-  test: (value) => Array.isArray(value) || value instanceof Set,
 };
 
 /** The options for paths, which a `Router`, an `App` and a `CoreApp` all take. */
@@ -41,19 +29,6 @@ export const APP_RULES = {
 export const LIMITS: OptionPolicy = {
   error: (message, fault) => fault === "name" ? new TypeError(message) : new RangeError(message),
 };
-
-/** Like `checkLimits()`, for the servers' limits, which also take decimal strings. */
-export function completeNumericLimits<Limits extends Record<keyof Limits, number>>(
-  owner: string,
-  defaults: Readonly<Limits>,
-  given: Partial<Limits> = {},
-  policy: OptionPolicy = LIMITS,
-): Limits {
-  const rule = "positive";
-  const rules = Object.fromEntries(Object.keys(defaults).map((name) => [name, rule]));
-  const checked = Object.entries(checkOptions(owner, given as object, rules, policy));
-  return { ...defaults, ...Object.fromEntries(checked.filter(([, value]) => value !== undefined)) };
-}
 
 /** Asks the URL parser, since `parseIp()` would add to the bundle of every application. */
 function isIpAddress(value: unknown): boolean {

@@ -14,7 +14,7 @@ import { forwarded } from "./request/forwarded.ts";
 import { trackConnections } from "./request/running_requests.ts";
 import { inflated } from "./request/inflate.ts";
 import { isMounted } from "./routing/mount.ts";
-import { APP_RULES, LIST } from "./_options.ts";
+import { APP_RULES } from "./_options.ts";
 import { MATCHER } from "./routing/compiled_matcher.ts";
 import { spanNameOf } from "./telemetry/http_spans.ts";
 import { requestIds } from "./request/request_labels.ts";
@@ -43,7 +43,7 @@ const RULES: OptionRules<AppOptions> = {
   log: "log",
   maxInflatedBytes: "nonNegative",
   cookieKeys: "array",
-  trustedProxies: LIST,
+  trustedProxies: "array",
   forwardedHeaders: "strings",
 };
 const POLICY = {

@@ -8,7 +8,7 @@ export { listOf, markStreaming, trimBlanks } from "./request/headers.ts";
 export { codingsOf, decode } from "./request/inflate.ts";
 export { IpRanges } from "./request/ip_ranges.ts";
 export { mountPrefixOf } from "./routing/mount.ts";
-export { HEADERS, LIMITS, LIST, whole } from "./_options.ts";
+export { HEADERS, LIMITS, whole } from "./_options.ts";
 export { encodeLocation, normalizePath, pathOf } from "./routing/path.ts";
 export { methodLabel } from "./request/request_labels.ts";
 export { retryDelayMs } from "./http_client/retry_delay.ts";

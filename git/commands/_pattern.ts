@@ -125,6 +125,7 @@ export function compilePattern(
   try {
     if (type === "perl") return perlPattern(source, ignoreCase);
 
+    // floor-ignore: the pattern is POSIX's
     const expression = type === "fixed" ? source.replace(/[.[{()*+?^$|\\]/g, "\\$&") : source;
     const options = { extended: type !== "basic", ignoreCase, multiline: true };
     // Other patterns match only ASCII, and need no decoding.

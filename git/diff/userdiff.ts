@@ -190,6 +190,7 @@ export function languageWords(name: string): ByteString | undefined {
   if (language === undefined) return undefined;
 
   const { tokens = [], operators = [] } = language;
+  // floor-ignore: the pattern is POSIX's
   const literals = operators.map((operator) => operator.replace(/[$*+.?[\\^|]/g, "\\$&"));
   return [NAME, NUMBER, ...tokens, ...literals, "[[:punct:]]"].join("|");
 }

@@ -95,6 +95,7 @@ function parseRule(line: string, at: number): Rule[] {
  * ```
  */
 export function accessRules(text: string): (access: HostAccess) => boolean | "challenge" {
+  // floor-ignore: a caller may have read the string with its mark
   const rules = text.replace(/^\ufeff/, "").split(/\r\n?|\n/).flatMap(parseRule);
   return ({ repository, write, request }) => {
     const credential = credentialOf(request);

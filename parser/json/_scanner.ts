@@ -220,6 +220,7 @@ export class Scanner {
     this.#ascii = byteLength === text.length;
     const length = text.length;
     let at = 0;
+    // floor-ignore: the option `bom` decides
     if (this.#base === 0 && length > 0 && text.charCodeAt(0) === 0xfeff && !this.#json5) {
       if (this.#bom === "error") this.failAt("byte-order-mark", "unexpected byte order mark", 0);
       at = 1;

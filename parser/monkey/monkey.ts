@@ -472,7 +472,7 @@ const RUN_OPTIONS = {
   maxSteps: "nonNegative",
 } as const;
 /** The constructor checks the ranges of the limits and the engine's name itself. */
-const LIMIT = { expected: "a number", test: (value) => typeof value === "number" };
+const LIMIT = { expected: "a number", test: (value: unknown) => typeof value === "number" };
 const OPTIONS: OptionRules<MonkeyOptions> = {
   signal: "signal",
   timeoutMs: LIMIT,

@@ -100,6 +100,7 @@ export class Re2 {
   /** Returns the pattern that matches exactly `text`. */
   static escape(text: string): string {
     checkString("text", text);
+    // floor-ignore: the pattern is RE2's
     return text.replace(/[\\.+*?()|[\]{}^$]/g, "\\$&");
   }
 

@@ -9,7 +9,9 @@ const PRESCAN_BYTES = 1_024;
 const MAX_HEAD_BYTES = 1_048_576;
 const BYTE_ORDER_MARKS = Object.entries({
   "\xef\xbb\xbf": "utf-8",
+  // floor-ignore: the HTML Standard names this encoding
   "\xfe\xff": "utf-16be",
+  // floor-ignore: the HTML Standard names this encoding
   "\xff\xfe": "utf-16le",
 });
 const XML_DECLARATION = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.:-]+)/;

@@ -1,4 +1,4 @@
-import { HEADERS, IpRanges, LIMITS, LIST, whole } from "../internal.ts";
+import { HEADERS, IpRanges, LIMITS, whole } from "../internal.ts";
 import {
   checkLimits,
   checkOptions,
@@ -33,7 +33,7 @@ const RULES: OptionRules<CrawlOptions> = {
   select: "object",
   userAgent: "string",
   headers: HEADERS,
-  allowAddresses: LIST,
+  allowAddresses: "array",
   statePath: either("string", "url"),
   limits: "object",
   network: "object",

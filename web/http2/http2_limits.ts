@@ -1,5 +1,9 @@
-import { completeNumericLimits } from "../_options.ts";
-import { checkValue, type CustomRule, type OptionPolicy } from "../../_internal/options.ts";
+import {
+  checkLimits,
+  checkValue,
+  type CustomRule,
+  type OptionPolicy,
+} from "../../_internal/options.ts";
 
 /** Bounds on what the other end of a connection may make this one hold, do or wait for. */
 export interface Http2Limits {
@@ -113,7 +117,7 @@ const WINDOW: CustomRule = {
  */
 export function completeLimits(given: Partial<Http2Limits> = {}): Http2Limits {
   const owner = "the limits of HTTP/2";
-  const limits = completeNumericLimits(owner, DEFAULT_HTTP2_LIMITS, given, POLICY);
+  const limits = checkLimits(owner, DEFAULT_HTTP2_LIMITS, given, POLICY);
   for (const name of ["streamWindowBytes", "connectionWindowBytes"] as const) {
     checkValue(owner, name, limits[name], WINDOW, POLICY);
   }

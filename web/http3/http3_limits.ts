@@ -1,4 +1,4 @@
-import { completeNumericLimits } from "../_options.ts";
+import { checkLimits } from "../../_internal/options.ts";
 import { DEFAULT_HTTP2_LIMITS } from "../http2/http2_limits.ts";
 
 /**
@@ -83,7 +83,7 @@ export const DEFAULT_HTTP3_LIMITS: Readonly<Http3Limits> = {
  * @throws {RangeError} If one is unknown or not a positive number.
  */
 export function completeLimits(given: Partial<Http3Limits> = {}): Http3Limits {
-  return completeNumericLimits("the limits of HTTP/3", DEFAULT_HTTP3_LIMITS, given, {
+  return checkLimits("the limits of HTTP/3", DEFAULT_HTTP3_LIMITS, given, {
     error: (message) => new RangeError(message),
   });
 }

@@ -34,6 +34,7 @@ type Schemas = Readonly<
   Record<string, StandardSchema & { "~writer"?(whole: Writer): Writer } | null | undefined>
 >;
 
+// floor-ignore: a response's text is not a user's file
 const BOM = /^\uFEFF/;
 const JSON_TYPE = /^[^;]*[/+]json\s*(?:;|$)/i;
 

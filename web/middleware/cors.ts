@@ -1,4 +1,3 @@
-import { LIST } from "../_options.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Context, Middleware, Next } from "../context.ts";
 import { addVary } from "../request/headers.ts";
@@ -6,7 +5,7 @@ import { requestField } from "../request/request_field.ts";
 import { redirectForms } from "../routing/prefixed.ts";
 
 const RULES: OptionRules<CorsOptions> = {
-  origin: either("string", LIST, "function"),
+  origin: either("string", "array", "function"),
   methods: "strings",
   allowHeaders: "strings",
   exposeHeaders: "strings",

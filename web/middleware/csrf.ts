@@ -1,4 +1,3 @@
-import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
@@ -6,7 +5,7 @@ import { noteOriginCheck } from "./_referrer_policy.ts";
 import { type Effects, withEffects } from "./effects.ts";
 
 const EFFECTS: Effects = { statuses: [403], appliesTo: (method) => !SAFE_METHODS.has(method) };
-const RULES: OptionRules<CsrfOptions> = { trustedOrigins: LIST };
+const RULES: OptionRules<CsrfOptions> = { trustedOrigins: "array" };
 const POLICY = {
   guards: ["trustedOrigins"],
   advice: {

@@ -1,5 +1,4 @@
 import { warnOnce } from "../../_internal/warn_once.ts";
-import { LIST } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../request/ip_ranges.ts";
 import type { Middleware } from "../context.ts";
@@ -9,7 +8,7 @@ import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
-const RULES: OptionRules<IpRulesOptions> = { allow: LIST, deny: LIST };
+const RULES: OptionRules<IpRulesOptions> = { allow: "array", deny: "array" };
 const NO_ADDRESS = "Cannot use ipRules(): this host does not tell the client's address. " +
   "A wrapper must pass on both arguments: app.fetch(request, info)";
 const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };

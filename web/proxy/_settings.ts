@@ -3,7 +3,7 @@ import { resolve } from "@std/path";
 import { domainToASCII } from "node:url";
 import { defined } from "../../_internal/defined.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
-import { LIMITS, LIST, whole } from "../internal.ts";
+import { LIMITS, whole } from "../internal.ts";
 import {
   checkLimits,
   checkOptions,
@@ -102,7 +102,7 @@ const FORWARD_RULES: OptionRules<ForwardOptions> = {
 export const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
   ...FORWARD_RULES,
   routes: "array",
-  trustedProxies: LIST,
+  trustedProxies: "array",
   cache: either("boolean", "object"),
   log: "log",
   metrics: "object",

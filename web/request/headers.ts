@@ -71,6 +71,7 @@ export function quote(text: string): string {
   if (!/^[\t\x20-\x7e]*$/.test(text)) {
     throw new TypeError(`Cannot send ${JSON.stringify(text)} in a header: it is not ASCII text`);
   }
+  // floor-ignore: it escapes a quoted string of HTTP
   return `"${text.replace(/["\\]/g, "\\$&")}"`;
 }
 

@@ -1,9 +1,9 @@
 /** Serves connections from any source: limits, deadlines, counts and the shutdown. */
+import { LIMITS } from "../_options.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { type AsyncContext, captureContext } from "../../_internal/async_context.ts";
 import { type Clock, deadline, sleep, systemClock, type Timer } from "../../_internal/time.ts";
-import { completeNumericLimits, LIST } from "../_options.ts";
-import type { OptionRules } from "../../_internal/options.ts";
+import { checkLimits, type OptionRules } from "../../_internal/options.ts";
 import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
 import type { ServerTls } from "../../_internal/net/server_tls.ts";
 import { QuicSide } from "./quic_side.ts";
@@ -44,7 +44,7 @@ export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
   log: "log",
   clock: "clock",
   tracer: "object",
-  trustedProxies: LIST,
+  trustedProxies: "array",
   forwardedHeaders: "strings",
   lazyRequests: "boolean",
   http2: "function",
@@ -81,7 +81,7 @@ const BUSY = new TextEncoder().encode(
 
 /** Completes and checks limits; one that is `undefined` is the default. */
 export function completeLimits(given: Partial<Http1Limits> | undefined): Http1Limits {
-  return completeNumericLimits("the limits of a server", DEFAULT_HTTP1_LIMITS, given);
+  return checkLimits("the limits of a server", DEFAULT_HTTP1_LIMITS, given, LIMITS);
 }
 
 /** JavaScript callers pass what they like; name the mistake at once. */

@@ -2,7 +2,7 @@ import { reportCallback } from "../failures/callbacks.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { urlOf } from "../../_internal/net/address.ts";
-import { LIST, whole } from "../_options.ts";
+import { whole } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -19,7 +19,7 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   limits: "object",
   shutdownTimeoutMs: "nonNegative",
   handlerGraceMs: "nonNegative",
-  trustedProxies: LIST,
+  trustedProxies: "array",
   forwardedHeaders: "strings",
   log: "log",
   signals: "boolean",

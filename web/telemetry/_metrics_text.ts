@@ -62,5 +62,6 @@ function formatNumber(value: number): string {
 }
 
 function escape(text: string, quotesToo: boolean): string {
+  // floor-ignore: it escapes for Prometheus' text format
   return text.replace(quotesToo ? /[\\"]/g : /\\/g, "\\$&").replaceAll("\n", "\\n");
 }

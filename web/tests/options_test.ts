@@ -1,6 +1,5 @@
-import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
+import { assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
-import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Crawler } from "../crawler/mod.ts";
 import { AcmeClient, http2, Http2Client, serveTls } from "../http2/mod.ts";
 import * as web from "../mod.ts";
@@ -79,13 +78,18 @@ Deno.test("Options in the spelling of other libraries are refused", async () => 
   await assertRejects(() => serveTls({ port: 0, certificates }, ok), TypeError, "not the key of");
 });
 
-ifAllowed.test("Other spellings of a value that had the intended effect keep it", async () => {
+Deno.test("`sameSite` may be spelt as in the header", () => {
   assertStringIncludes(
     web.formatCookie("a", "b", { sameSite: "Strict" as never }),
     "SameSite=Strict",
   );
-  await using server = web.serve({ port: "0", limits: { bodyBytes: "3" } } as object, ok);
-  await using client = new web.HttpClient();
-  using response = await client.request(server.url, { method: "POST", body: "four" });
-  assertEquals(response.status, 413);
+});
+
+Deno.test("A value of another type is refused, not converted", () => {
+  const calls = [
+    () => web.serve({ port: "0" as never }, ok),
+    () => web.cors({ origin: "*", credentials: 1 as never }),
+    () => web.ipRules({ deny: new Set(["192.0.2.1"]) as never }),
+  ];
+  for (const call of calls) assertThrows(call, TypeError, "must be");
 });
