@@ -445,7 +445,11 @@ export class Context<
     this.info.waitUntil?.(logged);
   }
 
-  /** @deprecated Use {@linkcode Context.hasRes}. Hono's middleware knows it by this name. */
+  /**
+   * {@linkcode Context.hasRes} under the name that Hono's middleware reads.
+   *
+   * @internal
+   */
   get finalized(): boolean {
     return this.hasRes;
   }
@@ -776,7 +780,11 @@ export class Context<
     return bound(this).#answer(body as BodyInit | null, status, undefined, headers);
   }
 
-  /** @deprecated Use {@linkcode Context.body}. Hono's middleware knows it by this name. */
+  /**
+   * {@linkcode Context.body} under the name that Hono's middleware calls.
+   *
+   * @internal
+   */
   newResponse(body: BodyInit | null, status?: StatusOrInit, headers?: ResponseHeaders): Response {
     return bound(this).body(body, status, headers);
   }
@@ -1054,8 +1062,7 @@ export class Context<
    */
   handOver(response: Response): Response {
     const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.hasRes ||
-      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response) ||
-      this.features.copyIfReused !== undefined;
+      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
     let final = needsCopy ? this.accept(response) : response;
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
@@ -1109,8 +1116,7 @@ export class Context<
     // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
 
-    const copy = this.features.copyIfReused?.(response, this.#identity ??= {}) ??
-      copyResponse(response);
+    const copy = copyResponse(response);
     const owner = cookieOwners.get(response);
     if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
     this.#copied = response;

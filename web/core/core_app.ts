@@ -34,7 +34,6 @@ import { type RouterOptions, RouteSet } from "../routing/route_set.ts";
 import type { Features } from "../features/features.ts";
 import { connectionOf, HostConnection, testConnection } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
-import { copyIfReused } from "../response/first_use.ts";
 import { guardUpgrade, needsUpgradeGuard } from "../request/upgrade_guard.ts";
 import { keepBody } from "../request/kept_body.ts";
 import type { RouteMatch } from "../routing/route_tree.ts";
@@ -72,14 +71,6 @@ export interface CoreAppOptions extends Omit<RouterOptions, "matcher"> {
    * @default {none: such a peer reads `0.0.0.0`, and is not trusted}
    */
   fallbackAddress?: string;
-  /**
-   * When `next()` resolves to a copy of the handler's response. With `"reused"`, the first request
-   * that returns an object gets that very object, and changes its headers. Later requests get copies
-   * with the original headers, but a `clone()` that you make of it has the first user's cookies.
-   *
-   * @default {"always"}
-   */
-  copyResponses?: "always" | "reused";
 }
 
 /**
@@ -139,7 +130,7 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     const router = new RouteSet<Endpoint>(options, features?.compilerFor?.(options.matcher));
     const table: RouteTable = {
       router,
-      features: { ...features, ...options.copyResponses === "reused" && { copyIfReused } },
+      features: { ...features },
       groups: [],
       passing: [],
       unchecked: [],
@@ -171,6 +162,15 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
 
   /**
    * Sets the handler for requests that match no route. The application's middleware runs around it.
+   *
+   * @example
+   * ```ts
+   * import { CoreApp } from "@groundwork/std/web/core";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new CoreApp().notFound((c) => c.json({ missing: c.path }, 404));
+   * assertEquals(await (await app.request("/a")).json(), { missing: "/a" });
+   * ```
    */
   notFound(handler: RouteHandler<Record<string, string | undefined>, Variables>): this {
     this.#notFoundHandler = handler;
@@ -178,7 +178,22 @@ export class CoreApp<Variables extends object = Record<string, unknown>, Base ex
     return this;
   }
 
-  /** Sets the handler for uncaught errors, which are then not logged. */
+  /**
+   * Sets the handler for uncaught errors, which are then not logged.
+   *
+   * @example
+   * ```ts
+   * import { CoreApp } from "@groundwork/std/web/core";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const app = new CoreApp().onError((error, c) => c.json({ error: String(error) }, 500));
+   * app.get("/", () => {
+   *   throw new Error("Disk full");
+   * });
+   *
+   * assertEquals(await (await app.request("/")).json(), { error: "Error: Disk full" });
+   * ```
+   */
   onError(handler: ErrorHandler<Variables>): this {
     checkNotJoined(this.#table, "set the error handler");
     this.#table.onError = handler;

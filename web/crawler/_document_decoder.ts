@@ -1,5 +1,5 @@
 /** Finds the character encoding of a document as a browser does, and decodes it. */
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { isAscii } from "node:buffer";
 import { type Chunks, latin1, withHead } from "./_body.ts";
 import { HtmlTokenizer } from "./html_tokenizer.ts";
@@ -9,7 +9,9 @@ const PRESCAN_BYTES = 1_024;
 const MAX_HEAD_BYTES = 1_048_576;
 const BYTE_ORDER_MARKS = Object.entries({
   "\xef\xbb\xbf": "utf-8",
+  // floor-ignore: the HTML Standard names this encoding
   "\xfe\xff": "utf-16be",
+  // floor-ignore: the HTML Standard names this encoding
   "\xff\xfe": "utf-16le",
 });
 const XML_DECLARATION = /^<\?xml[^>]*?\sencoding\s*=\s*["']([\w.:-]+)/;
