@@ -452,7 +452,7 @@ export class RpcRegistry implements AsyncDisposable {
   /** Ends the registry; requests that wait get the last list. */
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#server?.shutdown();
+    await this.#server?.close();
     this.#deadlines.clear();
     this.#finished.resolve();
   }

@@ -36,7 +36,7 @@ ifAllowed.test("registerEndpoint() renews the lease until it is closed", async (
   while (renewals < 4) await sleep(5);
   await lease.close();
   assertEquals(registry.services(), {});
-  await counting.shutdown();
+  await counting.close();
 });
 
 ifAllowed.test("a resolver watches the registry, and keeps the last list while it is away", async () => {

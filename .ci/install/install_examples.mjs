@@ -88,7 +88,7 @@ const examples = {
     const server = serve({ port: 0, hostname: "127.0.0.1" }, app.fetch);
     const response = await fetch(`http://127.0.0.1:${server.addr.port}/users/7`);
     assert.deepEqual(await response.json(), { id: "7" });
-    await server.shutdown();
+    await server.close();
   },
   async git() {
     const { MemoryRepository } = await load("git");

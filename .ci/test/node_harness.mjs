@@ -82,7 +82,10 @@ async function attempt(body) {
 async function serverFor(file) {
   if (!/^git\/.*_test\.ts$/.test(file)) return undefined;
   const { serve } = await import(new URL("./web/server/mod.js", import.meta.url));
-  return ({ hostname, port }, handler) => serve({ hostname, port }, handler);
+  return ({ hostname, port }, handler) => {
+    const server = serve({ hostname, port }, handler);
+    return Object.assign(server, { shutdown: () => server.close() });
+  };
 }
 
 async function runFile(file) {

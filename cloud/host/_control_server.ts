@@ -63,7 +63,7 @@ export class ControlServer implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#server.shutdown();
+    await this.#server.close();
   }
 
   async #answer({ method, url }: Request): Promise<Response> {

@@ -34,11 +34,11 @@ ifAllowed.test("`listenHttp()` moves a default port that is taken, says so, and 
     Error,
     `port ${moved} is taken, which console had here before; choose another with --port`,
   );
-  await server.shutdown();
+  await server.close();
   listener.close();
   const again = await listenHttp(context, { ...choice, port: undefined }, handler);
   assertEquals(again.addr.port, moved, "although the default is free now");
-  await again.shutdown();
+  await again.close();
   await Deno.remove(dataDir, { recursive: true });
 });
 

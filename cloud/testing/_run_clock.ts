@@ -66,6 +66,6 @@ export function serveClock(servers: readonly Descriptor[]): { url: string } & As
 
   return {
     url: `http://${HOSTNAME}:${http.port}${base.slice(0, -1)}`,
-    [Symbol.asyncDispose]: () => http.shutdown(),
+    [Symbol.asyncDispose]: () => http.close(),
   };
 }

@@ -508,7 +508,7 @@ async function listen(
       port,
       finished: server.finished,
       stats: () => server.stats(),
-      close: () => server.shutdown(),
+      close: () => server.close(),
     };
   }
   const { port: _, hostname: __, tls: ___, ...shared } = own;
@@ -518,7 +518,7 @@ async function listen(
     port: 0,
     finished: server.finished,
     stats: () => server.stats(),
-    close: () => server.shutdown(),
+    close: () => server.close(),
   };
 }
 

@@ -469,8 +469,8 @@ ifAllowed.test("calls go over Unix sockets, HTTP, WebSockets and between threads
     assertEquals(await client.call("Arith.multiply", [{ a: 6, b: 7 }]), 42);
   }
   await served;
-  await app.shutdown();
-  await upgrades.shutdown();
+  await app.close();
+  await upgrades.close();
   await deno.shutdown();
   await Deno.remove(folder, { recursive: true });
 });

@@ -24,6 +24,6 @@ ifAllowed.test({
       const refused = await assertRejects(() => RpcClient.connect(url), RpcError);
       assertEquals(refused.code, "unavailable");
     }
-    await web.shutdown();
+    await web.close();
   },
 });

@@ -81,7 +81,7 @@ class WebConsole extends DefinedService<WebConsoleOptions> {
   }
 
   protected override async close(): Promise<void> {
-    await this.#server?.shutdown();
+    await this.#server?.close();
     this.#server = undefined;
   }
 }

@@ -54,7 +54,7 @@ class FileHost extends DefinedService<FileHostOptions> {
   }
 
   protected override async close(): Promise<void> {
-    await this.#server?.shutdown();
+    await this.#server?.close();
     this.#server = undefined;
   }
 }

@@ -97,7 +97,7 @@ class RpcService extends DefinedService<RpcServiceOptions> {
     const open = this.#open;
     this.#open = undefined;
     await open?.registry.close();
-    await this.#listening?.shutdown();
+    await this.#listening?.close();
     this.#listening = undefined;
   }
 }
