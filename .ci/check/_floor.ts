@@ -60,7 +60,7 @@ const BANS: readonly Ban[] = [
     /\/\^\\ufeff\/|\bcharCodeAt\(0\) === 0xfeff|"utf-16[lb]e"/i,
     "`decodeText()` in _internal/decode_text.ts",
   ],
-  [/"\\\\\$&"/, "`RegExp.escape()`"],
+  [/\/\[(?=\S*\*)(?=\S*\+)\S+\/\w*, "\\\\\$&"/, "`RegExp.escape()`"],
   [/\b2 \*\* -24\b|\bfunction fromHalf\(/, "`DataView.getFloat16()`"],
   [/\bfunction (?:concat|join)(?:Bytes)?\([^)]*Uint8Array/, "`concat()` of @std/bytes"],
   [/\bfunction format(?:Size|Bytes)\(/, "`format()` of @std/fmt/bytes"],

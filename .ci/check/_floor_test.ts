@@ -12,6 +12,17 @@ Deno.test("`findCopies()` names the replacement of each private copy", () => {
       "const waitMs = baseMs * 2 ** this.#failures;",
       "function checkOptions(options) {",
       "file.tryLockSync(true);",
+      'const text = raw.replace(/^\\ufeff/, "");',
+      'new TextDecoder("utf-16le");',
+      String.raw`text.replace(/[.*+?]/g, "\\$&");`,
+      "const smallest = fraction * 2 ** -24;",
+      "function concatBytes(parts: Uint8Array[]) {",
+      "function formatSize(bytes) {",
+      'const DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";',
+      "function readCsv(text) {",
+      "const isWide = code <= 0x115f;",
+      "this.#siftDown(0);",
+      "const POLYNOMIAL = 0xedb88320;",
     ]
   ) assertEquals(findCopies("kv/a.ts", line).length, 1, line);
 });

@@ -3,7 +3,7 @@ import * as npm from "npm:deno-std@1.4.0/bytes/mod.js";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
-export const concat: (buffers: Iterable<Uint8Array>) => Bytes = npm.concat;
+export const concat: (buffers: readonly Uint8Array[]) => Bytes = npm.concat;
 export const copy: (source: Uint8Array, target: Uint8Array, offset?: number) => number = npm.copy;
 export const equals: (a: Uint8Array, b: Uint8Array) => boolean = npm.equals;
 export const startsWith: (source: Uint8Array, prefix: Uint8Array) => boolean = npm.startsWith;

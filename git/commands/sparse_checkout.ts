@@ -39,7 +39,6 @@ function conePatterns(directories: readonly ByteString[]): ByteString {
   const all = new Set(directories.filter(Boolean));
   const whole = [...all].filter((path) => !directoriesAbove(path).some((above) => all.has(above)));
   const escaped = (paths: Iterable<ByteString>) =>
-    // floor-ignore: the pattern is a glob
     [...paths].sort().map((path) => path.replace(/[*?[\\]/g, "\\$&"));
   return TOP_FILES +
     joinLines([

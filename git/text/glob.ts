@@ -230,7 +230,6 @@ export function literalStart(pattern: ByteString): ByteString {
 
 /** The pattern that matches only a name. */
 export function escapeGlob(name: ByteString): ByteString {
-  // floor-ignore: the pattern is a glob
   return name.replace(/[*?[\\]/g, "\\$&");
 }
 

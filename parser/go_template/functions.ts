@@ -95,7 +95,6 @@ export const BUILT_IN_FUNCTIONS: Readonly<Record<string, Method>> = {
   html: (...args) =>
     joined(args).replace(/[&<>"']/g, (char) => `&${HTML[char] ?? `#${char.charCodeAt(0)}`};`),
   js: (...args) =>
-    // floor-ignore: it escapes a string of JavaScript
     joined(args).replace(/[\\'"]/g, "\\$&").replace(
       /[<>&=\p{Cc}\p{Zl}\p{Zp}]/gu,
       (char) => `\\u${char.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`,
