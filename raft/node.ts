@@ -1623,8 +1623,8 @@ function refuseLostLog(disk: Disk, directory: string | undefined): void {
 function describeCatchUp(id: MemberId, applied: number | undefined, index: number): string {
   const member = `member ${id.toString(16)}`;
   if (applied !== undefined) return `${member} has applied entry ${applied} of ${index}`;
-  return `${member} has not said whether it has applied entry ${index}. It is down, cannot be ` +
-    "reached, or runs a release before 0.6.0";
+  return `${member} has not said whether it has applied entry ${index}. It is down, or ` +
+    "cannot be reached";
 }
 
 function diskFullError(): RaftError {

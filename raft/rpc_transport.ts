@@ -18,10 +18,10 @@ import type { Transport, TransportHandler } from "./transport.ts";
 import { checkTransportTls, type TransportTls } from "./transport_tls.ts";
 import type { MemberId } from "./types.ts";
 
-/** The version of the protocol between members. A member that names none has version 1. */
+/** The version of the protocol between members. */
 const VERSION = 2;
-/** The oldest version that this one works with. It must include the previous release's, for rolling upgrades. */
-const OLDEST_VERSION = 1;
+/** The oldest version that this one works with. Members can be upgraded one at a time while their ranges overlap. */
+const OLDEST_VERSION = 2;
 const CONNECT_TIMEOUT_MS = 2000;
 /** A connection that is silent for this long is probed, and closed after twice the time. */
 const KEEP_ALIVE_MS = 5000;
@@ -103,6 +103,7 @@ interface Route {
   clusterId: bigint;
   from: MemberId;
   to: MemberId;
+  /** A call that names no versions speaks version 1. */
   version?: number;
   oldestVersion?: number;
 }
@@ -199,7 +200,7 @@ export class RpcTransport implements Transport {
       throw new RaftError(
         "protocol",
         `this member speaks versions ${OLDEST_VERSION} to ${VERSION} of the protocol, not ` +
-          `${oldestVersion} to ${version}; upgrade one release at a time`,
+          `${oldestVersion} to ${version}; stop all members, and start them on the same release`,
       );
     }
     const own = this.#options;

@@ -118,15 +118,17 @@ ifAllowed.test("RpcTransport says once that an address is missing", async () => 
   assertEquals(one.lines, ["cannot connect to member 4: its address is not known"]);
 });
 
-ifAllowed.test("RpcTransport greets a member without a version, and refuses one that is too new", async () => {
+ifAllowed.test("RpcTransport admits only members that speak its version of the protocol", async () => {
   await using two = await Peer.start(2n);
   await using client = await RpcClient.connect(`tcp://127.0.0.1:${two.transport.port}`);
   const hello = (versions: object) =>
     client.call("Raft.hello", [{ clusterId: 1n, from: 1n, to: 2n, ...versions }]);
-  assertEquals(await hello({}), undefined);
+  assertEquals(await hello({ version: 2, oldestVersion: 1 }), undefined);
+  assertEquals(await hello({ version: 3, oldestVersion: 2 }), undefined);
+  await assertRejects(() => hello({}), Error, "2 to 2 of the protocol, not 1 to 1");
   await assertRejects(
     () => hello({ version: 4, oldestVersion: 3 }),
     Error,
-    "1 to 2 of the protocol",
+    "2 to 2 of the protocol, not 3 to 4",
   );
 });

@@ -48,7 +48,7 @@ export class AddressBook {
     }
   }
 
-  /** The log of an earlier release may have any text for an address. */
+  /** The log's format allows any text for an address. */
   #isUsable(id: MemberId, address: string): boolean {
     try {
       RpcTransport.checkAddress(this.#transport, address);

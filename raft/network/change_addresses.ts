@@ -1,6 +1,6 @@
 /**
  * Addresses in a change of membership. They follow etcd's fields as `repeated { id = 1, address = 2 } = 100`, which
- * etcd's tools and earlier releases skip.
+ * etcd's tools skip.
  */
 import { concat } from "@std/bytes";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";

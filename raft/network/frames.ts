@@ -2,13 +2,12 @@
  * What members send each other: messages of the protocol as `raftpb.Message`, and requests with their
  * responses. The first byte says which; a number of 8 bytes connects a response with its request.
  *
- * The sender's roster is in a place that a member without rosters ignores: in field 15 of a
- * message, before the others, or alone in a greeting, which looks like a response to a request that
- * was never made. A greeting that asks for a reply has the detail 1. A reply has 2 if its sender
- * has a quorum, and otherwise 0.
+ * The sender's roster is in field 15 of every message, before the other fields, or alone in a
+ * greeting, which is a response with the number -1. A greeting that asks for a reply has the
+ * detail 1. A reply has 2 if its sender has a quorum, and otherwise 0.
  *
  * A probe asks a member for the last entry that it has applied. The answer has that index in the
- * place of the number. A member that does not know probes drops both.
+ * place of the number.
  */
 import { RaftError, type RaftErrorCode } from "../errors.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
@@ -32,7 +31,7 @@ export type GreetingPurpose = typeof GREETING_PURPOSES[number];
 export type Purpose = "propose" | "ask";
 
 export type Frame =
-  | { kind: "message"; message: Message; roster: Uint8Array | undefined }
+  | { kind: "message"; message: Message; roster: Uint8Array }
   | { kind: "greeting"; roster: Uint8Array; purpose: GreetingPurpose }
   | { kind: "probe" }
   | { kind: "progress"; applied: number }
@@ -104,9 +103,11 @@ export function decodeFrame(frame: Uint8Array): Frame {
   if (kind === MESSAGE) {
     const reader = new ProtoReader(frame);
     reader.pos = 1;
-    const roster = reader.next() === ROSTER_FIELD ? reader.bytes() : undefined;
-    const message = readMessage(frame.subarray(roster === undefined ? 1 : reader.pos));
-    return { kind: "message", message, roster };
+    if (reader.next() !== ROSTER_FIELD) {
+      throw new RaftError("protocol", "A message without a roster");
+    }
+    const roster = reader.bytes();
+    return { kind: "message", message: readMessage(frame.subarray(reader.pos)), roster };
   }
   if (frame.length < 10 || kind === undefined || kind > PROGRESS) {
     throw new RaftError("protocol", `A frame of an unknown kind ${kind}`);

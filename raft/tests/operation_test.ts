@@ -388,7 +388,7 @@ Deno.test("A timeout names the operation, the member and how far it got", async 
   await assertTimeout(
     () => node.waitForCatchUp(2n, brief),
     "RaftNode.waitForCatchUp() on member 1 took more than 100 ms: member 2 has not said whether " +
-      "it has applied entry 3. It is down, cannot be reached, or runs a release before 0.6.0",
+      "it has applied entry 3. It is down, or cannot be reached",
   );
   for (const name of ["snapshot", "backup"]) {
     await assertTimeout(
