@@ -20,16 +20,6 @@ export function requiring(...required: string[]): OptionPolicy {
   return { ...POLICY, required };
 }
 
-/** A 64-bit integer. Protobuf's encoders also take it as a number or a decimal string. */
-export const INT64: CustomRule = {
-  expected: "a bigint",
-  test: (value) => typeof value === "bigint",
-  convert: (value) =>
-    Number.isSafeInteger(value) || typeof value === "string" && /^-?\d+$/.test(value)
-      ? BigInt(value as number | string)
-      : value,
-};
-
 export const MEMBER_ID: CustomRule = {
   expected: "a bigint from 1 to 2^64 - 3",
   test: (value) => typeof value === "bigint" && value > 0n && value < LOCAL_APPLY_THREAD,

@@ -3,7 +3,7 @@ export { parseAddress } from "./network/address.ts";
 export { NEWER_FORMAT, unlessDamaged, withAdvice } from "./storage/damage.ts";
 export { originOf } from "./replica/identity.ts";
 export { IdentityFile } from "./storage/identity_file.ts";
-export { INT64, MEMBER_ID, MEMBERS, OPERATION_RULES, PATH, POLICY, requiring } from "./_options.ts";
+export { MEMBER_ID, MEMBERS, OPERATION_RULES, PATH, POLICY, requiring } from "./_options.ts";
 export { ProtoReader } from "./storage/protobuf.ts";
 export {
   lockForRepair,

@@ -53,7 +53,7 @@ import {
   type NodeStatus,
   type RaftNodeOptions,
 } from "./node_options.ts";
-import { INT64, MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
 import { type Outcome, type Position, Replica } from "./replica/replica.ts";
 import { isDurable, lackOf, type Lifecycle, lifecycleOf } from "./replica/machine_checks.ts";
@@ -131,12 +131,12 @@ export interface MemberChange extends ConfChangeSingle {
 }
 
 const PROPOSE_RULES = { ...OPERATION_RULES, leaderTerm: "number", copy: "boolean" } as const;
-const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" };
+const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" } as const;
 const ASK_RULES = { ...OPERATION_RULES, to: MEMBER_ID };
 const MEMBERSHIP_RULES = { ...PROPOSE_RULES, context: "bytes" } as const;
 const CHANGE_RULES = {
   type: oneOf(...CONF_CHANGE_TYPES),
-  nodeId: { ...INT64, ...MEMBER_ID },
+  nodeId: MEMBER_ID,
   address: {
     expected: "an address such as localhost:8001",
     test: (value: unknown) => typeof value === "string" && value !== "",

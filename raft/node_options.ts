@@ -1,7 +1,7 @@
 import type { LogEntry } from "../_internal/log.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import type { Clock } from "../_internal/time.ts";
-import { INT64, MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
+import { MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
 import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
@@ -156,7 +156,7 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   id: MEMBER_ID,
   members: MEMBERS,
   join: "boolean",
-  clusterId: INT64,
+  clusterId: "bigint",
   stateMachine: "object",
   dataDir: PATH,
   heartbeatMs: "positive",

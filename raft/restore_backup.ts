@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import { promisify } from "node:util";
 import { checkOptions, checkValue, type OptionRules } from "../_internal/options.ts";
 import { absolutePath, syncFolder } from "../_internal/platform.ts";
-import { INT64, MEMBER_ID, MEMBERS, PATH, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, MEMBERS, PATH, POLICY, requiring } from "./_options.ts";
 import { RealDisk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import { originOf } from "./replica/identity.ts";
@@ -43,7 +43,7 @@ const RULES: OptionRules<RestoreBackupOptions> = {
   dataDir: PATH,
   id: MEMBER_ID,
   members: MEMBERS,
-  clusterId: INT64,
+  clusterId: "bigint",
   stateMachine: "object",
 };
 

@@ -12,7 +12,7 @@ import { RpcServer, type RpcStream, StreamRpcClient } from "../rpc/core/internal
 import { PeerLink } from "./network/peer_link.ts";
 import { TlsDialer } from "./network/tls_dialer.ts";
 import { parseAddress } from "./network/address.ts";
-import { INT64, MEMBER_ID, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, POLICY, requiring } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import type { Transport, TransportHandler } from "./transport.ts";
 import { checkTransportTls, type TransportTls } from "./transport_tls.ts";
@@ -89,7 +89,7 @@ export interface RpcTransportOptions {
 
 const RULES: OptionRules<RpcTransportOptions> = {
   id: MEMBER_ID,
-  clusterId: INT64,
+  clusterId: "bigint",
   listen: "string",
   limits: "object",
   // Checked by itself, so that `null` is refused and does not mean plain text.

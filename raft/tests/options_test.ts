@@ -39,10 +39,14 @@ function startNode(options: object = {}): Promise<RaftNode<number>> {
 }
 
 Deno.test("`RaftNode` refuses wrong options and changes of membership, and goes on leading", async () => {
-  await using node = await startNode({ heartbeatMs: "50", leaseReads: 0 });
+  await using node = await startNode({ heartbeatMs: 50 });
   const change = (one: object) => () => node.changeMembership([untyped(one)]);
   await assertRefused(
     [() => startNode({ datadir: "data" }), 'Did you mean "dataDir"'],
+    [() => startNode({ heartbeatMs: "50" }), '"heartbeatMs" must be a positive number'],
+    [() => startNode({ leaseReads: 0 }), '"leaseReads" must be true or false'],
+    [() => startNode({ clusterId: 7 }), '"clusterId" must be a bigint'],
+    [change({ type: "ConfChangeAddNode", nodeId: 4 }), '"nodeId" must be'],
     [() => startNode({ join: "false" }), '"join" must be true or false'],
     [() => startNode({ members: new Map([[1, ""]]) }), '"members" must be a Map'],
     [change({ type: "ConfChangeAddLearner", nodeId: 4n }), '"type" must be'],
@@ -84,6 +88,9 @@ ifAllowed.test("`EtcdClient` refuses wrong options, steps and ranges, and writes
     [() => client.put("k", "v", untyped({ ttlMs: 1000 })), 'Did you mean "lease"'],
     [() => client.lock("x", untyped({ ttl: 5 })), 'Did you mean "ttlMs"'],
     [() => client.list("k", untyped({ sort: { by: "size" } })), '"by" must be'],
+    [() => client.list("k", untyped({ sort: { by: "KEY" } })), '"by" must be'],
+    [() => client.list("k", untyped({ limit: "1" })), '"limit" must be an integer'],
+    [() => client.list("k", untyped({ revision: 2 })), '"revision" must be a bigint'],
     [() => client.watch("k", untyped({ prevKv: true })).next(), '"prevKv"'],
     [() => client.delete(untyped({ from: "a", until: "b" })), '"until"'],
     [run({ then: [{ type: "del", key: "k", value: "v" }] }), '"get", "put" or "delete"'],
@@ -91,6 +98,6 @@ ifAllowed.test("`EtcdClient` refuses wrong options, steps and ranges, and writes
     [run({ if: [{ key: "k", target: "modified", is: "=", to: 0n }] }), '"target" must be'],
   );
   assertEquals(BigInt(server.stats().revision), revision);
-  const found = await client.list({ prefix: "" }, untyped({ limit: "1", revision: 2 }));
+  const found = await client.list({ prefix: "" }, { limit: 1, revision: 2n });
   assertEquals(found.map(({ name }) => name), ["kept"]);
 });

@@ -2,7 +2,7 @@
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { DEFAULT_HTTP2_LIMITS } from "../../web/http2/mod.ts";
-import { INT64, OPERATION_RULES, POLICY, RaftError, requiring } from "../../raft/internal.ts";
+import { OPERATION_RULES, POLICY, RaftError, requiring } from "../../raft/internal.ts";
 import type { Comparison, EtcdClientOptions, ListOptions, WatchOptions } from "./client.ts";
 
 const CLIENT_RULES: OptionRules<EtcdClientOptions> = {
@@ -18,31 +18,29 @@ const HTTP2_LIMIT_RULES = Object.fromEntries(
   Object.keys(DEFAULT_HTTP2_LIMITS).map((name) => [name, "nonNegative"]),
 ) as OptionRules<typeof DEFAULT_HTTP2_LIMITS>;
 
-export const GET_RULES = { ...OPERATION_RULES, revision: INT64, serializable: "boolean" };
+export const GET_RULES = {
+  ...OPERATION_RULES,
+  revision: "bigint",
+  serializable: "boolean",
+} as const;
 const LIST_RULES: OptionRules<ListOptions> = {
   ...GET_RULES,
-  limit: either(integer(0), "bigint"),
+  limit: integer(0),
   keysOnly: "boolean",
   sort: "object",
 };
 
-/** The names that protobuf's enums have in capitals, and so were always taken in any case. */
-function lowerCaseOf(...choices: string[]) {
-  const convert = (value: unknown) => typeof value === "string" ? value.toLowerCase() : value;
-  return { ...oneOf(...choices), convert };
-}
-
 const SORT_RULES = {
-  by: lowerCaseOf("key", "version", "create", "mod", "value"),
+  by: oneOf("key", "version", "create", "mod", "value"),
   descending: "boolean",
-};
+} as const;
 const SORT_POLICY = requiring("by");
 
-export const PUT_RULES = { ...OPERATION_RULES, lease: INT64 };
-export const LEASE_RULES = { ...OPERATION_RULES, ttlMs: "positive" };
+export const PUT_RULES = { ...OPERATION_RULES, lease: "bigint" } as const;
+export const LEASE_RULES = { ...OPERATION_RULES, ttlMs: "positive" } as const;
 export const REGISTER_RULES = { ttlMs: LEASE_RULES.ttlMs, timeoutMs: "number" } as const;
 export const WATCH_RULES: OptionRules<WatchOptions> = {
-  revision: INT64,
+  revision: "bigint",
   previous: "boolean",
   signal: "signal",
 };
@@ -55,7 +53,7 @@ export const COMPARISON_RULES: OptionRules<Comparison> = {
   key: BYTES,
   target: oneOf("version", "create", "mod", "value", "lease"),
   is: oneOf("=", "!=", "<", ">"),
-  to: either("bigint", "number", BYTES),
+  to: either("bigint", BYTES),
 };
 export const COMPARISON_POLICY = requiring("key", "target", "is", "to");
 export const RANGE_STEP_RULES = { type: "string", key: "any" } as const;
@@ -63,8 +61,8 @@ export const PUT_STEP_RULES = {
   type: { expected: '"get", "put" or "delete"', test: (type: unknown) => type === "put" },
   key: BYTES,
   value: BYTES,
-  lease: INT64,
-};
+  lease: "bigint",
+} as const;
 
 export function checkClientOptions(given: EtcdClientOptions): EtcdClientOptions {
   const ownerOf = (name: string) => `EtcdClient.connect({ ${name} })`;

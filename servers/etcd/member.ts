@@ -1,5 +1,5 @@
 import { defined } from "../../_internal/defined.ts";
-import { type OptionRules } from "../../_internal/options.ts";
+import type { OptionRules } from "../../_internal/options.ts";
 import { deadline, sleep, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import type { ByteStream, ConnectionInfo, Http2ServerStream } from "../../web/http2/mod.ts";

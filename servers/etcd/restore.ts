@@ -5,7 +5,6 @@ import { etcdApi } from "./_etcd_api.ts";
 import {
   EMPTY_CONF_STATE,
   IdentityFile,
-  INT64,
   MEMBER_ID,
   type MemberId,
   MEMBERS,
@@ -42,7 +41,7 @@ const RULES: OptionRules<RestoreOptions> = {
   dataDir: PATH,
   id: MEMBER_ID,
   members: MEMBERS,
-  clusterId: INT64,
+  clusterId: "bigint",
 };
 
 /**

@@ -7,10 +7,9 @@ export const POLICY: OptionPolicy = {
     fault === "range" ? new RangeError(message) : new DatabaseError("bad_query", message),
 };
 
-const LIMIT = "positive";
 const LIMIT_POLICY: OptionPolicy = { error: (message) => new RangeError(message) };
 
 /** Checks a limit that is an option of its own. Anything but a positive number is a `RangeError`. */
 export function checkLimit(owner: string, name: string, value: number): number {
-  return checkValue(owner, name, value, LIMIT, LIMIT_POLICY);
+  return checkValue(owner, name, value, "positive", LIMIT_POLICY);
 }

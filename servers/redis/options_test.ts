@@ -63,12 +63,11 @@ ifAllowed.test("`limits` are parameters, and override the configuration", async 
   );
 });
 
-ifAllowed.test("a password of `null` is refused, and a port may be a decimal string", async () => {
+ifAllowed.test("a password of `null` is refused, and so is a port that is a string", async () => {
   const start = (options: object) => RedisServer.start({ port: 0, ...options });
   const error = await assertRejects(() => start({ password: null }), RedisServerError, "password");
   assertEquals(error.code, "ERR_CONFIG");
-  await using server = await start({ port: "0" });
-  assert(server.port > 0);
+  await assertRejects(() => start({ port: "0" }), RedisServerError, '"port" must be a port');
 });
 
 ifAllowed.test("`url` reaches a Unix socket", { ignore: Deno.build.os === "windows" }, async () => {

@@ -30,14 +30,17 @@ export interface RequestLimits {
   maxInlineBytes?: number;
 }
 
-const LIMIT = "nonNegative";
-const REQUEST_RULES = { maxBulkBytes: LIMIT, maxArguments: LIMIT, maxInlineBytes: LIMIT };
+const REQUEST_RULES = {
+  maxBulkBytes: "nonNegative",
+  maxArguments: "nonNegative",
+  maxInlineBytes: "nonNegative",
+} as const;
 const REPLY_RULES = {
-  maxBulkBytes: LIMIT,
-  maxDepth: LIMIT,
-  maxReplyBytes: LIMIT,
+  maxBulkBytes: "nonNegative",
+  maxDepth: "nonNegative",
+  maxReplyBytes: "nonNegative",
   statuses: "boolean",
-};
+} as const;
 
 const CR = 13;
 const LF = 10;
