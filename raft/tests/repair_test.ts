@@ -19,7 +19,7 @@ const STORES = {
   "Broker.repair()": {
     repair: Broker.repair,
     async use(path, values) {
-      await using broker = await Broker.start({ port: 0, path });
+      await using broker = await Broker.start({ port: 0, dataDir: path });
       const { amqp, kafka } = broker;
       await kafka.createTopic("t", { configs: { "segment.bytes": 100_000 } });
       await amqp.declareQueue("q");
@@ -61,7 +61,7 @@ const STORES = {
     async use(dataDir, values) {
       const sizes = { regionBytes: 300_000, logBytes: 100_000, memoryBytes: 2 ** 20 };
       const settings = { ...sizes, tickMs: 10, reserveBytes: 0 };
-      await using node = await ShardedNode.start({ port: 0, token: "t", dataDir, settings });
+      await using node = await ShardedNode.start({ port: 0, password: "t", dataDir, settings });
       await using db = await ShardedClient.connect(node.url, { token: "t" });
       for (const [index, value] of values.entries()) await db.put(encode(`${index}`), value);
       await Array.fromAsync(db.iterator());

@@ -116,7 +116,7 @@ export class Broker implements AsyncDisposable {
       ...shared,
       given,
       version: new RabbitVersion(options.version),
-      isPersistent: (options.path ?? options.replication) !== undefined,
+      isPersistent: (options.dataDir ?? options.replication) !== undefined,
       bridge: bridgeTo(this.#kafka.connect()),
     });
     activityOf(this.#kafka, activityOf(this, this.#amqp.core.activity));
@@ -144,7 +144,7 @@ export class Broker implements AsyncDisposable {
 
   static async #start(options: BrokerOptions, borrowed?: BorrowedPorts): Promise<Broker> {
     const checked = checkBrokerOptions(options);
-    const { path, sync, clock, log, signal, replication, limits: { maxMemoryBytes } } = checked;
+    const { dataDir, sync, clock, log, signal, replication, limits: { maxMemoryBytes } } = checked;
     signal?.throwIfAborted();
     const { definitions = {}, vhosts = [], limits, users, allowAnonymous } = checked;
     const own = { vhosts: ["/", ...vhosts], users: new Map(Object.entries(users ?? {})) };
@@ -153,7 +153,7 @@ export class Broker implements AsyncDisposable {
     const given = { ...own, allowAnonymous, hasGuest: !users && !hasUsers };
     const store = replication
       ? undefined
-      : LogStore.open(path, { sync, clock, log, maxMemoryBytes });
+      : LogStore.open(dataDir, { sync, clock, log, maxMemoryBytes });
     let broker: Broker | undefined;
     try {
       broker = new Broker(checked, { store, given });

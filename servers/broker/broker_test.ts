@@ -81,7 +81,7 @@ ifAllowed.test("A message crosses between an exchange and a topic once each way,
   using folder = temporaryFolder();
   const bodies = async ({ amqp }: Broker) => (await amqp.peek("all")).map((one) => one.text());
   {
-    await using broker = await Broker.start({ port: 0, path: folder.path });
+    await using broker = await Broker.start({ port: 0, dataDir: folder.path });
     const { amqp, kafka } = broker;
     await kafka.createTopic("orders");
     await kafka.producer().send("orders", { value: "before the exchange" });
@@ -105,7 +105,7 @@ ifAllowed.test("A message crosses between an exchange and a topic once each way,
     const { routingKey, headers } = (await amqp.peek("all"))[1]!;
     assertEquals([routingKey, headers.a, headers["x-kafka-offset"]], ["us.new", "b", 2]);
   }
-  await using broker = await Broker.start({ port: 0, path: folder.path });
+  await using broker = await Broker.start({ port: 0, dataDir: folder.path });
   await broker.kafka.producer().send("orders", { value: "later" });
   await until(async () => (await bodies(broker)).includes("later"));
   assertEquals(await bodies(broker), ["from AMQP", "from Kafka", "later"]);

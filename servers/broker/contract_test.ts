@@ -75,7 +75,7 @@ serverContract({
     }
     return { [Symbol.asyncDispose]: () => Promise.resolve(client[Symbol.dispose]()) };
   },
-  startOnFolder: (path) => Broker.start({ port: 0, path }),
+  startOnFolder: (path) => Broker.start({ port: 0, dataDir: path }),
   async echoJson({ amqp, kafka }, json) {
     await using state = await Database.open("state", { fileSystem: new MemoryFileSystem() });
     for (const topic of ["in", "rows", "out"]) await kafka.createTopic(topic);
@@ -156,7 +156,7 @@ storeContract({
   ...upkeep,
   name: "A broker's queue",
   async open(path, log) {
-    const broker = await Broker.start({ port: 0, path, log });
+    const broker = await Broker.start({ port: 0, dataDir: path, log });
     const { amqp } = broker;
     return {
       async put(key, value) {
@@ -202,7 +202,7 @@ storeContract({
   name: "A broker's topic",
   refusesLog: /kafka storage error/,
   async open(path, log) {
-    const broker = await Broker.start({ port: 0, path, log });
+    const broker = await Broker.start({ port: 0, dataDir: path, log });
     const kafka = await KafkaClient.connect(broker.kafkaUrl, { timeoutMs: 10_000 });
     // The client would call a broker that has stopped until its timeout.
     broker.finished.catch(() => kafka.close());

@@ -5,13 +5,13 @@ import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
-  aliasedOption,
   checkLimits,
   checkOptions,
   type CustomRule,
   integer,
   oneOf,
   type OptionRules,
+  refuseBoth,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
@@ -52,8 +52,6 @@ export interface BrokerOptions {
   hostname?: string | undefined;
   /** The data folder. Default: none, so that everything is in memory. */
   dataDir?: string | undefined;
-  /** The same as `dataDir`. */
-  path?: string | undefined;
   /** When writes are synced: before they are acknowledged (default), every second, or never. */
   sync?: SyncMode | undefined;
   /** The password of the user `admin`, for both protocols: short for `users: { admin: password }`. */
@@ -105,7 +103,7 @@ export interface BrokerOptions {
    * Default: `"requested"` for a single broker, and `"all"` in a cluster.
    */
   reportedReplicas?: "all" | "requested" | undefined;
-  /** The logs of a cluster, in place of `path`. Whoever has made them closes them. */
+  /** The logs of a cluster, in place of `dataDir`. Whoever has made them closes them. */
   replication?: Replication | undefined;
   /** Serves both ports with TLS. */
   tls?: ServerTls | undefined;
@@ -139,7 +137,6 @@ const RULES: OptionRules<BrokerOptions> = {
   managementPort: "port",
   hostname: TEXT,
   dataDir: TEXT,
-  path: TEXT,
   password: "secret",
   localSecret: "secret",
   sync: oneOf("always", "interval", "never"),
@@ -218,9 +215,9 @@ function withKafkaConfigs(options: BrokerOptions): BrokerOptions {
 
 export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limits: BrokerLimits } {
   const options = withKafkaConfigs(checkOptions(OWNER, given, RULES, POLICY));
-  const { hostname = "127.0.0.1", password, allowAnonymous, sync, replication, tls } = options;
-  const path = aliasedOption(OWNER, options, "dataDir", "path");
-  aliasedOption(OWNER, options, "password", "users");
+  const { hostname = "127.0.0.1", dataDir, password, allowAnonymous, sync, replication, tls } =
+    options;
+  refuseBoth(OWNER, options, "password", "users");
   warnOfLiteralSecrets("the broker", { password, users: options.users });
   const users = password === undefined ? options.users : { [DEFAULT_USER]: password };
   const refuse = (reason: string): never => {
@@ -232,12 +229,12 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
       `anyone who reaches ${hostname} could log in; give "password", "users" or "allowAnonymous"`,
     );
   }
-  if (replication && path) refuse('give "path" or "replication", not both');
+  if (replication && dataDir) refuse('give "dataDir" or "replication", not both');
   const isClustered = (replication?.members.length ?? 1) > 1;
   if (isClustered && isAnyAddress(hostname) && !options.advertised?.hostname) {
     refuse(`a member of a cluster on ${hostname} needs an "advertised" hostname`);
   }
-  if (sync && !path) refuse('"sync" needs "path"');
+  if (sync && !dataDir) refuse('"sync" needs "dataDir"');
   if (isClustered && (options.topics || options.definitions)) {
     refuse('a member of a cluster takes no "topics" or "definitions"');
   }
@@ -250,7 +247,6 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
   checkTopics(options, limits.maxPartitions);
   return {
     ...options,
-    path,
     users,
     advertised: checkOptions(OWNER, options.advertised, { hostname: TEXT, port: "port" }),
     tls: tls && checkServerTls(OWNER, tls),

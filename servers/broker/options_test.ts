@@ -9,9 +9,10 @@ Deno.test("A broker's options that contradict each other are refused", async () 
   const open = { hostname: "0.0.0.0", password: "a" };
   const refused: [BrokerOptions, string][] = [
     [{ password: "a", allowAnonymous: true }, '"users" or "allowAnonymous", not both'],
-    [{ replication: single, path: "data" }, '"path" or "replication", not both'],
+    [{ replication: single, dataDir: "data" }, '"dataDir" or "replication", not both'],
     [{ replication: member, ...open }, 'needs an "advertised" hostname'],
-    [{ sync: "never" }, '"sync" needs "path"'],
+    [{ sync: "never" }, '"sync" needs "dataDir"'],
+    [{ path: "data" } as never, 'unknown option "path"'],
     [{ replication: member, topics: {} }, 'takes no "topics"'],
     [{ replication: member, definitions: {} }, 'takes no "topics"'],
     [{ users: {} }, "one or more names"],

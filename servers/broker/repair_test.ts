@@ -108,7 +108,7 @@ ifAllowed.test("An inventory may name what a version without one has dropped or 
 
 ifAllowed.test("`Broker.repair()` declares the topics and queues again whose declarations are lost", async () => {
   using root = temporaryFolder();
-  const options = { port: 0, path: root.path };
+  const options = { port: 0, dataDir: root.path };
   {
     await using broker = await Broker.start(options);
     await broker.amqp.declareQueue("q");
@@ -146,7 +146,7 @@ ifAllowed.test("`Broker.repair()` fails for a folder on which no broker could st
 
 ifAllowed.test("`Broker.repair()` aborts a transaction that has lost its marker", async () => {
   using root = temporaryFolder();
-  const options = { port: 0, path: root.path };
+  const options = { port: 0, dataDir: root.path };
   {
     await using broker = await Broker.start(options);
     const producer = broker.kafka.producer({ transactionalId: "x" });

@@ -95,6 +95,6 @@ ifAllowed.test("a cluster routes a delayed message when it is due, after a damag
   // The advice for the last member that is left.
   fs.rmSync(`${pathOf(2)}/member.json`);
   LogStore.repair(pathOf(2));
-  await using single = await Broker.start({ port: 0, path: pathOf(2), clock });
+  await using single = await Broker.start({ port: 0, dataDir: pathOf(2), clock });
   assertEquals((await single.amqp.peek("q"))[0]!.text(), "due");
 });

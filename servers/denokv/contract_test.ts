@@ -10,16 +10,15 @@ import { repairStore, ShardedClient, ShardedCluster, ShardedError, ShardedNode }
 serverContract<ShardedNode>({
   ...connectSubject,
   name: "ShardedNode",
-  start: (options) =>
-    ShardedNode.start("password" in options ? options : { token: TOKEN, ...options }),
+  start: (options) => ShardedNode.start({ password: TOKEN, ...options }),
   login: (url, password) => new ConnectClient(url, undefined, password ?? ""),
   // It keeps 128 MiB free.
   smallDiskMib: 256,
   startOnFolder: (path) =>
     ShardedNode.start({
-      token: TOKEN,
+      password: TOKEN,
       port: 0,
-      path,
+      dataDir: path,
       limits: { valueBytes: 200_000 },
       settings: { reserveBytes: 2 ** 20 },
     }),
@@ -35,7 +34,13 @@ storeContract({
   smallDiskMib: 256,
   async open(path, log) {
     const settings = { reserveBytes: 2 ** 20 };
-    const node = await ShardedNode.start({ token: TOKEN, port: 0, path, log, settings });
+    const node = await ShardedNode.start({
+      password: TOKEN,
+      port: 0,
+      dataDir: path,
+      log,
+      settings,
+    });
     const client = new ConnectClient(node.url);
     return {
       put: (key, value) => client.put(key, value),
@@ -82,7 +87,7 @@ async function valueAt(url: string, token: string, value?: Uint8Array): Promise<
 ifAllowed.test("`repairStore()` keeps what either the log or the rows of a single node have", async () => {
   for (const lost of ["log", "rows"]) {
     using folder = temporaryFolder();
-    const start = () => ShardedNode.start({ token: TOKEN, port: 0, path: folder.path });
+    const start = () => ShardedNode.start({ password: TOKEN, port: 0, dataDir: folder.path });
     {
       await using node = await start();
       await valueAt(node.url, TOKEN, Uint8Array.of(7));

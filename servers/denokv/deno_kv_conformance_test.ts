@@ -75,6 +75,6 @@ Deno.test(`the suites of Deno KV pass against three nodes${reason}`, options, as
 });
 
 Deno.test(`the suites of Deno KV pass against a folder${reason}`, options, async () => {
-  await using server = await KvConnectServer.start({ port: 0, token });
+  await using server = await KvConnectServer.start({ port: 0, password: token });
   await runSuites([server.url]);
 });

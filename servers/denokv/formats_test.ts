@@ -139,7 +139,11 @@ ifAllowed.test("ShardedCluster finds its members' places again, and refuses what
   );
   await assertRejects(
     () =>
-      ShardedNode.start({ token: "t", port: 0, join: inMemory.urls[0]!.replace("http", "https") }),
+      ShardedNode.start({
+        password: "t",
+        port: 0,
+        join: inMemory.urls[0]!.replace("http", "https"),
+      }),
     ShardedError,
     'joins over https needs "tls"',
   );

@@ -28,7 +28,7 @@ async function open(life) {
   const launch = async (index) => {
     const node = await ShardedNode.start({
       port: ports[index],
-      token: TOKEN,
+      password: TOKEN,
       dataDir: `${life.folder}/${index}`,
       join: index === 0 ? [] : `127.0.0.1:${ports[0]}`,
       zone: `z${index}`,

@@ -96,7 +96,7 @@ ifAllowed.test("nodes and clients connect with TLS, and only with the right secr
   const tls = await makeCertificates();
   const options = {
     port: 0,
-    token: TOKEN,
+    password: TOKEN,
     clusterSecret: "secret",
     tls: { ca: tls.ca, cert: tls.cert, key: tls.key },
   };
@@ -246,7 +246,7 @@ Deno.test("a node tells Deno's client to repeat only what had no effect", async 
 });
 
 ifAllowed.test("a node removes old versions after its history, and keeps the newest", async () => {
-  await using node = await ShardedNode.start({ token: TOKEN, port: 0, historyMs: 200 });
+  await using node = await ShardedNode.start({ password: TOKEN, port: 0, historyMs: 200 });
   await using db = await ShardedClient.connect(node.url, { token: TOKEN });
   await db.put(bytes("k"), bytes("old"));
   const outlive = () =>
@@ -265,7 +265,7 @@ ifAllowed.test("a first node that lost its folder starts no second cluster, and 
   using folder = temporaryFolder();
   const start = (name: string, options: Partial<ShardedNodeOptions> = {}) =>
     ShardedNode.start({
-      ...{ token: TOKEN, port: 0, path: join(folder.path, name), ...options },
+      ...{ password: TOKEN, port: 0, dataDir: join(folder.path, name), ...options },
       settings: { tickMs: 20, reserveBytes: 0 },
     });
   await using first = await start("first");
@@ -289,7 +289,7 @@ ifAllowed.test("a first node that lost its folder starts no second cluster, and 
 });
 
 ifAllowed.test("a node that is cut off from its cluster fails the health check", async () => {
-  const options = { token: TOKEN, port: 0 };
+  const options = { password: TOKEN, port: 0 };
   await using first = await ShardedNode.start(options);
   const clock = new ManualClock();
   const health = async (url: string) => {
@@ -319,4 +319,11 @@ ifAllowed.test("a misspelt rule or database is refused", async () => {
   const exported = () => db.admin.exportDenoKv(join(folder.path, "x"), { database: "typo" });
   assertEquals(await codeOf(exported), "invalid_argument");
   assertEquals([...Deno.readDirSync(folder.path)], []);
+});
+
+ifAllowed.test("`ShardedNode` needs `password`, and knows neither `token` nor `path`", async () => {
+  const start = (options: object) => () => ShardedNode.start({ port: 0, ...options } as never);
+  await assertRejects(start({}), TypeError, '"password" is required');
+  await assertRejects(start({ token: TOKEN }), TypeError, 'unknown option "token"');
+  await assertRejects(start({ password: TOKEN, path: "a" }), TypeError, 'unknown option "path"');
 });

@@ -147,10 +147,10 @@ export class ShardedCluster implements AsyncDisposable {
   async #startNode({ folder, port, place }: Member): Promise<ShardedNode> {
     const node = await ShardedNode.start({
       ...pickOptions(this.#options, NODE_RULES),
-      ...this.#path !== undefined && { path: join(this.#path, String(folder)) },
+      ...this.#path !== undefined && { dataDir: join(this.#path, String(folder)) },
       ...place,
       port,
-      token: this.token,
+      password: this.token,
       clusterSecret: this.#secret,
       join: this.urls,
     });

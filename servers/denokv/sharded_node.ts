@@ -7,7 +7,7 @@ import {
   type ServerTls,
   type TlsFiles,
 } from "../../_internal/net/server_tls.ts";
-import { aliasedOption, checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { KvConnectHandler, type KvConnectLimits, type KvConnectStats } from "../kv_connect/mod.ts";
@@ -24,16 +24,12 @@ import { Store } from "./store/store.ts";
 
 /** Options of {@linkcode ShardedNode.start}. */
 export interface ShardedNodeOptions {
-  /** The access token that clients must know. Either this or `token` is required. */
-  password?: string;
-  /** The same as `password`. */
-  token?: string;
-  /** What nodes prove to each other. Default: the token, so that any client could join as a node. */
+  /** The access token that clients must know. */
+  password: string;
+  /** What nodes prove to each other. Default: the password, so that any client could join as a node. */
   clusterSecret?: string;
   /** The data folder. Default: in memory. */
   dataDir?: string;
-  /** The same as `dataDir`. */
-  path?: string;
   /** Nodes of the cluster to join. Without any, an empty folder starts a new cluster. */
   join?: string | readonly string[];
   /** Default: 4512. 0 picks a free port. */
@@ -76,10 +72,8 @@ export interface ShardedNodeStats extends KvConnectStats {
 
 const RULES: OptionRules<ShardedNodeOptions> = {
   password: "secret",
-  token: "string",
   clusterSecret: "string",
   dataDir: "string",
-  path: "string",
   join: ADDRESSES,
   port: "port",
   hostname: "string",
@@ -94,7 +88,7 @@ const RULES: OptionRules<ShardedNodeOptions> = {
   log: "log",
   clock: "clock",
 };
-const POLICY = { guards: ["password", "clusterSecret", "dataDir", "path"] };
+const POLICY = { required: ["password"], guards: ["password", "clusterSecret", "dataDir"] };
 const TLS_RULES = {
   cert: "any",
   key: "any",
@@ -105,23 +99,14 @@ const TLS_RULES = {
 const DEFAULT_HISTORY_MS = 600_000;
 const FLUSH_MS = 500;
 
-/** The options, with one name for each. */
-type CheckedOptions = ShardedNodeOptions & { token: string };
-
-function checkNodeOptions(given: ShardedNodeOptions): CheckedOptions {
-  const owner = "ShardedNode.start()";
-  const options = checkOptions(owner, given ?? {}, RULES, POLICY);
-  const token = aliasedOption(owner, options, "password", "token");
-  if (token === undefined) {
-    throw new TypeError(`Cannot use ${owner}: "password" or "token" is required`);
-  }
-  const path = aliasedOption(owner, options, "dataDir", "path");
+function checkNodeOptions(given: ShardedNodeOptions): ShardedNodeOptions {
+  const options = checkOptions("ShardedNode.start()", given ?? {}, RULES, POLICY);
   const tls = options.tls && checkOptions("tls", options.tls, TLS_RULES);
-  return { ...options, token, ...path !== undefined && { path }, ...tls && { tls } };
+  return { ...options, ...tls && { tls } };
 }
 
-function openStore(options: CheckedOptions, { hostname, port }: Listener): Promise<Store> {
-  const { path, token, clusterSecret, region, zone, tls, settings, clock, log } = options;
+function openStore(options: ShardedNodeOptions, { hostname, port }: Listener): Promise<Store> {
+  const { dataDir, password, clusterSecret, region, zone, tls, settings, clock, log } = options;
   const { advertise, join = [], historyMs = DEFAULT_HISTORY_MS } = options;
   if (advertise === undefined && isAnyAddress(hostname)) {
     throw new ShardedError(
@@ -134,8 +119,8 @@ function openStore(options: CheckedOptions, { hostname, port }: Listener): Promi
     throw new ShardedError("invalid_argument", `A node that joins over https needs "tls" itself`);
   }
   return Store.open({
-    path,
-    token,
+    path: dataDir,
+    token: password,
     clusterSecret,
     region,
     zone,
@@ -143,7 +128,7 @@ function openStore(options: CheckedOptions, { hostname, port }: Listener): Promi
     clock,
     log,
     address: parseAddresses(advertise ?? authorityOf(hostname, port)).addresses[0]!,
-    hasFixedAddress: path !== undefined && options.port !== 0,
+    hasFixedAddress: dataDir !== undefined && options.port !== 0,
     join: seeds?.addresses,
     tls: tls && (tls.ca === undefined ? {} : { caCerts: [tls.ca] }),
     commands: COMMANDS,
@@ -167,17 +152,17 @@ export class ShardedNode implements AsyncDisposable {
   readonly #connect: KvConnectHandler;
 
   private constructor(
-    options: CheckedOptions,
+    options: ShardedNodeOptions,
     listener: Listener,
     entrance: Entrance,
     store: Store,
   ) {
-    const { token, limits, log, clock, signal, tls } = options;
+    const { password, limits, log, clock, signal, tls } = options;
     this.#store = store;
     this.#entrance = entrance;
     this.#coordinator = new Coordinator(store.router);
     this.#connect = new KvConnectHandler(new ConnectBackend(this.#coordinator), {
-      token,
+      token: password,
       limits,
       log,
       clock,
@@ -208,7 +193,7 @@ export class ShardedNode implements AsyncDisposable {
     return await outsideTrace(() => ShardedNode.#start(checked));
   }
 
-  static async #start(options: CheckedOptions): Promise<ShardedNode> {
+  static async #start(options: ShardedNodeOptions): Promise<ShardedNode> {
     const { port = DEFAULT_PORT, hostname, tls, clock = systemClock, log, signal } = options;
     const entrance = new Entrance(clock, log);
     // `ca` is for dialling: a listener would ask its clients for certificates.

@@ -48,7 +48,7 @@ export const SERVE: Command<CommandContext> = command({
     }
     await using server = await SearchServer.start({
       ...readServerFlags(text, context.error),
-      ...text["api-key-file"] && { apiKey: readSecretFile(text["api-key-file"]) },
+      ...text["api-key-file"] && { token: readSecretFile(text["api-key-file"]) },
       version,
       externalUrl: text["external-url"],
       allowedOrigins: lists["allow-origin"],

@@ -13,11 +13,15 @@ import { KvConnectServer } from "./mod.ts";
 serverContract<KvConnectServer>({
   ...connectSubject,
   name: "KvConnectServer",
-  start: (options) =>
-    KvConnectServer.start("password" in options ? options : { token: TOKEN, ...options }),
+  start: (options) => KvConnectServer.start({ password: TOKEN, ...options }),
   login: (url, password) => new ConnectClient(url, undefined, password ?? ""),
   startOnFolder: (path) =>
-    KvConnectServer.start({ token: TOKEN, port: 0, path, limits: { valueBytes: 200_000 } }),
+    KvConnectServer.start({
+      password: TOKEN,
+      port: 0,
+      dataDir: path,
+      limits: { valueBytes: 200_000 },
+    }),
   async startMinute({ url }) {
     await using writer = new ConnectClient(url);
     await writer.put("minute", "1", systemClock.now() + 59_000);
@@ -83,7 +87,7 @@ storeContract({
   ...upkeep,
   name: "KvConnectServer",
   async open(path, log) {
-    const server = await KvConnectServer.start({ token: TOKEN, port: 0, path, log });
+    const server = await KvConnectServer.start({ password: TOKEN, port: 0, dataDir: path, log });
     const client = new ConnectClient(server.url);
     return {
       put: (key, value) => client.put(key, value),

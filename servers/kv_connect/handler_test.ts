@@ -38,7 +38,7 @@ async function answer(
 }
 
 ifAllowed.test("`KvConnectServer` passes the cases of every backend", async (t) => {
-  await using server = await KvConnectServer.start({ port: 0, token: TOKEN });
+  await using server = await KvConnectServer.start({ port: 0, password: TOKEN });
   await using client = new ConnectClient(server.url);
   for (const [name, run] of Object.entries(CONNECT_CASES)) await t.step(name, () => run(client));
 });
@@ -48,7 +48,11 @@ ifAllowed.test("`KvConnectServer` shares an existing folder, and its versionstam
   await (await Database.open(folder.path)).close();
   const stamps: number[] = [];
   for (const value of ["1", "2"]) {
-    await using server = await KvConnectServer.start({ port: 0, token: TOKEN, path: folder.path });
+    await using server = await KvConnectServer.start({
+      port: 0,
+      password: TOKEN,
+      dataDir: folder.path,
+    });
     await using client = new ConnectClient(server.url);
     stamps.push(fieldsAt(await client.put(value, value), 2)[0]![7]!);
     await client.put("expired", value, 1);
@@ -58,7 +62,7 @@ ifAllowed.test("`KvConnectServer` shares an existing folder, and its versionstam
 });
 
 ifAllowed.test("`KvConnectServer.close()` ends open watches", async () => {
-  await using server = await KvConnectServer.start({ port: 0, token: TOKEN });
+  await using server = await KvConnectServer.start({ port: 0, password: TOKEN });
   await using client = new ConnectClient(server.url);
   const watch = client.watch("a");
   await watch.next();
@@ -187,4 +191,11 @@ Deno.test("`KvConnectHandler` answers with a 5xx only if repeating the request i
     /^503/,
   );
   assertMatch(await answer("/data/snapshot_read", {}), /^500/);
+});
+
+ifAllowed.test("`KvConnectServer` needs `password`, and knows neither `token` nor `path`", async () => {
+  const start = (options: object) => () => KvConnectServer.start({ port: 0, ...options } as never);
+  await assertRejects(start({}), TypeError, '"password" is required');
+  await assertRejects(start({ token: TOKEN }), TypeError, 'unknown option "token"');
+  await assertRejects(start({ password: TOKEN, path: "a" }), TypeError, 'unknown option "path"');
 });

@@ -1,6 +1,6 @@
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
-import { aliasedOption, checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, type OptionRules, refuseBoth } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { ApiServer, LISTEN_RULES } from "../../web/api/internal.ts";
 import { http2 } from "../../web/http2/mod.ts";
@@ -17,14 +17,10 @@ import {
 
 /** Options of {@linkcode KvConnectServer.start}. */
 export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> {
-  /** The access token that clients must present: their `DENO_KV_ACCESS_TOKEN`. It is required. */
-  password?: string;
-  /** Another name for `password`. */
-  token?: string;
+  /** The access token that clients must present: their `DENO_KV_ACCESS_TOKEN`. */
+  password: string;
   /** The folder of a `kv` database, which is created if it is missing. Default: in memory. */
   dataDir?: string;
-  /** Another name for `dataDir`. */
-  path?: string;
   /** An open database to serve in place of a folder. It stays open when the server closes. */
   database?: Database;
   /** Default: 4512. 0 picks a free port. */
@@ -38,13 +34,13 @@ export interface KvConnectServerOptions extends Omit<KvConnectOptions, "token"> 
 }
 
 const OWNER = "KvConnectServer.start()";
-const POLICY = { guards: ["dataDir", "path", "database"] };
+const POLICY = { required: ["password"], guards: ["dataDir", "database"] };
+const { token: TOKEN_RULE, ...SHARED_RULES } = HANDLER_RULES;
 const RULES: OptionRules<KvConnectServerOptions> = {
-  ...HANDLER_RULES,
+  ...SHARED_RULES,
   ...LISTEN_RULES,
-  password: HANDLER_RULES.token,
+  password: TOKEN_RULE,
   dataDir: "string",
-  path: "string",
   database: "object",
 };
 
@@ -93,14 +89,8 @@ export class KvConnectServer implements AsyncDisposable {
    */
   static async start(options: KvConnectServerOptions): Promise<KvConnectServer> {
     options = checkOptions(OWNER, options, RULES, POLICY);
-    const token = aliasedOption(OWNER, options, "password", "token");
-    const dataDir = aliasedOption(OWNER, options, "dataDir", "path");
-    if (token === undefined) {
-      throw new TypeError(`Cannot use ${OWNER}: "password" or "token" is required`);
-    }
-    // A folder and an open database exclude each other.
-    aliasedOption(OWNER, options, "path" in options ? "path" : "dataDir", "database");
-    const { limits, log, clock = systemClock } = options;
+    refuseBoth(OWNER, options, "dataDir", "database");
+    const { password: token, dataDir, limits, log, clock = systemClock } = options;
     return await ApiServer.start(options, async (server) => {
       const db = options.database ?? await openDatabase(dataDir, options);
       if (!options.database) server.closeLast(() => db.close());

@@ -7,17 +7,17 @@ import { type Listener, type ListenOptions, listenSockets } from "../../_interna
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
-  aliasedOption,
   checkLimits,
   checkOptions,
   type OptionRules,
+  refuseBoth,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { activityOf } from "../../_internal/activity.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
 import { clusters, Engine } from "./engine.ts";
 import type { Compilations } from "./executor/plan_cache.ts";
-import { checkLimit, POLICY } from "./options.ts";
+import { POLICY } from "./options.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS, type EngineServerLimits } from "./server_limits.ts";
 import { type EngineServerLogEntry, policyOf, Reception } from "./wire/reception.ts";
 
@@ -60,10 +60,6 @@ export interface EngineServerOptions {
   hba?: string;
   /** Limits that differ from {@linkcode DEFAULT_ENGINE_SERVER_LIMITS}. */
   limits?: Partial<EngineServerLimits>;
-  /** The same as `limits.maxConnections`. */
-  maxConnections?: number;
-  /** The same as `limits.loginTimeoutMs`. */
-  loginTimeoutMs?: number;
   /** Closes the server when it aborts. */
   signal?: AbortSignal;
   /** Receives failed logins, violations of the protocol, and the errors of functions in TypeScript. */
@@ -91,22 +87,12 @@ const RULES: OptionRules<EngineServerOptions> = {
   localSecret: "string",
   hba: "string",
   limits: "object",
-  maxConnections: "any",
-  loginTimeoutMs: "any",
   signal: "signal",
   log: "log",
   serverLog: "function",
   clock: "clock",
   tracer: "object",
 };
-
-function limitsOf(options: EngineServerOptions): EngineServerLimits {
-  const defaults = { ...DEFAULT_ENGINE_SERVER_LIMITS };
-  for (const name of ["maxConnections", "loginTimeoutMs"] as const) {
-    if (options[name] !== undefined) defaults[name] = checkLimit(OWNER, name, options[name]);
-  }
-  return checkLimits(`the limits of ${OWNER}`, defaults, options.limits, POLICY);
-}
 
 function withDefaults(options: EngineServerOptions, engine: Engine) {
   const cluster = clusters.get(engine);
@@ -120,7 +106,12 @@ function withDefaults(options: EngineServerOptions, engine: Engine) {
     clock = cluster.config.clock,
   } = options;
   if (!password || !hostname) throw new TypeError("The password and the hostname cannot be empty");
-  const limits = limitsOf(options);
+  const limits = checkLimits(
+    `the limits of ${OWNER}`,
+    DEFAULT_ENGINE_SERVER_LIMITS,
+    options.limits,
+    POLICY,
+  );
   warnOfLiteralSecrets(OWNER, { password });
   return { ...options, engine, cluster, port, hostname, password, hba, tls, limits, clock };
 }
@@ -161,7 +152,7 @@ export class EngineServer implements AsyncDisposable {
       throw new TypeError(`${OWNER} needs an Engine`);
     }
     options = checkOptions(OWNER, options, RULES, { ...POLICY, guards: ["tls", "hba"] });
-    aliasedOption(OWNER, options, "engine", "dataDir", POLICY);
+    refuseBoth(OWNER, options, "engine", "dataDir", POLICY);
     const { dataDir, clock, signal } = options;
     const engine = options.engine ?? await Engine.open(dataDir, clock && { clock });
     let server: EngineServer | undefined;

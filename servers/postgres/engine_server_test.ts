@@ -67,7 +67,11 @@ Deno.test("postgres.js pipelines, reads cursors, replans and listens in process"
 
 Deno.test("EngineServer admits only the right password, user and database, up to its limit", async () => {
   await using engine = await Engine.open();
-  await using server = await EngineServer.start({ engine, password: "secret", maxConnections: 1 });
+  await using server = await EngineServer.start({
+    engine,
+    password: "secret",
+    limits: { maxConnections: 1 },
+  });
   await using admitted = new PostgresPool(server.url);
   assertEquals([server.hostname, (await admitted.query("select $1::int n", [1])).rows], [
     "127.0.0.1",
@@ -89,8 +93,8 @@ Deno.test("EngineServer admits only the right password, user and database, up to
 
 Deno.test("EngineServer drops HTTP requests, queries before login and silent clients", async () => {
   await using engine = await Engine.open();
-  await using server = await EngineServer.start({ engine, loginTimeoutMs: 120_000 });
-  await using impatient = await EngineServer.start({ engine, loginTimeoutMs: 1 });
+  await using server = await EngineServer.start({ engine, limits: { loginTimeoutMs: 120_000 } });
+  await using impatient = await EngineServer.start({ engine, limits: { loginTimeoutMs: 1 } });
   const create = frame("Q", "create table t ()\0");
   assertEquals(
     await exchange(

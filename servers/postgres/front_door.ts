@@ -15,10 +15,11 @@ import { policyOf, Reception } from "./wire/reception.ts";
 
 /** Who may log in, and how many. */
 export interface AdmissionOptions
-  extends
-    Pick<EngineServerOptions, "localSecret" | "tls" | "maxConnections" | "log" | "serverLog"> {
+  extends Pick<EngineServerOptions, "localSecret" | "tls" | "log" | "serverLog"> {
   readonly password: string;
   readonly hba: string;
+  /** The most clients that may be logged in. */
+  readonly maxConnections?: number;
   /** Whether a role or a database that does not exist is treated as in `Engine.socket()`. */
   readonly takesUnknownNames?: boolean;
   /** Hears the message of each error with SQLSTATE 0A000 that a client is sent. */

@@ -3,11 +3,11 @@ import { basename, dirname } from "@std/path";
 import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import {
-  aliasedOption,
   checkLimits,
   checkOptions,
   type CustomRule,
   type OptionRules,
+  refuseBoth,
 } from "../../_internal/options.ts";
 import { REDIS_VERSIONS, versionRule } from "../../_internal/versions.ts";
 import { Config } from "./_config.ts";
@@ -52,8 +52,8 @@ const LIMIT_PARAMETERS: Record<keyof RedisLimits, [string, number]> = {
 /** Returns the options to go on with. @throws {Error} for one that is unknown or of the wrong type. */
 export function checkServerOptions(given: RedisServerOptions): RedisServerOptions {
   const options = checkOptions("RedisServer.start()", given, RULES, { guards: ["password"] });
-  aliasedOption("RedisServer.start()", options, "dataDir", "dir");
-  aliasedOption("RedisServer.start()", options, "dataDir", "aof");
+  refuseBoth("RedisServer.start()", options, "dataDir", "dir");
+  refuseBoth("RedisServer.start()", options, "dataDir", "aof");
   checkLimits("RedisServer.start({ limits })", DEFAULT_REDIS_LIMITS, options.limits);
   if (options.tls === undefined) return options;
   return { ...options, tls: checkServerTls("RedisServer.start({ tls })", options.tls) };

@@ -9,7 +9,7 @@ import { Broker } from "../mod.ts";
 
 const HEADER_BYTES = 8;
 
-const start = (path) => Broker.start({ port: 0, path, log() {} });
+const start = (path) => Broker.start({ port: 0, dataDir: path, log() {} });
 
 /** Publishes messages in a batch each, and returns all that the queue then has. */
 async function publish(path, ...texts) {

@@ -35,7 +35,7 @@ const index = "books", byTitle = ({ title }) => ({ index: { _index: index, _id: 
 const LEAKY = { sanitizeOps: false, sanitizeResources: false };
 
 Deno.test("@elastic/elasticsearch and its helpers write, search and page", LEAKY, async () => {
-  await using server = await SearchServer.start({ port: 0, apiKey: "secret" });
+  await using server = await SearchServer.start({ port: 0, token: "secret" });
   const auth = { apiKey: { id: "any", api_key: "secret" } };
   const client = new Elasticsearch({ node: server.url, auth, compression: true }),
     { helpers } = client;

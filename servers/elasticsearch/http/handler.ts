@@ -1,11 +1,6 @@
 import { concat } from "@std/bytes";
 import { consoleLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";
-import {
-  aliasedOption,
-  checkLimits,
-  checkOptions,
-  checkValue,
-} from "../../../_internal/options.ts";
+import { checkLimits, checkOptions, checkValue } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { Access, parseHttpUrl, Quota } from "../../../web/api/internal.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
@@ -148,8 +143,6 @@ async function indexOf(name: string, context: Context): Promise<SearchIndex> {
  */
 export async function createHandler(options: SearchHandlerOptions = {}): Promise<SearchHandler> {
   options = { ...checkOptions(OWNER, options, HANDLER_RULES, HANDLER_POLICY) };
-  const token = aliasedOption(OWNER, options, "token", "apiKey");
-  if (token !== undefined) options.token = token;
   const limits = checkLimits(OWNER, DEFAULT_SEARCH_HTTP_LIMITS, options.limits);
   const { clock = systemClock, nodes = [] } = options;
   const names = nodes.map((url) => parseHttpUrl("nodes", url).hostname);

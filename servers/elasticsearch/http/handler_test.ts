@@ -3,7 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { open } from "./_test_client.ts";
 
 Deno.test("createHandler() takes each form of its password and key, and nothing else", async () => {
-  await using api = await open({ password: "word", apiKey: "key" });
+  await using api = await open({ password: "word", token: "key" });
   const statusOf = async (authorization) =>
     (await api.send("GET /", undefined, { authorization })).status;
   for (
@@ -22,7 +22,7 @@ Deno.test("createHandler() takes each form of its password and key, and nothing 
     assertEquals(await statusOf(wrong), 401, wrong);
   }
   for (
-    const options of [{ password: "" }, { apiKey: undefined }, { apiKey: "a", token: "a" }, {
+    const options of [{ password: "" }, { token: undefined }, { apiKey: "a" }, {
       nodes: ["http://127.0.0.1:1"],
     }]
   ) {

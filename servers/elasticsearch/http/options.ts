@@ -25,8 +25,6 @@ export interface SearchHandlerOptions {
   password?: string;
   /** Requires this token, in the same ways or as `Authorization: ApiKey`. With a password too, either is enough. */
   token?: string;
-  /** Another name for `token`. */
-  apiKey?: string;
   /** The URL at which users reach the server, if that is through a proxy or a name. */
   externalUrl?: string | undefined;
   /** The origins, such as `https://app.example.com`, whose pages may use the API. */
@@ -52,7 +50,7 @@ export interface SearchHandlerOptions {
 }
 
 export const HANDLER_POLICY = {
-  guards: ["password", "token", "apiKey", "dataDir"],
+  guards: ["password", "token", "dataDir"],
   aliases: { path: "dataDir", data: "dataDir", host: "hostname", peers: "nodes" },
 };
 
@@ -62,7 +60,6 @@ export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   version: SEARCH_VERSION_RULE,
   sync: "boolean",
   ...ACCESS_RULES,
-  apiKey: "secret",
   nodes: "strings",
   node: integer(0),
   nodeTls: "object",

@@ -71,7 +71,7 @@ lifeContract({
   begin: () => ({ entries: new Map(), versionstamp: "" }),
   async open(life) {
     const { KvConnectServer } = await life.load("servers/kv_connect/server.ts", connect);
-    const options = { port: 0, token: TOKEN, path: life.folder, clock: life.clock, log() {} };
+    const options = { port: 0, password: TOKEN, dataDir: life.folder, clock: life.clock, log() {} };
     const resources = new AsyncDisposableStack();
     const { url } = resources.use(
       await withSmallDatabase(life, () => KvConnectServer.start(options)),
