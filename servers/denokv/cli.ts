@@ -54,7 +54,6 @@ const ACCESS_OPTIONS = {
 
 const SERVE: Command<AbortSignal> = command({
   summary: "Run a node. Without --join, an empty folder starts a new cluster.",
-  oldNames: ["node"],
   options: {
     ...serverFlags(4_512),
     ...ACCESS_OPTIONS,

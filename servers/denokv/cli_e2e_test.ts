@@ -35,12 +35,12 @@ ifAllowed.test("a node imports a Deno KV file, survives a kill, and exports a fi
     .set(["t"], 1, { expireIn: 3_600_000 }).commit(); kv.close();`,
   );
   {
-    await using node = new ServerProcess(["node", "--data", data, "--port", "0"]);
+    await using node = new ServerProcess(["serve", "--data", data, "--port", "0"]);
     const url = await node.ready;
     assertMatch(await run("import", before, "--url", url), /^0 Imported 4 entries/);
     assertEquals(await evaluate(`${open(url)} await kv.atomic().sum(["n"], 2n).commit();`), "");
   }
-  await using node = new ServerProcess(["node", "--data", data, "--port", "0"]);
+  await using node = new ServerProcess(["serve", "--data", data, "--port", "0"]);
   const url = await node.ready;
   assertMatch(await run("export", after, "--url", url), /^0 Exported 4 entries/);
   const shown = await evaluate(
@@ -63,11 +63,11 @@ ifAllowed.test("messages survive a kill of the node and of their listener, and a
     `import { withQueues } from "${import.meta.resolve("../kv_connect/mod.ts")}";
     const kv = withQueues(await Deno.openKv("${url}"), { leaseMs: 1_000 });`;
   {
-    await using node = new ServerProcess(["node", "--data", data, "--port", "0"]);
+    await using node = new ServerProcess(["serve", "--data", data, "--port", "0"]);
     const die = `await kv.enqueue(new Set([7])); kv.listenQueue(() => Deno.exit());`;
     assertEquals(await evaluate(connect(await node.ready) + die), "");
   }
-  await using node = new ServerProcess(["node", "--data", data, "--port", "0"]);
+  await using node = new ServerProcess(["serve", "--data", data, "--port", "0"]);
   const url = await node.ready;
   assertMatch(await run("export", file, "--url", url), /^0 Exported/);
   assertMatch(await run("import", file, "--database", "copy", "--url", url), /^0 Imported/);

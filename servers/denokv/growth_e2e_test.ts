@@ -40,7 +40,7 @@ class Stores implements AsyncDisposable {
   async start(id: number): Promise<void> {
     const port = this.#ports[id] ??= freePort();
     const process = new ServerProcess([
-      ...["node", "--data", `${this.#folder}/${id}`, "--port", `${port}`],
+      ...["serve", "--data", `${this.#folder}/${id}`, "--port", `${port}`],
       ...["--region-size", `${REGION_BYTES}`],
       ...id > 1 ? ["--join", this.urls.join()] : [],
     ]);

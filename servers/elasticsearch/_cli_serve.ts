@@ -30,11 +30,6 @@ export const SERVE: Command<CommandContext> = command({
     "--threads <number>": "The most threads that search. [default: the cores, up to 8]",
     ...limitFlags(LIMITS),
   },
-  aliases: {
-    "max-keep-alive-ms": "max-keep-alive",
-    "node-timeout-ms": "node-timeout",
-    "search-timeout-ms": "search-timeout",
-  },
   examples: ["--data indexes --password-file password"],
   async run({ text, lists }, context) {
     if (lists.node.length > 0 !== (text["node-number"] !== undefined)) {

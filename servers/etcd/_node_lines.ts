@@ -1,4 +1,4 @@
-/** What `raft node` prints of its member: who leads, and how far it has caught up. */
+/** What `raft serve` prints of its member: who leads, and how far it has caught up. */
 import type { LogEntry } from "../../_internal/log.ts";
 import type { NodeStatus } from "../../raft/internal.ts";
 

@@ -84,7 +84,7 @@ for (const valueBytes of [10_000, 1_000_000]) {
         await cluster.kill(i);
         await Deno.remove(`${cluster.folder.path}/${i}`, { recursive: true });
       }
-      const restored = ["--id", "1", "--data-dir", `${cluster.folder.path}/restored`];
+      const restored = ["--id", "1", "--data", `${cluster.folder.path}/restored`];
       peaks["raft restore"] = await run(...RAFT_COMMAND, "restore", backup, ...restored);
       console.log("raft restore", `${Math.round(peaks["raft restore"] / 1e6)} MB`);
       for (const i of [0, 1]) {

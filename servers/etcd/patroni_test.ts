@@ -1,4 +1,4 @@
-/** Patroni with two PostgreSQL servers on three `raft node` processes, by the JSON gateway. It takes minutes. */
+/** Patroni with two PostgreSQL servers on three `raft serve` processes, by the JSON gateway. It takes minutes. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
 import { findProgram } from "../../_internal/testing/programs.ts";
@@ -64,10 +64,10 @@ Deno.test(
     const start = (i: number) =>
       spawn([
         ...RAFT_COMMAND,
-        "node",
+        "serve",
         `--id=${i + 1}`,
         `--cluster=${hosts}`,
-        `--data-dir=${folder.path}/${i}`,
+        `--data=${folder.path}/${i}`,
       ]);
     const nodes = [0, 1, 2].map(start);
     try {

@@ -402,7 +402,7 @@ function clientCommands(endpoints: string): Record<string, Command<RaftContext>>
     };
   };
   return {
-    set: { ...client("set", "Write a value.", "KEY VALUE", "name Alice"), oldNames: ["put"] },
+    set: client("set", "Write a value.", "KEY VALUE", "name Alice"),
     get: client("get", "Print a value.", "KEY", "name"),
     watch: client("watch", "Print the changes of a key.", "KEY", "name"),
     lock: client(
@@ -433,7 +433,6 @@ Needs --allow-net and --allow-env; nodes also --allow-read and --allow-write, lo
   commands: {
     serve: command({
       summary: "Run one node of a cluster, on one port for clients and other nodes.",
-      oldNames: ["node"],
       options: {
         ...NODE_FLAGS,
         ...showOnly(OPTIONS, ["id", "cluster", "data", "snapshot-count"]),

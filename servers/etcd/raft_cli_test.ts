@@ -21,14 +21,14 @@ async function run(
   return { code: await main(args, streams), output, error };
 }
 
-ifAllowed.test("raft node, set, get, status and lock, as in the manual (e2e)", async () => {
+ifAllowed.test("raft serve, set, get, status and lock, as in the manual (e2e)", async () => {
   const cluster = [freePort(), freePort(), freePort()].map((port) => `localhost:${port}`).join(",");
   const folder = await Deno.makeTempDir();
   const stops = [1, 2, 3].map(() => new AbortController());
   const printed: string[][] = [[], [], []];
   const start = (i: number) => {
     const output = (line: string) => void printed[i]!.push(line);
-    const args = ["node", "--id", `${i + 1}`, "--cluster", cluster, "--data-dir", `${folder}/${i}`];
+    const args = ["serve", "--id", `${i + 1}`, "--cluster", cluster, "--data", `${folder}/${i}`];
     return main(args, { output, error: output }, stops[i]!.signal);
   };
   const at = ["--endpoint", cluster];

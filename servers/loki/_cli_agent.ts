@@ -124,7 +124,6 @@ export const AGENT: LazyCommand<CommandContext, typeof OPTIONS> = {
   usage: "[PATH...]",
   words: [0, Infinity],
   options: OPTIONS,
-  aliases: { "token-file": "password-file" },
   details: DETAILS,
   examples: ["--url logs.example.com:9000 '/var/log/app/*.log'", "--config /etc/logagent.yaml"],
   run,

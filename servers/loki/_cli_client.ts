@@ -90,7 +90,6 @@ function define({ hasFilter, run, ...definition }: Definition): LazyCommand<Comm
     ...hasFilter && { usage: "[PATTERN]", words: [0, 1], details: "A line must meet all filters." },
     ...definition,
     options: { ...hasFilter && FILTER, ...definition.options, ...COMMON },
-    aliases: { "token-file": "password-file" },
     async run(read, context) {
       const given = read.text;
       const local = !read.flags.utc;

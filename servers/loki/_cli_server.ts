@@ -162,7 +162,6 @@ async function run(given: Given<typeof OPTIONS>, context: CommandContext): Promi
 
 export const SERVE: LazyCommand<CommandContext, typeof OPTIONS> = {
   options: { ...OPTIONS, ...limitFlags(LIMITS) },
-  aliases: { "token-file": "password-file" },
   examples: ["--data logs --retention 30d", "--host 0.0.0.0 --data logs --password-file token"],
   run,
 };

@@ -30,10 +30,7 @@ export const COMMANDS: Group<CommandContext> = {
   name: "loki",
   summary: "Collect and search logs: tail -f and grep over all your servers, with Loki's API.",
   commands: {
-    serve: {
-      ...lazy(SERVER, "SERVE", "Run the aggregator, which stores and searches the lines."),
-      oldNames: ["server"],
-    },
+    serve: lazy(SERVER, "SERVE", "Run the aggregator, which stores and searches the lines."),
     agent: lazy(AGENT, "AGENT", "Follow log files, and send their lines to a server."),
     search: lazy(CLIENT, "SEARCH", "List the lines that match, merged by time."),
     tail: lazy(CLIENT, "TAIL", "Show the lines that match as they arrive."),

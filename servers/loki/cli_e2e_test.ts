@@ -12,14 +12,14 @@ ifAllowed.test("three agents, a server, search, tail and export print what the m
   await using children = new AsyncDisposableStack();
   const start = (...args: string[]) => children.use(Child.logs(...args));
   const server = start(
-    "server",
+    "serve",
     "--port",
     "0",
     "--max-past",
     "200y",
     "--max-future",
     "200y",
-    "--storage",
+    "--data",
     `${folder.path}/storage`,
   );
   const [, port] = await server.prints(

@@ -80,7 +80,7 @@ ifAllowed.test("`server` reads tokens and alerts from files, and `agent --once` 
   const alerts =
     "alerts:\n- { name: Never, query: 'vector(0) > 1', webhook: 'http://127.0.0.1:1', for: 1h }";
   const server = start([
-    ...["server", "--port", "0", "--token-file", file("token", "\ufeffadmin\r\n")],
+    ...["serve", "--port", "0", "--password-file", file("token", "\ufeffadmin\r\n")],
     ...["--agent-tokens", file("agents", "web-01: 0123\n"), "--alerts", file("alerts", alerts)],
     ...["--retain", "debug-*=1d", "--when-full", "refuse", "--max-line-bytes", "1k"],
   ]);
@@ -107,8 +107,8 @@ ifAllowed.test("wrong arguments exit with 2 before anything is started", async (
     serch: 'Did you mean "search"?',
     "agent": "Give --config",
     "agent --config a --name b": "--name belongs in that file",
-    "server --when-full wait": "drop_oldest or refuse",
-    "server --tls-cert a": "go together",
+    "serve --when-full wait": "drop_oldest or refuse",
+    "serve --tls-cert a": "go together",
     "search --from soon": "is not a time",
     "search --from today --to yesterday": "must be before",
     "search a --pattern b": "Unexpected argument",
@@ -138,8 +138,8 @@ ifAllowed.test("the commands refuse flags that contradict each other or lack a v
     ["export", "--output is missing"],
     ["export --output a --date today --to now", "--date excludes --from and --to"],
     ["export --output a --date now", "--date needs a day"],
-    ["server --port 0 --agent-tokens a", "needs --password-file too"],
-    ["server --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
+    ["serve --port 0 --agent-tokens a", "needs --password-file too"],
+    ["serve --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
   ];
   for (const [args, message, env] of cases) {
     // No case gets as far as connecting, and this address would stop one that did.
@@ -173,7 +173,7 @@ ifAllowed.test("`export --date` writes exactly one day, and `tail` ends quietly 
 
 ifAllowed.test("`server` tells on standard error how it can be reached", async () => {
   const notesOf = async (...flags: string[]) => {
-    const server = start(["server", "--port", "0", ...flags]);
+    const server = start(["serve", "--port", "0", ...flags]);
     await until(() => server.printed.out.includes("Storage used"));
     return (await server.stop()).err.replace(/\d+/g, "N").trimEnd().split("\n");
   };

@@ -22,7 +22,7 @@ const run = (...args) => start(...args).ended;
 
 ifAllowed.test("tsdb imports text, queries it, and exports blocks", async () => {
   using folder = tempFolder();
-  const storage = ["--storage", `${folder.path}/data`], copy = `${folder.path}/copy`;
+  const storage = ["--data", `${folder.path}/data`], copy = `${folder.path}/copy`;
   const first = folder.write(
     "a.txt",
     'load{host="a"} 1 1700000000\r\nload{host="a"} 2 1700000060\n# EOF',
@@ -33,7 +33,7 @@ ifAllowed.test("tsdb imports text, queries it, and exports blocks", async () => 
   assertMatch((await run("import", ...storage, second)).err, /see --format.*too far in the future/);
   assertEquals((await run("import", ...storage, "--format", "prometheus", second)).code, 0);
   assertEquals((await run("export", ...storage, copy)).code, 0);
-  const instant = await run("query", "load", "--storage", copy, "--time", "2023-11-14T22:15:00Z");
+  const instant = await run("query", "load", "--data", copy, "--time", "2023-11-14T22:15:00Z");
   assertEquals(instant, { code: 0, out: 'load 5\nload{host="a"} 2', err: "" });
   const range = ["--start", "1700000000", "--end", "1700000060", "--explain"];
   assertEquals((await run("query", "sum(load)", ...storage, ...range)).out.split("\n"), [
@@ -56,7 +56,7 @@ ifAllowed.test("tsdb serve takes its flags, reloads, and responds to query and s
   const server = start(
     "serve",
     ...flags.split(" "),
-    "--storage",
+    "--data",
     data,
     "--config",
     config,
@@ -77,7 +77,7 @@ ifAllowed.test("tsdb serve takes its flags, reloads, and responds to query and s
       /^3 recent series[^]*most values\n +3 {2}user/,
     );
     assertEquals((await run("query", "1", "--url", url)).code, 1);
-    assertMatch((await run("stats", "--storage", data)).err, /--url$/);
+    assertMatch((await run("stats", "--data", data)).err, /--url$/);
     folder.write("p.yml", "globl: {}");
     await server.context.reload();
     assertMatch(server.err.at(-1), /reload failed.*globl/);
@@ -106,9 +106,9 @@ ifAllowed.test("tsdb refuses wrong arguments and wrong folders", async () => {
     [["serve", "--retain", "1d"], 2, "SELECTOR=DURATION"],
     [["serve", "--password-file", folder.write("empty", "\n")], 1, "it is empty"],
     [["query", "up"], 2, "either --data or --url"],
-    [["query", "up", "--storage", folder.path, "--step", "1m"], 2, "--start"],
-    [["query", "up", "--storage", folder.path], 1, "holds no time-series database"],
-    [["import", "--storage", `${folder.path}/new`, "none.txt"], 1, "no such file"],
+    [["query", "up", "--data", folder.path, "--step", "1m"], 2, "--start"],
+    [["query", "up", "--data", folder.path], 1, "holds no time-series database"],
+    [["import", "--data", `${folder.path}/new`, "none.txt"], 1, "no such file"],
   ];
   for (const [args, expected, reason] of cases) {
     const { code, err } = await run(...args);

@@ -169,14 +169,13 @@ export const SERVE: Command<void> = command<void, typeof REDIS_OPTIONS>({
       "folder. It goes with --cluster-config-file, --cluster-node-timeout, --cluster-port, " +
       "--cluster-announce-ip, --cluster-announce-hostname, --cluster-announce-port, " +
       "--cluster-announce-bus-port and --tls-cluster.",
-    "--repair": null,
   },
   mayBeEmpty: MAY_BE_EMPTY,
   details: `Every other parameter of redis.conf is an option too.
 If the default port is taken, the next free one is used.
 Needs --allow-net, and for files --allow-read and --allow-write.`,
   examples: ["--data cache --maxmemory 512mb", "--port 6380 --replicaof '127.0.0.1 6379'"],
-  run: (given) => given.flags.repair ? repair(given) : serve(given),
+  run: serve,
 });
 
 export const REPAIR: Command<void> = command<void, typeof REDIS_OPTIONS>({

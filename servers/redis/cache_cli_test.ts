@@ -27,7 +27,7 @@ ifAllowed.test("`main()` exits with 2 for a command that does not exist", async 
   const lines: string[] = [];
   console.error = (line: string) => lines.push(line);
   try {
-    for (const args of ["nope", "redis serv", "group --peers a:1", "serve --data x"]) {
+    for (const args of ["nope", "redis serv", "serve --peers a:1", "serve --data x"]) {
       assertEquals(await main(args.split(" ")), 2);
     }
   } finally {

@@ -25,7 +25,6 @@ export const COMMANDS: Group<void> = {
     },
     serve: {
       summary: "Run one peer of a distributed cache, over a demonstration store.",
-      oldNames: ["group"],
       load: async () => (await import("../../cache/peers/internal.ts")).SERVE_GROUP,
     },
   },

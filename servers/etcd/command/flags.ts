@@ -11,7 +11,7 @@ import {
   readSize,
   UsageError,
 } from "../../../_internal/cli/command_line.ts";
-import { aliasesOf, type Options, optionsOf } from "../../../_internal/cli/commands.ts";
+import { type Options, optionsOf } from "../../../_internal/cli/commands.ts";
 import { readSecretFile, serverFlags } from "../../../_internal/cli/server_options.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { optionalVariable } from "../../../_internal/permissions.ts";
@@ -129,7 +129,6 @@ export class Flags {
     // floor-ignore: etcd's switches take values
     const parsed = readArguments(args.map((arg) => switches.includes(arg) ? `${arg}=true` : arg), {
       text: options.map(({ name }) => name),
-      aliases: aliasesOf({ options: ETCD_OPTIONS }),
       words: [0, 0],
     });
     if (typeof parsed === "string") return parsed;

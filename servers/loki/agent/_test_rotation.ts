@@ -87,7 +87,7 @@ export async function rotateAndKill(method: "create" | "copytruncate", scale: Sc
   const url = `http://127.0.0.1:${relay.port}`;
   const agentArgs = ["agent", "--url", url, "--state-dir", `${folder}/state`, log];
   const starts = [
-    () => server = Child.logs("server", "--port", "0", "--storage", `${folder}/storage`),
+    () => server = Child.logs("serve", "--port", "0", "--data", `${folder}/storage`),
     () => Child.logs(...agentArgs),
   ];
   await using children = new AsyncDisposableStack();
