@@ -33,7 +33,7 @@ async function startSharded(): Promise<ShardedClient> {
     spawn([
       ...[
         ...SHARDED_COMMAND,
-        "node",
+        "serve",
         "--data",
         `${folder}/store-${i}`,
         "--port",

@@ -34,7 +34,7 @@ const folder = Deno.makeTempDirSync();
 const urls = [0, 1, 2].map(() => `http://127.0.0.1:${freePort()}`);
 const stores = urls.map((url, i) =>
   spawn([
-    ...[...SHARDED_COMMAND, "node", "--data", `${folder}/${i}`, "--port", new URL(url).port],
+    ...[...SHARDED_COMMAND, "serve", "--data", `${folder}/${i}`, "--port", new URL(url).port],
     ...i > 0 ? ["--join", urls[0]!] : [],
   ])
 );

@@ -33,7 +33,7 @@ function lineOf(number: number): string {
 async function measure(): Promise<void> {
   using folder = temporaryFolder();
   const log = `${folder.path}/app.log`, fd = fs.openSync(log, "a");
-  await using server = Child.logs("server", "--port", "0", "--storage", `${folder.path}/storage`);
+  await using server = Child.logs("serve", "--port", "0", "--data", `${folder.path}/storage`);
   const url = `127.0.0.1:${(await server.prints(/:(\d+)\n/))[1]}`;
   // The first run compiles the sources, which an installed package does not need.
   await Child.logs("agent", "--help").ended;

@@ -44,7 +44,7 @@ async function openInMemory({ settings, data = [], clock }: Context): Promise<Kv
     entries.map(([key, value]) => ({ type: "put", key, value } as const));
   await database.write(puts(data));
   const token = tokenOf(settings.password ?? TEST_TOKEN);
-  const server = await KvConnectServer.start({ port: 0, token, database, clock });
+  const server = await KvConnectServer.start({ port: 0, password: token, database, clock });
   return {
     findNode: () => server,
     capture: () => Array.fromAsync(database.iterator()),
