@@ -4,6 +4,7 @@ import { LineSplitter } from "../../_internal/bytes/line_splitter.ts";
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, optionsOf, showOnly } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { LIST_QUEUE } from "./amqp/channel.ts";
@@ -34,13 +35,17 @@ function urlFor(scheme: Protocol, where: Where, context: CommandContext): string
   return url.href;
 }
 
+function readPem(path: string): string {
+  return decodeText(Deno.readFileSync(path), path);
+}
+
 async function amqp(where: Where, context: CommandContext): Promise<AmqpClient> {
-  const caCerts = where.ca === undefined ? undefined : [await Deno.readTextFile(where.ca)];
+  const caCerts = where.ca === undefined ? undefined : [readPem(where.ca)];
   return await AmqpClient.connect(urlFor("amqp", where, context), caCerts);
 }
 
 async function kafka(where: Where, context: CommandContext): Promise<KafkaClient> {
-  const tls = where.ca === undefined ? undefined : { caCerts: [await Deno.readTextFile(where.ca)] };
+  const tls = where.ca === undefined ? undefined : { caCerts: [readPem(where.ca)] };
   return await KafkaClient.connect(urlFor("kafka", where, context), { tls });
 }
 

@@ -16,7 +16,7 @@ import { writeLine } from "../../_internal/line_writer.ts";
 import type { Log } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { KAFKA_VERSIONS, RABBITMQ_VERSIONS } from "../../_internal/versions.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
@@ -71,7 +71,7 @@ function readPairs(flag: string, pairs: readonly string[]): Record<string, strin
   }));
 }
 
-const readText = (path: string): string => decodeText(readFileSync(path), path).text;
+const readText = (path: string): string => decodeText(readFileSync(path), path);
 
 function readDefinitionsFile(path: string): object {
   const text = readText(path);

@@ -5,6 +5,7 @@
  */
 import { readNumber, UsageError } from "../../_internal/cli/command_line.ts";
 import { type Given, type Group, optionsOf } from "../../_internal/cli/commands.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import type { Log } from "../../_internal/log.ts";
 import { brokerCommands, type CommandContext, runTable } from "../broker/cli.ts";
 import type { RaftReplication } from "./raft_replication.ts";
@@ -47,7 +48,7 @@ async function start({ text, flags }: Given, log: Log): Promise<RaftReplication 
   if (!cert !== !key || ca && !cert) {
     throw new UsageError("TLS between the brokers needs --peer-cert and --peer-key.");
   }
-  const pem = (file: string) => Deno.readTextFileSync(file);
+  const pem = (file: string) => decodeText(Deno.readFileSync(file), file);
   const { RaftReplication } = await import("./raft_replication.ts");
   return await RaftReplication.start({
     id,

@@ -19,7 +19,7 @@ import {
 } from "../../_internal/cli/server_options.ts";
 import { writeLine } from "../../_internal/line_writer.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { sleep } from "../../_internal/time.ts";
 import { escapeBytes } from "../../kv/mod.ts";
 import { statusText } from "./_status_text.ts";
@@ -36,7 +36,7 @@ import {
 const DEFAULT_URL = "http://127.0.0.1:4512";
 
 function readPem(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : decodeText(Deno.readFileSync(path)).text;
+  return path === undefined ? undefined : decodeText(Deno.readFileSync(path), path);
 }
 
 function accessToken(file: string | undefined): string {

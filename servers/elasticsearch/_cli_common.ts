@@ -1,6 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { formatTextLog, type Log } from "../../_internal/log.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { SearchError } from "./errors.ts";
 import type { SearchIndexOptions } from "./options.ts";
 import { SearchIndex } from "./search_index.ts";
@@ -28,7 +28,7 @@ export function counted(count: number, noun: string): string {
 }
 
 export function readText(path: string): string {
-  return decodeText(Deno.readFileSync(path), path).text;
+  return decodeText(Deno.readFileSync(path), path);
 }
 
 export function errorLog(context: CommandContext): Log {

@@ -3,7 +3,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { throwIfDenial } from "../../_internal/permissions.ts";
-import { Utf8Stream } from "../../_internal/text_file.ts";
+import { pieceDecoder } from "../../_internal/decode_text.ts";
 import {
   type CommandContext,
   counted,
@@ -36,16 +36,9 @@ async function* linesOf(path: string): AsyncGenerator<string[]> {
   const bytes = path.endsWith(".gz")
     ? file.readable.pipeThrough(new DecompressionStream("gzip"))
     : file.readable;
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  const decode = (chunk?: Uint8Array) => {
-    try {
-      return decoder.decode(chunk, { stream: chunk !== undefined });
-    } catch {
-      throw new Error(`Cannot read ${path}: it is not UTF-8; save it as that`);
-    }
-  };
+  const decode = pieceDecoder(path === "-" ? "standard input" : path);
   let rest = "";
-  for await (const chunk of bytes.pipeThrough(new Utf8Stream())) {
+  for await (const chunk of bytes) {
     const text = decode(chunk);
     rest += text;
     if (rest.length >= BATCH_LENGTH && /[\r\n]/.test(text)) {

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
@@ -164,11 +163,8 @@ Deno.test(
         command,
       );
     }
-    // As PowerShell writes it.
-    Deno.writeFileSync(
-      at("ca.crt"),
-      Buffer.from(`\ufeff${Deno.readTextFileSync(at("ca.crt"))}`, "utf16le"),
-    );
+    // Some editors write a byte order mark.
+    Deno.writeTextFileSync(at("ca.crt"), `\ufeff${Deno.readTextFileSync(at("ca.crt"))}`);
     await using server = await EtcdServer.start(
       await serverOptionsOf(Flags.parse([
         ...["--listen-client-urls=https://127.0.0.1:0", "--listen-peer-urls=http://127.0.0.1:0"],

@@ -1,6 +1,6 @@
 /** Character sets, transfer encodings (RFC 2045, section 6) and encoded words (RFC 2047). */
 import { Buffer, isUtf8 } from "node:buffer";
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { LongText, PIECE_LENGTH } from "./_long_text.ts";
 
 /** Names that mailers write, and that `TextDecoder` knows by others. */

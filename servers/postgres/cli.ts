@@ -11,7 +11,7 @@ import { readLog, readServerFlags, serverFlags } from "../../_internal/cli/serve
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { startOnFreePort } from "../../_internal/net/free_port.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { printable } from "../../orm/internal.ts";
 import { HISTORY_HELP, runInput, talk, withErrorCodes } from "../../orm/shell/internal.ts";
 import type { Engine } from "./mod.ts";
@@ -120,7 +120,7 @@ export const COMMANDS: Group<void> = {
       examples: ["--data db"],
       async run(given) {
         const { text } = given;
-        const read = (path: string) => decodeText(Deno.readFileSync(path), path).text;
+        const read = (path: string) => decodeText(Deno.readFileSync(path), path);
         const { port, dataDir: _, tls, ...common } = readServerFlags(text, console.error);
         if (text["tls-ca"] && !tls) {
           throw new UsageError("--tls-ca needs --tls-cert and --tls-key.");

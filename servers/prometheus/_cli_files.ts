@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { type Command, command } from "../../_internal/cli/commands.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { Utf8Stream } from "../../_internal/text_file.ts";
+import { pieceDecoder, TextEncodingError } from "../../_internal/decode_text.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { toLabelObject } from "../series/internal.ts";
 import { type CommandContext, openStorage } from "./_cli_common.ts";
@@ -19,8 +19,8 @@ const PROGRESS_SAMPLES = 1_000_000;
 async function* linesOf(path: string): AsyncGenerator<string[]> {
   const raw = path === "-" ? Deno.stdin.readable : (await Deno.open(path)).readable;
   const plain = path.endsWith(".gz") ? raw.pipeThrough(new DecompressionStream("gzip")) : raw;
-  const splitter = new LineSplitter();
-  for await (const piece of plain.pipeThrough(new Utf8Stream())) yield splitter.push(piece);
+  const splitter = new LineSplitter(pieceDecoder(path === "-" ? "standard input" : path));
+  for await (const piece of plain) yield splitter.push(piece);
   yield splitter.end();
 }
 
@@ -71,6 +71,7 @@ export const IMPORT: Command<CommandContext> = command({
         const count = await db.import(samplesOf(path, { format, strict }, context));
         context.print(`${path}: ${count} samples imported`);
       } catch (error) {
+        if (error instanceof TextEncodingError) throw error;
         const hint = text.format ? "" : " (read as OpenMetrics; see --format)";
         throw new Error(`Cannot import ${path}${hint}: ${messageOf(error)}`);
       }

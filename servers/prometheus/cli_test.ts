@@ -117,3 +117,16 @@ ifAllowed.test("tsdb refuses wrong arguments and wrong folders", async () => {
   }
   assertEquals([...Deno.readDirSync(folder.path)].map(({ name }) => name), ["empty"]);
 });
+
+ifAllowed.test("`import` skips a byte order mark, and names a file that is not UTF-8", async () => {
+  using folder = tempFolder();
+  const text = "\ufeffload 1 1700000000\n# EOF\n";
+  const path = folder.write("history.txt", text);
+  const args = ["import", "--data", `${folder.path}/data`, path];
+  assertEquals((await run(...args)).out, `${path}: 1 samples imported`);
+
+  const units = Uint16Array.from(text, (char) => char.charCodeAt(0));
+  Deno.writeFileSync(path, new Uint8Array(units.buffer));
+  const { code, err } = await run(...args);
+  assertEquals([code, err], [1, `Cannot read ${path}: it is not UTF-8. Save it as UTF-8.`]);
+});

@@ -1,7 +1,7 @@
 /** Parameters of CONFIG and redis.conf: kinds, defaults, checks. */
 import { resolve } from "@std/path";
 import { findFiles, isPattern } from "../../_internal/cli/find_files.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { globMatch } from "./_glob.ts";
 import { Version } from "./_version.ts";
 import { toBytes, utf8 } from "./data/values.ts";
@@ -713,7 +713,7 @@ export class Config {
     const pattern = new TextDecoder().decode(toBytes(bytes));
     const absolute = resolve(this.path("dir"), pattern);
     for (const path of isPattern(pattern) ? findFiles(absolute) : [absolute]) {
-      within(path, () => this.load(decodeText(Deno.readFileSync(path), path).text, depth + 1));
+      within(path, () => this.load(decodeText(Deno.readFileSync(path), path), depth + 1));
     }
   }
 }

@@ -5,7 +5,7 @@ import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import type { LogEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { startOnFreePort } from "../../_internal/net/free_port.ts";
 import { REDIS_VERSIONS } from "../../_internal/versions.ts";
@@ -103,7 +103,7 @@ export function parseRedisArguments(args: readonly string[]): RedisArguments | "
 function redisOptionsOf(given: Given): RedisServerOptions {
   const { options, configFile } = readRedisArguments(given);
   if (configFile === undefined) return options;
-  const config = decodeText(Deno.readFileSync(configFile), configFile).text;
+  const config = decodeText(Deno.readFileSync(configFile), configFile);
   return { ...options, config: `${config}\n${options.config ?? ""}`, configFile };
 }
 

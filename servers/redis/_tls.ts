@@ -8,13 +8,15 @@ import {
   loadCertificates,
   type TlsVersions,
 } from "../../_internal/net/server_tls.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { pemCertificates } from "../../_internal/pem.ts";
 import type { Config } from "./_config.ts";
 
 function read(config: Config, name: string): string {
   if (config.text(name) === "") throw new Error(`TLS needs ${name}`);
+  const path = config.path(name);
   try {
-    return Deno.readTextFileSync(config.path(name));
+    return decodeText(Deno.readFileSync(path), path);
   } catch (cause) {
     throw new Error(`Cannot read ${name}: ${(cause as Error).message}`, { cause });
   }

@@ -41,7 +41,7 @@ ifAllowed.test("`main()` exits with 2 for a command that does not exist", async 
   ]);
 });
 
-ifAllowed.test("a redis.conf in UTF-16 is read as text", async () => {
+ifAllowed.test("a redis.conf in UTF-16 is refused by name", async () => {
   const file = await Deno.makeTempFile();
   const { error } = console;
   let printed = "";
@@ -50,7 +50,7 @@ ifAllowed.test("a redis.conf in UTF-16 is read as text", async () => {
     const units = Uint16Array.from("\ufeffport 0\nnonsense 1\n", (char) => char.charCodeAt(0));
     await Deno.writeFile(file, new Uint8Array(units.buffer));
     assertEquals(await main(["redis", file]), 1);
-    assertEquals(/Line .*/.exec(printed)?.[0], 'Line 2: unknown parameter "nonsense"');
+    assertEquals(printed, `Cannot read ${file}: it is not UTF-8. Save it as UTF-8.`);
   } finally {
     console.error = error;
     await Deno.remove(file);

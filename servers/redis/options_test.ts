@@ -5,7 +5,6 @@ import { consoleLog } from "../../_internal/log.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { encodeText } from "../../_internal/text_file.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { message, Wire } from "./_test_wire.ts";
 import { DEFAULT_REDIS_LIMITS, type RedisLogEntry, RedisServer, RedisServerError } from "./mod.ts";
@@ -80,17 +79,20 @@ ifAllowed.test("`url` reaches a Unix socket", { ignore: Deno.build.os === "windo
   assertEquals([keys, connections], [1, 1]);
 });
 
-ifAllowed.test("an ACL file may begin with a byte order mark", async () => {
+ifAllowed.test("an ACL file may begin with a byte order mark, but may not be UTF-16", async () => {
   using folder = temporaryFolder();
   const aclfile = join(folder.path, "users.acl");
-  for (const encoding of ["utf-8", "utf-16le", "utf-16be"] as const) {
-    const text = "user ada on >pässword ~* +@all\r\n";
-    Deno.writeFileSync(aclfile, encodeText(text, { encoding, mark: true }));
-    await using server = await RedisServer.start({ port: 0, parameters: { aclfile } });
-    const login = { username: "ada", password: "pässword" };
-    await using redis = await RedisClient.connect(server.url, login);
-    assertEquals(await redis.command("ACL", "WHOAMI"), "ada");
-  }
+  const text = "\ufeffuser ada on >pässword ~* +@all\r\n";
+  const start = () => RedisServer.start({ port: 0, parameters: { aclfile } });
+  const units = Uint16Array.from(text, (char) => char.charCodeAt(0));
+  Deno.writeFileSync(aclfile, new Uint8Array(units.buffer));
+  await assertRejects(start, RedisServerError, "users.acl: Cannot read it: it is not UTF-8");
+
+  Deno.writeTextFileSync(aclfile, text);
+  await using server = await start();
+  const login = { username: "ada", password: "pässword" };
+  await using redis = await RedisClient.connect(server.url, login);
+  assertEquals(await redis.command("ACL", "WHOAMI"), "ada");
 });
 
 ifAllowed.test("`timeout` ends idle connections, and neither subscribers nor blocked ones", async () => {

@@ -15,7 +15,7 @@ import { type Options, optionsOf } from "../../../_internal/cli/commands.ts";
 import { readSecretFile, serverFlags } from "../../../_internal/cli/server_options.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { optionalVariable } from "../../../_internal/permissions.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import type { JwtAlgorithm } from "../../../web/middleware/mod.ts";
 import { parseConfigFile } from "./_config_file.ts";
 import { parseUrl } from "../_listeners.ts";
@@ -105,9 +105,9 @@ export const ETCD_OPTIONS: Options = {
 /** The options of every server that are one of etcd's under another name. */
 const RENAMED = { "data": "data-dir", "tls-cert": "cert-file", "tls-key": "key-file" };
 
-/** Reads a file that a person wrote, with or without a byte order mark. */
+/** Reads a file that a person wrote, which must be UTF-8. */
 export function readText(path: string): string {
-  return decodeText(Deno.readFileSync(path), path).text;
+  return decodeText(Deno.readFileSync(path), path);
 }
 
 /** Splits `a=1,b=2`. */

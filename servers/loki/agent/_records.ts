@@ -2,7 +2,7 @@
  * Cuts bytes into records: lines, or lines that a `Joiner` has put together. It keeps no state, so
  * what it leaves over is simply read again, also by the next process.
  */
-import { textDecoderFor } from "../../../_internal/text_file.ts";
+import { textDecoderFor } from "../../../_internal/decode_text.ts";
 import { Buffer } from "node:buffer";
 import { decodeUtf8 } from "../../../_internal/bytes/utf8.ts";
 import { decodeLine } from "../_decode_line.ts";

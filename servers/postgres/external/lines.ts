@@ -1,4 +1,4 @@
-import { textDecoderFor } from "../../../_internal/text_file.ts";
+import { textDecoderFor } from "../../../_internal/decode_text.ts";
 import { SqlError } from "../sql_error.ts";
 import { AllowedFile } from "./allowed_file.ts";
 import type { Request } from "./source.ts";
@@ -11,11 +11,9 @@ export function badFile(file: string, line: number, problem: string, hint?: stri
   return new SqlError("22P04", `line ${line} of file "${file}" ${problem}`, { hint });
 }
 
-function decoderFor(file: AllowedFile, encoding = "utf-8"): TextDecoder {
-  const marked =
-    { fffe: "utf-16le", feff: "utf-16be", efbb: "utf-8" }[file.read(0, 2).toString("hex")];
+function decoderFor(encoding = "utf-8"): TextDecoder {
   try {
-    return textDecoderFor(marked ?? encoding.replace(/^win(?=\d)/i, "windows-"), { fatal: true });
+    return textDecoderFor(encoding.replace(/^win(?=\d)/i, "windows-"), { fatal: true });
   } catch {
     throw new SqlError("HV024", `"${encoding}" is not a valid encoding name`);
   }
@@ -34,12 +32,12 @@ function decodeChunk(file: AllowedFile, decoder: TextDecoder, at: number): strin
   });
 }
 
-/** The lines of a text file, each with its LF, CRLF or CR. A byte order mark decides the encoding. */
+/** The lines of a text file, each with its LF, CRLF or CR. It is UTF-8, unless the option `encoding` names another. */
 export function* linesOf(
   { backend, options }: Pick<Request, "backend" | "options">,
 ): Generator<string> {
   const file = new AllowedFile(backend, options.filename!);
-  const decoder = decoderFor(file, options.encoding);
+  const decoder = decoderFor(options.encoding);
   let rest = "";
   for (let at = 0, count = 0; at < file.size; at += CHUNK_BYTES) {
     const lines = (rest + decodeChunk(file, decoder, at)).match(/[^\r\n]*(?:\r\n?|\n)|[^\r\n]+/g) ??

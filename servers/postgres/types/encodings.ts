@@ -1,5 +1,5 @@
 /** The character encodings in which clients and `convert()` exchange text. */
-import { textDecoderFor } from "../../../_internal/text_file.ts";
+import { textDecoderFor } from "../../../_internal/decode_text.ts";
 import { Buffer } from "node:buffer";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { memoize } from "./memoize.ts";

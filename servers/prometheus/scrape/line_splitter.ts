@@ -2,10 +2,28 @@ import { TimeSeriesError } from "../../series/internal.ts";
 
 const MAX_LINE_LENGTH = 1 << 20;
 
-/** Cuts pieces of UTF-8 into lines. Its methods throw a `TimeSeriesError` with the code `bad_data`. */
+/** Decodes the next piece of a text. A call without bytes ends the text. */
+type Decode = (piece?: Uint8Array) => string;
+
+function responseDecoder(): Decode {
+  const decoder = new TextDecoder("utf-8", { fatal: true });
+  return (piece) => {
+    try {
+      return decoder.decode(piece, { stream: piece !== undefined });
+    } catch {
+      throw new TimeSeriesError("bad_data", "the text is not valid UTF-8");
+    }
+  };
+}
+
+/** Cuts pieces of UTF-8 into lines. Its methods throw a `TimeSeriesError` with the code `bad_data`, or the error of `decode`. */
 export class LineSplitter {
-  readonly #decoder = new TextDecoder("utf-8", { fatal: true });
+  readonly #decode: Decode;
   #rest = "";
+
+  constructor(decode: Decode = responseDecoder()) {
+    this.#decode = decode;
+  }
 
   /** Returns the lines that the piece completes. */
   push(piece: Uint8Array): string[] {
@@ -18,15 +36,7 @@ export class LineSplitter {
 
   /** Returns the last line, if no line feed follows it. */
   end(): string[] {
-    const rest = this.#rest + this.#decode(undefined);
+    const rest = this.#rest + this.#decode();
     return rest === "" ? [] : [rest];
-  }
-
-  #decode(piece: Uint8Array | undefined): string {
-    try {
-      return this.#decoder.decode(piece, { stream: piece !== undefined });
-    } catch {
-      throw new TimeSeriesError("bad_data", "the text is not valid UTF-8");
-    }
   }
 }

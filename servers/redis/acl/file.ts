@@ -1,6 +1,6 @@
 /** Users in files: lines `user <name> <rule>...`, either in redis.conf or in the file that `aclfile` names. */
 import { resolve } from "@std/path";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { TextEncodingError } from "../../../_internal/decode_text.ts";
 import { replaceSharedContents } from "../../../_internal/disk/replace_contents.ts";
 import { AclError } from "./selector.ts";
 import { splitRules } from "./user.ts";
@@ -9,6 +9,9 @@ import { quote } from "../_quote.ts";
 import { toBytes, toByteString, utf8 } from "../data/values.ts";
 import type { Config } from "../_config.ts";
 import type { Acl } from "./acl.ts";
+
+const UTF8_MARK = "\xef\xbb\xbf";
+const UTF16_MARK = /^(?:\xff\xfe|\xfe\xff)/;
 
 /** The parts of the engine that files of users need. */
 export interface AclFileHost {
@@ -41,12 +44,11 @@ function withAclFile({ config }: AclFileHost, verb: string, use: (path: string) 
   }
 }
 
-/** The file as a byte string. Without a byte order mark it is taken as it is, since rules may hold any bytes. */
+/** The file as a byte string. It is not decoded, since rules may hold any bytes, and ACL SAVE writes them so. */
 function readRules(path: string): string {
-  const bytes = Deno.readFileSync(path);
-  const text = toByteString(bytes);
-  if (text.startsWith("\xef\xbb\xbf")) return text.slice(3);
-  return /^(?:\xff\xfe|\xfe\xff)/.test(text) ? utf8(decodeText(bytes, "it").text) : text;
+  const text = toByteString(Deno.readFileSync(path));
+  if (UTF16_MARK.test(text)) throw new TextEncodingError("it");
+  return text.startsWith(UTF8_MARK) ? text.slice(UTF8_MARK.length) : text;
 }
 
 /** Replaces the users by those of the ACL file. @throws {AclError} Nothing has changed then. */

@@ -13,7 +13,7 @@ import { KindError } from "../../../_internal/coded_error.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { SLOTS } from "../../../cache/internal.ts";
 import { toBytes, utf8 } from "../data/values.ts";
 import { exists } from "../persistence/files.ts";
@@ -183,7 +183,7 @@ export class NodesFile {
   read(): Topology {
     try {
       if (!exists(this.path)) return new Topology();
-      return parseNodes(utf8(decodeText(Deno.readFileSync(this.path), this.path).text), this.isTls);
+      return parseNodes(utf8(decodeText(Deno.readFileSync(this.path), this.path)), this.isTls);
     } catch (cause) {
       throw new Error(`Cannot load ${this.path}: ${(cause as Error).message}`, { cause });
     }

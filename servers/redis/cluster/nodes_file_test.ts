@@ -96,13 +96,15 @@ ifAllowed.test("a node refuses a damaged nodes.conf, and leaves it as it is", as
   assertEquals([error.code, Deno.readTextFileSync(path)], ["ERR_LOAD", text]);
 });
 
-ifAllowed.test("a node reads a nodes.conf with a byte order mark, in UTF-8 or UTF-16", async () => {
+ifAllowed.test("a node reads a nodes.conf with a byte order mark, and refuses one in UTF-16", async () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/nodes.conf`;
   const text = `\ufeff${ALONE.replaceAll("\n", "\r\n")}`;
   const units = Uint16Array.from(text, (char) => char.charCodeAt(0));
-  for (const bytes of [new TextEncoder().encode(text), new Uint8Array(units.buffer)]) {
-    using folder = temporaryFolder();
-    Deno.writeFileSync(`${folder.path}/nodes.conf`, bytes);
-    await using node = await startNode(CLUSTER, { dir: folder.path });
-    assertEquals(await idOf(node), A);
-  }
+  Deno.writeFileSync(path, new Uint8Array(units.buffer));
+  await assertRejects(() => startNode(CLUSTER, { dir: folder.path }), Error, "it is not UTF-8");
+
+  Deno.writeTextFileSync(path, text);
+  await using node = await startNode(CLUSTER, { dir: folder.path });
+  assertEquals(await idOf(node), A);
 });

@@ -21,7 +21,7 @@ import { type ImageHost, type ImageTarget, ImageWriter } from "./image.ts";
 import { fileSpool, memorySpool, type Spool } from "./spool.ts";
 import { rewriteConfig } from "../_config_rewrite.ts";
 import { quote } from "../_quote.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { type RdbSink, readRdb, readRdbInParts } from "../rdb/file.ts";
 import { turn } from "../../../_internal/event_loop.ts";
 import { CommandError } from "../data/values.ts";
@@ -539,7 +539,7 @@ export class Persistence {
     if (path === "") throw new CommandError("ERR The server is running without a config file");
     const { engine } = this;
     try {
-      const old = exists(path) ? decodeText(Deno.readFileSync(path), path).text : "";
+      const old = exists(path) ? decodeText(Deno.readFileSync(path), path) : "";
       this.#folder.files.replaceContents(
         path,
         rewriteConfig(old, engine.config, userLines(engine), excluded),
