@@ -1,4 +1,5 @@
 /** The commands that talk to a running server. */
+import { format as formatBytes } from "@std/fmt/bytes";
 import {
   readChoice,
   readDuration,
@@ -8,7 +9,7 @@ import {
 import type { Given, LazyCommand, Options } from "../../_internal/cli/commands.ts";
 import { readSecretFile } from "../../_internal/cli/server_options.ts";
 import { formatLabels, toLabelList } from "../series/internal.ts";
-import { type CommandContext, formatCount, formatLines, formatSize } from "./_cli_context.ts";
+import { type CommandContext, formatCount, formatLines } from "./_cli_context.ts";
 import { formatTime, linePrinter, tableText, toJson } from "./_cli_output.ts";
 import type { ExportResult } from "./_export.ts";
 import { parseServerUrl } from "./_server_url.ts";
@@ -224,7 +225,7 @@ export const EXPORT: LazyCommand<CommandContext> = define({
     const { lines, sizeBytes, resumedLines, warnings } = await (await connect())
       .export(output, options).finally(() => show(""));
     if (resumedLines > 0) context.error(`Continued after ${formatLines(resumedLines)}.`);
-    const size = `${/\.gz$/i.test(output) ? "compressed: " : ""}${formatSize(sizeBytes)}`;
+    const size = `${/\.gz$/i.test(output) ? "compressed: " : ""}${formatBytes(sizeBytes)}`;
     await context.write(`Exported ${formatLines(lines)} (${size})\n`);
     return warn(context, warnings);
   },
@@ -314,11 +315,11 @@ export const STATUS: LazyCommand<CommandContext> = define({
       isConnected ? "connected" : "away",
       address,
       formatCount(lines),
-      formatSize(lagBytes),
+      formatBytes(lagBytes),
       formatTime(lastSeenMs, local),
     ]);
     await context.write(
-      `${formatLines(stats.lines)} in ${formatSize(stats.storageBytes)}, ` +
+      `${formatLines(stats.lines)} in ${formatBytes(stats.storageBytes)}, ` +
         `${formatCount(stats.linesPerSecond)} a second\n${notes.join("")}` +
         table("AGENT,STATE,ADDRESS,LINES,LAG,LAST SEEN", agentRows, [3, 4]) +
         table(

@@ -41,10 +41,3 @@ export function formatCount(count: number): string {
 export function formatLines(count: number): string {
   return `${formatCount(count)} ${count === 1 ? "line" : "lines"}`;
 }
-
-/** `45 MB` or `12.4 GB`, in powers of 1,000. */
-export function formatSize(sizeBytes: number): string {
-  const rounded = Number(sizeBytes.toPrecision(3));
-  const power = Math.min(4, Math.floor((String(rounded).length - 1) / 3));
-  return `${Number((rounded / 1000 ** power).toFixed(1))} ${["B", "kB", "MB", "GB", "TB"][power]}`;
-}

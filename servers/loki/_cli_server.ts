@@ -1,4 +1,5 @@
 /** The command `serve`. */
+import { format as formatBytes } from "@std/fmt/bytes";
 import {
   readChoice,
   readDuration,
@@ -16,7 +17,7 @@ import {
 import { type Keys, readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { announce, type CommandContext, formatCount, formatSize } from "./_cli_context.ts";
+import { announce, type CommandContext, formatCount } from "./_cli_context.ts";
 import { DEFAULT_LOG_HTTP_LIMITS, type LogServerOptions } from "./http/options.ts";
 import { LogServer } from "./http/server.ts";
 import { DEFAULT_LOG_STORE_LIMITS } from "./options.ts";
@@ -120,7 +121,7 @@ function figuresOf(server: LogServer): string[] {
   return [
     `Connected agents: ${formatCount(connectedAgents)}`,
     `Logs/second: ${formatCount(linesPerSecond)}`,
-    `Storage used: ${formatSize(storageBytes)}${isFull ? " (full: lines are refused)" : ""}`,
+    `Storage used: ${formatBytes(storageBytes)}${isFull ? " (full: lines are refused)" : ""}`,
   ];
 }
 

@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { formatSize } from "./_cli_context.ts";
 import { main } from "./cli.ts";
 import { LogServer } from "./mod.ts";
 
@@ -124,11 +123,6 @@ ifAllowed.test("wrong arguments exit with 2 before anything is started", async (
     assertEquals(code, 2, args);
   }
   assertStringIncludes((await start(["help", "tail"]).ended).out, "--source <name>");
-});
-
-Deno.test("formatSize() keeps three digits at most", () => {
-  const sizes = [0, 999, 999_999, 45_012_345, 12_440_000_000];
-  assertEquals(sizes.map(formatSize), ["0 B", "999 B", "1 MB", "45 MB", "12.4 GB"]);
 });
 
 ifAllowed.test("the commands refuse flags that contradict each other or lack a value", async () => {

@@ -1,5 +1,6 @@
 /** Prints a result in psql's formats: aligned, unaligned and CSV, each also expanded. */
 import { unicodeWidth } from "@std/cli";
+import { formatCsvRecord } from "../../../_internal/postgres_csv.ts";
 import type { Column, Row } from "./connection.ts";
 
 /** The OIDs of the types that are aligned to the right: integers, floats, numeric, money, oid, xid, cid. */
@@ -171,14 +172,11 @@ function csv(
   { names, rows }: Layout,
   { csvSeparator, isExpanded, isTuplesOnly }: PrintOptions,
 ): string[] {
-  const field = (text: string) =>
-    text.includes(csvSeparator) || /["\r\n]|^\\\.$/.test(text)
-      ? `"${text.replaceAll('"', '""')}"`
-      : text;
   const records = isExpanded
     ? rows.flatMap((row) => row.map((cell, at) => [names[at]!, cell]))
     : [...isTuplesOnly ? [] : [names], ...names.length > 0 ? rows : []];
-  return records.map((record) => record.map(field).join(csvSeparator));
+  // Unlike COPY, psql writes an empty string as it writes NULL.
+  return records.map((record) => formatCsvRecord(record.map((text) => text || null), csvSeparator));
 }
 
 export function formatTable(table: Table, options: PrintOptions): string {

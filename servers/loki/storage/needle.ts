@@ -10,7 +10,7 @@ export class TextFinder {
   constructor(texts: readonly string[], ignoreCase: boolean) {
     this.#first = texts[0]!;
     if (texts.length === 1 && !ignoreCase) return;
-    const escaped = texts.map((text) => text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
+    const escaped = texts.map((text) => RegExp.escape(text));
     this.#pattern = new RegExp(escaped.join("|"), ignoreCase ? "giu" : "g");
   }
 

@@ -18,10 +18,9 @@ export function splitTemplate(
   prefixes = "",
   suffixes = "",
 ): TemplateItem[] {
-  const names = patterns.flatMap((name) => [name, name.toUpperCase(), name.toLowerCase()]).sort((
-    a,
-    b,
-  ) => b.length - a.length).join("|").replaceAll(".", "\\.");
+  const names = patterns.flatMap((name) => [name, name.toUpperCase(), name.toLowerCase()])
+    .sort((a, b) => b.length - a.length)
+    .map((name) => RegExp.escape(name)).join("|");
   const item = new RegExp(
     `(${prefixes})?(?:(${names})(${suffixes})?|"((?:\\\\.|[^"])*)"?|(\\\\"|.|$))`,
     "gsu",

@@ -1,4 +1,5 @@
 /** Results and plans as the shell prints them. */
+import { formatCsvRecord } from "../../../_internal/postgres_csv.ts";
 import { drawBox, drawTree, printable } from "../../../orm/internal.ts";
 import type { PlanNode } from "../commands/explain.ts";
 import type { SqlError } from "../sql_error.ts";
@@ -27,10 +28,6 @@ function jsonValue(text: string | null, oid: number): string {
   return NUMBERS.includes(oid) && /\d$/.test(text) ? text : JSON.stringify(text);
 }
 
-function csvField(text: string | null): string {
-  return text !== null && /^$|[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text ?? "";
-}
-
 export const FORMATS: Record<"table" | "json" | "csv", (result: TextResult) => string> = {
   table({ columns, rows }) {
     // One long value makes every line as long.
@@ -56,7 +53,7 @@ export const FORMATS: Record<"table" | "json" | "csv", (result: TextResult) => s
     return `[${objects}]`;
   },
   csv: ({ columns, rows }) =>
-    [columns.map(({ name }) => name), ...rows].map((row) => row.map(csvField).join()).join("\n"),
+    [columns.map(({ name }) => name), ...rows].map((row) => formatCsvRecord(row)).join("\n"),
 };
 
 const indent = (lines: string[]) => lines.map((line) => `  ${line}`);

@@ -129,7 +129,7 @@ function unescapeBackslashes(text: string, position: number): string {
 }
 
 function unescapeUnicode(text: string, escape: string, position: number): string {
-  const mark = `\\u${escape.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  const mark = RegExp.escape(escape);
   const pattern = new RegExp(`${mark}(${mark}|[\\da-fA-F]{4}|\\+[\\da-fA-F]{6})?`, "g");
   return text.replace(pattern, (_, code) => code === escape ? escape : codePoint(code, position));
 }

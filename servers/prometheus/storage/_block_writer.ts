@@ -5,6 +5,7 @@
  * magic, version, padding (8 bytes) | for each chunk: length (varint), encoding, content, checksum
  * ```
  */
+import { ulid as newUlid } from "@std/ulid";
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
@@ -29,9 +30,6 @@ const VERSION = 1;
 const BUFFER_BYTES = 1 << 16;
 /** A file is ended before the chunk after this size, which leaves room for that one. */
 const SEGMENT_BYTES = 500 * 2 ** 20;
-const BASE_32 = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-const ULID_TIME_DIGITS = 10;
-const ULID_RANDOM_DIGITS = 16;
 
 export interface BlockContent {
   /** The series in the order of their labels. One without chunks is left out. */
@@ -50,15 +48,6 @@ interface WrittenChunks {
   readonly series: IndexedSeries[];
   readonly stats: BlockMeta["stats"];
   readonly interval: Interval;
-}
-
-/** A name that sorts by the time of its creation. */
-function newUlid(): string {
-  const time = Math.floor(systemClock.now()).toString(32).padStart(ULID_TIME_DIGITS, "0");
-  const timeDigits = Array.from(time, (digit) => parseInt(digit, 32));
-  const randomBytes = crypto.getRandomValues(new Uint8Array(ULID_RANDOM_DIGITS));
-  const randomDigits = randomBytes.map((byte) => byte % 32);
-  return [...timeDigits, ...randomDigits].map((digit) => BASE_32[digit]).join("");
 }
 
 class ChunkFiles implements Disposable {
@@ -187,7 +176,7 @@ export async function writeBlock(
   parent: string,
   content: BlockContent,
 ): Promise<string | undefined> {
-  const ulid = newUlid();
+  const ulid = newUlid(Math.floor(systemClock.now()));
   const path = `${parent}/${ulid}`;
   files.makeDirectory(path);
 

@@ -2,7 +2,6 @@
  * The documents of RedisJSON 8.8: CBOR (RFC 8949) with definite lengths. An array of numbers of one type is a tagged
  * string of little-endian bytes (RFC 8746); the private tag 65536 is for bfloat16.
  */
-import { fromHalf } from "../../../_internal/bytes/half_float.ts";
 import { toBytes } from "../data/values.ts";
 import { RdbReader } from "./reader.ts";
 
@@ -29,6 +28,11 @@ function float(bytes: number, value: (bits: bigint) => number): NumberType {
   return { bytes, text: (bits) => floatText(value(bits)) };
 }
 
+function fromHalf(bits: bigint): number {
+  scratch.setUint16(0, Number(bits));
+  return scratch.getFloat16(0);
+}
+
 function fromSingle(bits: bigint): number {
   scratch.setUint32(0, Number(bits));
   return scratch.getFloat32(0);
@@ -39,7 +43,7 @@ function fromDouble(bits: bigint): number {
   return scratch.getFloat64(0);
 }
 
-const HALF = float(2, (bits) => fromHalf(Number(bits)));
+const HALF = float(2, fromHalf);
 const SINGLE = float(4, fromSingle);
 const DOUBLE = float(8, fromDouble);
 const FLOATS_BY_INFO = new Map([[25, HALF], [26, SINGLE], [27, DOUBLE]]);
