@@ -62,3 +62,24 @@ ifAllowed.test("`raft repair` keeps what either the log or the database has", as
     assertEquals((await member.call("KV", "range", ALL)).count, 20n);
   }
 });
+
+ifAllowed.test("`repairEtcd()` keeps what is left if the log and the database that `CURRENT` names are gone", async () => {
+  const misname = (state: string) => fs.writeFileSync(`${state}/CURRENT`, "3\n");
+  const empty = (state: string) => {
+    for (const name of fs.readdirSync(`${state}/1`)) fs.rmSync(`${state}/1/${name}`);
+  };
+  for (const [damage, count] of [[misname, 1n], [empty, 0n]] as const) {
+    using folder = temporaryFolder();
+    const options = { dataDir: folder.path };
+    {
+      await using member = await EtcdMember.start(options);
+      await member.call("KV", "put", { key: encode("a") });
+    }
+    removeLog(folder.path);
+    damage(`${folder.path}/member/state`);
+
+    await repairEtcd(folder.path);
+    await using member = await EtcdMember.start(options);
+    assertEquals((await member.call("KV", "range", ALL)).count ?? 0n, count);
+  }
+});
