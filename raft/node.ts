@@ -826,7 +826,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     };
   }
 
-  get #state(): NonNullable<NodeStatus["state"]> {
+  get #state(): NodeStatus["state"] {
     if (this.#failure !== undefined) return "stopped";
     if (this.#closed) return "closed";
     return this.#identity.isRemoved ? "removed" : "running";

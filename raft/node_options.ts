@@ -21,7 +21,7 @@ export interface NodeStatus {
    * Whether it can serve. One that is `removed` from its cluster runs until you close it, but refuses
    * reads and writes. One that is `stopped` has failed.
    */
-  state?: "running" | "removed" | "stopped" | "closed";
+  state: "running" | "removed" | "stopped" | "closed";
   /** Why it has stopped. */
   error?: Error | undefined;
   /**
@@ -40,11 +40,11 @@ export interface NodeStatus {
   /** The last entry of its log. */
   lastIndex: number;
   /** The last entry that its newest snapshot covers, or 0. */
-  snapshotIndex?: number;
+  snapshotIndex: number;
   /** The members. */
   members: ConfState;
   /** The address of each member for which this one knows any. */
-  addresses?: ReadonlyMap<MemberId, string>;
+  addresses: ReadonlyMap<MemberId, string>;
   /** On the leader, the last entry that each member has, itself included. Empty elsewhere. */
   progress: ReadonlyMap<MemberId, number>;
   /** Why nothing can be written at the moment, such as a full disk. */
