@@ -246,7 +246,7 @@ export function mergeEntries(
     const before = implied.delete(name) && isObjectType(definition.type)
       ? undefined
       : all.get(name)?.[1];
-    // Older versions indexed these as plain keywords and dates, and such fields stay as they are.
+    // A stored mapping may have these as plain keywords and dates, and such fields stay as they are.
     const isOlder = definition.type === "completion"
       ? before?.type === "keyword"
       : definition.nanos && before?.type === "date" && !before.nanos;

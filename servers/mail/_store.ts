@@ -8,7 +8,7 @@
  * - `mail1/summary1/ID`: its `SummaryRecord` as JSON.
  *
  * The last two follow from the message, and have a version of their own. Where they are missing or
- * outdated, as in the folders of earlier releases, the first list or search adds them.
+ * outdated, the first list or search adds them.
  */
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
@@ -159,7 +159,7 @@ export class MailStore {
     for (const value of values) this.#remember(JSON.parse(Buffer.from(value).toString()));
   }
 
-  /** An earlier release deletes a message without its digest, which still has the text. */
+  /** A folder may hold the digests of deleted messages, and those still have the text. */
   async #deleteStrayDigests(): Promise<void> {
     const prefix = digestKeyOf("summary1", "");
     const strays: string[] = [];

@@ -81,7 +81,7 @@ export class Segments {
     if (typeof lock === "number") throw new RaftError("locked", `The log in ${folder} is in use`);
     this.#lock = lock;
     const recorded = recordedIn(folder);
-    // An earlier release has written here since, and has removed old files without a word.
+    // An inventory that lacks the newest segment is out of date, and may list removed files.
     const isOutdated = numbers.length > 0 && !recorded.has(nameOf(numbers.at(-1)!));
     this.#inventory = Inventory.open({
       folder,

@@ -218,8 +218,8 @@ export class Engine implements AsyncDisposable {
 
   /**
    * Opens the database in the folder `path`, which is created if necessary, or without a path a new one
-   * in memory. The rows of a folder are read when they are needed. A folder of an earlier release is converted
-   * first, after which that release no longer opens it.
+   * in memory. The rows of a folder are read when they are needed. A folder of an earlier format is converted
+   * first, which cannot be undone.
    *
    * @throws {SqlError} With code 55000 if the folder holds other data or a newer format, and XX001 if its
    * contents are at odds. The errors of `kv` pass through, such as that for a folder in use or a damaged file.

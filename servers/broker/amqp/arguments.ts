@@ -3,7 +3,7 @@
  * the versions 3.10 to 4.0. As there, an unknown one is kept and has no effect; but a near miss is refused.
  *
  * A queue that a client declares must obey the restrictions of its type. Queues that `broker.amqp`
- * declares, and queues in a folder of version 0.1.0, keep all their arguments, and clients may
+ * declares, and stored queues without `isStrict`, keep all their arguments, and clients may
  * declare them again unchanged.
  */
 import { didYouMean } from "../../../_internal/did_you_mean.ts";

@@ -27,7 +27,7 @@ export type QueueDefinition = Readonly<{
   home: number;
   run: string;
   arguments: FieldTable;
-  /** Whether RabbitMQ's restrictions for its type hold. Queues of the library and of earlier releases lack it. */
+  /** Whether RabbitMQ's restrictions for its type hold. Queues of the library lack it, and a stored queue may. */
   isStrict?: true | undefined;
 }>;
 

@@ -1,5 +1,5 @@
 /**
- * The Serbian stemmer, which earlier releases had. New definitions cannot name it. An index that has
+ * The Serbian stemmer, which only a stored index can name. An index that has
  * such a definition must still open and replay its log, so there it leaves words as they are.
  */
 import { isRecord } from "../_json.ts";

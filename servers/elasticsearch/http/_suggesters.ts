@@ -153,7 +153,7 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
     const suggest = (snapshot: SearchSnapshot): Promise<Suggestion[]> => {
       const field = mappingOf(snapshot).field(name);
       if (field?.type === "completion") return suggestCompletions(snapshot, field, request);
-      // Older versions indexed a completion field as a keyword.
+      // A stored mapping may have a completion field as a keyword.
       if (field?.type !== "keyword") {
         throw illegal(`Field [${name}] is not a completion suggest field`);
       }

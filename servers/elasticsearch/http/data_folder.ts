@@ -3,7 +3,7 @@
  *
  *     NAME/               an index, as `SearchIndex.open()` writes it
  *     _server.json        {@linkcode ServerState}: all that Elasticsearch's API knows and an index does not
- *     _server.copy.json   the same, for a repair; absent if it could not be written, or an older version wrote last
+ *     _server.copy.json   the same, for a repair; it may be absent, as when it could not be written
  *     _lock
  *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state
  *                         says so too; or one that is being created, which a crash takes back
@@ -74,7 +74,7 @@ export interface ServerState {
 const files = new RealFileSystem();
 
 const FORMAT = 1;
-/** Format 2 adds data streams, whose folders an older version does not see. Only a state with one has it. */
+/** Format 2 adds data streams, whose folders a reader of format 1 does not see. Only a state with one has it. */
 const STREAM_FORMAT = 2;
 const STATE_MEMBERS = ["format", "node", "indexes", "templates", "settings"];
 const INDEX_MEMBERS = ["uuid", "createdAtMs", "settings", "root", "aliases"];
@@ -246,7 +246,7 @@ export class DataFolder {
     // A killed process may have left a rename unsynced.
     files.syncDirectory(this.#path);
     for (const marker of this.#markers()) removeContents(marker);
-    // An older version left the indexes in the state whose folders had been deleted on purpose.
+    // A state without a copy may still list indexes whose folders were deleted on purpose.
     const isOld = !this.#has(COPY);
     const indexes = Object.entries(state.indexes).filter(([index, { uuid }]) => {
       if (this.#has(index) || uuid === NO_UUID) return true;

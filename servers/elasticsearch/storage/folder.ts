@@ -27,7 +27,7 @@ import { SearchError } from "../errors.ts";
 import { repairAdvice } from "./advice.ts";
 import type { Bits } from "./bits.ts";
 
-/** Format 2 adds the remainders of `long` fields, which a merge by an older version would drop. */
+/** Format 2 adds the remainders of `long` fields, which a merge in format 1 would drop. */
 export const FORMAT = 2;
 /** Format 3 adds vectors. Only an index with such a field has it. */
 export const VECTOR_FORMAT = 3;

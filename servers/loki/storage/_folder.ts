@@ -122,7 +122,7 @@ export class Folder implements SegmentFiles {
     if (losses.length > 0) Inventory.discard(this.path, this.#fs);
     const refuse = (loss: Loss) => this.#lossError(loss);
     this.#inventory = Inventory.open({ ...place, lock: this.#lock, log, refuse });
-    // The files of an earlier version are recorded too, so a killed process must have synced their names.
+    // Files that the inventory lacks are recorded too, so a killed process must have synced their names.
     this.#fs.syncDirectory(this.path);
     for (const number of segments) {
       this.#inventory.synced(fileName(number, "seg"), this.sizeOf(number));

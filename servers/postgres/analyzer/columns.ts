@@ -73,7 +73,7 @@ function findSystemColumn(
   if (name === VERSION_COLUMN) return entries[0] && versionColumn(entries[0]);
   if (!SYSTEM_COLUMNS.has(name)) return undefined;
 
-  // SQL that an earlier release has stored may be ambiguous, and then means the first table.
+  // Stored SQL may be ambiguous, and then means the first table.
   const [entry, other] = entries.filter(hasSystemColumns);
   if (other && !scope.stored) throw ambiguous(name, position);
   return entry && systemColumn(scope, entry, name, position);

@@ -349,7 +349,7 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     case "case":
       return caseExpression(scope, node);
     case "coalesce": {
-      // Earlier releases have stored views with sets in it.
+      // A stored view may have sets in it.
       const inner = scope.stored ? scope : withoutSets(scope, "COALESCE");
       return {
         kind: "coalesce",

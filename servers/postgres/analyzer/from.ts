@@ -165,8 +165,7 @@ function viewScan(scope: Scope, view: Table, name: string, slots: Slot[], isTarg
     }
     : viewScope(scope, view).analyzeQuery(withLocking(scope, name, storedTree(view.query!)));
   if (hasOption(view, "security_barrier")) inner.plan = securityBarrier(inner.plan);
-  // Earlier releases had `text` for the catalogs' columns of `regproc`, and their views keep that
-  // type.
+  // A stored view may have `text` for the catalogs' columns of `regproc`, and keeps that type.
   const exprs = inner.columns.map(({ expr }, i) =>
     expr.type === t.regproc && slots[i]!.type === t.text
       ? coerce(scope, expr, t.text, "explicit")
@@ -352,7 +351,7 @@ function callsOf(
 
   const columns = item.alias?.columns.filter(({ type }) => type) ?? [];
   if (columns.length === 0) return calls;
-  // Earlier releases have stored views with the forms that are refused.
+  // A stored view may have the forms that are refused.
   if (!scope.stored) checkAliasDefinitions(item, calls.length);
   return calls.map(({ node }) => ({ node, columns }));
 }
@@ -373,7 +372,7 @@ function tableFunction(
   });
   const ofValue = (expr: Expr) => {
     if (defined.length > 0 && !scope.stored) checkDefinable(expr.type, false, node.pos);
-    // The views of earlier releases keep the row's own fields.
+    // A stored view keeps the row's own fields.
     const isDefined = defined.length > 0 && !(scope.stored && expr.type.fields);
     return {
       call: single(expr),

@@ -274,7 +274,7 @@ function prefersCast(scope: Scope, node: Call, arg: Expr, type: t.Type): boolean
   const overloads = overloadsNamed(scope, node).flatMap((fn) => arrange(fn, node, 1) ?? []);
   if (overloads.length === 0) return true;
 
-  // SQL that earlier releases have stored keeps the function that it was bound to.
+  // Stored SQL keeps the function that it was bound to.
   const key = `cast ${nameText(node.name)}`;
   if (scope.stored && !scope.stored.names[key]) return false;
   if (exactMatch(overloads, [arg.type])) return false;

@@ -73,7 +73,7 @@ function formerText({ literals }: StoredSql, text: string): string {
 }
 
 /**
- * Reads a literal whose value stored SQL lacks, as in older folders. It was valid when it was written, so
+ * Reads a literal whose value stored SQL lacks. It was valid when it was written, so
  * a date that is impossible now was written in another order.
  */
 function readUnrecorded(scope: Scope, text: string, type: t.Type, typmod: number): t.Value {
@@ -120,7 +120,7 @@ export function readLiteral(
   // Stored SQL keeps the meaning that `array_nulls` gave to the word NULL.
   const hasNullWord = (stored || recording) && type.category === "A" && /null/i.test(text);
   if (!isContextual(type) && !hasNullWord) {
-    // Earlier releases took a MAC address with any separators, and a JSON path with any pattern.
+    // Stored SQL may have a MAC address with any separators, and a JSON path with any pattern.
     if (stored && /^(?:macaddr8?|jsonpath)$/.test((type.element ?? type).name)) {
       return type.parse(text, Object.assign(neutralContext(backend), { version: scope.version }));
     }

@@ -50,7 +50,7 @@ function overloadsOf(scope: Scope, operator: string): Overload[] {
     (builtins().operators.get(name.name) ?? [])
       .concat(name.name === "@>" ? backend.systemFunctions().operators.get("@>")! : []),
   );
-  // Transaction IDs have no order, but earlier releases have stored SQL that compares them.
+  // Transaction IDs have no order, but stored SQL may compare them.
   const needsOrder = !scope.stored && /^[<>]=?$/.test(name.name);
   const reached = reachable(scope, name.schema, provided).filter(({ args }) =>
     !needsOrder || args[0] !== t.xid

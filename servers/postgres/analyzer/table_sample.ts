@@ -87,7 +87,7 @@ export function sampled(scope: Scope, input: Plan, entry: RangeEntry, sample: Ta
   const name = { schema, name: method };
   refuseLackingMember(scope.backend.names, "tablesample method", name);
 
-  // The dumps of earlier releases name the method without its schema.
+  // A dump may name the method without its schema.
   const providers = unqualifiedScope(scope, sample).providers(schema);
   if (method === "system_rows" && providers.includes("tsm_system_rows")) {
     scope.use(scope.backend.catalog.extension("tsm_system_rows"));

@@ -12,7 +12,7 @@ import { systemTypes } from "./builtin_types.ts";
  */
 const FIRST_DERIVED_OID = 2 ** 29;
 /**
- * Earlier releases had them from here on, which clients that read an OID as an `int4` cannot hold.
+ * Before format 10 they began here, which clients that read an OID as an `int4` cannot hold.
  */
 export const FIRST_FORMER_OID = 2 ** 31;
 

@@ -44,7 +44,7 @@ export function refuseNotNullName(catalog: Catalog, table: Table, name: string):
 
 /**
  * The NOT NULL constraints of a table; none before version 18. A name is stored at the end of the statement that
- * adds the constraint. Until then, and in folders of earlier versions, it is derived.
+ * adds the constraint. Until then, and where a stored table lacks it, it is derived.
  */
 export function notNullsOf(catalog: Catalog, table: Table): NotNull[] {
   if (catalog.builtins.version < 18 || table.kind !== "table") return [];

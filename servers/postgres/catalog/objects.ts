@@ -329,7 +329,7 @@ export type InstalledExtension =
     /** The version that was asked of a built-in one. */
     chosenVersion: string;
     requires: string[];
-    /** From its control file. Earlier releases did not store it, and could move any extension. */
+    /** From its control file. A stored extension may lack it, and can then be moved. */
     isRelocatable: boolean;
     /** The tables whose rows dumps include, each with its WHERE clause. */
     dumped: Record<number, string>;
@@ -537,7 +537,7 @@ export function liveColumns(table: Table): number[] {
 }
 
 export function labelPlaces({ labels, places }: Enum): LabelPlace[] {
-  // Earlier versions change the labels without their places.
+  // A stored type may have no places, or those of other labels.
   if (places?.length === labels.length) return places;
   return labels.map((_, i) => ({ serial: i, order: i + 1 }));
 }

@@ -33,7 +33,7 @@ export function grantsOfRole(shared: SharedObjects, role: number): RoleGrant[] {
       .map((membership) => ({ member: oid, source: membership.grantor, membership }))
   );
 
-  // Version 15 and earlier releases record any grantor. A superuser must be able to revoke these.
+  // Version 15 records any grantor, and so may a stored grant. A superuser must be able to revoke these.
   const supported = new Set(shared.catalog.builtins.version >= 16 ? supportedGrants(grants) : []);
   return grants.map((grant) => supported.has(grant) ? grant : { ...grant, source: BOOTSTRAP_ROLE });
 }

@@ -102,7 +102,7 @@ export function checkSchemaName(name: string): void {
   }
 }
 
-/** An aggregate from an older folder finds its parts by name. */
+/** An aggregate from before format 11 finds its parts by name. */
 function checkNotInAggregate({ catalog }: CatalogContext, { oid, name }: CatalogObject): void {
   const parts = mentioning<Routine>(catalog, "aggregate").flatMap(({ aggregate }) =>
     aggregate!.oids ? [] : aggregate!.uses ?? []

@@ -345,7 +345,7 @@ function withoutMember(
   extension: InstalledExtension,
   member: CatalogObject,
 ): CatalogObject[] {
-  // Earlier releases also marked the indexes, constraints and triggers of a member.
+  // A stored catalog may also mark the indexes, constraints and triggers of a member.
   const parts = [...catalog.allChildren(member.oid)].filter(({ installed, kind }) =>
     installed && kind !== "sequence"
   );

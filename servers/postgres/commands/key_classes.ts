@@ -69,7 +69,7 @@ export function resolveClass(
   const [visible] = names.schemasFor({ ...name, pos: undefined })
     .flatMap((oid) => all.filter(({ schema }) => schema === oid));
 
-  // The dumps of earlier releases name some classes without their schema.
+  // A dump may name some classes without their schema.
   const found = visible ?? (name.schema === undefined && isRestoring(backend) ? all[0] : undefined);
   if (!found) {
     const extension = extensionClass(method, name.name)?.extension;

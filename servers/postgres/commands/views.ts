@@ -48,7 +48,7 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   }));
 }
 
-/** The columns of a view, with the type modifiers that earlier releases lost, as in `nullif(price, 0)`. */
+/** The columns of a view, with the type modifiers that its stored columns may lack, as in `nullif(price, 0)`. */
 function withModifiers(backend: CommandContext, view: Table, wanted: Column[]): readonly Column[] {
   const isLost = ({ typmod }: Column, at: number) => typmod < 0 && (wanted[at]?.typmod ?? -1) >= 0;
   if (!view.columns.some(isLost)) return view.columns;
@@ -63,7 +63,7 @@ function withModifiers(backend: CommandContext, view: Table, wanted: Column[]): 
 function checkReplacement(backend: CommandContext, old: Table, columns: Column[]): void {
   const { names, catalog } = backend;
   names.rights.requireOwner(old);
-  // In the views of earlier releases, the strings of the information schema have no collation.
+  // In a stored view, the strings of the information schema may have no collation.
   const mayCatchUp = old.query!.uses.some(([oid]) =>
     catalog.find(oid)?.schema === INFORMATION_SCHEMA
   );

@@ -345,7 +345,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     for (const leaf of leavesOf(heap, options)) {
       for (const tuple of leaf) {
         const key = knownKey?.(tuple) ?? this.keyOf(this.complete(tuple).values) ?? LEFT_OUT;
-        // Folders of earlier versions may hold larger keys.
+        // A stored index may hold larger keys.
         if (!isLoading && !knownKey) this.checkSize(key);
         if (this.keptKeys) transaction.writes.put(this.keptKeys, keptKey(key, tuple));
         if (key.length === 0) continue;

@@ -27,7 +27,7 @@ function placeholders(types: readonly t.Type[]): Expr[] {
   return types.map((type) => constant(type, null));
 }
 
-/** Binds the transition or the final function. An older folder has only its name. */
+/** Binds the transition or the final function. Before format 11, only its name is stored. */
 function bindPart(scope: Scope, part: number | Name, types: t.Type[], result: t.Type): BoundPart {
   const given = placeholders(types);
   if (typeof part !== "number") {

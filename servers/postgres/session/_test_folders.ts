@@ -26,7 +26,7 @@ export function folderOf(engine: Engine): Folder {
   return clusters.get(engine)!.folder!;
 }
 
-/** Fills a folder with keys and values that an earlier release wrote, and with `more`. */
+/** Fills a folder with keys and values of an earlier format, and with `more`. */
 export async function restore(
   path: string,
   name: string,

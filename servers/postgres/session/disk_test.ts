@@ -308,14 +308,14 @@ folderTest(
 );
 
 folderTest(
-  "a grant of version 0.1.0 opens a restricted function to its role alone",
+  "a stored grant without `isRestricted` opens a restricted function to its role alone",
   async (path) => {
     await reopened(
       path,
       "create role app; create role other; grant execute on function pg_reload_conf to app",
     );
     {
-      // That version began each list with PUBLIC.
+      // Such a list begins with PUBLIC.
       await using store = await Database.open(path);
       const [key, json] = [...store.iterator()].find(([key, value]) =>
         key[0] === OBJECT && parseJson(value).kind === "system privileges"
@@ -338,7 +338,7 @@ folderTest("rows move to their hash partitions when their functions get new OIDs
     create table odd (note text, f regprocedure not null);
     alter table hooks attach partition odd for values with (modulus 2, remainder 1);
     create table even partition of hooks for values with (modulus 2, remainder 0);
-    -- Each OID in the range that earlier releases had.
+    -- Each OID in the range from before format 10.
     insert into hooks select (2 ^ 31 + 4 * (oid::int8 - 2 ^ 29))::int8::oid, proname from pg_proc
       where oid::int8 >= 2 ^ 29 and proname like 'pgp%'`,
   );

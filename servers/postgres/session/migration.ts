@@ -4,8 +4,8 @@
 //   3, table, position      a row: the text form of each value, or null, in a JSON array. It ends before any
 //                           columns that were added later, if the table has `missing`.
 //   3, index + 1, position  the key that an index has given that row, in the same form, if computing it
-//                           again might give another. It is empty if the index leaves the row out. Older
-//                           folders lack these, and some have those of rows that are gone.
+//                           again might give another. It is empty if the index leaves the row out. Formats
+//                           1 to 3 lack these, and some have those of rows that are gone.
 //
 // The keys stay as they are until one batch stores the roots of all databases and the new format.
 import { turnIfDue } from "../../../_internal/event_loop.ts";

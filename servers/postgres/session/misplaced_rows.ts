@@ -1,6 +1,6 @@
 // Functions and operators had other OIDs before format 10. A row whose partition key holds one
 // therefore belongs to another partition once upgrade.ts has renewed it, and is moved there.
-// Folders that an earlier release has upgraded bear no mark of this, so every start checks.
+// The header does not say whether that has been done, so every start checks.
 import type { Table } from "../catalog/objects.ts";
 import { rowsOf } from "../commands/catalog_changes.ts";
 import { holdsType } from "../commands/held_types.ts";

@@ -263,7 +263,7 @@ ifAllowed.test("a folder without the keys of an index computes them", async () =
   );
 });
 
-/** The files of a folder that an earlier release wrote, and the text of its row of `shapes`, if any. */
+/** The files of a folder of an earlier format, and the text of its row of `shapes`, if any. */
 async function earlierFolder(name: string): Promise<{ files: MemoryFileSystem; row: string }> {
   const { row, keys, pages } = JSON.parse(
     readFileSync(new URL(`../testdata/${name}`, import.meta.url), "utf8"),

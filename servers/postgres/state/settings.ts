@@ -571,7 +571,7 @@ export class Settings {
     return this.isPlpgsqlLoaded && name.startsWith("plpgsql.") && !DEFINITIONS.has(name);
   }
 
-  /** Checks a name that a statement sets. The roles and routines of earlier releases may hold any name. */
+  /** Checks a name that a statement sets. Stored roles and routines may hold any name. */
   checkName(name: string): void {
     if (!name.includes(".") || (CUSTOM_NAME.test(name) && !this.#isReserved(name))) return;
     throw new SqlError("42602", `invalid configuration parameter name "${name}"`, {

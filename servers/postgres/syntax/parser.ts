@@ -140,7 +140,7 @@ export class Parser {
     throw this.#unexpected();
   }
 
-  /** For a mistake in a query that earlier releases accepted, so that a view in a data folder may have it. */
+  /** For a mistake that is refused in a new query, but that a view in a data folder may have. */
   failUnlessStored(): void {
     this.deferredError ??= this.#unexpected();
   }

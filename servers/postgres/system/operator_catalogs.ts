@@ -42,7 +42,7 @@ function partOid(backend: SystemContext, name: Name | undefined, types: number[]
   return (best ?? candidates[0])?.oid ?? 0;
 }
 
-/** The parts of an aggregate from an older folder, which has only their names. */
+/** The parts of an aggregate from before format 11, which has only their names. */
 function partsByName(backend: SystemContext, routine: Routine): Record<string, number | undefined> {
   const { names } = backend;
   const { functions = {}, ...aggregate } = routine.aggregate!;

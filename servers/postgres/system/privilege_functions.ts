@@ -207,7 +207,7 @@ function addAclItems(library: Library): void {
     result: aclitem,
     bind: (site) => makeAclItem.bind(null, contextOf(site)),
   });
-  // Earlier releases had the lists as `text[]`, and stored tables and views may still.
+  // Stored tables and views may have the lists as `text[]`.
   const contains = {
     kind: "scalar" as const,
     args: [t.anyarray, aclitem],

@@ -9,7 +9,7 @@ const TYPE_ERROR = new CommandError(
   "ERR Invalid bitfield type. The types are i1 to i64 and u1 to u63.",
 );
 const TYPE = /^[iu][1-9]\d?$/;
-/** Append-only files of earlier versions can have types such as `U08`. */
+/** An append-only file can have types such as `U08`. */
 const STORED_TYPE = /^[iu]\d\d?$/i;
 
 /** The place and type of an integer. */

@@ -135,7 +135,7 @@ function createGroup(client: Caller, args: string[]): void {
   if (args.length > MAX_CREATE_ARGUMENTS) throw badSubcommand(args);
 
   const stream = existing ?? new StreamValue();
-  // Append-only files of earlier versions can have the signs here too.
+  // An append-only file can have the signs here too.
   const storedId = engine.isReplaying ? EXTREME_IDS.get(idText) : undefined;
   const lastId = storedId ?? positionIn(stream, idText);
   if (stream.groups.has(name)) {

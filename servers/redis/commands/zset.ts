@@ -92,7 +92,7 @@ const EXCLUSIVE_OPTIONS = [
 
 /**
  * Reads a score. A number that a double can hold only as infinity or as zero is refused, except in an
- * append-only file, since earlier versions wrote such numbers there.
+ * append-only file, which may hold such numbers.
  */
 function scoreOf(client: Caller, text: string): number {
   const score = double(text);

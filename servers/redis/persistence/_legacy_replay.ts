@@ -66,7 +66,7 @@ function succeedsWithout(db: Db, keys: readonly string[], run: () => boolean): b
 export class LegacyReplay implements Mender {
   /** The keys that were deleted, and the commands that were skipped. */
   corrections = 0;
-  /** Whether the result can differ from what an earlier version would load. */
+  /** Whether the result can differ from the data that the log's writer had. */
   usesExpiredKeys = false;
   readonly #dbs: readonly Db[];
   readonly #deletions = new Map<number, Deletion[]>();

@@ -1,7 +1,7 @@
 /**
- * Infers the deletions that are missing from a log of version 0.4.0 or earlier.
+ * Infers the deletions that are missing from a log whose base has no version field.
  *
- * At each start, those versions dropped the expired keys of the base without logging that. If a
+ * That format does not record the expired keys of the base that were dropped at each start. If a
  * client then created such a key again, a plain replay would apply its writes to the old value,
  * under the old deadline. The log does not say when the server started, but it gives bounds:
  *
@@ -10,7 +10,7 @@
  * - Only commands that had an effect are logged. One that needs its key to exist shows that the run
  *   started before that key's deadline in the base.
  *
- * Where the bounds leave it open, the later writes win, as they did in those versions.
+ * Where the bounds leave it open, the later writes win, as they did when the log was written.
  */
 import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Command } from "../_command.ts";

@@ -275,7 +275,7 @@ export class AppendOnly implements EffectSink {
     if (base.fields.has(LOG_VERSION_FIELD[0]) || !this.#hasDeadlines) return;
     this.#needsUpgrade = true;
 
-    // Redis logs every expiry. If an earlier version has continued its log, the inventory has it.
+    // Redis logs every expiry. If our server has continued its log, the inventory has it.
     if (base.isFromRedis && !this.folder.hasAcknowledged(paths[0]!, base.sizeBytes - 1)) return;
 
     const endMs = endOfLog(this.engine, paths.at(-1)!, Number(base.fields.get("ctime")) * 1000);

@@ -29,7 +29,7 @@ async function rewrite(server) {
   await until(async () => await field(server, "aof_rewrite_in_progress") === "0");
 }
 
-/** Writes a folder as version 0.4.0 did: its base has no version field. */
+/** Writes a folder whose base has no version field. */
 async function writeOldFolder(dir, base, log) {
   using scratch = temporaryFolder();
   const clock = new JumpingClock(START_MS);
@@ -128,7 +128,7 @@ const OLD_LOGS = {
 };
 
 for (const [name, { base, log, modifiedMs, replies }] of Object.entries(OLD_LOGS)) {
-  ifAllowed.test(`A log of 0.4.0 opens with ${name}`, async () => {
+  ifAllowed.test(`A log without a version opens with ${name}`, async () => {
     using folder = temporaryFolder();
     await writeOldFolder(folder.path, base, log);
     if (modifiedMs) fs.utimesSync(logPath(folder.path), new Date(), new Date(modifiedMs));
@@ -187,7 +187,7 @@ ifAllowed.test("A log of Redis opens whole after a crash during the first start"
   assertEquals(await readRenewal(crashed.path), [["old", "new"], null]);
 });
 
-ifAllowed.test("A log that Redis began and 0.4.0 continued keeps recreated keys", async () => {
+ifAllowed.test("A log that Redis began, and that went on without a version, keeps recreated keys", async () => {
   using folder = temporaryFolder();
   await writeFolderOfRedis(folder.path);
   const earlier = new DataFolder(SYSTEM_FILES);
@@ -208,7 +208,7 @@ ifAllowed.test("A repair does not let an empty log replace a lone snapshot", asy
   assertEquals(fs.readFileSync(`${folder.path}/dump.rdb`), BASE_OF_REDIS);
 });
 
-ifAllowed.test("A log of 0.4.0 opens on a disk that has no room for its rewrite", async () => {
+ifAllowed.test("A log without a version opens on a disk that has no room for its rewrite", async () => {
   using folder = temporaryFolder();
   await writeOldFolder(folder.path, OLD_HASH, ["persist h"]);
   const full = stub(SYSTEM_FILES, "write", () => {

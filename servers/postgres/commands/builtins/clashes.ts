@@ -48,7 +48,7 @@ export function checkBuiltinNames(
 ): void {
   const { catalog } = backend;
   const type = repeatedType(backend, object);
-  // Earlier releases allowed both, so their dumps may have them.
+  // A folder may hold both, and so may its dump.
   if (type && !isRestoring(backend)) {
     const place = isMoved ? ` in schema "${catalog.get(object.schema).name}"` : "";
     throw new SqlError("42710", `type "${type}" already exists${place}`);
