@@ -198,7 +198,7 @@ Deno.test("Engine.socket() refuses an unknown user once a role has been created"
 
 ifAllowed.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
   const page = await Deno.readTextFile(
-    new URL("../../docs/guides/upgrading_from_0_1.md", import.meta.url),
+    new URL("../../docs/services/postgresql_repair.md", import.meta.url),
   );
   await using db = await engineWith(`create domain document as jsonb; create schema app;
     create table app."T" (source jsonb, copy document, other jsonb);
