@@ -186,7 +186,7 @@ ifAllowed.test("EtcdClient turns ranges, orders, conditions and steps into reque
     await client.delete(range);
     assertEquals([last().key, last().rangeEnd].map(toText), expected);
   }
-  await client.list("a", { sort: { by: "MOD" as "mod", descending: true }, limit: 2 });
+  await client.list("a", { sort: { by: "mod", descending: true }, limit: 2 });
   assertEquals([last().sortTarget, last().sortOrder, last().limit], [3, 2, 2n]);
   await client.transaction({
     if: [
