@@ -43,6 +43,7 @@ function decoderFor(label: string, bytes: Uint8Array): Decoder {
 
 /** RFC 2152. Exchange writes its delivery reports in it. */
 function decodeUtf7(text: string): string {
+  // floor-ignore: UTF-7, which the message names, is Base64 of this encoding
   const decoder = textDecoderFor("utf-16be");
   return text.replace(
     /\+([a-z0-9+/]*)-?/gi,

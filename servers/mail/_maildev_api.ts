@@ -71,6 +71,7 @@ function priorityOf({ root }: Mail): string {
   return /^(?:[45]|low)/i.test(given) ? "low" : "normal";
 }
 
+// floor-ignore: MailDev's API has units of its own
 function formatSize(sizeBytes: number): string {
   const [unit, name] = sizeBytes < 2 ** 20 ? [2 ** 10, "KB"] : [2 ** 20, "MB"];
   if (sizeBytes < unit) return `${sizeBytes} bytes`;

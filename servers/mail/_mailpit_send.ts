@@ -30,6 +30,7 @@ function encodeWords(text: string): string {
 
 function formatMailbox({ name, address }: MailAddress): string {
   if (name === "") return `<${address}>`;
+  // floor-ignore: it quotes a name for a header
   const phrase = PRINTABLE.test(name) ? `"${name.replace(/["\\]/g, "\\$&")}"` : encodeWords(name);
   return `${phrase} <${address}>`;
 }

@@ -26,6 +26,7 @@ export interface Digest {
 
 /** The polynomials of the CRCs, with the lowest power in the highest bit. */
 const POLYNOMIALS: Partial<Record<Algorithm, bigint>> = {
+  // floor-ignore: node:zlib computes this CRC, and here it is only combined
   CRC32: 0xedb88320n,
   // floor-ignore: the floor computes this CRC, and here it is only combined
   CRC32C: 0x82f63b78n,

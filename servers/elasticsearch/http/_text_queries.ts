@@ -116,6 +116,7 @@ function readFlags(reader: Reader): SimpleOperator[] {
 export function readQueryString(reader: Reader, context: QueryContext, isSimple: boolean): Query {
   const given = reader.string("query") ?? reader.missing("query");
   const isEscaped = !isSimple && reader.boolean("escape");
+  // floor-ignore: the result is in Lucene's syntax
   const text = isEscaped ? given.replace(/[-\\+!():^[\]"{}~*?|&/]/g, "\\$&") : given;
   const listed = reader.array("fields") && reader.strings("fields");
   const single = isSimple ? undefined : reader.string("default_field");

@@ -276,6 +276,7 @@ export function rangePlan(
 }
 
 export function escapeWildcard(text: string): string {
+  // floor-ignore: the result is a wildcard pattern
   return text.replace(/[*?\\]/g, "\\$&");
 }
 

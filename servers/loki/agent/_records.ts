@@ -41,6 +41,7 @@ const UTF_8: Coding = { cr: Buffer.of(CR), lf: Buffer.of(LF), decode: decodeLine
 function codingOf(encoding: string | undefined, head: string): Coding {
   if (encoding === undefined) return UTF_8;
   const isWide = encoding.startsWith("utf-16");
+  // floor-ignore: the user has named UTF-16 as the encoding of this log
   const decoder = textDecoderFor(isWide && head.startsWith("\xfe\xff") ? "utf-16be" : encoding);
   const bytesOf = (code: number) =>
     Buffer.from(!isWide ? [code] : decoder.encoding.endsWith("be") ? [0, code] : [code, 0]);

@@ -108,6 +108,7 @@ export function textOf(body: Uint8Array): string {
     throw new LogsError("too_large", "the body is too large for the server's heap");
   }
   checkHeap(needed);
+  // floor-ignore: a request's body has logs, which are kept even if they are not UTF-8
   return bytes.toString().replace(/^\ufeff/, "");
 }
 

@@ -23,6 +23,7 @@ export function viewTree(backend: AnalyzerContext, { query, columns }: Table): s
   const analyzed = printerFor(backend, query!, false).scope.analyzeQuery(storedTree(query!));
   const entries = analyzed.columns.map(({ expr }, i) => {
     const [table, column] = expr.kind === "slot" && expr.origin || [0, -1];
+    // floor-ignore: it escapes a name for a node tree
     const name = columns[i]!.name.replace(/[\s(){}\\]/g, "\\$&");
     return `{TARGETENTRY :expr <> :resno ${i + 1} :resname ${name} :ressortgroupref 0 ` +
       `:resorigtbl ${table} :resorigcol ${column + 1} :resjunk false}`;

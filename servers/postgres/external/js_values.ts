@@ -32,6 +32,7 @@ function arrayLiteral(values: unknown[], element: t.Type): string {
       ? "NULL"
       : Array.isArray(value) && !isJson(element)
       ? arrayLiteral(value, element)
+      // floor-ignore: it quotes an array's element
       : `"${textOf(value, element).replace(/["\\]/g, "\\$&")}"`;
   return `{${Array.from(values, item)}}`;
 }

@@ -40,6 +40,7 @@ export class RunMerge {
     this.#compare = compare;
     this.#runs = sources.map((leaves, i) => new Run(leaves, i, abbreviate))
       .filter(({ head }) => head);
+    // floor-ignore: `BinaryHeap` cannot sift in place
     for (let i = this.#runs.length - 1; i >= 0; i--) this.#siftDown(i);
   }
 
@@ -54,6 +55,7 @@ export class RunMerge {
       runs[0] = runs.at(-1)!;
       runs.pop();
     }
+    // floor-ignore: `BinaryHeap` cannot sift in place
     if (runs.length > 1) this.#siftDown(0);
     return entry;
   }
@@ -64,6 +66,7 @@ export class RunMerge {
       : a.abbreviation < b.abbreviation;
   }
 
+  // floor-ignore: `BinaryHeap` cannot sift in place
   #siftDown(index: number): void {
     const runs = this.#runs, run = runs[index]!;
     for (let child; (child = 2 * index + 1) < runs.length; index = child) {

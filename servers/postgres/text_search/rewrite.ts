@@ -19,6 +19,7 @@ interface Group extends Pick<Operation, "kind" | "distance"> {
 type Part = Term | Group;
 
 const KINDS = ["phrase", "or", "and", "not", "term"];
+// floor-ignore: PostgreSQL's legacy CRC shifts the other way than zlib's
 const CRC_POLYNOMIAL = 0xedb88320;
 
 /** The variant of CRC-32 by which PostgreSQL orders lexemes. It decides the order of the result's terms. */

@@ -80,6 +80,7 @@ export function formatArrayLiteral(array: SqlArray, delimiter: string): string {
   const items = (array.values as (string | null)[]).map((text) => {
     if (text === null) return "NULL";
     const quoted = /^(null)?$|[{}"\\ \t-\r]/i.test(text) || text.includes(delimiter);
+    // floor-ignore: it quotes an array's element
     return quoted ? `"${text.replace(/["\\]/g, "\\$&")}"` : text;
   });
   const body = nest(items, array.lengths, (group) => `{${group.join(delimiter)}}`);

@@ -1,4 +1,5 @@
 /** The building blocks of binary forms: big-endian fields and UTF-8. */
+import { concat } from "@std/bytes";
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { SqlError } from "../sql_error.ts";
@@ -23,9 +24,10 @@ export function bytesOf(text: string, encoding: "hex" | "base64" | "latin1"): Ui
   return new Uint8Array(Buffer.from(text, encoding));
 }
 
+// floor-ignore: it refuses a value that is too long, with PostgreSQL's error
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   checkLength(parts.reduce((length, part) => length + part.length, 0));
-  return new Uint8Array(Buffer.concat(parts));
+  return concat(parts);
 }
 
 export function encodeUtf8(text: string): Uint8Array {

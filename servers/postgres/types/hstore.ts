@@ -63,6 +63,7 @@ function parseHstore(input: string, { version }: CallContext): Hstore {
 
 function formatHstore(value: Hstore): string {
   const quoted = (word: string | null) =>
+    // floor-ignore: it quotes a word for hstore
     word === null ? "NULL" : `"${word.replace(/["\\]/g, "\\$&")}"`;
   return Array.from(value, (pair) => pair.map(quoted).join("=>")).join(", ");
 }

@@ -145,6 +145,7 @@ export class RegexSyntax {
     const { flavor } = this.options;
     this.#input = new Scanner(
       flavor === "literal"
+        // floor-ignore: the result is in PostgreSQL's syntax
         ? body.replace(/[^\w\x80-\uffff]/g, "\\$&")
         : flavor === "basic"
         ? fromBasic(body)

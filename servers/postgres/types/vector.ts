@@ -126,10 +126,11 @@ function halfBits(value: number): number {
   return sign | ((Math.log2(step) + 24) * 1024 + magnitude / step);
 }
 
+const halfScratch = new DataView(new ArrayBuffer(2));
+
 function halfOfBits(bits: number): number {
-  const exponent = bits >> 10 & 31, fraction = bits & 1023;
-  const magnitude = exponent === 0 ? fraction * 2 ** -24 : (1024 + fraction) * 2 ** (exponent - 25);
-  return (bits & 0x8000 ? -1 : 1) * (exponent === 31 ? Infinity : magnitude);
+  halfScratch.setUint16(0, bits);
+  return halfScratch.getFloat16(0);
 }
 
 function denseType(name: string, oid: number): Type<Float32Array> {

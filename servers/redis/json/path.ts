@@ -98,6 +98,7 @@ export class Path {
   /** Returns the path without its last step. Only for one with {@linkcode Path.staticKeys}. */
   parent(): Path {
     const steps = this.staticKeys!.slice(0, -1).map((key) =>
+      // floor-ignore: it quotes a key for a JSONPath
       typeof key === "number" ? `[${key}]` : `["${key.replace(/["\\]/g, "\\$&")}"]`
     );
     return new Path(`$${steps.join("")}`);

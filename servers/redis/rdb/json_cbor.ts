@@ -28,7 +28,7 @@ function float(bytes: number, value: (bits: bigint) => number): NumberType {
   return { bytes, text: (bits) => floatText(value(bits)) };
 }
 
-function fromHalf(bits: bigint): number {
+function fromFloat16(bits: bigint): number {
   scratch.setUint16(0, Number(bits));
   return scratch.getFloat16(0);
 }
@@ -43,7 +43,7 @@ function fromDouble(bits: bigint): number {
   return scratch.getFloat64(0);
 }
 
-const HALF = float(2, fromHalf);
+const HALF = float(2, fromFloat16);
 const SINGLE = float(4, fromSingle);
 const DOUBLE = float(8, fromDouble);
 const FLOATS_BY_INFO = new Map([[25, HALF], [26, SINGLE], [27, DOUBLE]]);

@@ -382,6 +382,7 @@ export class CopyFormat {
       /[\\\b\f\n\r\t\v]/g,
       (found) => `\\${LETTERS[CONTROLS.indexOf(found)] ?? found}`,
     );
+    // floor-ignore: it escapes COPY's delimiter
     return escaped.replaceAll(this.#delimiter, "\\$&");
   }
 

@@ -158,10 +158,11 @@ function intervalText(bytes: Buffer): string {
   );
 }
 
+const halfScratch = new DataView(new ArrayBuffer(2));
+
 function halfFloat([low = 0, high = 0]: Buffer): number {
-  const exponent = high >> 2 & 31, fraction = (high & 3) << 8 | low;
-  const finite = exponent === 0 ? fraction * 2 ** -24 : (1024 + fraction) * 2 ** (exponent - 25);
-  return (high >> 7 ? -1 : 1) * (exponent < 31 ? finite : fraction ? NaN : Infinity);
+  halfScratch.setUint16(0, high << 8 | low);
+  return halfScratch.getFloat16(0);
 }
 
 function bytesConversion({ kind, scale }: Annotation): Conversion {

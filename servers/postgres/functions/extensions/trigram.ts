@@ -63,6 +63,7 @@ function compacted(trigram: string): Int8Array {
   if (bytes.length === 3) return Int8Array.from(bytes);
   const sum = ~bytes.reduce((crc, byte) => {
     let entry = (crc >>> 24) ^ byte;
+    // floor-ignore: PostgreSQL's legacy CRC shifts the other way than zlib's
     for (let bit = 0; bit < 8; bit++) entry = (entry >>> 1) ^ (entry & 1 ? 0xedb88320 : 0);
     return entry ^ (crc << 8);
   }, -1);
