@@ -53,7 +53,7 @@ import {
   type NodeStatus,
   type RaftNodeOptions,
 } from "./node_options.ts";
-import { INT64, MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
 import { type Outcome, type Position, Replica } from "./replica/replica.ts";
 import { isDurable, lackOf, type Lifecycle, lifecycleOf } from "./replica/machine_checks.ts";
@@ -131,12 +131,12 @@ export interface MemberChange extends ConfChangeSingle {
 }
 
 const PROPOSE_RULES = { ...OPERATION_RULES, leaderTerm: "number", copy: "boolean" } as const;
-const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" };
+const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" } as const;
 const ASK_RULES = { ...OPERATION_RULES, to: MEMBER_ID };
 const MEMBERSHIP_RULES = { ...PROPOSE_RULES, context: "bytes" } as const;
 const CHANGE_RULES = {
   type: oneOf(...CONF_CHANGE_TYPES),
-  nodeId: { ...INT64, ...MEMBER_ID },
+  nodeId: MEMBER_ID,
   address: {
     expected: "an address such as localhost:8001",
     test: (value: unknown) => typeof value === "string" && value !== "",
@@ -826,7 +826,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     };
   }
 
-  get #state(): NonNullable<NodeStatus["state"]> {
+  get #state(): NodeStatus["state"] {
     if (this.#failure !== undefined) return "stopped";
     if (this.#closed) return "closed";
     return this.#identity.isRemoved ? "removed" : "running";
@@ -1623,8 +1623,8 @@ function refuseLostLog(disk: Disk, directory: string | undefined): void {
 function describeCatchUp(id: MemberId, applied: number | undefined, index: number): string {
   const member = `member ${id.toString(16)}`;
   if (applied !== undefined) return `${member} has applied entry ${applied} of ${index}`;
-  return `${member} has not said whether it has applied entry ${index}. It is down, cannot be ` +
-    "reached, or runs a release before 0.6.0";
+  return `${member} has not said whether it has applied entry ${index}. It is down, or ` +
+    "cannot be reached";
 }
 
 function diskFullError(): RaftError {

@@ -1,7 +1,7 @@
 import type { LogEntry } from "../_internal/log.ts";
 import { checkOptions, type OptionRules } from "../_internal/options.ts";
 import type { Clock } from "../_internal/time.ts";
-import { INT64, MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
+import { MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
 import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
@@ -21,7 +21,7 @@ export interface NodeStatus {
    * Whether it can serve. One that is `removed` from its cluster runs until you close it, but refuses
    * reads and writes. One that is `stopped` has failed.
    */
-  state?: "running" | "removed" | "stopped" | "closed";
+  state: "running" | "removed" | "stopped" | "closed";
   /** Why it has stopped. */
   error?: Error | undefined;
   /**
@@ -40,11 +40,11 @@ export interface NodeStatus {
   /** The last entry of its log. */
   lastIndex: number;
   /** The last entry that its newest snapshot covers, or 0. */
-  snapshotIndex?: number;
+  snapshotIndex: number;
   /** The members. */
   members: ConfState;
   /** The address of each member for which this one knows any. */
-  addresses?: ReadonlyMap<MemberId, string>;
+  addresses: ReadonlyMap<MemberId, string>;
   /** On the leader, the last entry that each member has, itself included. Empty elsewhere. */
   progress: ReadonlyMap<MemberId, number>;
   /** Why nothing can be written at the moment, such as a full disk. */
@@ -156,7 +156,7 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   id: MEMBER_ID,
   members: MEMBERS,
   join: "boolean",
-  clusterId: INT64,
+  clusterId: "bigint",
   stateMachine: "object",
   dataDir: PATH,
   heartbeatMs: "positive",

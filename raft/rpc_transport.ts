@@ -12,16 +12,16 @@ import { RpcServer, type RpcStream, StreamRpcClient } from "../rpc/core/internal
 import { PeerLink } from "./network/peer_link.ts";
 import { TlsDialer } from "./network/tls_dialer.ts";
 import { parseAddress } from "./network/address.ts";
-import { INT64, MEMBER_ID, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, POLICY, requiring } from "./_options.ts";
 import { RaftError } from "./errors.ts";
 import type { Transport, TransportHandler } from "./transport.ts";
 import { checkTransportTls, type TransportTls } from "./transport_tls.ts";
 import type { MemberId } from "./types.ts";
 
-/** The version of the protocol between members. A member that names none has version 1. */
+/** The version of the protocol between members. */
 const VERSION = 2;
-/** The oldest version that this one works with. It must include the previous release's, for rolling upgrades. */
-const OLDEST_VERSION = 1;
+/** The oldest version that this one works with. Members can be upgraded one at a time while their ranges overlap. */
+const OLDEST_VERSION = 2;
 const CONNECT_TIMEOUT_MS = 2000;
 /** A connection that is silent for this long is probed, and closed after twice the time. */
 const KEEP_ALIVE_MS = 5000;
@@ -89,7 +89,7 @@ export interface RpcTransportOptions {
 
 const RULES: OptionRules<RpcTransportOptions> = {
   id: MEMBER_ID,
-  clusterId: INT64,
+  clusterId: "bigint",
   listen: "string",
   limits: "object",
   // Checked by itself, so that `null` is refused and does not mean plain text.
@@ -103,6 +103,7 @@ interface Route {
   clusterId: bigint;
   from: MemberId;
   to: MemberId;
+  /** A call that names no versions speaks version 1. */
   version?: number;
   oldestVersion?: number;
 }
@@ -199,7 +200,7 @@ export class RpcTransport implements Transport {
       throw new RaftError(
         "protocol",
         `this member speaks versions ${OLDEST_VERSION} to ${VERSION} of the protocol, not ` +
-          `${oldestVersion} to ${version}; upgrade one release at a time`,
+          `${oldestVersion} to ${version}; stop all members, and start them on the same release`,
       );
     }
     const own = this.#options;

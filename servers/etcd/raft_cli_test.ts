@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { eventually } from "../../_internal/testing/until.ts";
@@ -21,14 +20,14 @@ async function run(
   return { code: await main(args, streams), output, error };
 }
 
-ifAllowed.test("raft node, set, get, status and lock, as in the manual (e2e)", async () => {
+ifAllowed.test("raft serve, set, get, status and lock, as in the manual (e2e)", async () => {
   const cluster = [freePort(), freePort(), freePort()].map((port) => `localhost:${port}`).join(",");
   const folder = await Deno.makeTempDir();
   const stops = [1, 2, 3].map(() => new AbortController());
   const printed: string[][] = [[], [], []];
   const start = (i: number) => {
     const output = (line: string) => void printed[i]!.push(line);
-    const args = ["node", "--id", `${i + 1}`, "--cluster", cluster, "--data-dir", `${folder}/${i}`];
+    const args = ["serve", "--id", `${i + 1}`, "--cluster", cluster, "--data", `${folder}/${i}`];
     return main(args, { output, error: output }, stops[i]!.signal);
   };
   const at = ["--endpoint", cluster];
@@ -164,11 +163,8 @@ Deno.test(
         command,
       );
     }
-    // As PowerShell writes it.
-    Deno.writeFileSync(
-      at("ca.crt"),
-      Buffer.from(`\ufeff${Deno.readTextFileSync(at("ca.crt"))}`, "utf16le"),
-    );
+    // Some editors write a byte order mark.
+    Deno.writeTextFileSync(at("ca.crt"), `\ufeff${Deno.readTextFileSync(at("ca.crt"))}`);
     await using server = await EtcdServer.start(
       await serverOptionsOf(Flags.parse([
         ...["--listen-client-urls=https://127.0.0.1:0", "--listen-peer-urls=http://127.0.0.1:0"],

@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { formatSize } from "./_cli_context.ts";
 import { main } from "./cli.ts";
 import { LogServer } from "./mod.ts";
 
@@ -80,7 +79,7 @@ ifAllowed.test("`server` reads tokens and alerts from files, and `agent --once` 
   const alerts =
     "alerts:\n- { name: Never, query: 'vector(0) > 1', webhook: 'http://127.0.0.1:1', for: 1h }";
   const server = start([
-    ...["server", "--port", "0", "--token-file", file("token", "\ufeffadmin\r\n")],
+    ...["serve", "--port", "0", "--password-file", file("token", "\ufeffadmin\r\n")],
     ...["--agent-tokens", file("agents", "web-01: 0123\n"), "--alerts", file("alerts", alerts)],
     ...["--retain", "debug-*=1d", "--when-full", "refuse", "--max-line-bytes", "1k"],
   ]);
@@ -107,8 +106,8 @@ ifAllowed.test("wrong arguments exit with 2 before anything is started", async (
     serch: 'Did you mean "search"?',
     "agent": "Give --config",
     "agent --config a --name b": "--name belongs in that file",
-    "server --when-full wait": "drop_oldest or refuse",
-    "server --tls-cert a": "go together",
+    "serve --when-full wait": "drop_oldest or refuse",
+    "serve --tls-cert a": "go together",
     "search --from soon": "is not a time",
     "search --from today --to yesterday": "must be before",
     "search a --pattern b": "Unexpected argument",
@@ -126,11 +125,6 @@ ifAllowed.test("wrong arguments exit with 2 before anything is started", async (
   assertStringIncludes((await start(["help", "tail"]).ended).out, "--source <name>");
 });
 
-Deno.test("formatSize() keeps three digits at most", () => {
-  const sizes = [0, 999, 999_999, 45_012_345, 12_440_000_000];
-  assertEquals(sizes.map(formatSize), ["0 B", "999 B", "1 MB", "45 MB", "12.4 GB"]);
-});
-
 ifAllowed.test("the commands refuse flags that contradict each other or lack a value", async () => {
   const cases: [args: string, message: string, env?: Record<string, string>][] = [
     ["search --json --raw", "--json and --raw exclude each other"],
@@ -138,8 +132,8 @@ ifAllowed.test("the commands refuse flags that contradict each other or lack a v
     ["export", "--output is missing"],
     ["export --output a --date today --to now", "--date excludes --from and --to"],
     ["export --output a --date now", "--date needs a day"],
-    ["server --port 0 --agent-tokens a", "needs --password-file too"],
-    ["server --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
+    ["serve --port 0 --agent-tokens a", "needs --password-file too"],
+    ["serve --port 0", "is set but empty", { GROUNDWORK_LOGS_TOKEN: "" }],
   ];
   for (const [args, message, env] of cases) {
     // No case gets as far as connecting, and this address would stop one that did.
@@ -173,7 +167,7 @@ ifAllowed.test("`export --date` writes exactly one day, and `tail` ends quietly 
 
 ifAllowed.test("`server` tells on standard error how it can be reached", async () => {
   const notesOf = async (...flags: string[]) => {
-    const server = start(["server", "--port", "0", ...flags]);
+    const server = start(["serve", "--port", "0", ...flags]);
     await until(() => server.printed.out.includes("Storage used"));
     return (await server.stop()).err.replace(/\d+/g, "N").trimEnd().split("\n");
   };

@@ -1,6 +1,6 @@
 /** Character sets, transfer encodings (RFC 2045, section 6) and encoded words (RFC 2047). */
 import { Buffer, isUtf8 } from "node:buffer";
-import { textDecoderFor } from "../../_internal/text_file.ts";
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { LongText, PIECE_LENGTH } from "./_long_text.ts";
 
 /** Names that mailers write, and that `TextDecoder` knows by others. */
@@ -43,6 +43,7 @@ function decoderFor(label: string, bytes: Uint8Array): Decoder {
 
 /** RFC 2152. Exchange writes its delivery reports in it. */
 function decodeUtf7(text: string): string {
+  // floor-ignore: UTF-7, which the message names, is Base64 of this encoding
   const decoder = textDecoderFor("utf-16be");
   return text.replace(
     /\+([a-z0-9+/]*)-?/gi,
