@@ -41,7 +41,7 @@ export function bindNow(
   const record = (message: unknown): void => void (failure = (message as { error: unknown }).error);
   const { lookup } = dns;
   subscribe(FAILURES, record);
-  dns.lookup = lookUpAddress as never;
+  if (!isDeno()) dns.lookup = lookUpAddress as never;
   try {
     if (isDeno() && "host" in place) bindOnDeno(server, place.host, place.port);
     // A worker of `node:cluster` would otherwise ask its primary process.
