@@ -105,12 +105,10 @@ export function withKit(code) {
 /**
  * Runs `groundwork run ARGS` in a new project.
  *
- * @param start The arguments with which Deno starts `groundwork`, for another release.
  * @param reads The files whose `texts` are returned, if the run has written them.
  */
-export async function runDenoProject(
-  { args, files, reads = [], start = ["--no-config", `--import-map=${IMPORT_MAP}`, ENTRY] },
-) {
+export async function runDenoProject({ args, files, reads = [] }) {
+  const start = ["--no-config", `--import-map=${IMPORT_MAP}`, ENTRY];
   using folder = folderWith({ "kit.js": KIT, "deno.json": "{}", ...files });
   const limit = new AbortController();
   const timer = setTimeout(() => limit.abort(), RUN_LIMIT_MS);
