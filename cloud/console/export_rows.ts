@@ -1,4 +1,5 @@
 /** Rows as CSV and JSON, one piece after another. */
+import { stringify } from "@std/csv";
 
 /** `spreadsheet` is CSV with a byte order mark, in which no text is taken for a formula. */
 export type ExportFormat = "csv" | "spreadsheet" | "json";
@@ -9,6 +10,9 @@ const TYPES: Readonly<Record<ExportFormat, string>> = {
   json: "application/json",
 };
 const FORMULA = /^[=+\-@\t\r]/;
+const LINE_END = "\r\n";
+/** Texts that `stringify()` leaves bare, and that a reader would take for NULL, trim, or split into rows. */
+const UNSAFE_WITHOUT_QUOTES = /^$|^\s|\s$|\r/;
 
 export function isExportFormat(text: string): text is ExportFormat {
   return Object.hasOwn(TYPES, text);
@@ -34,10 +38,11 @@ export function numberCell(text: string): unknown {
 }
 
 /** A field as in RFC 4180. As in PostgreSQL's COPY, NULL is nothing and the empty text is `""`. */
-function toCsv(cell: unknown): string {
+function fieldOf(cell: unknown): string {
   if (cell === null || cell === undefined) return "";
   const text = cell instanceof Uint8Array ? cell.toHex() : String(cell);
-  return /[",\r\n]|^\s|\s$|^$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  const field = stringify([[text]]).slice(0, -LINE_END.length);
+  return field === text && UNSAFE_WITHOUT_QUOTES.test(text) ? `"${text}"` : field;
 }
 
 /** In a file of one column, a reader that detects the delimiter would take these for one. */
@@ -46,7 +51,7 @@ function inQuotesIfNeeded(field: string): string {
 }
 
 function toSpreadsheet(cell: unknown): string {
-  return toCsv(typeof cell === "string" && FORMULA.test(cell) ? `'${cell}` : cell);
+  return fieldOf(typeof cell === "string" && FORMULA.test(cell) ? `'${cell}` : cell);
 }
 
 function toJson(cell: unknown): string {
@@ -74,12 +79,12 @@ async function* format(
   pages: AsyncIterable<readonly (readonly unknown[])[]>,
 ): AsyncGenerator<string> {
   if (form !== "json") {
-    const write = form === "csv" ? toCsv : toSpreadsheet;
+    const write = form === "csv" ? fieldOf : toSpreadsheet;
     const toField = columns.length > 1 ? write : (cell: unknown) => inQuotesIfNeeded(write(cell));
     // Without the mark, Excel reads the file in the system's code page.
-    yield `${form === "csv" ? "" : "\ufeff"}${columns.map(toField).join(",")}\r\n`;
+    yield `${form === "csv" ? "" : "\ufeff"}${columns.map(toField).join(",")}${LINE_END}`;
     for await (const rows of pages) {
-      yield rows.map((row) => `${row.map(toField).join(",")}\r\n`).join("");
+      yield rows.map((row) => `${row.map(toField).join(",")}${LINE_END}`).join("");
     }
     return;
   }

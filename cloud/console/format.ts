@@ -1,20 +1,18 @@
 /** Figures as the console's pages show them. */
+import { format } from "@std/fmt/bytes";
 
 const NUMBERS = new Intl.NumberFormat("en-US", { maximumFractionDigits: 1 });
-const UNITS = ["B", "KiB", "MiB", "GiB", "TiB"];
+const SIZE_FORMAT = { binary: true, locale: "en-US", maximumFractionDigits: 1 };
 
 export function formatNumber(value: number): string {
   return NUMBERS.format(value);
 }
 
+// floor-ignore: it only gives the options of `format()`
 export function formatSize(sizeBytes: number): string {
-  let value = sizeBytes;
-  let unit = 0;
-  while (value >= 1024 && unit < UNITS.length - 1) {
-    value /= 1024;
-    unit++;
-  }
-  return `${NUMBERS.format(value)} ${UNITS[unit]}`;
+  // `format()` throws for a size that a server has not given.
+  if (!Number.isFinite(sizeBytes)) return "–";
+  return format(sizeBytes, SIZE_FORMAT).replace("kiB", "KiB");
 }
 
 /** Writes a time in UTC to the minute, as the text of a `time` element. */

@@ -21,7 +21,7 @@ const TABLE_RULE = /^ {0,3}\|?\s*:?-+:?\s*(?:\|\s*:?-+:?\s*)*\|?\s*$/;
 
 /** The HTML of a text; safe to be put into a page as it is. */
 export function renderMarkdown(text: string, resolveLink: LinkResolver): string {
-  const lines = text.replace(/^\uFEFF/, "").replaceAll("\t", "    ").split(/\r?\n/, MAX_LINES);
+  const lines = text.replaceAll("\t", "    ").split(/\r?\n/, MAX_LINES);
   return renderBlocks(lines, resolveLink, 0);
 }
 

@@ -1,9 +1,5 @@
-/**
- * Records of delimited text (RFC 4180, with any line end), and the choice of the delimiter.
- *
- * The SQL engine has its own reader, which streams a file and keeps cells exact. This one tidies
- * cells, and reads on past broken quotes while it tries each delimiter.
- */
+/** Tidy records of delimited text, with their lines, and the choice of the delimiter. */
+import { parse, stringify } from "@std/csv";
 import { MlError, type MlErrorPlace } from "./errors.ts";
 
 /** A record that is not empty. Cells are trimmed. */
@@ -15,39 +11,60 @@ export interface CsvRecord {
 export const DELIMITERS = ["\t", ";", ",", "|"] as const;
 /** The number of records from which the layout is inferred. */
 export const SAMPLE_RECORDS = 200;
+/** The number of lines in which those records are looked for. */
+const SAMPLE_LINES = 2_000;
 
 export function tableError(name: string, reason: string, place: MlErrorPlace = {}): MlError {
   const at = place.line === undefined ? "" : `, line ${place.line}`;
   return new MlError("invalid_data", `Cannot use ${name}${at}: ${reason}`, place);
 }
 
-/** Splits text whose lines end in LF. `name` is for errors; without it, an unclosed quote ends the records. */
-export function* recordsOf(text: string, delimiter: string, name?: string): Generator<CsvRecord> {
-  for (let at = 0, line = 1; at < text.length; line++) {
-    const record: CsvRecord = { cells: [], line };
-    do {
-      while (text[at] === " ") at++;
-      let quoted = "";
-      const isQuoted = text[at] === '"';
-      while (text[at] === '"') {
-        const close = text.indexOf('"', at + 1);
-        if (close < 0 && name === undefined) return;
-        if (close < 0) throw tableError(name!, "a quote is never closed", { line });
-        quoted += text.slice(at + 1, text[close + 1] === '"' ? close + 1 : close);
-        at = close + 1;
-      }
-      const start = at;
-      while (at < text.length && text[at] !== delimiter && text[at] !== "\n") at++;
-      const rest = text.slice(start, at);
-      if (isQuoted && name !== undefined && rest.trim() !== "") {
-        throw tableError(name, "text follows a closing quote; a quote may be missing", { line });
-      }
-      if (isQuoted) line += quoted.split("\n").length - 1;
-      // Spreadsheets protect leading zeros as ="007".
-      record.cells.push((quoted + rest).trim().replace(/^="(.*)"$/, "$1"));
-    } while (text[at++] === delimiter);
-    if (record.cells.some((cell) => cell !== "")) yield record;
+/** Removes the spaces around quoted cells. The parser's own option for that would also remove the tabs between cells. */
+function withoutPadding(text: string, delimiter: string): string {
+  const edge = `${RegExp.escape(delimiter)}|\\n`;
+  const beforeCell = `(?<=^|${edge}) +(?=")`;
+  // An even number of quotes does not end a cell, unless that is empty.
+  const afterCell = `(?<=[^"]"(?:"")*|(?:^|${edge}) *"") +(?=${edge}|$)`;
+  return text.replace(new RegExp(`(?= )(?:${beforeCell}|${afterCell})`, "g"), "");
+}
+
+/** Spreadsheets protect leading zeros as ="007". */
+function tidy(cell: string): string {
+  return cell.trim().replace(/^="(.*)"$/, "$1");
+}
+
+/** A stray quote makes one cell of the lines that follow it, so such a cell must be written as RFC 4180 says. */
+function hasStrayQuote(record: string, cells: readonly string[]): boolean {
+  return cells.some((cell) =>
+    cell.includes("\n") && !record.includes(stringify([[cell]]).trimEnd())
+  );
+}
+
+/**
+ * Splits text whose lines end in LF.
+ *
+ * @param name For errors. Without it, broken quotes pass.
+ */
+export function recordsOf(text: string, delimiter: string, name?: string): CsvRecord[] {
+  const unpadded = withoutPadding(text, delimiter);
+  const lines = unpadded.split("\n");
+  const records: CsvRecord[] = [];
+  let at = 0;
+
+  // With `lazyQuotes`, a cell may be `5" nail`.
+  for (const written of parse(unpadded, { separator: delimiter, lazyQuotes: true })) {
+    // The parser skips empty lines.
+    while (lines[at] === "") at++;
+    const line = at + 1;
+    at += written.join("").split("\n").length;
+    if (name !== undefined && hasStrayQuote(lines.slice(line - 1, at).join("\n"), written)) {
+      throw tableError(name, "a quote is never closed, or text follows a closing quote", { line });
+    }
+
+    const cells = written.map(tidy);
+    if (cells.some((cell) => cell !== "")) records.push({ cells, line });
   }
+  return records;
 }
 
 /** Returns the most frequent number of cells, and how many records have it. */
@@ -61,11 +78,9 @@ export function usualWidth(records: readonly CsvRecord[]): [width: number, count
 export function findDelimiter(text: string): string {
   // A single column may have decimal commas.
   let best = /^.*,/.test(text.trimStart()) ? "," : ";", mostRecords = 0;
+  const start = text.split("\n", SAMPLE_LINES).join("\n");
   for (const delimiter of DELIMITERS) {
-    const sample: CsvRecord[] = [];
-    for (const record of recordsOf(text, delimiter)) {
-      if (sample.push(record) === SAMPLE_RECORDS) break;
-    }
+    const sample = recordsOf(start, delimiter).slice(0, SAMPLE_RECORDS);
     const [width, count] = usualWidth(sample);
     // Decimal commas split the rows evenly too, but not the header.
     const header = sample.find(({ cells }) => cells.length === width);

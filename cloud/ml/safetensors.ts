@@ -3,7 +3,6 @@
  * of `{ dtype, shape, data_offsets: [start, end] }` by name, with strings under `__metadata__`; and
  * the tensors' little-endian elements, which must cover the rest without gaps.
  */
-import { fromHalf } from "../../_internal/bytes/half_float.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkValue } from "../../_internal/options.ts";
 import { isRecord } from "../../_internal/records.ts";
@@ -33,7 +32,7 @@ function brainToNumber(bits: number): number {
 const TYPES = new Map<unknown, [bytes: number, read: (view: DataView, at: number) => number]>([
   ["F64", [8, (view, at) => view.getFloat64(at, true)]],
   ["F32", [4, (view, at) => view.getFloat32(at, true)]],
-  ["F16", [2, (view, at) => fromHalf(view.getUint16(at, true))]],
+  ["F16", [2, (view, at) => view.getFloat16(at, true)]],
   ["BF16", [2, (view, at) => brainToNumber(view.getUint16(at, true))]],
   ["I64", [8, (view, at) => Number(view.getBigInt64(at, true))]],
   ["I32", [4, (view, at) => view.getInt32(at, true)]],

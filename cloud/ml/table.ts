@@ -1,7 +1,7 @@
 /** Tables as people save them. */
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { checkOptions, checkValue, describeValue, oneOf } from "../../_internal/options.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import {
   type Decimal,
   decimalOf,
@@ -125,7 +125,7 @@ export class Table {
   }
 
   /**
-   * Reads delimited text in UTF-8 or UTF-16. Title rows, empty rows, repeated headers and columns
+   * Reads delimited text in UTF-8. Title rows, empty rows, repeated headers and columns
    * without a name are skipped.
    *
    * @throws {MlError} `invalid_data`, with the `line`.
@@ -139,16 +139,16 @@ export class Table {
         throw tableError(name, "it is a workbook or a ZIP archive; save the sheet as CSV");
       }
       try {
-        file = decodeText(file, name).text;
+        file = decodeText(file, name);
       } catch (error) {
         throw new MlError("invalid_data", (error as Error).message);
       }
     }
     // deno-lint-ignore no-control-regex
     const text = file.replace(/^\ufeff+|\x1a\s*$/g, "").replace(/\r\r?\n|\r/g, "\n");
-    const declared = /^sep=(.)\n/.exec(text)?.[1];
+    const declared = /^sep=([^"\n])\n/.exec(text)?.[1];
     const delimiter = options.delimiter ?? declared ?? findDelimiter(text);
-    const records = [...recordsOf(text, delimiter, name)].slice(declared ? 1 : 0);
+    const records = recordsOf(text, delimiter, name).slice(declared ? 1 : 0);
     nameRowLabels(text, records);
     const headerAt = findHeader(records, expect), header = records[headerAt];
     if (header === undefined) throw tableError(name, "it is empty");

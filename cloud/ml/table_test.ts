@@ -1,6 +1,5 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { encodeText } from "../../_internal/text_file.ts";
 import { readTime } from "./_cells.ts";
 import { assertFails, assertFailsLater, csvOf, customers } from "./_test_data.ts";
 import { Table, TableModel } from "./mod.ts";
@@ -40,7 +39,7 @@ Deno.test("a table gives the same model however it was saved", async () => {
         ".",
         "．",
       ),
-      "UTF-16": encodeText(CLEAN, { encoding: "utf-16le", mark: true }),
+      "spaces around quotes": csvOf(mapCells((cell) => ` "${cell}" `)),
       "empty rows": CLEAN.replaceAll("yes\n", "yes\n\n,,,,,\n"),
       "NA and padding": csvOf(mapCells((cell) => ` ${cell || "NA"} `)),
       "an index without a name": csvOf(ROWS.map((row, at) => [at || "", ...row])),
@@ -60,6 +59,8 @@ Deno.test("a table that is unclear is refused with its line and cause", async ()
   await refuse(CLEAN.replace("churned", "churnd"), 'Did you mean "churnd"');
   await refuse(csvOf(ROWS.slice(0, 5)), "needs 20 rows");
   await refuse("\n", "empty");
+  await refuse(Uint8Array.of(0xff, 0xfe, 0x61, 0), "the table: it is not UTF-8");
+  await refuse(withCell(5, '"open'), "line 5", "a quote is never closed");
   assertFails(
     () => Table.parse("a;b\n1,234;x").numbers("a"),
     "invalid_data",
@@ -71,6 +72,13 @@ Deno.test("a table that is unclear is refused with its line and cause", async ()
   assertEquals(Table.parse("a;b\n1,234;0,5").numbers("a"), [1.234]);
   assertEquals(Table.parse("a\n(5)\n−1.5\n12 %\n1e3").numbers("a"), [-5, -1.5, 0.12, 1_000]);
   assertEquals(Table.parse('a,b\n"x ""y""\nz",1\n,2').cells("a"), ['x "y"\nz', ""]);
+});
+
+Deno.test("`Table.parse()` keeps bare quotes and empty cells, and knows each row's line", () => {
+  const table = Table.parse('a\tb\tc\n\n5" nail\t\t="007"\n"x\n\ny"\t1\t2\n\t\t\nz\t3\t4\n');
+  assertEquals(table.cells("a"), ['5" nail', "x\n\ny", "z"]);
+  assertEquals(table.cells("c"), ["007", "2", "4"]);
+  assertEquals(table.lines, [3, 4, 8]);
 });
 
 Deno.test("`TableModel` predicts numbers from objects", async () => {

@@ -20,6 +20,7 @@ const REGEXP_TOKEN = /\[\^?\]?(?:\[:\w+:\]|[^\]])*\]|\\.|./gs;
 
 /** Protects text in a pattern of either kind. */
 export function escapePattern(text: string): string {
+  // floor-ignore: the result is part of a glob or a POSIX pattern
   return text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
 }
 
@@ -44,7 +45,7 @@ export function globSource(pattern: string): string {
   return pattern.replace(/(?<!\\)\*+/g, "*").replace(GLOB_TOKEN, (token) => {
     if (token === "*") return ".*";
     if (token === "?") return ".";
-    if (token.length <= 2) return escapePattern(token.replace(/^\\(?=.)/s, ""));
+    if (token.length <= 2) return RegExp.escape(token.replace(/^\\(?=.)/s, ""));
     return bracketOf(token.replace(/^\[!/, "[^").replace(/\\(.)/gs, "$1"));
   });
 }

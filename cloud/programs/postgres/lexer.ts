@@ -150,6 +150,7 @@ export class PsqlLexer {
     await this.#host.prompt(mark);
     let line = await this.#lines.next();
     if (line === undefined) return undefined;
+    // floor-ignore: psql skips the mark of a stream, whose encoding its session names
     if (this.#lines.number === 1) line = line.replace(/^\ufeff/, "");
     if (!line.endsWith("\n")) line += "\n";
     if (line !== "\n" || !"=-".includes(mark)) await this.#host.echo(line);

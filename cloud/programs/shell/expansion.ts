@@ -59,7 +59,7 @@ export function separatorOf(scope: Scope): RegExp {
   const characters = [...scope.get("IFS") ?? DEFAULT_IFS];
   const classOf = (isBlank: boolean) => {
     const members = characters.filter((character) => DEFAULT_IFS.includes(character) === isBlank);
-    return `[${members.join("").replace(/[\\\]^-]/g, "\\$&")}]`;
+    return `[${RegExp.escape(members.join(""))}]`;
   };
   return new RegExp(`${classOf(true)}*(${classOf(false)})${classOf(true)}*|${classOf(true)}+`);
 }

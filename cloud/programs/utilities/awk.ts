@@ -1,6 +1,6 @@
 /** `awk` with one rule that prints fields: `/pattern/ { print $1, "text" }`. */
 import { readOptions } from "../_options.ts";
-import { compile, escapePattern, regexpSource } from "../_patterns.ts";
+import { compile, regexpSource } from "../_patterns.ts";
 import { linesOf, type Process, type Program } from "../_process.ts";
 import { unescape } from "../_text.ts";
 import { Unsupported } from "../errors.ts";
@@ -26,7 +26,7 @@ export function parseAwk(call: Pick<Process, "name" | "args">): AwkProgram {
   }
 
   const written = unescape(options.get("field-separator") ?? " ", "c");
-  const source = written.length === 1 ? escapePattern(written) : regexpSource(written, true);
+  const source = written.length === 1 ? RegExp.escape(written) : regexpSource(written, true);
   const pattern = compile(regexpSource(rule.pattern ?? "", true));
   return {
     separator: written === " " ? undefined : compile(source),

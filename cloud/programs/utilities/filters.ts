@@ -1,7 +1,7 @@
 /** Programs that select and change lines. */
 import { Buffer } from "node:buffer";
 import { readOptions } from "../_options.ts";
-import { CHARACTER_CLASSES, compile, escapePattern, regexpSource } from "../_patterns.ts";
+import { CHARACTER_CLASSES, compile, regexpSource } from "../_patterns.ts";
 import { linesOf, openInput, type Process, type Program } from "../_process.ts";
 import { decode, unescape } from "../_text.ts";
 import { EXIT_CODE, Failure, Unsupported } from "../errors.ts";
@@ -17,7 +17,7 @@ export const grep: Program = async (process) => {
   if (patterns.length === 0) throw new Failure("no pattern is given", EXIT_CODE.usage);
   let source = patterns.flatMap((pattern) => pattern.split("\n")).map((pattern) =>
     options.has("fixed-strings")
-      ? escapePattern(pattern)
+      ? RegExp.escape(pattern)
       : regexpSource(pattern, options.has("extended-regexp"))
   ).join("|");
   if (options.has("line-regexp")) source = `^(?:${source})$`;
