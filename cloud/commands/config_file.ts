@@ -3,7 +3,7 @@ import { dirname } from "@std/path";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { isPlainObject } from "../../_internal/records.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { readYaml } from "../../_internal/yaml/read.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { readSelection, type Selection } from "../services/load_services.ts";
@@ -14,8 +14,9 @@ import { resolveSettings } from "../stack/resolve_settings.ts";
 /** Returns the services with their settings. Paths start in the file's folder. */
 export function readConfigFile(path: string): Selection {
   try {
-    return servicesOf(readYaml(decodeText(Deno.readFileSync(path), path).text), dirname(path));
+    return servicesOf(readYaml(decodeText(Deno.readFileSync(path), path)), dirname(path));
   } catch (error) {
+    if (error instanceof TextEncodingError) throw new UsageError(error.message);
     const reason = error instanceof Deno.errors.NotFound
       ? "there is no such file"
       : (error as Error).message;

@@ -1,6 +1,6 @@
 import process from "node:process";
 import { UsageError } from "../../_internal/cli/command_line.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 
 /** The variable that holds the password where no option names one. */
 const PASSWORD_VARIABLE = "GROUNDWORK_PASSWORD";
@@ -20,8 +20,9 @@ export function readPassword(
   }
   let text: string;
   try {
-    text = decodeText(Deno.readFileSync(passwordFile), passwordFile).text;
+    text = decodeText(Deno.readFileSync(passwordFile), passwordFile);
   } catch (error) {
+    if (error instanceof TextEncodingError) throw new UsageError(error.message);
     throw new UsageError(`Cannot read the password file: ${(error as Error).message}`);
   }
   const line = text.replace(/[\r\n]+$/, "");

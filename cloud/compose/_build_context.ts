@@ -1,6 +1,7 @@
 /** The folder from which a Dockerfile copies files. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, posix } from "node:path";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { matchesWildcards, parseIgnore } from "../container/images/internal.ts";
 
 /** Each file becomes a mount, and a server's image has few. */
@@ -21,7 +22,8 @@ export class BuildContext {
   constructor(folder: string, ignoreFiles: readonly string[]) {
     const ignoreFile = ignoreFiles.find((path) => existsSync(path));
     this.#folder = folder;
-    this.#isIgnored = parseIgnore(ignoreFile === undefined ? "" : readFileSync(ignoreFile, "utf8"));
+    const rules = ignoreFile === undefined ? "" : decodeText(readFileSync(ignoreFile), ignoreFile);
+    this.#isIgnored = parseIgnore(rules);
   }
 
   /** Returns the path of a source on this machine. */

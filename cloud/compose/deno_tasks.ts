@@ -45,7 +45,7 @@ function readConfig(folder: string, names: readonly string[] = DENO_CONFIGS): Co
   const path = names.map((name) => join(folder, name)).find(existsSync);
   if (path === undefined) return { path: "" };
   try {
-    const text = readFileSync(path, "utf8").replace(/^\uFEFF/, "");
+    const text = new TextDecoder().decode(readFileSync(path));
     return { ...parse(text, { dialect: "jsonc" }) as object, path };
   } catch (error) {
     if (error instanceof JsonSyntaxError || (error as { syscall?: string }).syscall) {
@@ -57,7 +57,7 @@ function readConfig(folder: string, names: readonly string[] = DENO_CONFIGS): Co
 
 function patternOf(name: string): RegExp {
   const parts = name.replace(/\(!.*/, "").split("*");
-  return new RegExp(`^${parts.map((part) => part.replace(/\W/g, "\\$&")).join(".*")}$`);
+  return new RegExp(`^${parts.map((part) => RegExp.escape(part)).join(".*")}$`);
 }
 
 function readCall(args: readonly string[]): TaskCall | undefined {

@@ -42,7 +42,8 @@ const MAX_DEPTH = 8;
 /** Reads the `package.json` of a folder. One that is missing or broken is for its own tools to report. */
 export function readManifest(folder: string): Manifest {
   try {
-    const text = readFileSync(join(folder, "package.json"), "utf8").replace(/^\uFEFF/, "");
+    // npm runs the scripts of a file with a stray byte, so the guard must see them too.
+    const text = new TextDecoder().decode(readFileSync(join(folder, "package.json")));
     const { scripts = {}, dependencies, devDependencies, workspaces } = JSON.parse(text);
     const texts = Object.entries(scripts).map(([name, script]) => [name, String(script)]);
     return {

@@ -310,16 +310,18 @@ services: { db: { ports: !override ["2:5432"], environment: { "TZ": !reset } }, 
   assertEquals(gone, undefined);
 });
 
-ifAllowed.test("`readPlan()` reads files as Windows saves them", async () => {
-  const utf16 = (text: string) =>
-    new Uint8Array(Uint16Array.from(`\ufeff${text}`, (letter) => letter.charCodeAt(0)).buffer);
+ifAllowed.test("`readPlan()` reads a byte order mark and CRLF, and refuses UTF-16", async () => {
   const yaml = "services:\r\n  a:\r\n    image: redis\r\n    command: --requirepass $WORD\r\n";
-  for (const save of [utf16, (text: string) => `\ufeff${text}`]) {
-    const files = { "compose.yaml": save(yaml), ".env": save("WORD = sécret \r\n") };
-    assertEquals((await planOf("", files)).servers[0]!.settings, {
-      password: "sécret",
-      ...NEWEST_REDIS,
-    });
+  const files = { "compose.yaml": `\ufeff${yaml}`, ".env": "\ufeffWORD = sécret \r\n" };
+  assertEquals((await planOf("", files)).servers[0]!.settings, {
+    password: "sécret",
+    ...NEWEST_REDIS,
+  });
+
+  for (const [name, text] of Object.entries(files)) {
+    const utf16 = new Uint8Array(Uint16Array.from(text, (letter) => letter.charCodeAt(0)).buffer);
+    const read = () => planOf("", { ...files, [name]: utf16 });
+    await assertRejects(read, Error, `${name}: it is not UTF-8`);
   }
 });
 

@@ -2,7 +2,7 @@
 import { parseDuration, parseSize } from "../../_internal/cli/units.ts";
 import { CodedError } from "../../_internal/coded_error.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
-import { TextEncodingError } from "../../_internal/text_file.ts";
+import { TextEncodingError } from "../../_internal/decode_text.ts";
 import { nodeOf, parseYaml, valueOf, type YamlNode } from "../../_internal/yaml/parser.ts";
 import { YamlError } from "../../_internal/yaml/scanner.ts";
 import { ComposeError, type ComposeErrorCode } from "./compose_error.ts";

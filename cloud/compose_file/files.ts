@@ -2,7 +2,7 @@
 import { dirname, isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
 import { existsSync } from "node:fs";
 import { throwIfDenial } from "../../_internal/permissions.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { ComposeError } from "./compose_error.ts";
 import { readEnvFile, type Scope, VariableError } from "./variables.ts";
 
@@ -98,7 +98,7 @@ export class Files {
 
   /** Like `read()`, for text in any of the encodings that editors save. */
   readText(name: string): string {
-    return decodeText(this.read(name), name).text;
+    return decodeText(this.read(name), name);
   }
 
   /** Reads a file that must exist. */

@@ -1,7 +1,7 @@
 /** Finds and reads the files of a project as Compose does (compose-spec.io). */
 import { readFileSync } from "node:fs";
 import { basename, delimiter, dirname, join, relative, resolve } from "node:path";
-import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { ComposeError } from "./compose_error.ts";
 import { Field } from "./field.ts";
 import { COMPOSE_NAMES, Files, isFolder, OVERRIDE_NAMES } from "./files.ts";
@@ -155,7 +155,7 @@ export function readProject(options: ProjectOptions): Project {
   const withName: Scope = { ...scope, get: getOrName };
   const read = (path: string) =>
     path === STDIN && root === undefined
-      ? Field.parse("stdin", decodeText(readFileSync(0), "stdin").text, withName, base)
+      ? Field.parse("stdin", decodeText(readFileSync(0), "stdin"), withName, base)
       : parseFile(new Files(dirname(path), root), basename(path), show(path), withName, base);
   const file = paths.map(read).reduce((below, above) => above.over(below));
   name ||= file.textAt("name");

@@ -1,5 +1,6 @@
 /** The logins in Docker's `config.json`, and those of the helpers that it names. */
 import { Buffer } from "node:buffer";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { throwIfDenial } from "../../_internal/permissions.ts";
 import { homeFolder } from "../../_internal/platform.ts";
@@ -15,9 +16,12 @@ interface DockerConfig {
 
 async function readConfig(): Promise<DockerConfig> {
   const path = `${Deno.env.get("DOCKER_CONFIG") || `${homeFolder()}/.docker`}/config.json`;
-  const text = await Deno.readTextFile(path).catch(throwIfDenial) ?? "{}";
+  const bytes = await Deno.readFile(path).catch(throwIfDenial);
+  if (bytes === undefined) return {};
+
+  const text = decodeText(bytes, path);
   try {
-    return JSON.parse(text.replace(/^\ufeff/, ""));
+    return JSON.parse(text);
   } catch {
     // The parser's message could quote a password.
     throw new ContainerError("invalid", `Cannot read ${path}: it is not JSON`);

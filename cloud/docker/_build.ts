@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, posix } from "node:path";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { deriveImage } from "../compose/derived_image.ts";
 import {
   ContainerError,
@@ -90,7 +91,7 @@ export class Builder {
       if (!existsSync(path)) {
         throw new ContainerError("invalid", `Cannot locate specified Dockerfile: ${name}`);
       }
-      const dockerfile = readFileSync(path, "utf8");
+      const dockerfile = decodeText(readFileSync(path), name);
       return await this.build({ ...options, name, dockerfile, context });
     } finally {
       rmSync(context, { recursive: true, force: true });

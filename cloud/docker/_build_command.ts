@@ -3,6 +3,7 @@
  */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { readVariables } from "../compose/options.ts";
 import { type Command, type Described, recordOf } from "../container/commands/internal.ts";
 import type { LocalBuild } from "./_build.ts";
@@ -42,7 +43,10 @@ export const BUILD_COMMAND: Command = {
     const name = flags.text("file") ?? join(folder, "Dockerfile");
     const json: LocalBuild = {
       name,
-      dockerfile: readFileSync(name === STDIN ? 0 : name, "utf8"),
+      dockerfile: decodeText(
+        readFileSync(name === STDIN ? 0 : name),
+        name === STDIN ? "stdin" : name,
+      ),
       context: resolve(folder),
       tags: flags.list("tag"),
       args: readVariables(flags.list("build-arg")),

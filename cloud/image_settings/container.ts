@@ -1,7 +1,7 @@
 /** A container as its image's entry point would see it. */
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 import { findVersion, nearestVersion, type Versions } from "../../_internal/versions.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { isFolder } from "../compose_file/files.ts";
@@ -282,7 +282,7 @@ export class Container {
   read(target: string): string {
     const path = this.fileAt(target);
     if (isFolder(path)) this.fail(`${target} is a folder, not a file`);
-    return this.#input.place.blame(() => decodeText(readFileSync(path), target).text);
+    return this.#input.place.blame(() => decodeText(readFileSync(path), target));
   }
 
   /** Stops the start for a setting that clients would notice, and that has no equivalent here. */

@@ -117,6 +117,16 @@ Deno.test("a .heapprofile, perf script without call graphs, and saved text files
   assertEquals(analyze(readProfile(gzipSync(saved))).total, 10);
 });
 
+Deno.test("`readProfile()` refuses text that is not UTF-8, but for a name that the kernel has cut", () => {
+  const utf16 = Uint16Array.from(`\ufeff${STACKS}`, (letter) => letter.charCodeAt(0));
+  for (const bytes of [new Uint8Array(utf16.buffer), Uint8Array.of(0x61, 0xe9, 0x20, 0x31)]) {
+    assertThrows(() => readProfile(bytes), ProfileError, "it is not UTF-8");
+  }
+
+  const sample = new TextEncoder().encode("ab 41 12.5: 7 cpu-clock: 7f12ab3 run+0x1c (/bin/app)\n");
+  assertEquals(collapse(readProfile(sample.with(1, 0xc3))), "a\ufffd;run 7\n");
+});
+
 Deno.test("perf script's call chains are named, marked, and limited to the first event", () => {
   const text = [
     "# captured on: a day",

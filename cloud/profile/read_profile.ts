@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import { checkLimits, checkOptions, checkValue } from "../../_internal/options.ts";
-import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { ProfileBuilder, unreadable } from "./_builder.ts";
 import { isCollapsed, isComment, linesOf, readCollapsed } from "./_collapsed.ts";
 import { isPerfHeader, type PerfAnnotation, readPerfScript } from "./_perf_script.ts";
@@ -37,19 +37,26 @@ function inflate(bytes: Uint8Array, { maxBytes, maxCompressionRatio }: ProfileLi
   }
 }
 
-/** Protobuf has control characters among its first bytes, and so has UTF-16 after its mark. */
+/** Protobuf begins with the tag of a field, and has control characters among its first bytes. */
 function isBinary(bytes: Uint8Array): boolean {
-  const isUtf16 = bytes[0]! >= 0xfe && bytes[1]! >= 0xfe;
-  return !isUtf16 && bytes.subarray(0, 256).some((byte) => byte < 9);
+  return bytes[0]! < 0x80 && bytes.subarray(0, 256).some((byte) => byte < 9);
+}
+
+/** Returns the first lines that are not comments. */
+function sampleOf(text: string): string[] {
+  return linesOf(text).filter((line) => !isComment(line)).take(SAMPLE_LINES).toArray();
 }
 
 function textOf(bytes: Uint8Array): string {
   try {
-    return decodeText(bytes, "the profile").text;
+    return decodeText(bytes, "the profile");
   } catch (error) {
     if (!(error instanceof TextEncodingError)) throw error;
-    // `perf` copies the names of symbols byte for byte.
-    return new TextDecoder().decode(bytes);
+
+    // The output of `perf script` has no encoding: the kernel cuts a thread's name at 15 bytes, even within a letter.
+    const text = new TextDecoder().decode(bytes);
+    if (isPerfHeader(sampleOf(text)[0] ?? "")) return text;
+    throw unreadable("malformed", "it is not UTF-8. Save it as UTF-8.");
   }
 }
 
@@ -93,7 +100,7 @@ export function readProfile(input: Uint8Array | string, options: ReadProfileOpti
   }
   const text = input.startsWith("\ufeff") ? input.slice(1) : input;
   if (/^\s*(?:\[\s*)?\{\s*(?:["}]|$)/.test(text.slice(0, 100))) return readV8Profile(text, builder);
-  const lines = linesOf(text).filter((line) => !isComment(line)).take(SAMPLE_LINES).toArray();
+  const lines = sampleOf(text);
   if (lines.length === 0) throw unreadable("truncated", "it is empty");
   if (isPerfHeader(lines[0]!)) return readPerfScript(text, builder, perf);
   if (lines.filter(isCollapsed).length >= lines.length / 2) return readCollapsed(text, builder);

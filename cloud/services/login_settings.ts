@@ -1,5 +1,6 @@
 /** The settings that give a server logins. */
 import { readFileSync } from "node:fs";
+import { decodeText } from "../../_internal/decode_text.ts";
 import type { Settings } from "../stack/definition.ts";
 
 export const LOGIN_SETTINGS: readonly string[] = ["password", "secretKey", "users", "inboxUsers"];
@@ -11,7 +12,7 @@ const DEFINED_USER = /"users"\s*:\s*\[\s*\{/;
 function mayHave(path: unknown, pattern: RegExp): boolean {
   if (typeof path !== "string") return false;
   try {
-    return pattern.test(readFileSync(path, "utf8"));
+    return pattern.test(decodeText(readFileSync(path), path));
   } catch {
     // The server may still have the users of a file that is gone.
     return true;

@@ -2,7 +2,6 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { encodeText } from "../../_internal/text_file.ts";
 import { AmqpClient } from "../../servers/broker/_test_internal.ts";
 import { KafkaClient } from "../../servers/broker/client/mod.ts";
 import { loadServices, type ServiceSettings } from "./load_services.ts";
@@ -52,11 +51,10 @@ async function call(base: string, path: string, body?: unknown, headers: object 
 ifAllowed.test("the broker takes the same settings in tests and in a stack", async () => {
   using files = project();
   const text = JSON.stringify({ queues: [{ name: "größe", vhost: "a/b" }] }, null, 2);
-  const form = { encoding: "utf-16le", mark: true } as const;
   const settings = {
     users: { ada: "p@ss word" },
     virtualHosts: ["a/b"],
-    definitions: files.write("definitions.json", encodeText(text.replaceAll("\n", "\r\n"), form)),
+    definitions: files.write("definitions.json", `\ufeff${text.replaceAll("\n", "\r\n")}`),
     topics: { orders: 3, state: { config: { "cleanup.policy": "compact" } } },
     partitions: 2,
   };

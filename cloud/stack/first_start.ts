@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { syncFolder } from "../../_internal/platform.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 
 export interface Script {
   readonly path: string;
@@ -35,7 +35,7 @@ export async function runFirstStart(start: FirstStart): Promise<void> {
 /** Reads files, and folders of files that end in `extension`, in the order in which they run. */
 export function readScripts(paths: readonly string[], extension: string): Script[] {
   return paths.flatMap((path) => filesOf(path, extension))
-    .map((path) => ({ path, text: decodeText(readFileSync(path), path).text }));
+    .map((path) => ({ path, text: decodeText(readFileSync(path), path) }));
 }
 
 /** The same as {@linkcode runFirstStart}, for a `fill` that finds its scripts itself. */

@@ -1,7 +1,7 @@
 /** JSON files that settings name, with errors that name the line. */
 import { readFileSync } from "node:fs";
 import { messageOf } from "../../_internal/message_of.ts";
-import { decodeText } from "../../_internal/text_file.ts";
+import { decodeText } from "../../_internal/decode_text.ts";
 
 /** Only an error needs it, so it is not loaded with this file. */
 const PARSER = new URL("../../parser/json/mod.ts", import.meta.url);
@@ -28,7 +28,7 @@ export class JsonFile {
       const reason = { ENOENT: "there is no such file", EISDIR: "it is a folder" }[code!];
       throw new Error(`Cannot load ${path}: ${reason ?? messageOf(cause)}`, { cause });
     }
-    this.text = decodeText(bytes, path).text;
+    this.text = decodeText(bytes, path);
   }
 
   /** Parses the whole file, or a part of it that begins in a line. */

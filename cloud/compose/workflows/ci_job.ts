@@ -1,6 +1,6 @@
 /** A job of a CI system, as far as a test run needs it. */
 import { readFileSync } from "node:fs";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { parseYaml, valueOf, type YamlNode } from "../../../_internal/yaml/parser.ts";
 import { YamlError } from "../../../_internal/yaml/scanner.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
@@ -125,7 +125,7 @@ function plainOf(node: YamlNode, isTyped: boolean): Plain {
  * @param isTyped Whether numbers and Booleans are values, so that `3.10` is 3.1, as it is for GitHub.
  */
 export function readYamlFile(path: string, shown: string, isTyped = false): Mapping {
-  const text = decodeText(readFileSync(path), shown).text.replace(/\r\n?/g, "\n");
+  const text = decodeText(readFileSync(path), shown).replace(/\r\n?/g, "\n");
   try {
     const documents = parseYaml(text).map((node) => plainOf(node, isTyped));
     return mappingOf(documents.findLast((document) => document !== undefined));

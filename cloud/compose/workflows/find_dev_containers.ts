@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import process from "node:process";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
 import { findUpwards, isFolder } from "../../compose_file/files.ts";
 import { type Mapping, mappingOf, substitute, textsOf, type Variables } from "./ci_job.ts";
@@ -41,7 +41,7 @@ function toPlainJson(text: string): string {
 
 function readConfig(file: string): Mapping {
   try {
-    const { text } = decodeText(readFileSync(file), file);
+    const text = decodeText(readFileSync(file), file);
     return mappingOf(JSON.parse(toPlainJson(text)) ?? undefined);
   } catch (cause) {
     throw new ComposeError("invalid_argument", `${file}: ${messageOf(cause)}`, { cause });

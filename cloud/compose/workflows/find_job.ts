@@ -73,7 +73,7 @@ function readWorkflows(root: string): Map<string, Mapping> {
 
   for (const file of listWorkflows(root)) {
     const read = () => readYamlFile(join(root, file), file, true);
-    // UTF-16 has a zero beside each letter.
+    // Without its zeros a file in UTF-16 matches too, and so is refused rather than skipped.
     const text = readFileSync(join(root, file), "latin1").replaceAll("\0", "");
     if (text.includes("services")) workflows.set(file, read());
     else if (text.includes(`/${WORKFLOWS}/`) || mentionsAction(text)) {

@@ -1,8 +1,10 @@
 /** The command that builds an image. */
 import { Buffer } from "node:buffer";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import type { ApiClient } from "../_api_client.ts";
 import { allCredentials } from "../_credentials.ts";
 import { FlagError, type Flags, REFUSED, SWITCH, VALUE } from "../_flags.ts";
+import { readContextFile } from "../images/context_file.ts";
 import { type Entry, fileEntry, pack } from "../images/archive.ts";
 import { splitPair } from "../images/dockerfile.ts";
 import { walk } from "../images/pack.ts";
@@ -25,8 +27,9 @@ function secretOf(text: string): [string, string] {
 async function build(client: ApiClient, flags: Flags): Promise<void> {
   const [folder] = flags.expect(1), file = flags.text("file") ?? `${folder}/Dockerfile`;
   using context = RootFolder.open(folder!);
-  const ignored = context.readText(".dockerignore") ?? "", isIgnored = parseIgnore(ignored);
-  const dockerfile = await Deno.readFile(file === "-" ? "/dev/stdin" : file);
+  const ignored = readContextFile(context, ".dockerignore") ?? "", isIgnored = parseIgnore(ignored);
+  const source = file === "-" ? "/dev/stdin" : file;
+  const dockerfile = Buffer.from(decodeText(await Deno.readFile(source), source));
   function* entries(): Generator<Entry> {
     yield* walk(context, ".", "", { skip: isIgnored });
     yield fileEntry(SENT_DOCKERFILE, dockerfile.length, [dockerfile]);

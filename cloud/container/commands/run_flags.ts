@@ -1,6 +1,6 @@
 /** Docker's flags of `run` and `create`, as a request of the Engine API. */
 import { resolve } from "node:path";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import {
   type Flag,
   FlagError,
@@ -148,9 +148,8 @@ function plainFieldsOf(flags: Flags): object {
 const ROOTFS_MEMORY_BYTES = 512 << 20, ROOTFS_CPUS = 0.5;
 
 function linesOf(path: string): string[] {
-  return decodeText(Deno.readFileSync(path), path).text.split(/\r?\n/).map((line) =>
-    line.trimStart()
-  ).filter((line) => /^[^#]/.test(line));
+  return decodeText(Deno.readFileSync(path), path).split(/\r?\n/).map((line) => line.trimStart())
+    .filter((line) => /^[^#]/.test(line));
 }
 
 /** A name alone passes on this process's variable, if it is set. */
@@ -300,7 +299,7 @@ export function requestOf(
       SecurityOpt: flags.list("security-opt").map((option) =>
         option.replace(
           /^seccomp[=:](?!unconfined$|builtin$)(.*)/,
-          (_, path) => `seccomp=${Deno.readTextFileSync(path)}`,
+          (_, path) => `seccomp=${decodeText(Deno.readFileSync(path), path)}`,
         )
       ),
       Devices: flags.list("device").map((text) => text.split(":")).map((

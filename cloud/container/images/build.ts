@@ -24,6 +24,7 @@ import {
 import { DEFAULT_PATH } from "../runtime/spec.ts";
 import { type Entry, fileEntry, pack, readEntries } from "./archive.ts";
 import { baseOf, mountsOf, neededStages, type RunMount } from "./build_plan.ts";
+import { readContextFile } from "./context_file.ts";
 import {
   badDockerfile,
   commandOf,
@@ -111,7 +112,7 @@ class Build {
     this.#context = context;
     this.#options = options;
     // Clients send the Dockerfile even if it is ignored.
-    const isIgnored = parseIgnore(context.readText(".dockerignore") ?? "");
+    const isIgnored = parseIgnore(readContextFile(context, ".dockerignore") ?? "");
     this.#isIgnored = (path) => path === SENT_DOCKERFILE || isIgnored(path);
     this.#globals = new Map(
       [["BUILD", ARCHITECTURE], ["TARGET", options.platform.architecture]].flatMap((
@@ -127,8 +128,8 @@ class Build {
 
   async run(): Promise<Image> {
     const { dockerfile, target, labels, print, signal } = this.#options;
-    const text = this.#context.readText(dockerfile) ??
-      this.#context.readText(dockerfile.toLowerCase());
+    const text = readContextFile(this.#context, dockerfile) ??
+      readContextFile(this.#context, dockerfile.toLowerCase());
     if (text === undefined) {
       throw new ContainerError("invalid", `Cannot locate specified Dockerfile: ${dockerfile}`);
     }

@@ -56,7 +56,7 @@ export function withDocuments({ text, documents }: Instruction): string {
 }
 
 export function parseDockerfile(text: string): Instruction[] {
-  const lines = text.replace(/^\ufeff/, "").split(/\r?\n/);
+  const lines = text.split(/\r?\n/);
   const escape =
     /^(?:#\s*\w+\s*=.*\n)*?#\s*escape\s*=\s*([`\\])/i.exec(lines.slice(0, 5).join("\n"))?.[1] ??
       "\\";

@@ -37,7 +37,7 @@ function matchesSequence(
 
 /** Returns the test for `walk()`: the last rule that matches a path or one of its parents decides. */
 export function parseIgnore(text: string): (path: string) => boolean | "all" {
-  const rules = text.replace(/^\ufeff/, "").split("\n").filter((line) => !line.startsWith("#"))
+  const rules = text.split("\n").filter((line) => !line.startsWith("#"))
     .map((line) => line.trim()).filter((line) => line !== "").map((line) => ({
       isException: line.startsWith("!"),
       parts: [

@@ -60,6 +60,13 @@ export class RootFolder extends Fd {
     return readText(file.fd);
   }
 
+  /** Like {@linkcode RootFolder.readText}, for a caller that decodes the file itself. */
+  readBytes(path: string): Uint8Array | undefined {
+    using found = this.find(path);
+    if (found === undefined || stat(found.fd)?.kind !== S.FILE) return undefined;
+    return Deno.readFileSync(found.path);
+  }
+
   /** Returns the absolute path without links and `..`; its end need not exist. */
   resolve(path: string): string {
     const rest = path.split("/").reverse();

@@ -9,7 +9,7 @@ import {
 } from "../../../_internal/cli/command_line.ts";
 import type { Given, Options } from "../../../_internal/cli/commands.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import type { MemberOptions } from "./identity.ts";
 import { DATA_OPTION, folderOf } from "./connection.ts";
 
@@ -54,7 +54,7 @@ export const ETCD_OPTIONS: Options = {
 const MIN_NODE_TIMEOUT_MS = 2_000;
 
 function readText(path: string | undefined): string | undefined {
-  return path === undefined ? undefined : decodeText(fs.readFileSync(path), path).text;
+  return path === undefined ? undefined : decodeText(fs.readFileSync(path), path);
 }
 
 function readDecimal(option: string, value: string | undefined, least: number): number | undefined {

@@ -1,5 +1,6 @@
 /** Turns a folder into the archive of a release. */
 import { join } from "node:path";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { tarEnd, type TarHeader, tarHeader, tarPadding } from "../../../_internal/tar.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { parseIgnore } from "../../container/internal.ts";
@@ -30,7 +31,8 @@ export function packFiles(files: Local): AsyncIterable<Uint8Array> {
 
 function ignoredIn(root: string): (path: string) => boolean | "all" {
   try {
-    return parseIgnore(Deno.readTextFileSync(`${root}/.dockerignore`));
+    const path = `${root}/.dockerignore`;
+    return parseIgnore(decodeText(Deno.readFileSync(path), path));
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return () => false;
     throw error;

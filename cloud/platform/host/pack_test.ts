@@ -57,6 +57,13 @@ ifAllowed.test("`pack()` leaves out .git and what .dockerignore lists, but not o
   assertEquals((await pathsOf(pack(folder.path, "rootfs"))).length, 7);
 });
 
+ifAllowed.test("`pack()` refuses a .dockerignore in UTF-16, whose rules would match nothing", async () => {
+  using folder = temporaryFolder();
+  Deno.writeFileSync(`${folder.path}/.dockerignore`, Uint8Array.of(0xff, 0xfe, 0x61, 0));
+  const packAll = () => pathsOf(pack(folder.path, "folder"));
+  await assertRejects(packAll, PlatformError, ".dockerignore: it is not UTF-8");
+});
+
 ifAllowed.test("`pack()` refuses a folder that is missing, empty or too large before its first byte", async () => {
   using folder = temporaryFolder();
   const codeOf = async (path: string) =>

@@ -1,5 +1,5 @@
 /** Decides what the files of a commit deploy. */
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../../_internal/decode_text.ts";
 import { parse } from "../../../parser/json/mod.ts";
 import { COMPOSE_NAMES, Files } from "../../compose_file/internal.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -17,10 +17,12 @@ const START_TASKS = [
 function readSettings(files: Files, name: string): Settings {
   if (files.find(name, "file") === undefined) return null;
   try {
-    const { text } = decodeText(files.read(name), name);
+    const text = decodeText(files.read(name), name);
     return parse(text, { dialect: "jsonc" }) as Settings;
   } catch (cause) {
-    const message = `Cannot read ${name}: ${(cause as Error).message}`;
+    const message = cause instanceof TextEncodingError
+      ? cause.message
+      : `Cannot read ${name}: ${(cause as Error).message}`;
     throw new PlatformError("invalid_argument", message, { cause });
   }
 }

@@ -1,6 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { Buffer } from "node:buffer";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -133,7 +132,7 @@ ifAllowed.test("`readCompose()` replaces variables from `env` and `.env` alone, 
 
 ifAllowed.test("`readCompose()` reads files as Windows saves them", async () => {
   const text = web("command: |\n  say 'é 🌱'\nenvironment: [A]")["compose.yaml"];
-  const save = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
+  const save = (text: string) => `\ufeff${text.replaceAll("\n", "\r\n")}`;
   const [one] = await read({ "compose.yaml": save(text), ".env": save("A=1\n") });
   assertEquals([one!.command, one!.env], [["say", "é 🌱"], { A: "1" }]);
 });

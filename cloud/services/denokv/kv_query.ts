@@ -2,7 +2,7 @@
 import { printable, readChoice, UsageError } from "../../../_internal/cli/command_line.ts";
 import type { Command, Given } from "../../../_internal/cli/commands.ts";
 import { runCommands } from "../../../_internal/cli/run_commands.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { COMMANDS } from "../../../kv/cli.ts";
 import { type Codec, codecs, type CodecTypes, Database } from "../../../kv/mod.ts";
 import { parse } from "../../../parser/json/mod.ts";
@@ -82,7 +82,7 @@ async function run({ text, flags, lists, words: [sql] }: Given): Promise<void> {
   const tables = new Map(lists.table!.map(readTable));
   await using db = url === undefined
     ? await Database.open(folder!, { readOnly: true })
-    : await ShardedClient.connect(url, { ca: ca && decodeText(Deno.readFileSync(ca)).text });
+    : await ShardedClient.connect(url, { ca: ca && decodeText(Deno.readFileSync(ca), ca) });
   const { columns, rows } = await query(db, tables, sql!, format === "text");
   const withDigits = (_: string, value: unknown) =>
     typeof value === "bigint" ? String(value) : value;

@@ -1,7 +1,7 @@
 /** Folders of SQL migrations, in the layouts of the common tools. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { runScript, type ScriptTarget } from "./_script.ts";
 import { TestServiceError } from "../../drivers/test_service_error.ts";
 
@@ -65,7 +65,7 @@ export function readMigrations(folder: string): Migration[] {
     const paths = readdirSync(folder).sort(byVersion).flatMap((name) => fileOf(folder, name) ?? []);
     if (paths.length === 0) throw new Error("it has no file such as 001_users.sql");
     return paths.map((path) => {
-      const { text } = decodeText(readFileSync(path), path);
+      const text = decodeText(readFileSync(path), path);
       return { path, sql: text.split(DOWN_SECTION, 1)[0]! };
     });
   } catch (error) {

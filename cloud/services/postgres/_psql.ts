@@ -1,7 +1,7 @@
 /** Runs an init script as `psql -v ON_ERROR_STOP=1 -f FILE` does. */
 import { existsSync, readFileSync } from "node:fs";
 import zlib from "node:zlib";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import {
   Input,
   Lines,
@@ -37,7 +37,7 @@ function readScript(path: string): Input {
   if (path.endsWith(".gz")) bytes = zlib.gunzipSync(bytes);
   else if (path.endsWith(".zst") && zlib.zstdDecompressSync) bytes = zlib.zstdDecompressSync(bytes);
   else if (/\.(?:xz|zst)$/.test(path)) throw new Error("unpack it, or compress it with gzip");
-  const { text } = decodeText(bytes, path);
+  const text = decodeText(bytes, path);
   // With only CR between its lines, a file's first comment would reach to its end.
   return Input.of(text.includes("\n") ? text : text.replaceAll("\r", "\n"));
 }

@@ -1,6 +1,7 @@
 /** TLS that an init script has turned on with `ALTER SYSTEM`. */
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
 import { throughMounts } from "./_mounts.ts";
 import type { PostgresSettings } from "./definition.ts";
@@ -20,7 +21,8 @@ export function readStoredTls(
     if (mounted) return mounted;
     throw new Error(`${name} is "${path}", but must be the absolute path of a mounted file`);
   };
-  const textOf = (name: string) => stored.get(name) && readFileSync(pathOf(name), "utf8");
+  const textOf = (name: string) =>
+    stored.get(name) && decodeText(readFileSync(pathOf(name)), stored.get(name)!);
 
   const files = { certFile: pathOf("ssl_cert_file"), keyFile: pathOf("ssl_key_file") };
   const ca = textOf("ssl_ca_file");

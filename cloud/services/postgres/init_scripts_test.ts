@@ -77,12 +77,10 @@ Deno.test("initScripts have psql's commands, however their file was saved", asyn
     "a;\\b",
     "last",
   ];
-  const units = Uint16Array.from(`\ufeff${SCRIPT}`, (unit) => unit.charCodeAt(0));
   const saved = {
     plain: SCRIPT,
     windows: `\ufeff${SCRIPT.replaceAll("\n", "\r\n")}`,
     cr: SCRIPT.replaceAll("\n", "\r"),
-    utf16: new Uint8Array(units.buffer),
   };
   for (const [form, content] of Object.entries(saved)) {
     assertEquals(await run({ "init.sql": content }), expected, form);
@@ -126,7 +124,8 @@ Deno.test("initScripts name the file and the line that fail", async () => {
     ["\\if true\nSELECT;", "a.sql:2: reached EOF without finding closing \\endif"],
     ["SELECT;\n/* open", "a.sql:2: unterminated /* comment"],
     ["\\set a `perl`", "a.sql:1: perl is not supported, so it would run on this machine's shell"],
-    [Uint8Array.of(45, 45, 10, 45, 45, 0xe9, 10), "line 2"],
+    [Uint8Array.of(45, 45, 10, 45, 45, 0xe9, 10), "a.sql: it is not UTF-8"],
+    [Uint8Array.of(0xff, 0xfe, 59, 0), "a.sql: it is not UTF-8"],
   ];
   for (const [content, message] of cases) {
     await assertRejects(() => run({ "a.sql": content }), Error, message);

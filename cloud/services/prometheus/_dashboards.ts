@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:f
 import { join } from "@std/path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText, TextEncodingError } from "../../../_internal/decode_text.ts";
 import type { TimeSeries } from "../../../servers/prometheus/mod.ts";
 import { findDashboard, type Panel, panelListsOf, readDashboard } from "./_grafana.ts";
 import { ALL, type Choice, chooseValues, interpolate, type Period } from "./_variables.ts";
@@ -101,10 +101,11 @@ export class Dashboards {
 
 function parseDashboard(bytes: Uint8Array, name: string): Json {
   try {
-    const json = findDashboard(JSON.parse(decodeText(bytes, name).text));
+    const json = findDashboard(JSON.parse(decodeText(bytes, name)));
     if (panelListsOf(json).flat().length <= MAX_PANELS) return json;
     throw new Error(`it has more than ${MAX_PANELS} panels`);
   } catch (cause) {
+    if (cause instanceof TextEncodingError) throw new SyntaxError(cause.message, { cause });
     throw new SyntaxError(`Cannot read ${name}: ${messageOf(cause)}`, { cause });
   }
 }

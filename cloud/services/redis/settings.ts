@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { defined } from "../../../_internal/defined.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
-import { decodeText } from "../../../_internal/text_file.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import { canonicalName, Config, quote } from "../../../servers/redis/internal.ts";
 import { splitArguments, utf8ByteString } from "../../../servers/redis/mod.ts";
 import type { RedisSettings } from "./definition.ts";
@@ -113,7 +113,7 @@ export function readSetup(
       throw new Error(`Cannot use ${place}: ${reason}`, { cause });
     }
   };
-  const readFile = () => decodeText(readFileSync(path!), String(path)).text.split(/\r\n?|\n/);
+  const readFile = () => decodeText(readFileSync(path!), String(path)).split(/\r\n?|\n/);
   const lines = [
     ...path === undefined ? [] : load(String(path), readFile),
     ...load("the args of redis", () => linesOfArguments(args ?? [])),
