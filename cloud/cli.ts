@@ -27,7 +27,6 @@ import { CATALOG, findService, wordsOf } from "./services/catalog.ts";
 import { isProjectFolder } from "./stack/stack_folder.ts";
 import {
   DATA_OPTION,
-  PORT_ALIASES,
   readStart,
   START_OPTIONS,
   type StartArguments,
@@ -61,7 +60,6 @@ const SERVICES = {
   usage: "[SERVICE...]",
   words: [0, Infinity],
   choices: CATALOG.flatMap(wordsOf),
-  aliases: PORT_ALIASES,
 } as const;
 
 const DETACH_OPTION = {
@@ -152,12 +150,12 @@ function snapshotAction(action: SnapshotRequest["action"]): (given: Given) => Pr
     const request = { action, name: name ?? "", replace, purge, of: text["of"] };
     const { printReply, snapshot } = await import("./stack/snapshot_commands.ts");
     const options = { service: text["service"], isJson: flags["json"] };
-    const { findRunning } = await import("./stack/running.ts");
+    const { findOwnRunning } = await import("./stack/other_build.ts");
     const ask = () => withDiskAdvice(folder, () => snapshot(folder, request, options));
     if (action !== "list" && action !== "delete") return await ask();
 
     // A stack that runs knows its servers best. Without that server, the folder still has the snapshots.
-    const isRunning = typeof findRunning(folder) === "object";
+    const isRunning = typeof findOwnRunning(folder) === "object";
     if (isRunning && await ask().then(() => true, () => false)) return;
     const { answerFromFolder }: typeof import("./compose/stored_snapshots.ts") = await import(
       SNAPSHOTS.href

@@ -102,34 +102,15 @@ export const SECTIONS: Readonly<Record<string, readonly Row[]>> = {
 };
 
 const SHOWN: readonly Row[] = Object.values(SECTIONS).flat();
-/** Released commands that the help leaves out, since each of their verbs has a shorter way. */
-const HIDDEN: readonly Row[] = [
-  ["cloud", "cloud", ""],
-  ["parser", "parser", ""],
-  ["serve", "web", ""],
-];
-/** Other words for a command. */
-const ALIASES: ReadonlyMap<string, string> = new Map([
-  ["brokers", "broker"],
-  ["container", "containers"],
-  ["postgresql", "postgres"],
-  ["search", "elasticsearch"],
-  ["sharded", "denokv"],
-  ["sql", "postgres"],
-  ["tsdb", "prometheus"],
-  ["ps", "status"],
-]);
-
-/** Matches the words after `logs` that are not the names of services. */
-const LOKI_VERB = /^(?:server?|agent|search|tail|export|patterns|query|status|delete|help)$/;
+/** The command by which `up` starts a project's host in the background. It is not for users. */
+const HOST: Row = ["host", "cloud", ""];
 
 /** The names that the help shows. */
 export const NAMES: readonly string[] = SHOWN.map(([name]) => name);
 
 /** Whether the command of `kv` is `query`. */
 function isQuery(args: readonly string[]): boolean {
-  const isValue = (index: number) =>
-    /^--(?:data|data-dir|storage|db|url|ca|table|format)$/.test(args[index - 1] ?? "");
+  const isValue = (index: number) => /^--(?:data|url|ca|table|format)$/.test(args[index - 1] ?? "");
   return args.find((arg, index) => !arg.startsWith("-") && !isValue(index)) === "query";
 }
 
@@ -139,14 +120,12 @@ export function findCommand(
   args: readonly string[],
 ): { module: string; file: URL; args: readonly string[] } | undefined {
   if (word === "kv" && isQuery(args)) return { module: "kv", file: KV_QUERY, args };
-  // `logs` with a verb is the released name of `loki`.
-  const name = word === "logs" && LOKI_VERB.test(args[0] ?? "")
-    ? "loki"
-    : ALIASES.get(word) ?? word;
+  // `ps` is Compose's word.
+  const name = word === "ps" ? "status" : word;
   if (name === "postgres" && DUMP_PROGRAM.test(args[0] ?? "") && !args.includes("--help")) {
     return { module: "exec", file: DUMP_COMMAND, args };
   }
-  const [, module] = [...SHOWN, ...HIDDEN].find((row) => row[0] === name) ?? [];
+  const [, module] = [...SHOWN, HOST].find((row) => row[0] === name) ?? [];
   if (module === undefined) return undefined;
   return { module, file: MODULES[module], args: name === module ? args : [name, ...args] };
 }

@@ -82,7 +82,6 @@ function typosOf(entries) {
       cases.push([[...path, `--${option.name}x`], `--${option.name}`]);
     }
   }
-  cases.push([["sql", "serev"], "serve"]);
   return cases;
 }
 
@@ -125,8 +124,8 @@ ifAllowed.test("every command has its own help, with examples that it accepts", 
         check(false, `${example}: ${error.message}`);
       }
     }
-    for (const old of Object.keys(aliasesOf(entry)).filter(({ length }) => length > 1)) {
-      check(!new RegExp(`^  --${old}(?![\\w-])`, "m").test(out), `its help shows --${old}`);
+    for (const alias of Object.keys(aliasesOf(entry)).filter(({ length }) => length > 1)) {
+      check(!new RegExp(`^  --${alias}(?![\\w-])`, "m").test(out), `its help shows --${alias}`);
     }
     // Git's commands have git's options.
     const lists = /^(?:List|Show)\b/.test(entry.summary) && !name.startsWith("git ");

@@ -24,34 +24,25 @@ async function groundwork(args: string[], cwd = ".", flags: string[] = []) {
   return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
 }
 
-ifAllowed.test("`groundwork` lists each command once, and still knows their older names", async () => {
+ifAllowed.test("`groundwork` lists each command once, and also takes Compose's `ps`", async () => {
   const { out } = await groundwork(["--help"]);
   const names = [...out.matchAll(/^ {2}(\w+) /gm)].map(([, name]) => name);
   assertEquals(names, [...new Set(names)]);
-  const older = {
-    sql: "postgres",
-    tsdb: "prometheus",
-    search: "elasticsearch",
-    sharded: "denokv",
-    brokers: "broker",
-    container: "containers",
-    "logs server": "loki serve",
-    "serve": "",
-    "parser": "",
-    "cloud status": "status",
-  };
-  for (const [old, name] of Object.entries(older)) {
-    assert(!names.includes(old), old);
-    const { code, out } = await groundwork(["help", ...old.split(" ")]);
-    assertEquals(code, 0, old);
-    assertStringIncludes(out, `Usage: npx groundwork ${name}`, old);
+  assertStringIncludes((await groundwork(["help", "ps"])).out, "Usage: npx groundwork status");
+});
+
+ifAllowed.test("`groundwork` has no command for the name of a module or a data folder", async () => {
+  for (const word of ["cloud", "sql"]) {
+    const { code, err } = await groundwork([word, "--help"]);
+    assertEquals(code, 2, word);
+    assertStringIncludes(err, `Unknown command "${word}"`);
   }
 });
 
 ifAllowed.test("`groundwork` passes on arguments, output and exit codes", async () => {
   using folder = temporaryFolder();
-  assertEquals((await groundwork(["kv", "--db", "db", "set", "a", "1"], folder.path)).code, 0);
-  assertEquals((await groundwork(["kv", "--db", "db", "get", "a"], folder.path)).out, "1\n");
+  assertEquals((await groundwork(["kv", "--data", "db", "set", "a", "1"], folder.path)).code, 0);
+  assertEquals((await groundwork(["kv", "--data", "db", "get", "a"], folder.path)).out, "1\n");
   assertEquals((await groundwork(["git", "status"], folder.path)).code, 128);
   assertEquals(await groundwork(["redis", "--prot", "1"]), {
     code: 2,

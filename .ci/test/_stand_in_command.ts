@@ -45,7 +45,6 @@ case $entry in
   /* | */testdata/* | cloud/container/* | cloud/platform/*) ;;
   cloud/groundwork.ts | cloud/cli.ts)
     shift $count
-    [ "$entry" = cloud/cli.ts ] && set -- cloud "$@"
     export GROUNDWORK_COMMAND="\${GROUNDWORK_COMMAND:-deno task groundwork}"
     exec "$runtime" "$package/cloud/_bin.cjs" "$@" ;;
   */cli.ts)

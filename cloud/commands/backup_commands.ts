@@ -7,12 +7,13 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import { holdAsReader } from "../../_internal/disk/lock_file.ts";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { replaceFile } from "../../_internal/platform.ts";
-import { findService } from "../services/catalog.ts";
+import { findServiceById } from "../services/catalog.ts";
 import { loadSelection, type Selection } from "../services/load_services.ts";
 import { BackupError, restoreBackup } from "../stack/backup.ts";
 import { copyFolder, copyIfThere, linkOrCopy } from "../stack/copy.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { PORTS_FILE } from "../stack/ports.ts";
+import { findOwnRunning } from "../stack/other_build.ts";
 import { ask, findRunning, FolderLock } from "../stack/running.ts";
 import { Stack } from "../stack/stack.ts";
 import {
@@ -48,7 +49,7 @@ async function withQuietStack<Result>(
 
 /** Writes a backup to a file, which is there whole or not at all; `"-"` is standard output. */
 export async function backup(dataDir = defaultDataDir(), file: string): Promise<number> {
-  const running = findRunning(dataDir);
+  const running = findOwnRunning(dataDir);
   if (running === "starting") throw new BackupError("The stack is starting or stopping; try again");
   if (running === undefined) requireStackData(dataDir);
 
@@ -169,7 +170,7 @@ export async function restore(dataDir = defaultDataDir(), file: string): Promise
 
   const { services, files, sizeBytes, createdAt, leftOut = [] } = restored;
   const unread = keptIn(dataDir).filter((one) => one.whyUnavailable?.() !== undefined);
-  const names = services.map((id) => findService(id)?.name ?? printable(id));
+  const names = services.map((id) => findServiceById(id)?.name ?? printable(id));
   const summary = `Restored ${names.join(", ")} to ${dataDir}: ${files} files, ` +
     `${formatBytes(sizeBytes, { binary: true })}, as of ${createdAt.toISOString()}; all checked` +
     unread.map(({ name }) => `, but ${name} only by its checksums`).join("");

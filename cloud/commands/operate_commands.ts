@@ -9,14 +9,14 @@ import { throwIfDenial } from "../../_internal/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
 import { withOtherPorts } from "../host/open_ports.ts";
 import { overridingNames } from "../host/variables.ts";
-import { CATALOG, findService, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { CATALOG, findService } from "../services/catalog.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
 import { pointOutUnpurged, reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
 import { idOf } from "../stack/defined_service.ts";
 import { type Command, newCommand } from "../stack/deletion_gate.ts";
 import type { KeptData } from "../stack/kept_data.ts";
-import { refuseEarlierBuild, warnOfOtherBuild } from "../stack/other_build.ts";
+import { findOwnRunning, refuseOtherBuild } from "../stack/other_build.ts";
 import { shellWord } from "../stack/program.ts";
 import {
   ask,
@@ -44,8 +44,8 @@ const SEARCH_BYTES = 16_777_216;
 const ENTRY = /^\S+ \w+ +([^\s:]+): |^\{.*?"service":"([^"]*)"/;
 
 /** Returns the stack on a folder, or throws if there is none. */
-function requireRunning(dataDir: string): RunningInfo {
-  const running = findRunning(dataDir);
+function requireRunning(dataDir: string, find = findOwnRunning): RunningInfo {
+  const running = find(dataDir);
   if (running === undefined) throw new Error(`No stack runs on ${dataDir}`);
   if (running === "starting") throw new Error(`The stack on ${dataDir} is starting or stopping`);
   return running;
@@ -92,13 +92,14 @@ function formatUptime(seconds: number): string {
   }).join(" ");
 }
 
+/** Stops the stack on a folder, whichever build runs it. */
 export async function stop(dataDir: string): Promise<void> {
   const stopStack = async (): Promise<void> => {
-    await stopRunning(dataDir, requireRunning(dataDir));
+    await stopRunning(dataDir, requireRunning(dataDir, findRunning));
     console.log("Stopped.");
   };
 
-  // The forks of `start` end with it. An earlier release moves them to the bin.
+  // The forks of `start` end with it. They are set aside, or by another build moved to the bin.
   const root = resolve(dataDir);
   await reportingBin(
     root,
@@ -119,8 +120,6 @@ async function removing<Result>(
   hasPurgeFlag: boolean,
   work: (command: Command) => Promise<Result>,
 ): Promise<Result> {
-  refuseEarlierBuild(findRunning(dataDir));
-
   const folder = resolve(dataDir);
   const command = newCommand(
     title,
@@ -142,7 +141,6 @@ async function removing<Result>(
 /** Prints the variables for the clients of a project's services. */
 export function env(dataDir: string, isJson = false): void {
   const running = requireRunning(dataDir);
-  warnOfOtherBuild(running);
   const variables = running.compose?.env;
   if (variables === undefined) {
     throw new Error(
@@ -184,14 +182,12 @@ async function resetServices(
   words: readonly string[],
   command: Command,
 ): Promise<number | undefined> {
-  const running = findRunning(dataDir);
+  const running = findOwnRunning(dataDir);
   if (typeof running === "object") {
     const query = new URLSearchParams(words.map((word) => ["service", word]));
     query.set("command", JSON.stringify(command));
-    const report: ResetReport | string[] = await (await ask(running, "POST", `/reset?${query}`))
-      .json();
-    // A running stack may answer with the names alone, without notes.
-    const { names, notes } = Array.isArray(report) ? { names: report, notes: [] } : report;
+    const response = await ask(running, "POST", `/reset?${query}`);
+    const { names, notes }: ResetReport = await response.json();
     console.log(`Started anew, without their earlier data: ${names.join(", ")}.`);
     for (const note of notes) console.error(note);
     return 0;
@@ -202,7 +198,7 @@ async function resetServices(
   using lock = await FolderLock.take(dataDir);
   if (lock === undefined) throw new Error(`The stack on ${dataDir} is starting or stopping`);
   const chosen = CATALOG.filter((one) => one.backup)
-    .filter((one) => named.length === 0 || named.includes(idOf(one)));
+    .filter((one) => named.length === 0 || named.includes(one.name));
   checkRoomToClear(dataDir, chosen.map(idOf), command);
   const cleared = chosen.map((one) => ({
     name: one.name,
@@ -219,7 +215,7 @@ export async function undo(dataDir: string, options: UndoOptions = {}): Promise<
   const root = resolve(dataDir);
   const pieces = findUndoable(root, undefined);
   if (pieces.length === 0) throw new Error(`There is nothing to undo in ${dataDir}`);
-  refuseEarlierBuild(findRunning(dataDir));
+  refuseOtherBuild(dataDir);
 
   const homeOf = (from: string): string => join(dirname(from), basename(from, GATHERED_SUFFIX));
   const steps = pieces.map((piece) => ({ piece, home: homeOf(piece.from!) }));
@@ -234,7 +230,7 @@ export async function undo(dataDir: string, options: UndoOptions = {}): Promise<
 /** Brings back a piece of kept data of `start`, or without a name all that the latest command has removed. */
 export async function restore(dataDir: string, name: string | undefined): Promise<void> {
   async function bringBack(command: Command): Promise<string[]> {
-    const running = findRunning(dataDir);
+    const running = findOwnRunning(dataDir);
     if (typeof running === "object") {
       const query = new URLSearchParams({ command: JSON.stringify(command), ...name && { name } });
       return await (await ask(running, "POST", `/undo?${query}`)).json();
@@ -262,7 +258,6 @@ export async function restore(dataDir: string, name: string | undefined): Promis
 /** Starts a copy of a server, and prints its address. */
 export async function fork(dataDir: string, service: string, name: string): Promise<void> {
   const running = requireRunning(dataDir);
-  refuseEarlierBuild(running);
   const query = new URLSearchParams({ service, name });
   // Data of that name without a container, as after `undo`, is set aside.
   const isInTheWay = ({ from }: KeptData): boolean => basename(from ?? "") === name;
@@ -312,9 +307,7 @@ async function selectorOf(
   if (unknown !== undefined) {
     throw new UsageError(`Unknown service "${unknown}". The services are ${known!.join(", ")}.`);
   }
-  const names = isProjectFolder(dataDir)
-    ? wanted
-    : [...forks, ...readServices(words).flatMap((id) => wordsOf(serviceNamed(id)))];
+  const names = isProjectFolder(dataDir) ? wanted : [...forks, ...readServices(words)];
 
   let rest = "";
   let isWanted = false;
@@ -352,7 +345,7 @@ export async function logs(
   isFollowing = false,
   words: readonly string[] = [],
 ): Promise<void> {
-  const running = findRunning(dataDir);
+  const running = findOwnRunning(dataDir);
   const known = typeof running === "object" ? running : undefined;
   if (known !== undefined && known.log === undefined) {
     return await printKeptLogs(known, lines, isFollowing, words);

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { printable } from "../../_internal/cli/command_line.ts";
 import { INVENTORY_FILE } from "../../_internal/disk/inventory.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { serviceNamed } from "../services/catalog.ts";
+import { findServiceById } from "../services/catalog.ts";
 import { isEntryOf } from "../stack/defined_service.ts";
 import { checkRoomFor, type Command, deleteExempt, discard } from "../stack/deletion_gate.ts";
 import { moveTree } from "../stack/move_tree.ts";
@@ -43,7 +43,7 @@ function hasInventory(folder: string, depth: number): boolean {
 /** Returns the entries of a service's folder that the service has written. */
 function ownEntries(dataDir: string, id: string): string[] {
   const folder = join(dataDir, id);
-  const definition = serviceNamed(id);
+  const definition = findServiceById(id)!;
   const isOurs = isMadeByStack(dataDir, folder);
   if (definition.backup!.entries === undefined) return isOurs ? readdirSync(folder) : [];
   // The incumbent's own files have the same names.
@@ -84,7 +84,7 @@ export function scatterOwnEntries(dataDir: string, id: string): void {
 /** @throws {Error} If there is no room to keep the data of some services, unless the command purges. */
 export function checkRoomToClear(dataDir: string, ids: readonly string[], command: Command): void {
   const departures = ids.map((id) => (
-    { path: resolve(dataDir, id), description: `the data of ${serviceNamed(id).name}` }
+    { path: resolve(dataDir, id), description: `the data of ${findServiceById(id)!.name}` }
   ));
   checkRoomFor(resolve(dataDir), command, departures);
 }
@@ -97,7 +97,7 @@ export function clearService(dataDir: string, id: string, command: Command): Cle
   const own = ownEntries(dataDir, id);
   const others = readdirSync(folder).filter((name) => !own.includes(name)).sort();
 
-  const { name: stem } = serviceNamed(id);
+  const { name: stem } = findServiceById(id)!;
   const notes: string[] = [];
   const takeAway = (path: string): void => {
     const data = { root, path: resolve(path), stem, description: `the data of ${stem}`, users: [] };

@@ -8,15 +8,15 @@ import {
 } from "../../_internal/cli/command_line.ts";
 import type { Given, Options } from "../../_internal/cli/commands.ts";
 import { defined } from "../../_internal/defined.ts";
-import { CATALOG, serviceNamed, wordsOf } from "../services/catalog.ts";
+import { CATALOG, serviceNamed } from "../services/catalog.ts";
 import type { DefaultServicesOptions } from "../services/default_services.ts";
-import { idOf, portsOf } from "../stack/defined_service.ts";
+import { portsOf } from "../stack/defined_service.ts";
 import type { LogFormat } from "../stack/log.ts";
 import { defaultDataDir } from "../stack/stack_folder.ts";
 
 /** The parsed arguments of `start`. A service's port is present if its option is given. */
 export interface StartArguments extends DefaultServicesOptions {
-  /** The services that were named, by their names in routes and JSON: `sql` for `postgres`. */
+  /** The services that were named, without aliases: `broker` for `kafka`. */
   services?: string[];
   /** The configuration file, if one was named. */
   config?: string;
@@ -80,21 +80,10 @@ export const START_OPTIONS: Options = {
   ])),
 };
 
-/** The other spellings of the ports' options: `--sql-port` for `--postgres-port`. */
-export const PORT_ALIASES: Readonly<Record<string, string>> = Object.fromEntries(
-  CATALOG.flatMap((definition) => {
-    const [first] = portsOf(definition);
-    if (first === undefined) return [];
-    const names = [...wordsOf(definition), definition.ports![0]!.oldName ?? first.name];
-    return names.filter((name) => !PORTS.some((port) => port.name === name))
-      .map((name) => [`${name}-port`, first.flag]);
-  }),
-);
-
-/** Returns the names in JSON of the services that the words stand for. */
+/** Returns the names of the services that the words stand for. */
 export function readServices(words: readonly string[]): string[] {
   try {
-    return [...new Set(words.map((word) => idOf(serviceNamed(word))))];
+    return [...new Set(words.map((word) => serviceNamed(word).name))];
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

@@ -44,7 +44,7 @@ function specOf({ name, thread }: ServiceDefinition, settings: Settings): Contai
   };
 }
 
-/** Folders keep the mode that they were created with, and earlier versions did not make them private. */
+/** A folder keeps the mode that it was created with, which may not be private. */
 function isExposed(dataDir: string, services: readonly Service[]): boolean {
   const isOpen = (path: string) =>
     ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o001) !== 0;

@@ -223,7 +223,7 @@ export class Planner {
     const container = this.#containerOf(service);
     await container.findServer();
     const storage = storageIn(container, known);
-    const releasedStorage = service.releasedStorage?.(protocolOf(known));
+    const releasedStorage = service.version1Storage?.(protocolOf(known));
     return { kind: known.definition.name, storage, ...defined({ releasedStorage }) };
   }
 
@@ -390,7 +390,7 @@ export class Planner {
       ...own,
       ...later.length > 0 && { scripts: [...own.scripts ?? [], ...later] },
       settings: { ...own.settings, ...usesShell && { allowShell } },
-      ...defined({ releasedStorage: service.releasedStorage?.(node.kind) }),
+      ...defined({ releasedStorage: service.version1Storage?.(node.kind) }),
       reservedPorts,
       ...first !== node && { joins: first.service.name },
     };

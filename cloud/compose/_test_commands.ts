@@ -13,7 +13,7 @@ import type {
   ProjectOperations,
   Selection,
 } from "../host/project_operations.ts";
-import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { FolderLock, type RunningInfo } from "../stack/running.ts";
 import { override } from "../testing/projects.ts";
 import { folderWith } from "../testing/_test_folder.ts";
@@ -88,7 +88,6 @@ export async function pretendRunning(
   lock.publish({
     pid: Deno.pid,
     build: OWN_BUILD,
-    binRules: BIN_RULES,
     startedAt: "",
     control: "",
     token: "",

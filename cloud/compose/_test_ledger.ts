@@ -3,7 +3,7 @@
  * is excused only if it was in data that the user has purged, or has deleted and whose printed date has passed.
  */
 import { assertEquals } from "@std/assert";
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, sep } from "node:path";
 import { systemClock } from "../../_internal/time.ts";
 import type { TestMachine } from "./_test_machine.ts";
@@ -61,13 +61,6 @@ export class Ledger {
     const promisedMs = date ? Date.parse(date) : systemClock.now() + WEEK_MS - 60_000;
     for (const name of this.entries().filter((name) => !before.includes(name))) {
       this.#deadlinesMs.set(name, isDeletion ? promisedMs : Infinity);
-    }
-  }
-
-  /** Deletes the entries that a host without a bin would never have made. */
-  dropEntries(before: readonly string[]): void {
-    for (const name of this.entries().filter((name) => !before.includes(name))) {
-      rmSync(join(this.#bin, name), { recursive: true });
     }
   }
 

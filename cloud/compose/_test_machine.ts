@@ -77,14 +77,13 @@ export class TestMachine implements AsyncDisposable {
   }
 
   /**
-   * Runs some work while the hosts pass for those of an older release, which a command may stop. Afterwards, hosts of
-   * this release run.
+   * Runs some work while the hosts pass for those of another build. Afterwards, hosts of this build run.
    */
-  async underRelease(version: string, work: () => Promise<void>): Promise<void> {
+  async underOtherBuild(work: () => Promise<void>): Promise<void> {
     for (const project of this.#projects) {
       const path = join(this.store, project, "stack.json");
-      const { binRules: _, ...info } = JSON.parse(readFileSync(path, "utf8"));
-      writeFileSync(path, JSON.stringify({ ...info, build: version }));
+      const info = JSON.parse(readFileSync(path, "utf8"));
+      writeFileSync(path, JSON.stringify({ ...info, build: "0.0.0+other" }));
     }
     await work();
     await (this.#stopping ?? this.#running.disposeAsync());

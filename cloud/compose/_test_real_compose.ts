@@ -131,7 +131,7 @@ function byName(a: Described, b: Described): number {
 
 async function visitProject(folder: string): Promise<Visits> {
   const running = findRunning(folder);
-  const client = typeof running === "object" && await connectToHost(running.compose!.host!);
+  const client = typeof running === "object" && await connectToHost(running.compose!.host);
   if (!client) {
     return Object.fromEntries(readRecords(folder).map(({ spec }) => [spec.name, "stopped"]));
   }

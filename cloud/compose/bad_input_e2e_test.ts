@@ -151,11 +151,11 @@ ifAllowed.test("only its user can find a host's secrets, and no port serves with
   assertEquals(exposedPaths(project.store), []);
 
   const { control, compose } = hostOf(project);
-  assertEquals(await connectToHost({ ...compose!.host!, token: "" }), undefined);
+  assertEquals(await connectToHost({ ...compose!.host, token: "" }), undefined);
   const response = await fetch(`${control}/stop`, { method: "POST" });
   assertEquals([response.status, await response.text()], [401, "Unauthorized"]);
 
-  const client = (await connectToHost(compose!.host!))!;
+  const client = (await connectToHost(compose!.host))!;
   async function socketFolder(): Promise<string> {
     const caller = { tell() {}, signal: new AbortController().signal };
     const address = await client.operations.engine({}, caller);

@@ -13,7 +13,6 @@ import { join } from "node:path";
 import process from "node:process";
 import { canMountSmallDisk, onSmallDisk } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { OWN_BUILD } from "../stack/other_build.ts";
 import { override } from "../testing/projects.ts";
 import { TestClock } from "./_test_clock.ts";
 import { TestDisk } from "./_test_disk.ts";
@@ -258,42 +257,24 @@ ifAllowed.test("an entry of version 1 comes back, with the login that has stayed
   assertEquals(await contentsAt(await machine.up("shop")), first);
 });
 
-ifAllowed.test("no command has an older release's services remove data", async () => {
+ifAllowed.test("no command has the services of another build remove data", async () => {
   await using machine = await shopWith(postgresWith(APP));
   await visit(machine);
+  await machine.ok("shop", "reset --yes");
+  await visit(machine);
   await machine.ok("shop", "snapshot save seed");
-  await machine.underRelease("0.2.0", async () => {
+
+  await machine.underOtherBuild(async () => {
     const lines = [
-      ...[
-        "reset --yes",
-        "down -v db",
-        "compose rm -fs",
-        "fork db scratch",
-        "fork --delete scratch",
-      ],
-      ...["snapshot save seed --replace", "snapshot restore seed"],
+      ...["reset --yes", "down", "down -v db", "compose rm -fs", "undo --dry-run", "undo"],
+      ...["fork db scratch", "fork --delete scratch"],
+      ...["snapshot save seed --replace", "snapshot restore seed", "snapshot delete seed"],
     ];
     for (const line of lines) {
-      assertMatch(await said(machine, line, 1), /0\.2\.0 runs these services.* up --detach/, line);
+      assertMatch(await said(machine, line, 1), /^Another build .* stop --data /, line);
     }
-    assertMatch(await said(machine, "snapshot delete seed"), /^Moved to the bin: the snapshot/);
   });
   assertEquals(await visit(machine), 2);
-});
-
-ifAllowed.test("services from before the bin's rules are older, even with our version", async () => {
-  await using machine = await shopWith(WITH_VOLUME);
-  await visit(machine);
-  await machine.ok("shop", "reset --yes");
-  for (const _ of [1, 2]) await visit(machine);
-
-  await machine.underRelease(OWN_BUILD, async () => {
-    for (const line of ["reset --yes", "undo --dry-run", "undo", "fork db scratch"]) {
-      assertMatch(await said(machine, line, 1), /^[^\n]*an earlier build .* up --detach/, line);
-    }
-    assertMatch(await said(machine, "down"), /^Stopping all services, since an earlier build/);
-  });
-  assertEquals(await visit(machine), 3);
 });
 
 ifAllowed.test("`env` and `status` follow the login of a restored snapshot", async () => {

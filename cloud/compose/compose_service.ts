@@ -21,7 +21,7 @@ import type { Healthcheck, RestartPolicy } from "../host/container_spec.ts";
 import type { BuildRequest } from "./derived_image.ts";
 import { healthcheckOf, NANOSECONDS_PER_MS } from "./image_server.ts";
 import type { KnownImage, KnownImages } from "./images.ts";
-import { type ReleasedStorage, releasedStorageOf } from "./released_storage.ts";
+import { type Version1Storage, version1StorageOf } from "./version_1_storage.ts";
 import { digestOf } from "./resolved.ts";
 import type { DeclaredInput, Service, ServiceDetails, ServiceImage } from "./service.ts";
 import { checkKeys, unreadKeys } from "./_service_keys.ts";
@@ -193,8 +193,8 @@ class ComposeService implements Service {
     return leniently(() => this.place.textAt("network_mode"))?.match(/(?<=^service:).+/)?.[0];
   }
 
-  releasedStorage(kind: string): ReleasedStorage {
-    return releasedStorageOf(this.place, this.#file, kind);
+  version1Storage(kind: string): Version1Storage {
+    return version1StorageOf(this.place, this.#file, kind);
   }
 
   details(image: ServiceImage): ServiceDetails {

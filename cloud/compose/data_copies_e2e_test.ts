@@ -157,7 +157,7 @@ ifAllowed.test("a read-only dump.rdb fills the server at first, and after each `
   assertEquals([await visit(machine), await visitsIn("seed.rdb")], [41, 40]);
 });
 
-ifAllowed.test("a dump.rdb that an earlier release has ignored does not replace that release's data", async () => {
+ifAllowed.test("a dump.rdb does not replace data that has no note of it", async () => {
   await using machine = await shopWith("data:/data");
   await visit(machine);
   await machine.ok(".", "down");

@@ -37,7 +37,7 @@ ifAllowed.test("`down --volumes` names an unrelated project's volume, and needs 
   await machine.ok("x/docker", "down -v");
 });
 
-ifAllowed.test("`down --volumes` also asks about a volume of an earlier release", async () => {
+ifAllowed.test("`down --volumes` also asks about a volume without `info.json`", async () => {
   await using machine = await TestMachine.start(["docker"], NAMESAKES);
   await visit(machine, "x/docker");
   await machine.ok("x/docker", "down");

@@ -21,7 +21,7 @@ export function devContainerNameOf({ name, isNamed, folder, paths }: Project): s
   const top = [folder, dirname(folder)].find((path) => basename(path) === FOLDER);
   if (isNamed || top === undefined) return undefined;
 
-  // Data from an earlier release is under Compose's name.
+  // A project that already has data under Compose's name keeps that name.
   const own = dirname(paths[0]!);
   const usual = plainName(name) ?? "";
   if (existsSync(join(own, PROJECTS_FOLDER, usual)) || foldersOf(usual).includes(own)) {

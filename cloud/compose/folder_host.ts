@@ -1,7 +1,6 @@
 /** The host on a project's folder: the one that runs there, or a new one. */
 import { existsSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { commandLine } from "../../_internal/cli/command_name.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import type { EngineAddress } from "../host/container_spec.ts";
 import { withDiskAdvice } from "../host/disk_advice.ts";
@@ -10,13 +9,8 @@ import { runningProjects } from "../host/project_index.ts";
 import { reportingBin } from "../stack/watch_bin.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { detach } from "../stack/detach.ts";
-import { findRunning, FolderLock, type RunningInfo, stopRunning } from "../stack/running.ts";
-import {
-  describeOtherBuild,
-  isLaterVersion,
-  isOtherBuild,
-  warnOfOtherBuild,
-} from "../stack/other_build.ts";
+import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
+import { findOwnRunning, isOtherBuild } from "../stack/other_build.ts";
 import { commandFor, warnIfKilled } from "./folders.ts";
 import { interruptible, type Need, type Target, type Work } from "./session.ts";
 import { prepareStore } from "./store.ts";
@@ -54,20 +48,6 @@ function checkSharing(
   );
 }
 
-/** Stops a stack of another build, whose servers the command then starts with our own code. */
-async function replaceOtherBuild(
-  { folder }: Target,
-  need: Need,
-  running: RunningInfo,
-): Promise<void> {
-  const problem = describeOtherBuild(running);
-  if (isLaterVersion(running)) throw new Error(`${problem}; upgrade it, or stop them first`);
-  if (need === "look") throw new Error(`${problem}; "${commandLine("up --detach")}" restarts them`);
-
-  console.error(`Stopping all services, since ${problem}`);
-  await stopRunning(folder, running);
-}
-
 /** A host that has nothing left to do ends with the command, so that the next one finds the folder free. */
 async function workWith(
   client: ProjectClient,
@@ -103,23 +83,11 @@ function hasData({ folder }: Target): boolean {
 /** Returns undefined if the state of the folder has changed, or must change first. */
 async function tryWork(target: Target, need: Need, work: Work): Promise<number | undefined> {
   const { folder } = target;
-  const running = findRunning(folder);
+  const running = findOwnRunning(folder);
   if (running === "starting") return undefined;
   if (running !== undefined) {
     checkSharing(target, need, running);
-    const address = running.compose?.host;
-    // The first stacks take no commands, and others would misread the specs of new containers.
-    if (address === undefined || target.up && isOtherBuild(running)) {
-      return void await replaceOtherBuild(target, need, running);
-    }
-
-    const { onOtherBuild } = target;
-    if (onOtherBuild && need !== "look" && isOtherBuild(running) && !isLaterVersion(running)) {
-      return void await replaceOtherBuild(target, onOtherBuild === "stop" ? need : "look", running);
-    }
-
-    warnOfOtherBuild(running);
-    const client = await connectToHost(address);
+    const client = await connectToHost(running.compose!.host);
     return client && await workWith(client, folder, running, work);
   }
 
@@ -142,14 +110,11 @@ export function withEngine(
   run: (address: EngineAddress) => Promise<number>,
 ): Promise<number> {
   return untilSettled(folder, async () => {
-    const running = findRunning(folder);
+    const running = findOwnRunning(folder);
     if (running === undefined) return await detach(["host", folder]) || undefined;
     if (running === "starting") return undefined;
-    if (isOtherBuild(running)) {
-      throw new Error(`${describeOtherBuild(running)}; "docker compose up --detach" restarts them`);
-    }
 
-    const client = await connectToHost(running.compose!.host!);
+    const client = await connectToHost(running.compose!.host);
     const caller = { tell() {}, signal: new AbortController().signal };
     // The Engine API has no way to tell its client of the bin.
     const reported = (address: EngineAddress): Promise<number> =>
@@ -166,7 +131,7 @@ export async function findOtherEngines(folder: string): Promise<EngineAddress[]>
   );
   const caller = { tell() {}, signal: new AbortController().signal };
   const addresses = await Promise.all(others.map(async ({ running }) => {
-    const client = await connectToHost(running.compose!.host!);
+    const client = await connectToHost(running.compose!.host);
     return await client?.operations.engine({}, caller).finally(() => client.release()) ?? [];
   }));
   return addresses.flat();

@@ -5,7 +5,6 @@ import { existsSync } from "node:fs";
 import process from "node:process";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
-import { serve } from "../../web/server/mod.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { formatTemporaryHost, HOST_VARIABLE } from "../host/project_channel.ts";
 import { userProjectsFolder } from "../stack/user_folder.ts";
@@ -143,21 +142,14 @@ ifAllowed.test("a command waits for a host that ends with it", async () => {
   assertEquals(hasWaited, true);
 });
 
-ifAllowed.test("a stack of the first release is stopped by a command that changes something", async () => {
+ifAllowed.test("a stack of another build is refused, with the command that stops it", async () => {
   using _ = enterFolder({ "compose.yaml": `name: shop\n${REDIS}` });
-  await using control = serve({ port: 0, log() {} }, () => {
-    lock[Symbol.dispose]();
-    return new Response("stopping");
-  });
-  const lock = await pretendRunning("shop", {
-    ...runningFrom("compose.yaml"),
-    build: undefined,
-    control: `http://127.0.0.1:${control.addr.port}`,
-  });
-  assertMatch((await compose("ps")).stderr, /^groundwork 0.1.0 runs these services/);
-  const { code, stderr } = await compose("stop");
-  assertEquals(code, 0);
-  assertMatch(stderr, /^Stopping all services, since groundwork 0.1.0 runs/);
+  using _lock = await pretendRunning("shop", { ...runningFrom("compose.yaml"), build: undefined });
+  for (const words of ["ps", "stop", "up -d"]) {
+    const { code, stderr } = await compose(words);
+    assertEquals(code, 1, words);
+    assertMatch(stderr, /^Another build .* stop --data \S*\.groundwork.shop/, words);
+  }
 });
 
 ifAllowed.test("under `run --docker`, `compose` uses the temporary host and the short forms do not", async () => {

@@ -15,8 +15,7 @@ import { homeForUndo } from "../host/restore_data.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
 import { NO_ROOM } from "../stack/bin_room.ts";
-import { refuseEarlierBuild } from "../stack/other_build.ts";
-import { findRunning } from "../stack/running.ts";
+import { refuseOtherBuild } from "../stack/other_build.ts";
 import { commandFor } from "./folders.ts";
 import { describeLeftInBin, findFormerProject, findUndoable } from "../stack/undoable.ts";
 import { forksAmong } from "./fork_names.ts";
@@ -26,9 +25,9 @@ import { volumesOf } from "./service_mounts.ts";
 import { callerOf, type Invocation, openExisting, type Target, withHost } from "./session.ts";
 import { checkoutOf, confirmStrangers, findStrangers, type ServiceMount } from "./strangers.ts";
 
-/** Opens the project of a command that removes data. An earlier release's host would do that by its own rules. */
+/** Opens the project of a command that removes data. The bin notes the command's title. */
 function openToRemove(invocation: Invocation, title: string): Target {
-  return { ...openExisting({ ...invocation, title }), onOtherBuild: "refuse" };
+  return openExisting({ ...invocation, title });
 }
 
 /** Returns the parts of a request that removes containers, and no volume. */
@@ -261,8 +260,7 @@ export async function down(
   const { words, flags } = given;
   const timeoutMs = readTimeoutMs(given);
   const title = ["down", ...flags.volumes ? ["--volumes"] : [], ...words].join(" ");
-  const opened = openToRemove({ ...invocation, hasPurgeFlag: flags.purge }, title);
-  const target: Target = words.length === 0 ? { ...opened, onOtherBuild: "stop" } : opened;
+  const target = openToRemove({ ...invocation, hasPurgeFlag: flags.purge }, title);
   const { name: project, graph, isShort, command } = target;
   const removesOrphans = flags["remove-orphans"] || target.behaviour.removesOrphans;
   const isWhole = isShort && words.length === 0;
@@ -385,7 +383,7 @@ export async function undo(invocation: Invocation, options: UndoOptions = {}): P
   const store = new DataStore(dirname(folder));
   const pieces = findUndoable(store.root, project, command.checkout);
   if (pieces.length === 0) throw nothingToUndoIn(target);
-  refuseEarlierBuild(findRunning(folder));
+  refuseOtherBuild(folder);
 
   const storages = await storagesOf(target);
   const known = Object.values(storages).map(({ storage }) => storage);

@@ -99,7 +99,6 @@ const REFUSALS = new RegExp(
   "i",
 );
 const NO_ROOM = /There is no room|No space left|ENOSPC|disk .*is full/i;
-const OLDER_RELEASE = "0.2.0";
 
 /** A row, as it was written. */
 interface Row {
@@ -175,7 +174,7 @@ class Day {
       () => this.#onFullDisk(setting),
       () => this.#onFullDisk(setting),
       () => this.#letTimePass(setting),
-      () => this.#underOlderRelease(setting),
+      () => this.#underOtherBuild(setting),
       () => random.chance(0.4) ? this.#purge(setting) : work(),
     ])();
     this.#ledger.check();
@@ -302,10 +301,6 @@ class Day {
     if (stderr !== "") this.history.push(stderr.replace(/^/gm, "    "));
     if (code !== 0 && !this.#excuse?.test(stderr)) assertMatch(stderr, refusals);
 
-    // With this warning, a command hands its work to that release's host, which has no bin.
-    if (stderr.includes(`Warning: groundwork ${OLDER_RELEASE} runs`)) {
-      this.#ledger.dropEntries(before);
-    }
     this.#ledger.noteEntries(before, DELETION.test(line), stderr);
     return outcome;
   }
@@ -452,8 +447,7 @@ class Day {
     await this.#up(setting);
   }
 
-  /** `up` would replace the older services by a process of its own, so it comes before. */
-  async #underOlderRelease(setting: Setting): Promise<void> {
+  async #underOtherBuild(setting: Setting): Promise<void> {
     await this.#work(setting);
     const line = this.#random.pick([
       ...REMOVALS.filter((line) => !line.startsWith("up")),
@@ -462,10 +456,9 @@ class Day {
         : [],
       ...["undo", "volume rm PROJECT_data"],
     ]);
-    this.history.push(`the services are those of ${OLDER_RELEASE}`);
+    this.history.push("the services are those of another build");
     this.#excuse = /runs these services|There is no room/;
-    await this.#machine.underRelease(
-      OLDER_RELEASE,
+    await this.#machine.underOtherBuild(
       async () => void await this.#try(setting, line),
     );
   }

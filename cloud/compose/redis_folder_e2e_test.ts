@@ -72,7 +72,7 @@ ifAllowed.test("`touch dump.rdb` loses no write, and `cp` of the same bytes stil
   }
 });
 
-ifAllowed.test("a folder whose description has no marks, as in earlier releases, opens whole", async () => {
+ifAllowed.test("a folder whose description has no marks opens whole", async () => {
   await using machine = await shopWith("redis:7", `'--appendonly yes --save ""'`);
   await visit(machine);
   await machine.ok(".", "exec db redis-cli SAVE");

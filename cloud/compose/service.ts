@@ -51,8 +51,8 @@ export interface Service {
   postStart?(): string[][];
   /** Returns the service whose network it shares. */
   networkOwner?(): string | undefined;
-  /** Returns where the first release kept the data of a server with this protocol. */
-  releasedStorage?(kind: string): NonNullable<ServerData["releasedStorage"]>;
+  /** Returns where version 1 of a project's folder has the data of a server with this protocol. */
+  version1Storage?(kind: string): NonNullable<ServerData["releasedStorage"]>;
   details?(image: ServiceImage): ServiceDetails;
 }
 

@@ -82,8 +82,6 @@ export interface Target extends Invocation, Placement {
   readonly volumes?: Readonly<Record<string, readonly VolumeMount[]>>;
   /** Present if the command is an `up`, which creates containers and may be their host. */
   readonly up?: { readonly serveEngine: ServeEngine };
-  /** What the command does about the host of an earlier build, whose bin may have other rules. By default it warns. */
-  readonly onOtherBuild?: "stop" | "refuse" | undefined;
   /** Collects the sentences about what set-ups have left undone, with which the command ends. */
   readonly lastLines: string[];
   /** The host of `run --docker`, if the command runs under that. */

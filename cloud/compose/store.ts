@@ -51,7 +51,7 @@ export function place(name: string, paths: readonly string[]): Placement {
   const local = relative(".", join(store, name));
   const users = join(userProjectsFolder(), name);
   const isFallback = existsSync(join(store, FALLBACK_FILE));
-  // An earlier version makes a `.groundwork` for any project that it runs beside this one.
+  // A `.groundwork` may hold only other projects that run beside this one.
   const isUsers = !existsSync(local) && hasStartedFrom(users, paths);
   if (holdsProjects(store) && !isFallback && !isUsers) return { folder: local };
 
@@ -61,14 +61,14 @@ export function place(name: string, paths: readonly string[]): Placement {
   return { folder: isFallback && existsSync(local) && !existsSync(users) ? local : users };
 }
 
-/** An earlier version knows only `.groundwork`, and gives a project that is in the user's folder a second one. */
+/** Warns if a project has a folder in `.groundwork`, which hides the one that it has in the user's store. */
 export function warnOfHiddenData(
   { folder, obstacle, project }: Placement & { readonly project: { paths: readonly string[] } },
 ): void {
   const users = join(userProjectsFolder(), basename(folder));
   if (folder === users || obstacle !== undefined || !hasStartedFrom(users, project.paths)) return;
   console.error(
-    `Warning: this checkout now uses ${folder}, which an earlier version has made. Its data from ` +
+    `Warning: this checkout now uses ${folder}. Its data from ` +
       `before is in ${users}. To return to that, stop the project and delete ${folder}`,
   );
 }

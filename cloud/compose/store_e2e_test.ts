@@ -138,22 +138,6 @@ ifAllowed.test("where the user's folder cannot be written, a project uses `.grou
   assertEquals(await visit(project), 2);
 });
 
-ifAllowed.test("a host of a later version is neither replaced nor stopped", async () => {
-  await using project = projectWith({ "compose.yaml": ACME });
-  await visit(project);
-  const folder = join(project.store, "acme");
-  writeFileSync(
-    join(folder, "stack.json"),
-    JSON.stringify({ ...findRunning(folder) as object, build: "9.0.0+x" }),
-  );
-
-  assertStringIncludes(
-    (await project.gw("up -d")).stderr,
-    "groundwork 9.0.0+x runs these services",
-  );
-  assertEquals(await project.ok("exec db redis-cli GET visits"), "1\n");
-});
-
 ifAllowed.test("`run --compose` runs the set-up containers before the command", async () => {
   await using project = projectWith({
     "compose.yaml": `services:

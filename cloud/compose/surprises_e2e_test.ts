@@ -104,17 +104,26 @@ ifAllowed.test("what an init script writes to postgresql.conf takes effect, and 
   }
 });
 
-ifAllowed.test("a command notices a stack of another build, and `up` replaces it", async () => {
+ifAllowed.test("a stack of another build takes only `stop`, which keeps its data", async () => {
   await using project = projectWith({ "compose.yaml": `name: shop\n${postgres("db", ON_16)}` });
   await countVisit(await urlAfterUp(project));
   const path = join(project.store, "shop", "stack.json");
   assert(existsSync(path));
-  const { build: _, ...released } = JSON.parse(readFileSync(path, "utf8"));
-  writeFileSync(path, JSON.stringify(released));
+  const info = JSON.parse(readFileSync(path, "utf8"));
+  writeFileSync(path, JSON.stringify({ ...info, build: "9.0.0+x" }));
 
-  for (const words of ["status", "snapshot list", "compose ps", "env"]) {
-    assertStringIncludes((await project.gw(words)).stderr, "groundwork 0.1.0 runs", words);
+  let advice = "";
+  for (const words of ["status", "snapshot list", "compose ps", "env", "logs", "down", "up -d"]) {
+    const { code, stderr } = await project.gw(words);
+    assertEquals(code, 1, words);
+    assertStringIncludes(
+      stderr,
+      "Another build of groundwork runs these services (9.0.0+x;",
+      words,
+    );
+    advice = stderr;
   }
+  await project.ok(["stop", "--data", /stop --data '?(.*?)'?"/.exec(advice)![1]!]);
   assertEquals(await countVisit(await urlAfterUp(project)), 2);
   assertEquals((await project.gw("status")).stderr, "");
 });

@@ -68,7 +68,7 @@ function bindsIn(store: DataStore): Entry[] {
   const { root } = store;
   return store.binds.list().map(({ folder, path, asideName: name }) => {
     if (name === undefined) {
-      // The data of an earlier release is not yet in the place that its containers lead to.
+      // Data whose `mounted` is empty or has version 1 is not yet in the place that its containers lead to.
       const user = findUserOf(store, folder) ?? findUserOf(store, store.binds.placeOf({ path }));
       return { name: path, root, folder, description: `the volume ${path}`, user };
     }

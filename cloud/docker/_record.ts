@@ -32,7 +32,7 @@ export function requestOf(spec: ContainerSpec, volume: string | undefined): Requ
   const volumes = (spec.volumes ?? []).map(({ target, storage, isReadOnly }) => (
     { Name: volumeNameOf(spec.project, storage), Destination: target, RW: !isReadOnly }
   ));
-  // A container that an earlier version has made names only the volume of its server.
+  // A record without a list of volumes names only the volume of its server.
   if (volume !== undefined && volumes.length === 0) {
     volumes.push({ Name: volume, Destination: "", RW: true });
   }

@@ -2,11 +2,11 @@
 import { printable } from "../../_internal/cli/command_line.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { type HttpServer, serve } from "../../web/server/mod.ts";
-import { findService, serviceNamed } from "../services/catalog.ts";
+import { findService, findServiceById, serviceNamed } from "../services/catalog.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
 import { Access } from "../stack/access.ts";
 import { portsOf } from "../stack/defined_service.ts";
-import { type Command, newCommand } from "../stack/deletion_gate.ts";
+import type { Command } from "../stack/deletion_gate.ts";
 import type { ResetReport, RunningStatus } from "../stack/running.ts";
 import type { Endpoint, Service } from "../stack/service.ts";
 import { summarize } from "../stack/services_table.ts";
@@ -78,12 +78,12 @@ export class ControlServer implements AsyncDisposable {
         return new Response("stopping\n", { status: 202 });
       case "POST /reset":
         return Response.json(
-          await this.#actions.reset(query.getAll("service"), commandIn(query, "reset")),
+          await this.#actions.reset(query.getAll("service"), commandIn(query)),
         );
       case "POST /undo": {
         if (this.#actions.undo === undefined) throw new Error("This stack is that of a project");
         const name = query.get("name") ?? undefined;
-        return Response.json(await this.#actions.undo(name, commandIn(query, "undo")));
+        return Response.json(await this.#actions.undo(name, commandIn(query)));
       }
       case "POST /snapshot": {
         const server = findPostgres(this.#host.folders.stack, query.get("service"));
@@ -96,7 +96,7 @@ export class ControlServer implements AsyncDisposable {
       case "POST /fork":
         return new Response(await this.#fork(query.get("service")!, query.get("name")!));
       case "DELETE /fork":
-        await this.#deleteFork(query.get("name")!, commandIn(query, "fork --delete"));
+        await this.#deleteFork(query.get("name")!, commandIn(query));
         return new Response(null, { status: 204 });
       case "GET /logs":
         return new Response(await this.#logs(query.getAll("service"), Number(query.get("lines"))));
@@ -140,7 +140,8 @@ export class ControlServer implements AsyncDisposable {
     if (!FORK_NAME.test(name)) {
       throw new Error(`Cannot name a fork "${name}": use letters, digits, "_", "." and "-"`);
     }
-    if (findService(name) !== undefined || folders.find(name) !== undefined) {
+    const namesake = findService(name) ?? findServiceById(name);
+    if (namesake !== undefined || folders.find(name) !== undefined) {
       throw new Error(`Cannot name a fork "${name}": a service or a fork has this name`);
     }
 
@@ -170,9 +171,8 @@ export class ControlServer implements AsyncDisposable {
   }
 }
 
-/** Earlier releases send none. */
-function commandIn(query: URLSearchParams, title: string): Command {
-  return query.has("command") ? JSON.parse(query.get("command")!) : newCommand(title);
+function commandIn(query: URLSearchParams): Command {
+  return JSON.parse(query.get("command")!);
 }
 
 /** Returns the server that `snapshot` means. */

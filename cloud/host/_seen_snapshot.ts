@@ -4,8 +4,8 @@
  *
  * `ID.snapshot.json` is `{ "version": 1, "digests": [SHA-256, …], "modifiedMs": TIME, "identity": TEXT,
  * "fileIdentity": TEXT, "markStamp": TEXT, "name": TEXT, "isOwn": BOOLEAN }`. It has two digests while the file is
- * being replaced. `identity` is that of the server's folder. Earlier releases wrote no `fileIdentity`, `markStamp`
- * or `name`.
+ * being replaced. `identity` is that of the server's folder. `fileIdentity`, `markStamp` and `name`
+ * may be missing.
  *
  * The folder `ID.snapshot.marks` has one empty file, which is named after the digest. `markStamp` has its identity
  * and its times, one of which any copy over it changes.

@@ -230,7 +230,7 @@ export class SnapshotFile {
       return;
     }
 
-    // Earlier releases have ignored the file, so their data is the newer.
+    // Data without a note of the file was written regardless of it, and so is the newer.
     const change = seen && this.#seen.changeSince(seen, bytes);
     if (hasData && (change === undefined || change === "left over")) {
       const age = change === undefined ? "older" : "leftover";

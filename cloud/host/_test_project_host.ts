@@ -1,4 +1,4 @@
-import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { FolderLock } from "../stack/running.ts";
 import { ControlServer } from "./_control_server.ts";
 import { openFolderHost } from "./folder_servers.ts";
@@ -23,7 +23,6 @@ export async function startProjectHost(
     lock.publish({
       pid: Deno.pid,
       build: OWN_BUILD,
-      binRules: BIN_RULES,
       startedAt: "",
       control: control.url,
       token: control.token,

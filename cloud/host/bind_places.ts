@@ -7,9 +7,9 @@
  * `"subpath"` if those files are below the folder. HASH is that of the identity, so no two folders ever have one
  * place. Data that no folder leads to any more counts as set aside.
  *
- * Earlier releases kept all of it apart. They named it after the folder's path from the project, or after a hash
- * of its real path. Their `mounted` is empty or has version 1, and `_shared/deleted` has the data of folders that
- * they found missing. Such data is moved when its folder is first used.
+ * Where `mounted` is empty or has version 1, all data is kept apart. It is named after the folder's path from the
+ * project, or after a hash of its real path, and `_shared/deleted` has the data of folders that were found
+ * missing. Such data is moved when its folder is first used.
  */
 import { createHash } from "node:crypto";
 import { accessSync, constants, existsSync, readFileSync, rmSync, statSync } from "node:fs";
@@ -247,7 +247,7 @@ export class BindPlaces {
     return resolve(dirname(this.#root), name);
   }
 
-  /** Whether an earlier release would open this data for a path. */
+  /** Whether this data has a path's name, as where `mounted` is empty or has version 1. */
   #isNamedAfter(folder: string, path: string): boolean {
     if (folder !== this.#inStore(basename(folder))) return false;
     if (readMarker(folder)?.version === VERSION) return false;

@@ -14,7 +14,7 @@ export interface ServerData {
   /** The name of the server's definition. */
   readonly kind: string;
   readonly storage: Storage;
-  /** Where version 1 of a project's folder has it. */
+  /** Where version 1 of a project's folder has it. The records on disk have this key, so its name is fixed. */
   readonly releasedStorage?: { readonly type: string; readonly name: string };
 }
 

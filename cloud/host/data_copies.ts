@@ -19,7 +19,7 @@ export interface SnapshotUse {
 /** Where a container's programs expect the data of its server. */
 export interface DataPath extends Required<SnapshotUse> {
   readonly kind: string;
-  /** Containers of earlier releases lack it. */
+  /** A stored container may lack it. */
   readonly dataPath: string | undefined;
   readonly snapshotFile: string | undefined;
 }

@@ -251,7 +251,7 @@ export class DataStore {
   }
 
   /** Returns the folder of a mount's data in version 1. */
-  releasedPlace(project: string, { type, name }: { type: string; name: string }): string {
+  version1Place(project: string, { type, name }: { type: string; name: string }): string {
     return join(this.root, project, encode(type), encode(name));
   }
 
@@ -260,11 +260,11 @@ export class DataStore {
    * That data stays there: in its container's folder, the next `down` would delete it.
    */
   keptInPlace(owner: Owner, data: ServerData): string | undefined {
-    const { storage, releasedStorage: released } = data;
-    if (released === undefined || !isMounted(released.type)) return undefined;
-    const lastsAsLong = storage.type === "bind" || storage.type === released.type;
+    const { storage, releasedStorage: version1 } = data;
+    if (version1 === undefined || !isMounted(version1.type)) return undefined;
+    const lastsAsLong = storage.type === "bind" || storage.type === version1.type;
     if (lastsAsLong) return undefined;
-    const place = this.releasedPlace(owner.project ?? "", released);
+    const place = this.version1Place(owner.project ?? "", version1);
     return existsSync(join(place, serverId(data))) ? place : undefined;
   }
 }

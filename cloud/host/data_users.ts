@@ -103,7 +103,7 @@ export function refuseIfServed(store: DataStore, owner: Owner, data: ServerData)
   );
 }
 
-/** Only the user's store has data of several checkouts. Earlier releases noted those only for a whole project. */
+/** Only the user's store has data of several checkouts. Data without a note of its own has those of its project. */
 export function usersOf(store: DataStore, place: string): readonly Checkout[] {
   if (!store.isUsers) return [];
   const noted = readPlaceInfo(place)?.users;

@@ -73,7 +73,7 @@ export function forkSpecOf(
     server,
     ...spec
   } = original.spec;
-  const { node: _node, releasedStorage: _released, scripts: _scripts, ...own } = withPublishedPorts(
+  const { node: _node, releasedStorage: _version1, scripts: _scripts, ...own } = withPublishedPorts(
     server!,
     spec.published,
   );

@@ -260,7 +260,7 @@ export class Host implements AsyncDisposable {
     // Whoever may delete a server may delete its forks.
     const consent = removal?.consent === "none" ? "none" : "named";
     for (const fork of forks) {
-      // Earlier releases wrote no such note.
+      // A stored fork may lack this note.
       if (fork.state !== "created") this.#noteFork(fork, container);
       await fork.remove({ isForced: true, removal: removal && { ...removal, consent } });
     }

@@ -1,6 +1,5 @@
 /** The ports on which a stack listens. Its parts open many, so the system is asked for the list. */
 import { listOwnSockets } from "../drivers/socket_owners.ts";
-import { OWN_BUILD } from "../stack/other_build.ts";
 import { ask, findRunning } from "../stack/running.ts";
 
 const LSOF_MS = 2_000;
@@ -34,10 +33,10 @@ export function describeOtherPorts(
   return `Other open ports: ${[`${control} (control)`, ...others].join(", ")}`;
 }
 
-/** Adds that line to the table of the stack on a folder, if this build runs it and it answers. */
+/** Adds that line to the table of the stack on a folder, if it answers. */
 export async function withOtherPorts(table: string, dataDir: string): Promise<string> {
   const running = findRunning(dataDir);
-  if (typeof running !== "object" || running.build !== OWN_BUILD) return table;
+  if (typeof running !== "object") return table;
 
   // A stack ends by itself when its last container has exited.
   const ports = await ask(running, "GET", "/ports").then((reply) => reply.json()).catch(() => {});

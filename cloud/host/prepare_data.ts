@@ -38,22 +38,22 @@ export function prepareData(store: DataStore, owner: Owner, data: ServerData, sa
   return folder;
 }
 
-/** Moves a server's data from where an earlier release has it, unless its new place has data too. */
+/** Moves a server's data from where version 1 of a project's folder has it, unless its new place has data too. */
 export function upgradeData(store: DataStore, owner: Owner, data: ServerData): void {
-  const { storage, releasedStorage: released } = data;
+  const { storage, releasedStorage: version1 } = data;
   if (findServer(store, owner, data) !== undefined) return;
   if (storage.type === "bind") store.binds.bringHome(storage);
-  if (released === undefined || store.keptInPlace(owner, data) !== undefined) return;
+  if (version1 === undefined || store.keptInPlace(owner, data) !== undefined) return;
   const target = store.serverFolderOf(owner, data);
   if (existsSync(target)) return;
 
   // A mounted folder moves with its project, whose name then changes.
-  const isShared = storage.type === "bind" && released.type === "bind" ||
-    storage.isGlobal && released.type === "volume";
+  const isShared = storage.type === "bind" && version1.type === "bind" ||
+    storage.isGlobal && version1.type === "volume";
   const others = isShared && !store.isUsers ? restingProjects(store, owner) : [];
   const projects = [owner.project ?? "", ...others];
   const source = projects
-    .map((project) => join(store.releasedPlace(project, released), serverId(data)))
+    .map((project) => join(store.version1Place(project, version1), serverId(data)))
     .find((folder) => existsSync(folder));
   if (source === undefined) return;
   if (storage.type === "bind") makeBind(store, storage);
@@ -127,12 +127,12 @@ function pointOutHidden(store: DataStore, owner: Owner, data: ServerData, say: S
 }
 
 function pointOutRenamed(store: DataStore, owner: Owner, data: ServerData, say: Say): void {
-  const { storage, releasedStorage: released } = data;
+  const { storage, releasedStorage: version1 } = data;
   if (owner.project === undefined || storage.isGlobal) return;
   const hasData = (project: string): boolean =>
     existsSync(store.serverFolderOf({ ...owner, project }, data)) ||
-    released?.type === "volume" &&
-      existsSync(join(store.releasedPlace(project, released), serverId(data)));
+    version1?.type === "volume" &&
+      existsSync(join(store.version1Place(project, version1), serverId(data)));
 
   // Of all the user's projects, only one whose checkout is gone can be an earlier name of this one.
   const isGone = (project: string): boolean =>

@@ -68,8 +68,7 @@ export interface StopRequest extends Selection {
 /** A request that may remove data. */
 export interface RemovingRequest extends ProjectConsent {
   readonly project: string;
-  /** Earlier releases send none. */
-  readonly command?: Command | undefined;
+  readonly command: Command;
 }
 
 export interface UpRequest extends Omit<RemovingRequest, "confirmed"> {

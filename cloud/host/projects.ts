@@ -208,7 +208,7 @@ export class Projects implements ProjectOperations {
     const unasked = { ...removal, consent: { checkout: request.checkout } };
     const deleteData = async (): Promise<string[]> => {
       const deleted = new Set<string>();
-      // What an earlier version has stored must be in its new place before anything is deleted.
+      // Data in the layout of version 1 must be in its new place before anything is deleted.
       for (const [service, kept] of Object.entries(storages)) {
         if (!findServerApart(this.#host, kept)) upgradeData(data, ownerOf(project, service), kept);
       }

@@ -137,11 +137,11 @@ export function removeVolumeOf(
   data: ServerData,
   removal: Removal,
 ): boolean {
-  const { storage, releasedStorage: released } = data;
+  const { storage, releasedStorage: version1 } = data;
   const kept = store.keptInPlace(owner, data);
   const isRemovable = kept === undefined
     ? storage.type === "volume" && !storage.isExternal
-    : released!.type === "volume";
+    : version1!.type === "volume";
   const place = kept ?? store.placeOf(owner, storage);
   const name = volumeNameOf(owner.project, storage);
   return isRemovable && discardVolume(store, owner, place, name, removal);

@@ -14,7 +14,7 @@ import { newCommand } from "../stack/deletion_gate.ts";
 import { isDetached, reportReady } from "../stack/detach.ts";
 import { formatLogEntry, Log, type LogFormat } from "../stack/log.ts";
 import { LineSink } from "../stack/log_sink.ts";
-import { BIN_RULES, OWN_BUILD } from "../stack/other_build.ts";
+import { OWN_BUILD } from "../stack/other_build.ts";
 import { shellWord } from "../stack/shell_word.ts";
 import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
 import { LOCK_FILE, LOG_FILE, makeIgnoredFolder } from "../stack/stack_folder.ts";
@@ -201,7 +201,6 @@ export async function runHost(
   const info = {
     pid: Deno.pid,
     build: OWN_BUILD,
-    binRules: BIN_RULES,
     startedAt: new Date(systemClock.now()).toISOString(),
     ...(isOnOutput ? {} : { log: target }),
     control: control.url,

@@ -84,7 +84,7 @@ export async function startCluster(
     await machine.platform(
       ...machine === first
         ? ["init"]
-        : ["join", first.host, `--token-file=${first.folder}/join-token`],
+        : ["join", first.host, `--password-file=${first.folder}/join-token`],
       ...["--host=0.0.0.0", `--advertise=${machine.host}`, "--driver=container", ...options],
     );
   }

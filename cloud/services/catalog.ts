@@ -66,13 +66,18 @@ export const CATALOG: readonly ServiceDefinition[] = [
 ];
 
 /** Returns a service's name, followed by all other words that stand for it. */
-export function wordsOf({ name, id, aliases = [] }: ServiceDefinition): string[] {
-  return [name, ...aliases, ...id === undefined ? [] : [id]];
+export function wordsOf({ name, aliases = [] }: ServiceDefinition): string[] {
+  return [name, ...aliases];
 }
 
 /** Returns the service that a word stands for. */
 export function findService(word: string): ServiceDefinition | undefined {
   return CATALOG.find((definition) => wordsOf(definition).includes(word));
+}
+
+/** Returns the service that has this name in the data folder, in archives and in JSON. */
+export function findServiceById(wanted: string): ServiceDefinition | undefined {
+  return CATALOG.find(({ name, id = name }) => id === wanted);
 }
 
 /**

@@ -28,15 +28,15 @@ ifAllowed.test("a definition imports only types and two small files of the floor
 });
 
 ifAllowed.test("`globalSetup()` and `sharedService()` understand aliases (e2e)", async () => {
-  const tearDown = await globalSetup({ kafka: true, rabbitmq: true, logs: true })();
+  const tearDown = await globalSetup({ kafka: true, rabbitmq: true, loki: true })();
   try {
     assertEquals(sharedService("kafka").port, sharedService("broker").port);
     assertEquals(sharedService("loki").url, Deno.env.get("LOKI_URL"));
-    assertEquals(sharedService("logs").url, Deno.env.get("LOKI_URL"));
   } finally {
     await tearDown();
   }
   assertThrows(() => globalSetup({ kafak: true } as never), TypeError, 'Did you mean "kafka"?');
+  assertThrows(() => globalSetup({ sql: true } as never), TypeError, '"sql"');
   assertThrows(() => globalSetup({ git: true } as never), TypeError, "git runs only in a stack");
 });
 

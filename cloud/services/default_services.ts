@@ -21,17 +21,17 @@ export interface DefaultServicesOptions {
   /** Port of etcd's API; where another port is 0 and this is left out, any. */
   etcdPort?: number | undefined;
   /** Port of the SQL engine; where another port is 0 and this is left out, any. */
-  sqlPort?: number | undefined;
+  postgresPort?: number | undefined;
   /** Port of Prometheus; where another port is 0 and this is left out, any. */
   prometheusPort?: number | undefined;
   /** Port of the search service; where another port is 0 and this is left out, any. */
-  searchPort?: number | undefined;
+  elasticsearchPort?: number | undefined;
   /** Port of the log server; where another port is 0 and this is left out, any. */
-  logsPort?: number | undefined;
+  lokiPort?: number | undefined;
   /** Port for `Deno.openKv()`; 4512 or the next free one unless given. */
   denokvPort?: number | undefined;
   /** The broker's port for AMQP; where another port is 0 and this is left out, any. */
-  amqpPort?: number | undefined;
+  rabbitmqPort?: number | undefined;
   /** The broker's port for Kafka; where that for AMQP is any and this is left out, any. */
   kafkaPort?: number | undefined;
   /** The broker's port for RabbitMQ's management API, likewise. */
@@ -51,7 +51,7 @@ export interface DefaultServicesOptions {
 export function defaultServices(options: DefaultServicesOptions = {}): Service[] {
   const optionOf = (field: string): string => field === "consolePort" ? "port" : field;
   const names = CATALOG.flatMap(portsOf).map(({ field }) => optionOf(field));
-  const rules = Object.fromEntries(names.map((name) => [name, "port"]));
+  const rules = Object.fromEntries(names.map((name) => [name, "port"] as const));
   const ports = checkOptions("defaultServices()", options as Settings, rules);
   const otherwise = LEADING.some((name) => ports[name] === 0) ? 0 : undefined;
   return CATALOG.flatMap((definition) => {

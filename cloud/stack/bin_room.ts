@@ -34,6 +34,7 @@ export interface Departure {
 }
 
 /** Returns a size for a message. */
+// floor-ignore: it only gives the options of `format()`
 export function formatSize(sizeBytes: number): string {
   return format(sizeBytes, { binary: true, maximumFractionDigits: 1 });
 }

@@ -150,7 +150,7 @@ ifAllowed.test("an `undo` that was killed is finished by the next, and reversed 
   }
 });
 
-ifAllowed.test("data that an earlier release has set aside is listed, and `undo` passes over it", () => {
+ifAllowed.test("data that is set aside with a note of version 1 is listed, and `undo` passes over it", () => {
   using root = temporaryFolder();
   const folder = join(root.path, "_shared/aside/shop-db-20260114T093012");
   mkdirSync(join(folder, "data"), { recursive: true });

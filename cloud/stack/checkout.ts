@@ -9,7 +9,7 @@ interface Repository {
   /** Its path, in the form in which a clone of it has that among its `remotes`. */
   readonly address: string;
   readonly remotes: readonly string[];
-  /** The remotes that it was cloned from. Earlier releases did not note them. */
+  /** The remotes that it was cloned from. A stored note may lack them. */
   readonly origins?: readonly string[];
   /** The path from the top of the working tree to the Compose file's folder. */
   readonly prefix: string;

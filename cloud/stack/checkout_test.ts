@@ -46,7 +46,7 @@ ifAllowed.test("`isRelated()` tells apart products that have only their `upstrea
   assertEquals(others.map((other) => isRelated(other, one!)), [false, false, false, true]);
   assert(!isRelated(others[2]!, others[1]!));
 
-  // Earlier releases noted the remotes without their names, and the checkouts are gone.
+  // These notes have no `origins`, and the checkouts are gone.
   const { origins: _origins, ...repository } = one!.repository!;
   rmSync(one!.folder, { recursive: true });
   assert(!isRelated(others[0]!, { ...one!, repository }));

@@ -21,7 +21,7 @@ export interface NamedPort {
   readonly id: string;
   /** Its option without the dashes: `postgres-port`. */
   readonly flag: string;
-  /** Its field in `StartArguments` and `DefaultServicesOptions`: `sqlPort`. */
+  /** Its field in `StartArguments` and `DefaultServicesOptions`: `postgresPort`. */
   readonly field: string;
   /** Its key in the service's settings. */
   readonly setting: string;
@@ -41,12 +41,12 @@ export function isEntryOf({ backup }: ServiceDescription, name: string): boolean
 /** Returns the ports of a service. */
 export function portsOf(definition: ServiceDescription): NamedPort[] {
   return (definition.ports ?? []).map((port, index) => {
-    const { name = definition.name, oldName = name } = port;
+    const { name = definition.name } = port;
     return {
       name,
       id: index === 0 ? idOf(definition) : name,
       flag: `${name}-port`,
-      field: `${oldName}Port`,
+      field: `${name}Port`,
       setting: index === 0 ? "port" : `${name}Port`,
       defaultPort: port.default,
     };

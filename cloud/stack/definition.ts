@@ -33,8 +33,6 @@ export interface Port {
    * @default {the service's name}
    */
   readonly name?: string;
-  /** The name in its earlier option, and in its field of `StartArguments`: `sql` for `sqlPort`. */
-  readonly oldName?: string;
   /** Whether it moves on when the port that it had in a data folder is taken, and does not fail the start. */
   readonly yields?: boolean;
 }
@@ -139,7 +137,7 @@ export interface ServiceDescription {
   /** Its one name, in commands, the configuration file, messages and the log. */
   readonly name: string;
   /**
-   * Its name in the data folder, in archives, in JSON and in metrics. It is also an alias.
+   * Its name in the data folder, in archives, in JSON and in metrics.
    *
    * @default {its name}
    */

@@ -34,8 +34,8 @@ import { asideOf } from "./set_aside.ts";
 /** A command that removes data. `undo` brings back all of it together. It is JSON, since it is sent to hosts. */
 export interface Command {
   readonly id: string;
-  /** Its words, such as `down --volumes`. Earlier releases send none. */
-  readonly title?: string | undefined;
+  /** Its words, such as `down --volumes`. */
+  readonly title: string;
   /** The command that it undoes. */
   readonly reverses?: string | undefined;
   /** Missing under `start`, and outside any project. */

@@ -55,7 +55,7 @@ export function withFirstStart(
  */
 export function describeUnknownLogin(description: string, folder: string): string {
   const up = commandLine("up --detach --force-recreate");
-  return `An earlier release has not kept the login and locale of ${description}, so it takes those of ` +
+  return `The bin has not kept the login and locale of ${description}, so it takes those of ` +
     "the data that it replaces. If they differ, put its own into the Compose file, " +
     `delete ${firstStartFileOf(folder)} and run "${up}"`;
 }

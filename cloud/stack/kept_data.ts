@@ -7,8 +7,7 @@
  * - a note: `{ "version": 2, "description": TEXT, "from": PATH, "users": [Checkout, …], "mount": MountMarks,
  *   "stamp": Stamp }`. A relative path starts in the store. The last two may be missing.
  *
- * Version 1 has no `data.first-start.json`, and its stamps do not name their commands. Its release deletes pieces to
- * make room, also while its services run beside ours, but never one whose note has a later version.
+ * Version 1 has no `data.first-start.json`, and its stamps do not name their commands.
  */
 import { existsSync, mkdirSync } from "node:fs";
 import { isAbsolute, join, relative, resolve, sep } from "node:path";

@@ -1,7 +1,7 @@
 /**
  * `info.json` in the folder of a volume, or of a container's data: `{ "version": 1, "labels": { NAME: VALUE, … },
- * "users": [Checkout, …] }`. The users are the checkouts that have started a container on it. Folders of earlier
- * releases have no such file.
+ * "users": [Checkout, …] }`. The users are the checkouts that have started a container on it. The file may be
+ * missing.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

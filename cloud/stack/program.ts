@@ -23,9 +23,7 @@ export function denoArguments(module: string): string[] {
 
 /** The executable and the arguments that run the stack's command line on this runtime. */
 export function stackCommand(denoFlags: readonly string[] = []): [string, ...string[]] {
-  if (!isDeno()) {
-    return [runtimePath(), fromFileUrl(new URL("../_bin.ts", import.meta.url)), "cloud"];
-  }
+  if (!isDeno()) return [runtimePath(), fromFileUrl(new URL("../_bin.ts", import.meta.url))];
   return [Deno.execPath(), ...denoArguments("cloud").toSpliced(2, 0, ...denoFlags)];
 }
 

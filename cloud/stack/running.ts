@@ -8,7 +8,6 @@ import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { sleep } from "../../_internal/time.ts";
-import { warnOfOtherBuild } from "./other_build.ts";
 import type { HealthReport } from "./service.ts";
 import { LOCK_FILE } from "./stack_folder.ts";
 import type { ServiceSummary } from "./services_table.ts";
@@ -28,8 +27,6 @@ export interface RunningInfo {
   readonly startedAt: string;
   /** The version and the build that runs it, if it has recorded them. */
   readonly build?: string;
-  /** The number of the rules by which it removes data. The first rules have none. */
-  readonly binRules?: number;
   /** Address of the console, if it has one. */
   readonly console?: string;
   /** Path of the log, unless it goes to standard output. */
@@ -49,8 +46,8 @@ export interface ComposeInfo {
   readonly ports?: readonly number[];
   /** The variables for clients. */
   readonly env: Readonly<Record<string, string>>;
-  /** Where it takes Compose's commands; absent if it takes none. */
-  readonly host?: { readonly port: number; readonly token: string };
+  /** Where it takes Compose's commands. */
+  readonly host: { readonly port: number; readonly token: string };
 }
 
 /** The services that were reset, and sentences about files that are left. */
@@ -153,7 +150,6 @@ export async function ask(
   method: "GET" | "POST" | "DELETE",
   path: string,
 ): Promise<Response> {
-  if (path !== "/stop") warnOfOtherBuild(running);
   const headers = { authorization: `Bearer ${running.token}` };
   const response = await send(`${running.control}${path}`, method, headers).catch((cause) => {
     const reason = `the stack has stopped, or its control port is closed (${messageOf(cause)})`;
@@ -163,7 +159,7 @@ export async function ask(
   return response;
 }
 
-/** Stops a stack, and waits until its folder is free. */
+/** Stops a stack of any build, and waits until its folder is free. */
 export async function stopRunning(dataDir: string, running: RunningInfo): Promise<void> {
   try {
     await (await ask(running, "POST", "/stop")).body?.cancel();

@@ -4,9 +4,9 @@ import { printable } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { formatTable } from "../../_internal/cli/table.ts";
 import type { TableChange } from "../../servers/postgres/internal.ts";
-import { refuseEarlierBuild } from "./other_build.ts";
+import { findOwnRunning } from "./other_build.ts";
 import { shellWord } from "./shell_word.ts";
-import { ask, findRunning } from "./running.ts";
+import { ask } from "./running.ts";
 import { isProjectFolder } from "./stack_folder.ts";
 import type { SnapshotInfo, SnapshotReply, SnapshotRequest } from "./snapshots.ts";
 
@@ -41,14 +41,10 @@ export async function snapshot(
   request: SnapshotRequest,
   { service, isJson }: { service: string | undefined; isJson?: boolean | undefined },
 ): Promise<void> {
-  const running = findRunning(dataDir);
+  const running = findOwnRunning(dataDir);
   if (typeof running !== "object") {
     const start = commandLine(isProjectFolder(dataDir) ? "up --detach" : "start --detach postgres");
     throw new Error(`No stack runs on ${dataDir}. Snapshots need a running server: "${start}"`);
-  }
-
-  if (["restore", "delete"].includes(request.action) || request.replace) {
-    refuseEarlierBuild(running);
   }
 
   const query = new URLSearchParams({

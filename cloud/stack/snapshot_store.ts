@@ -35,7 +35,7 @@ export const NO_VOLUME = "no-volume";
 export const SNAPSHOTS_FOLDER = "snapshots";
 const NUMBERED = /^before-restore-(?<number>\d{1,15})$/;
 const PLAIN_FORMAT = 1;
-/** Earlier releases refuse it. They would delete a snapshot whose name other data has too. */
+/** Adds the marks of the data that a snapshot belongs to, since other data may have a snapshot of the same name. */
 const MARKED_FORMAT = 2;
 const INFO_FILE = "snapshot.json";
 const DATA_FOLDER = "data";

@@ -70,30 +70,18 @@ export interface GlobalSetupOptions {
   postgres?: boolean | PostgresOptions;
   /** The same as `postgres`. */
   postgresql?: boolean | PostgresOptions;
-  /** The same as `postgres`. */
-  sql?: boolean | PostgresOptions;
   /** Starts Redis. */
   redis?: boolean | RedisOptions;
   /** Starts etcd. */
   etcd?: boolean | PasswordOptions;
-  /** The same as `etcd`. */
-  raft?: boolean | PasswordOptions;
   /** Starts Prometheus. */
   prometheus?: boolean | ConfigOptions;
-  /** The same as `prometheus`. */
-  tsdb?: boolean | ConfigOptions;
   /** Starts Elasticsearch. */
   elasticsearch?: boolean | ElasticsearchOptions;
-  /** The same as `elasticsearch`. */
-  search?: boolean | ElasticsearchOptions;
   /** Starts Deno KV. */
   denokv?: boolean | PasswordOptions;
-  /** The same as `denokv`. */
-  sharded?: boolean | PasswordOptions;
   /** Starts the log server. */
   loki?: boolean | ConfigOptions;
-  /** The same as `loki`. */
-  logs?: boolean | ConfigOptions;
   /** Starts S3. */
   s3?: boolean | S3Options;
   /** The same as `s3`. */

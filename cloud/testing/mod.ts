@@ -55,7 +55,7 @@ export {
   startS3,
 } from "./start.ts";
 export type { ServiceOptions } from "./start.ts";
-export type { RestartOptions, ServiceAlias, ServiceName, TestService } from "./test_service.ts";
+export type { RestartOptions, ServiceName, TestService } from "./test_service.ts";
 export { TestServiceError, type TestServiceErrorCode } from "../drivers/test_service_error.ts";
 
 // Types that the signatures above name.

@@ -1,31 +1,21 @@
-/** The name of a service, or one of its aliases. */
+/** The name of a service, or another word for it: `kafka` and `rabbitmq` both stand for `broker`. */
 export type ServiceName =
   | "postgres"
+  | "postgresql"
   | "redis"
   | "etcd"
   | "prometheus"
   | "elasticsearch"
   | "denokv"
   | "loki"
-  | "logs"
   | "broker"
-  | "mail"
-  | "s3"
-  | ServiceAlias;
-
-/** Another word for a service: `kafka` and `rabbitmq` both stand for `broker`. */
-export type ServiceAlias =
-  | "postgresql"
-  | "sql"
-  | "raft"
-  | "tsdb"
-  | "search"
-  | "sharded"
-  | "minio"
   | "kafka"
   | "rabbitmq"
+  | "mail"
   | "smtp"
-  | "mailpit";
+  | "mailpit"
+  | "s3"
+  | "minio";
 
 /** Options of {@linkcode TestService.restart}. */
 export interface RestartOptions {

@@ -22,7 +22,7 @@ export function denoArguments(module: string, ...flags: string[]): string[] {
   return ["run", "-A", "-q", "--no-check", "--no-lock", ...imports, ...flags, module];
 }
 
-/** Set for the supervisor in a clone that gets `@std` through the import map of `.ci/`. */
+/** Set for the supervisor in a clone that gets `@std` through `import_map.json`. */
 export const WITHOUT_JSR = "GROUNDWORK_WITHOUT_JSR";
 
 export function ownEnvironment(): string[] {

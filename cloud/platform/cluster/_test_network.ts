@@ -50,7 +50,7 @@ await on(1, "init");
 await on(1, "stop");
 await on(1, "init", "--host=0.0.0.0", `--advertise=${hostOf(1)}`, `--node-timeout=${timeout}`);
 for (const number of [2, 3]) {
-  await on(number, "join", hostOf(1), `--token-file=${folderOf(1)}/join-token`);
+  await on(number, "join", hostOf(1), `--password-file=${folderOf(1)}/join-token`);
 }
 await on(1, "deploy", "shop", "--replicas=3", "--public", ...writeApplication(`${root}/app`));
 const token = fs.readFileSync(`${folderOf(1)}/token`, "utf8").trim();

@@ -32,7 +32,6 @@ import {
   destinationOf,
   folderOf,
   localConnection,
-  TOKEN_ALIAS,
   tokenOf,
   withConnection,
 } from "./connection.ts";
@@ -349,7 +348,6 @@ export function clusterCommands(start: StartNode): Record<string, Command<AbortS
         ...NODE_OPTIONS,
         ...FOREGROUND,
       },
-      aliases: TOKEN_ALIAS,
       details: REMEMBERED,
       examples: ["https://10.0.0.1:8443 --password-file join-token"],
       run(given, signal) {

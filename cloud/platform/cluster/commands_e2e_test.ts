@@ -200,9 +200,16 @@ ifAllowed.test({ ...WITH_ETCD, ignore: WITH_ETCD.ignore || !IS_SOAK }, async () 
   const free = ["--port=0", "--http-port=0"];
   assertMatch(await platform("init", "--data", one, "--etcd", url!, ...free), /etcd \(external\)/);
   const server = `127.0.0.1:${readNodeFile(one)!.port}`;
-  const joined = platform("join", server, `--token-file=${one}/join-token`, "--data", two, ...free);
+  const joined = platform(
+    "join",
+    server,
+    `--password-file=${one}/join-token`,
+    "--data",
+    two,
+    ...free,
+  );
   assertMatch(await joined, /^Joined as node-2\./);
-  const remote = ["--server", server, `--token-file=${two}/token`];
+  const remote = ["--server", server, `--password-file=${two}/token`];
   await platform(
     "deploy",
     "shop",

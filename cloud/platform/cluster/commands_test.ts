@@ -67,7 +67,7 @@ ifAllowed.test("the cluster's commands refuse options that contradict each other
       ["serve --data a --log-format xml", "text or json"],
       ["serve --data a --password-file a", "does not apply"],
       ["stop --data a --server b", "not both"],
-      ["token --token-file a", "needs --server"],
+      ["token --password-file a", "needs --server"],
       ["install --data a", "add --print"],
       ["install --data a --print --format runit", "systemd or launchd"],
     ]

@@ -31,7 +31,6 @@ export const DATA_OPTION = {
   "--data <folder>":
     "A node's folder. [default: GROUNDWORK_PLATFORM_DATA, or ~/.groundwork/platform]",
 };
-export const TOKEN_ALIAS = { "token-file": "password-file" };
 
 /** Gives a command the options that {@linkcode destinationOf} reads. */
 export function withConnection(command: Command<AbortSignal>): Command<AbortSignal> {
@@ -41,7 +40,7 @@ export function withConnection(command: Command<AbortSignal>): Command<AbortSign
     "--server <url>": "A node on another machine, instead of --data.",
     "--password-file <file>": "The token for --server. [default: GROUNDWORK_PLATFORM_TOKEN]",
   };
-  return { ...command, options, aliases: TOKEN_ALIAS };
+  return { ...command, options };
 }
 
 /** The wait before the next node of a folder is tried beside one that is silent. */

@@ -1,5 +1,5 @@
 /**
- * A node's place in the machine's container engine, which other nodes and `groundwork container` share. It is in
+ * A node's place in the machine's container engine, which other nodes and `groundwork containers` share. It is in
  * `containers.json`: `{ format: 1, name, apps }`. Its network has that random name, and its containers and images
  * begin with it. The subnet is from the engine's pools: containers have the lower half, and the node has an address in the
  * upper half for each of `apps`, by position.
@@ -91,7 +91,7 @@ export class Bridge implements ContainerNetwork {
     await client.call("DELETE", `/networks/${this.name}`).catch(() => {});
     const used = await this.#findNetwork(client);
     if (used) return used;
-    // Not left to the engine, whose supervisor may still be that of an older version.
+    // Not left to the engine, whose supervisor may be that of another build.
     const { DefaultAddressPools } = await client.call<Info>("GET", "/info");
     const pools = DefaultAddressPools?.map(({ Base, Size }) => ({ base: Base, size: Size }));
     const reserved = nameServers();

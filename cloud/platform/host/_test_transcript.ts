@@ -99,7 +99,7 @@ export async function runTranscript(
         "0",
         ...FREE_PORTS,
       ];
-      await start("join", server, "--token-file", "token", "--foreground", ...own)(/Data: /);
+      await start("join", server, "--password-file", "token", "--foreground", ...own)(/Data: /);
     }
   }
 

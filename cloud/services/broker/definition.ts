@@ -95,7 +95,7 @@ export const BROKER = {
     icon: "M3 7h18v10H3zM8 7v10M13 7v10M17 12h4",
   },
   ports: [
-    { default: 5_672, name: "rabbitmq", oldName: "amqp" },
+    { default: 5_672, name: "rabbitmq" },
     { default: 9_092, name: "kafka" },
     { default: 15_672, name: "management" },
   ],

@@ -36,7 +36,6 @@ export const CRAWL_COMMAND: Command<void> = command({
   usage: "URL",
   words: [0, 1],
   options: OPTIONS,
-  aliases: { "delay-ms": "delay" },
   examples: ["https://example.com/docs/ --index docs"],
   run: crawl,
 });

@@ -30,7 +30,7 @@ ifAllowed.test("`crawl` fills an index as deep as it is told, and makes no folde
   assertEquals((await crawl("not a URL")).code, 2);
   assertEquals([...Deno.readDirSync(folder.path)], []);
 
-  const { code, out } = await crawl(site.url, "--depth", "2", "--delay-ms", "0", "--index", "site");
+  const { code, out } = await crawl(site.url, "--depth", "2", "--delay", "0", "--index", "site");
   assertEquals(code, 0);
   assertStringIncludes(out, "Pages in site: 3 added\n");
   await using pages = await PageIndex.open(`${folder.path}/site`);

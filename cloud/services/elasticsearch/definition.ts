@@ -57,7 +57,7 @@ export const ELASTICSEARCH = {
     title: "Elasticsearch",
     icon: "M11 18a7 7 0 1 0 0-14 7 7 0 0 0 0 14zM16 16l5 5",
   },
-  ports: [{ default: 9_200, oldName: "search" }],
+  ports: [{ default: 9_200 }],
   settings: {
     password: { rule: "secret", flag: { value: "text", help: "Require this password." } },
     version: {

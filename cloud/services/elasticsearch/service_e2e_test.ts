@@ -11,7 +11,7 @@ ifAllowed.test("the search service loads at its first request, asks for the pass
     await Deno.makeTempDir(),
     (path) => Deno.remove(path, { recursive: true }),
   );
-  const services = await loadServices({ search: { port: 0 }, console: { port: 0 } });
+  const services = await loadServices({ elasticsearch: { port: 0 }, console: { port: 0 } });
   await cleanup.use(new Stack(services, { dataDir: `${folder}/data`, password: "secret" })).start();
   const [search] = services;
   const put = async (headers: HeadersInit) => {
@@ -36,7 +36,7 @@ ifAllowed.test("the search service loads at its first request, asks for the pass
 
 ifAllowed.test("the search page takes `field:value` and queries in JSON", async () => {
   using folder = temporaryFolder();
-  const services = await loadServices({ search: { port: 0 }, console: { port: 0 } });
+  const services = await loadServices({ elasticsearch: { port: 0 }, console: { port: 0 } });
   await using stack = new Stack(services, { dataDir: folder.path });
   await stack.start();
   const [api, console] = services.map(({ endpoints }) => endpoints[0]!.url);

@@ -12,7 +12,7 @@ export const LOKI = {
     title: "Loki",
     icon: "M4 6h2M9 6h11M4 12h2M9 12h8M4 18h2M9 18h10",
   },
-  ports: [{ default: 9_000, oldName: "logs" }],
+  ports: [{ default: 9_000 }],
   settings: {
     version: {
       rule: onlyVersionRule(LOKI_VERSION),

@@ -115,7 +115,7 @@ export const POSTGRES = {
     icon: "M4 5h16v14H4zM4 10h16M10 10v9",
   },
   memoryShare: 1,
-  ports: [{ default: 5_432, oldName: "sql" }],
+  ports: [{ default: 5_432 }],
   settings: {
     migrations: {
       rule: MIGRATIONS,

@@ -3,7 +3,6 @@ import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const PROMETHEUS = {
   name: "prometheus",
-  aliases: ["tsdb"],
   title: "Prometheus",
   description: "A time-series database with PromQL, which holds the stack's own metrics.",
   page: {

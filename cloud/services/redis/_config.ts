@@ -7,7 +7,7 @@ import { REDIS } from "./definition.ts";
 
 export const CONFIG_FILE = "redis.conf";
 
-/** Takes the stack's password, which earlier versions wrote there, out of a folder's file. Returns the rest. */
+/** Takes the stack's password out of a folder's file, which may hold it. Returns the rest. */
 export function removePassword(folder: string): string {
   return removeLines(join(folder, CONFIG_FILE), REDIS.backup.secrets[CONFIG_FILE]);
 }

@@ -114,7 +114,7 @@ export const REDIS = {
     const loginUrl = urlOf(address, settings);
     return [{ ...endpoint, loginUrl, command: `${command} -a ${quote(password)}` }];
   },
-  // Earlier versions wrote the stack's password there.
+  // A stored `redis.conf` may hold the stack's password.
   backup: {
     entries: /^(?:appendonlydir|lost|fork\.json|(?:dump\.rdb|redis\.conf)(?:\.temp-\d+-\d+)?)$/,
     secrets: { "redis.conf": /^[ \t]*requirepass[ \t].*\n?/gim },

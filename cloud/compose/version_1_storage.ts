@@ -1,17 +1,17 @@
-/** Where the first release kept a server's data, so that its folders are found again. Do not change the rule. */
+/** Where version 1 of a project's folder has a server's data, so that it is found again. Do not change the rule. */
 import { relative } from "node:path";
 import type { Field } from "../compose_file/field.ts";
 import { declared, hostPath, readMount } from "../compose_file/values.ts";
 
 /** The two parts of the path of a data folder, below the project's own folder. */
-export interface ReleasedStorage {
+export interface Version1Storage {
   /** `volume`, `bind`, `tmpfs`, or `container` without a mount. */
   readonly type: string;
   /** The volume's name, the folder's path from the project, or the service's name. */
   readonly name: string;
 }
 
-/** The targets that counted as data folders, by the name of the protocol or else of the service. */
+/** The targets that count as data folders, by the name of the protocol or else of the service. */
 const DATA_FOLDERS: Readonly<Record<string, RegExp>> = {
   postgres: /^\/(?:var\/lib\/postgres(?:ql)?|bitnami|data|pgdata)(?:\/|$)/,
   redis: /^\/(?:data|bitnami)(?:\/|$)/,
@@ -23,11 +23,11 @@ const DATA_FOLDERS: Readonly<Record<string, RegExp>> = {
   loki: /^(?:\/tmp)?\/loki(?:\/|$)/,
 };
 
-/** Returns the storage of the deepest mount whose target looked like a data folder. */
-export function releasedStorageOf(service: Field, file: Field, kind: string): ReleasedStorage {
+/** Returns the storage of the deepest mount whose target looks like a data folder. */
+export function version1StorageOf(service: Field, file: Field, kind: string): Version1Storage {
   const container = { type: "container", name: service.key };
   const tmpfs = { type: "tmpfs", name: service.key };
-  const byTarget = new Map<string, ReleasedStorage>();
+  const byTarget = new Map<string, Version1Storage>();
 
   for (const field of service.get("volumes").items()) {
     const { type, source, target } = readMount(field);
