@@ -300,28 +300,6 @@ export function refuseBoth<Options extends object>(
   throw refusal(owner, `give "${first}" or "${second}", not both`, "name", policy);
 }
 
-/**
- * Returns the value of an option that has two names, such as `dataDir` and the older `path`. Call it
- * after {@linkcode checkOptions}, with a rule for each name.
- *
- * @throws {TypeError} If both are given, unless the policy says otherwise.
- */
-export function aliasedOption<
-  Options extends object,
-  Name extends keyof Options & string,
-  Alias extends keyof Options & string,
->(
-  owner: string,
-  options: Options,
-  name: Name,
-  alias: Alias,
-  policy: OptionPolicy = DEFAULT_POLICY,
-): Options[Name] | Options[Alias] {
-  if (options[name] === undefined) return options[alias];
-  if (options[alias] === undefined) return options[name];
-  throw refusal(owner, `give "${name}" or "${alias}", not both`, "name", policy);
-}
-
 /** Fills in the limits that were not given. Each must be a positive number; `Infinity` is one. */
 export function checkLimits<Limits extends Record<keyof Limits, number>>(
   owner: string,

@@ -12,7 +12,7 @@ import {
   type ServerInterceptor,
   status,
 } from "../../../rpc/grpc/mod.ts";
-import { ChatRooms } from "../../../rpc/examples/chat/chat_server.ts";
+import { ChatRooms } from "../../../rpc/examples/chat/internal.ts";
 import type { HttpServer } from "../../../web/mod.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import { type OpenRpc, rpcPage } from "./page.ts";

@@ -18,8 +18,6 @@ import { onStopSignal } from "../../../_internal/platform.ts";
 import { GrpcServer, HealthImplementation, ReflectionService } from "../../grpc/mod.ts";
 import { ChatRooms } from "./chat_rooms.ts";
 
-export { ChatRooms, type ChatRoomsOptions } from "./chat_rooms.ts";
-
 const USAGE = `Run a chat server that speaks gRPC.
 
 Usage:
