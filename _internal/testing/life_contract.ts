@@ -4,25 +4,24 @@
  *
  * - `GROUNDWORK_SEEDS`: the seeds, one for each life.
  * - `GROUNDWORK_TRACE`: how many lines of its history a failure shows.
- * - `GROUNDWORK_V0_5_0`: the source of the release whose folders this version must open.
- * - `GROUNDWORK_LIFE_SOURCE`: the source of a release to test instead of this version.
  */
 import { assertEquals } from "@std/assert";
-import * as files from "../disk/file_system.ts";
+import { RealFileSystem } from "../disk/file_system.ts";
 import { isWindows } from "../platform_rules.ts";
 import { ObservedDisk } from "./life/disk.ts";
 import { assertLevel } from "./life/growth.ts";
 import { History } from "./life/history.ts";
 import { Life } from "./life/life.ts";
 import { observeFiles } from "./life/observe_files.ts";
+import { checkStoredLives, saveLife } from "./life/stored_lives.ts";
 import type { Ending, LifeSubject } from "./life/subject.ts";
 import { ifAllowed } from "./permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "./seeds.ts";
 import { IS_SOAK, setting } from "./settings.ts";
+import { type Fixtures, recordFixtures } from "./store/fixtures.ts";
 
 const RESTARTS_PER_LIFE = 20;
 const SPARE_RESTARTS = 60;
-const RESTARTS_AFTER_UPGRADE = 3;
 const ENDINGS: Ending[] = [
   "close",
   "crash",
@@ -43,9 +42,8 @@ function endingsOf<Store, Model>(subject: LifeSubject<Store, Model>): Ending[] {
 async function live<Store, Model>(
   subject: LifeSubject<Store, Model>,
   life: Life<Store, Model>,
-  { restarts, isUpgrade }: { restarts: number; isUpgrade: boolean },
+  run: (history: History<Store, Model>) => Promise<void>,
 ): Promise<void> {
-  const { RealFileSystem } = await life.load("_internal/disk/file_system.ts", files);
   using disk = new ObservedDisk(life.folder);
   using _files = observeFiles(disk, RealFileSystem.prototype);
   using _otherFiles = await subject.observe?.(disk, life);
@@ -53,16 +51,7 @@ async function live<Store, Model>(
   await using history = new History(subject, life, disk);
 
   try {
-    if (isUpgrade) await history.runPreviousRelease();
-    await history.start();
-
-    let endings: Ending[] = [];
-    for (let restart = 0; restart < restarts; restart++) {
-      if (endings.length === 0) endings = life.random.shuffled(endingsOf(subject));
-      const ending = endings.pop()!;
-      await history.restart(ending);
-      life.count(ending);
-    }
+    await run(history);
   } catch (cause) {
     const trace = life.trace.slice(-Number(setting("GROUNDWORK_TRACE") ?? 30)).join("\n  ");
     throw new Error(`GROUNDWORK_SEEDS=${life.seed}: ${cause}\nAfter:\n  ${trace}`, { cause });
@@ -89,7 +78,17 @@ async function checkLives<Store, Model>(subject: LifeSubject<Store, Model>, tota
     using life = new Life<Store, Model>(seed, counts);
     const wanted = done < total ? total - done : total;
     const restarts = IS_SHORT_FORM ? Math.min(RESTARTS_PER_LIFE, wanted) : RESTARTS_PER_LIFE;
-    await live(subject, life, { restarts, isUpgrade: false });
+    await live(subject, life, async (history) => {
+      await history.start();
+
+      let left: Ending[] = [];
+      for (let restart = 0; restart < restarts; restart++) {
+        if (left.length === 0) left = life.random.shuffled(endingsOf(subject));
+        const ending = left.pop()!;
+        await history.restart(ending);
+        life.count(ending);
+      }
+    });
     done += restarts;
     if (IS_SHORT_FORM && done >= total && missing().length === 0) break;
   }
@@ -101,10 +100,12 @@ async function checkLives<Store, Model>(subject: LifeSubject<Store, Model>, tota
   }
 }
 
-async function checkUpgrades<Store, Model>(subject: LifeSubject<Store, Model>) {
-  for (const seed of drawSeeds(2)) {
-    using life = new Life<Store, Model>(seed);
-    await live(subject, life, { restarts: RESTARTS_AFTER_UPGRADE, isUpgrade: true });
+async function recordLives<Store, Model>(subject: LifeSubject<Store, Model>, fixtures: Fixtures) {
+  for (const [index, ending] of ["closed", "killed"].entries()) {
+    using life = new Life<Store, Model>(index + 1);
+    await live(subject, life, async (history) => {
+      saveLife(fixtures, life, { listing: await history.fill(ending === "killed"), ending });
+    });
   }
 }
 
@@ -118,15 +119,10 @@ async function checkGrowth<Store, Model>(subject: LifeSubject<Store, Model>, wor
   }
 }
 
-function upgradeObstacle(): string | undefined {
-  if (!setting("GROUNDWORK_V0_5_0")) return "needs GROUNDWORK_V0_5_0";
-  return globalThis.navigator?.userAgent.startsWith("Deno") ? undefined : "needs Deno";
-}
-
 /** Registers the tests of a store's life. One that cannot run here is skipped, with the reason. */
 export function lifeContract<Store, Model>(subject: LifeSubject<Store, Model>): void {
-  const register = (title: string, run: () => Promise<void>, obstacle?: string) => {
-    const reason = isWindows() ? "needs POSIX files" : obstacle;
+  const register = (title: string, run: () => Promise<void>) => {
+    const reason = isWindows() ? "needs POSIX files" : undefined;
     const name = `${subject.name} ${title}${reason ? ` (${reason})` : ""}`;
     ifAllowed.test(name, { ignore: reason !== undefined }, run);
   };
@@ -134,9 +130,13 @@ export function lifeContract<Store, Model>(subject: LifeSubject<Store, Model>): 
 
   register("equals its model after every restart (seeded)", () => checkLives(subject, restarts));
 
-  if (subject.notApplicable?.["previous release"] === undefined) {
-    const run = () => checkUpgrades(subject);
-    register("goes on from a folder of the previous release (seeded)", run, upgradeObstacle());
+  const { fixtures } = subject;
+  if (fixtures !== "has stored ports") {
+    register(
+      "lists all that the folder of each format holds",
+      () => checkStoredLives(subject, fixtures),
+    );
+    recordFixtures(subject.name, () => recordLives(subject, fixtures));
   }
 
   for (const workload of Object.keys(subject.steady)) {

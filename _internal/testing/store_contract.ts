@@ -23,9 +23,11 @@ import {
   temporaryFolder,
   TINY_DISK_MIB,
 } from "./folders.ts";
+import { recordFixtures } from "./store/fixtures.ts";
 import { checkFullDisk } from "./store/full_disk.ts";
 import { checkFullHeap } from "./store/full_heap.ts";
 import { copyFolder, filesOf, ignore, isRefused, largeValue } from "./store/helpers.ts";
+import { checkStoredFolders, recordStoredFolders } from "./store/stored_folders.ts";
 import type { OpenStore, StoreCaseName, StoreSubject } from "./store/subject.ts";
 import { until } from "./until.ts";
 
@@ -383,6 +385,10 @@ const CASES: Record<StoreCaseName, Case> = {
     obstacle: () => !IS_SOAK && "soak",
     run: damageEachMemberName,
   },
+  "stored folders": {
+    title: "opens the folder of each format, after a close and after a kill",
+    run: checkStoredFolders,
+  },
   "held folder": {
     title: "refuses a folder that is in use, and leaves it to its owner",
     async run(subject) {
@@ -545,9 +551,11 @@ const CASES: Record<StoreCaseName, Case> = {
 
 /** Registers a test for each case that applies. One that cannot run here is skipped, with the reason. */
 export function storeContract(subject: StoreSubject): void {
+  recordFixtures(subject.name, () => recordStoredFolders(subject));
+
   for (const [name, { title, isLong, obstacle, run }] of Object.entries(CASES)) {
     if (isLong && !IS_SOAK && !subject.alwaysRuns?.includes(name as StoreCaseName)) continue;
-    if (subject.notApplicable?.[name as StoreCaseName] !== undefined) continue;
+    if (name in (subject.notApplicable ?? {})) continue;
     // Only a store with a log can tear it.
     const hasLog = subject.tear !== undefined && subject.notApplicable?.["torn tail"] === undefined;
     if (name === "failed replay" && !hasLog) continue;

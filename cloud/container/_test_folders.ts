@@ -70,6 +70,7 @@ async function openEngine(folder: string): Promise<Engine> {
 
 storeContract({
   name: "The engine",
+  fixtures: { folder: new URL("./testdata/folders/engine/", import.meta.url), format: 1 },
   smallDiskMib: 256,
   async open(folder) {
     const engine = await openEngine(folder), { volumes, networks, images } = engine;

@@ -4,18 +4,14 @@
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
-import * as discarding from "./_discard.ts";
-import * as kernel from "./_test_kernel.ts";
-import * as engines from "./engine/engine.ts";
+import { isDiscarding } from "./_discard.ts";
+import { FakeKernel, HAS_FAKE_KERNEL, replace } from "./_test_kernel.ts";
+import { Engine } from "./engine/engine.ts";
 
 const IMAGE_NAME = /(?<name>image\d)/;
 
 /** Opens the engine on a fake kernel. No container runs, so its state is all in its folder. */
 async function open(life) {
-  const { FakeKernel } = await life.load("cloud/container/_test_kernel.ts", kernel);
-  const { Engine } = await life.load("cloud/container/engine/engine.ts", engines);
-  const { isDiscarding } = await life.load("cloud/container/_discard.ts", discarding);
-
   await using stack = new AsyncDisposableStack();
   const fake = stack.use(new FakeKernel());
   // It passes on the calls for paths in its folder.
@@ -34,12 +30,12 @@ async function open(life) {
 function observe(disk) {
   const stack = new DisposableStack();
   const { renameSync, open } = Deno;
-  kernel.replace(stack, Deno, "renameSync", (from, to) => {
+  replace(stack, Deno, "renameSync", (from, to) => {
     disk.before(to.includes("/.removed-") ? "remove" : "rename", from);
     renameSync(from, to);
     disk.before("write", to);
   });
-  kernel.replace(stack, Deno, "open", async (path, options) => {
+  replace(stack, Deno, "open", async (path, options) => {
     const syncData = () => Promise.resolve(disk.sync(path));
     return Object.assign(await open(path, options), { syncData });
   });
@@ -107,9 +103,10 @@ function list(engine) {
   return new Map(labelled.map(({ Name, Labels }) => [Name, Labels.value]));
 }
 
-if (kernel.HAS_FAKE_KERNEL) {
+if (HAS_FAKE_KERNEL) {
   lifeContract({
     name: "The container engine",
+    fixtures: { folder: new URL("./testdata/lives/engine/", import.meta.url), format: 1 },
     jumpMs: 1,
     restarts: 20,
     rounds: 12,

@@ -9,7 +9,6 @@ import { HttpClient } from "../../web/http_client/mod.ts";
 import { makeRootfs, shell } from "../container/_test_sandbox.ts";
 import { type Machine, OUTSIDE, SANDBOX, startCluster } from "./_test_machines.ts";
 import type { StatusReport } from "./api.ts";
-import { CLI } from "./cluster/_test_commands.ts";
 import { writeTree } from "./manifest/_test_projects.ts";
 
 const UNPACKED = setting("GROUNDWORK_PACKAGES") ?? "";
@@ -206,7 +205,7 @@ async function openPorts(hostname: string): Promise<number[]> {
 Deno.test("Django", { sanitizeOps: false, sanitizeResources: false }, async (t) => {
   const step = async (name: string, run: () => Promise<unknown>) =>
     assert(await t.step(name, async () => void await run()));
-  const machines = await startCluster(CLI, `--trusted-proxy=${OUTSIDE}`);
+  const machines = await startCluster(`--trusted-proxy=${OUTSIDE}`);
   const [first] = machines as [Machine];
   await using http = new HttpClient();
   const status = async (machine = first): Promise<StatusReport> =>

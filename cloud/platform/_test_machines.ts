@@ -13,8 +13,6 @@ export class Machine {
   readonly name: string;
   readonly host: string;
   readonly folder: string;
-  /** The command line of the platform's version on it. */
-  cli: readonly string[] = CLI;
   readonly #pid: number;
 
   private constructor(number: number, pid: number) {
@@ -54,11 +52,11 @@ export class Machine {
 
   /** Runs a command of the platform that may fail. */
   attempt(args: readonly string[], input?: string): Promise<Output> {
-    return this.#execute([...this.cli, ...args], input);
+    return this.#execute([...CLI, ...args], input);
   }
 
   platform(...args: string[]): Promise<string> {
-    return this.#output([...this.cli, ...args]);
+    return this.#output([...CLI, ...args]);
   }
 
   containers(...args: string[]): Promise<string> {
@@ -74,13 +72,11 @@ export class Machine {
 
 /** Starts a cluster of three machines with the container driver. */
 export async function startCluster(
-  cli: readonly string[],
   ...options: string[]
 ): Promise<Machine[]> {
   const machines = await Promise.all([1, 2, 3].map(Machine.start));
   for (const machine of machines) {
     const [first] = machines as [Machine];
-    machine.cli = cli;
     await machine.platform(
       ...machine === first
         ? ["init"]

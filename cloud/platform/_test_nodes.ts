@@ -1,10 +1,16 @@
 /** Whole nodes in this process, on folders that a test chooses. */
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { PlatformNode } from "./_node.ts";
 import { type ClusterMember, type MemberOptions, openMember } from "./cluster/member.ts";
 
 export interface TestNode extends AsyncDisposable {
   member: ClusterMember;
   node: PlatformNode;
+}
+
+/** Returns the options that move a node from the ports in its folder to free ones. */
+export function otherPorts(): Pick<MemberOptions, "port" | "etcdPort"> {
+  return { port: freePort(), etcdPort: freePort() };
 }
 
 export async function startNode(options: MemberOptions): Promise<TestNode> {

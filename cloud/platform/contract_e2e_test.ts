@@ -5,7 +5,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
-import { startNode } from "./_test_nodes.ts";
+import { otherPorts, startNode } from "./_test_nodes.ts";
 import { streamBackup } from "./cluster/backup.ts";
 import { readNodeFile } from "./cluster/folder.ts";
 import { TestMembers } from "./cluster/_test_members.ts";
@@ -23,9 +23,11 @@ const DAMAGES = [
 
 storeContract({
   name: "A node",
+  fixtures: { folder: new URL("./testdata/folders/node/", import.meta.url), format: 2 },
   smallDiskMib: 256,
-  async open(folder, log) {
-    const started = await startNode({ folder, log }), { member, node: { api } } = started;
+  async open(folder, log, purpose) {
+    const started = await startNode({ folder, log, ...purpose === "fixture" && otherPorts() });
+    const { member, node: { api } } = started;
     return {
       async put(name, value) {
         using files = temporaryFolder();

@@ -6,14 +6,13 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { observeRaftDisk } from "../../raft/tests/_test_life.ts";
-import * as testNodes from "./_test_nodes.ts";
+import { otherPorts, startNode } from "./_test_nodes.ts";
 import { PLATFORM_LIMITS } from "./limits.ts";
 
 const APPS = ["web", "api", "jobs"];
 
 async function open(life) {
-  const { startNode } = await life.load("cloud/platform/_test_nodes.ts", testNodes);
-  const started = await startNode({ folder: life.folder });
+  const started = await startNode({ folder: life.folder, ...life.isFixture && otherPorts() });
   return { ...started, api: started.node.api };
 }
 
@@ -63,6 +62,7 @@ async function list({ api }) {
 
 lifeContract({
   name: "A node of the platform",
+  fixtures: { folder: new URL("./testdata/lives/node/", import.meta.url), format: 2 },
   jumpMs: 1,
   restarts: 6,
   operationsPerRun: 4,

@@ -1,14 +1,10 @@
 // @ts-nocheck: tests need no type annotations
-/**
- * `run` beside the developer's own servers. A decoy counts as changed once anything connects to it.
- * `GROUNDWORK_LIFE_SOURCE` names the source of a release to test instead.
- */
+/** `run` beside the developer's own servers. A decoy counts as changed once anything connects to it. */
 import "../../_internal/testing/whole_file_if_allowed.ts";
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
-import { setting } from "../../_internal/testing/settings.ts";
 import { Installations } from "../parallel/_test_runners.ts";
 import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
@@ -17,7 +13,6 @@ import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy
 import { drawRuntimeProject } from "./_test_runtime_projects.ts";
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
-const RELEASES = ["GROUNDWORK_V0_3_0", "GROUNDWORK_V0_4_0"].map(setting).filter(Boolean);
 const SHORT_COUNT = 6;
 const MODULES = "DECOYS_MODULES";
 const SEED = "DECOYS_SEED";
@@ -32,7 +27,7 @@ async function installTurbo() {
 }
 
 /** Returns the output, the ports that were visited, and those that the run named at its start. */
-async function runBesideDecoys(project, release = setting("GROUNDWORK_LIFE_SOURCE")) {
+async function runBesideDecoys(project) {
   const { files, options = [], command = ["npm", "test"], decoys } = project;
   await using resources = new AsyncDisposableStack();
   const folder = resources.use(folderWith(files));
@@ -47,10 +42,7 @@ async function runBesideDecoys(project, release = setting("GROUNDWORK_LIFE_SOURC
   }
 
   const words = ["run", ...options, "--", ...command];
-  const args = release === undefined ? commandLine(words, ENTRY) : [
-    ...["run", "-A", "--no-check", `--import-map=${release}/.ci/std_npm.json`],
-    ...[`${release}/cloud/groundwork.ts`, ...words],
-  ];
+  const args = commandLine(words, ENTRY);
   const env = {
     PATH: `${Deno.env.get(MODULES)}/.bin:${Deno.env.get("PATH")}`,
     NO_COLOR: "1",
@@ -248,17 +240,10 @@ async function checkDrawnProject() {
   for (const port of project.hasOtherStep ? [] : visits) {
     assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
   }
-
-  // The releases run from source, which is too slow for the short form.
-  for (const release of visits.length > 0 && !IS_SHORT_FORM ? RELEASES : []) {
-    const before = await runBesideDecoys(project, release);
-    const spared = visits.filter((port) => !before.visits.includes(port));
-    assertEquals(spared, [], `Spared by ${release}: ${story}\n${before.output}`);
-  }
 }
 
 testInNamespaces(
-  "A drawn project changes only decoys that were named and never spared (seeded)",
+  "A drawn project changes only decoys that were named (seeded)",
   checkDrawnProject,
   installTurbo,
   async (enter) => {

@@ -5,9 +5,7 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { pathToFileURL } from "node:url";
 import { Random } from "../../_internal/random.ts";
-import { setting } from "../../_internal/testing/settings.ts";
 import { scratchFolder } from "./_test_scratch.ts";
 import { runCommand } from "../commands/main.ts";
 import { Git } from "../git.ts";
@@ -39,20 +37,6 @@ export const REMOTE = `git init -q --template= -b main up; cd up; mkdir -p d/e
 
 type Program = "git" | "command" | "class";
 
-interface Subject {
-  runCommand: typeof runCommand;
-  Git: typeof Git;
-}
-
-/** The code under test: this version, or the release in `GROUNDWORK_LIFE_SOURCE`. */
-export async function loadSubject(): Promise<Subject> {
-  const source = setting("GROUNDWORK_LIFE_SOURCE");
-  if (!source) return { runCommand, Git };
-
-  const load = (file: string) => import(pathToFileURL(`${source}/git/${file}`).href);
-  return { ...await load("commands/main.ts"), ...await load("git.ts") };
-}
-
 function assertIncluded(part: string[], whole: string[], fault: string): void {
   const others = part.filter((line) => !whole.includes(line));
   assert(others.length === 0, `${fault}:\n${others.join("\n")}`);
@@ -68,12 +52,10 @@ export class Life implements AsyncDisposable {
   readonly #shell = openShell(this.#folder.path);
   readonly #clone = `${this.#folder.path}/clone`;
   readonly #gitDir = `${this.#clone}/.git`;
-  readonly #subject: Subject;
   readonly #random: Random;
   readonly #traits: Record<string, string>;
 
-  constructor(subject: Subject, seed: number) {
-    this.#subject = subject;
+  constructor(seed: number) {
     this.#random = new Random(seed);
     this.#traits = randomTraits(this.#random);
   }
@@ -164,10 +146,10 @@ export class Life implements AsyncDisposable {
     let refusal: string | undefined;
     if (program === "command") {
       const process = { cwd: this.#clone, env, input: new Uint8Array() };
-      const { code, err } = await this.#subject.runCommand(args, process);
+      const { code, err } = await runCommand(args, process);
       if (code !== 0) refusal = err;
     } else {
-      const git = await this.#subject.Git.open(this.#clone, { env });
+      const git = await Git.open(this.#clone, { env });
       await (method?.(git) ?? git.run(args)).catch((error) => {
         if (error.name !== "GitError") throw error;
         refusal = error.message;

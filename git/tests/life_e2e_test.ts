@@ -1,12 +1,8 @@
 // @ts-nocheck: tests need no type annotations
-/**
- * Random lives of shallow, partial and shared clones, with maintenance by both programs.
- *
- * `GROUNDWORK_LIFE_SOURCE` tests a release's source.
- */
+/** Random lives of shallow, partial and shared clones, with maintenance by both programs. */
 import { assertEquals } from "@std/assert";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
-import { Life, loadSubject, REMOTE } from "./_test_life.ts";
+import { Life, REMOTE } from "./_test_life.ts";
 import { testWithGit } from "./_test_workshop.ts";
 
 const SITUATIONS = [
@@ -19,11 +15,10 @@ const SITUATIONS = [
 
 testWithGit("clones stay whole as they grow old (seeded)", async ({ root, sh }) => {
   await sh(`rm -rf up; ${REMOTE}`);
-  const subject = await loadSubject();
 
   const missed = new Set(SITUATIONS);
   for (const seed of drawSeeds(8, { first: 11 })) {
-    await using life = new Life(subject, seed);
+    await using life = new Life(seed);
     await life.run(`${root}/up`).catch((cause) => {
       throw new Error(`seed ${seed}: ${cause.message}\n  ${life.history.join("\n  ")}`, { cause });
     });

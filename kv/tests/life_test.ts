@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
-import * as kv from "../mod.ts";
+import { Database } from "../mod.ts";
 import { DATABASE_WORK } from "./_test_small_database.ts";
 
 const SYNC = { sync: true };
@@ -55,6 +55,7 @@ async function fill(db, life, keyOf, ttlMs) {
 
 lifeContract({
   name: "`Database`",
+  fixtures: { folder: new URL("../testdata/lives/database/", import.meta.url), format: 1 },
   jumpMs: TTL_MS / 10,
   begin: ({ random, seed, workload }) => ({
     entries: new Map(),
@@ -69,7 +70,6 @@ lifeContract({
     },
   }),
   async open(life) {
-    const { Database } = await life.load("kv/mod.ts", kv);
     return await Database.open(life.folder, { ...life.model.options, clock: life.clock });
   },
 

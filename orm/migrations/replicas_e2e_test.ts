@@ -1,14 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 /** Several replicas of an application migrate one database at the same moment. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { toFileUrl } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
-import { setting } from "../../_internal/testing/settings.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { migrateUp, open, sql } from "../mod.ts";
 import { directAndPooledTest, pooledTest } from "../postgres/_test_pooled.ts";
 
-const RELEASE = setting("GROUNDWORK_V0_4_0");
 const MIGRATIONS = Object.entries({
   "0001_table": "CREATE TYPE mood AS ENUM ('a'); CREATE TABLE t (a int, m mood);",
   "0002_index": "-- no transaction\nCREATE INDEX CONCURRENTLY i ON t (a);",
@@ -121,26 +118,3 @@ pooledTest("A migration leaves its URL's schema in no shared session", async (ur
   assertEquals(await other.query(sql`SELECT current_schema`), [{ current_schema: "public" }]);
   assertEquals(await other.query(sql`TABLE s.t`), []);
 }, { default_pool_size: "1" });
-
-const BESIDE_RELEASE = "A replica of 0.4.0 is excluded, and does not fail an index";
-if (RELEASE === undefined) {
-  Deno.test.ignore(`${BESIDE_RELEASE} (needs GROUNDWORK_V0_4_0)`, () => {});
-} else {
-  directAndPooledTest(BESIDE_RELEASE, async (url, directUrl) => {
-    const previous = await import(toFileUrl(`${RELEASE}/orm/mod.ts`).href);
-    await using db = open(directUrl);
-    // On a busy machine, the server could see the deadlock before we end it.
-    const database = new URL(url).pathname.slice(1);
-    await db.script(`ALTER DATABASE ${database} SET deadlock_timeout = '1min'`);
-    await using old = previous.open(directUrl);
-
-    let outcome;
-    const applied = await whileIndexing(db, url, async () => {
-      outcome = previous.migrateUp(old, MIGRATIONS).catch((error) => error.sqlState);
-      await until(async () => (await locksOf(db)).some(({ granted }) => !granted));
-    });
-    assertEquals([applied, await outcome], [NAMES.slice(1), "57014"]);
-    assertEquals(await previous.migrateUp(old, MIGRATIONS), []);
-    await assertMigrated(db);
-  });
-}

@@ -1,6 +1,5 @@
 /** Nodes as processes of their own. */
 import { fromFileUrl } from "@std/path";
-import { fileIn } from "../../_internal/testing/moved_paths.ts";
 
 const pathOf = (relative: string) => fromFileUrl(new URL(relative, import.meta.url));
 const isFromJsr = !import.meta.resolve("@std/path").startsWith("file:");
@@ -18,11 +17,6 @@ export const RAFT_COMMAND: readonly string[] = [
   ...(isFromJsr ? [] : [`--import-map=${pathOf("../../import_map.json")}`]),
   pathOf("../../servers/etcd/raft_cli.ts"),
 ];
-
-/** The same command line in a checkout of another release. */
-export function raftCommandIn(checkout: string): readonly string[] {
-  return [...RAFT_COMMAND.slice(0, -1), fileIn(checkout, "servers/etcd/raft_cli.ts")];
-}
 
 export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess {
   return new Deno.Command(program!, { args, stdout: "null", stderr: "null" }).spawn();

@@ -3,8 +3,8 @@
 import { assertEquals } from "@std/assert";
 import { Members } from "../../_internal/testing/life/members.ts";
 import { replaceMethods } from "../../_internal/testing/life/observe_files.ts";
-import * as logStore from "../storage/log_store.ts";
-import * as raft from "../mod.ts";
+import { DurableLogStore } from "../storage/log_store.ts";
+import { MemoryNetwork, RealDisk } from "../mod.ts";
 
 const SEGMENT_BYTES = 4_096;
 
@@ -32,8 +32,7 @@ function afterSync(end, done) {
 }
 
 /** Reports the operations of `RealDisk` that do not go through `RealFileSystem`. */
-export async function observeRaftDisk(disk, life) {
-  const { RealDisk } = await life.load("raft/mod.ts", raft);
+export function observeRaftDisk(disk) {
   return replaceMethods(RealDisk.prototype, (real) => ({
     create(path) {
       disk.before("create", path);
@@ -49,8 +48,7 @@ export async function observeRaftDisk(disk, life) {
 }
 
 /** Gives small segments to the logs that are opened until the result is disposed of. */
-export async function useSmallSegments(life) {
-  const { DurableLogStore } = await life.load("raft/storage/log_store.ts", logStore);
+export function useSmallSegments() {
   return replaceMethods(DurableLogStore, (real) => ({
     open: (options, ...rest) => real.open({ ...options, segmentBytes: SEGMENT_BYTES }, ...rest),
   }));
@@ -64,7 +62,6 @@ export function placeOf(life, count, index) {
 
 /** `launch(options)` starts a member, which has its `RaftNode` as `node`. */
 export async function openGroup(life, count, launch) {
-  const { MemoryNetwork } = await life.load("raft/mod.ts", raft);
   const network = new MemoryNetwork();
   const start = (index) =>
     launch({
@@ -76,15 +73,15 @@ export async function openGroup(life, count, launch) {
       snapshotEntries: life.seed % 2 === 0 ? 3 : 10,
     });
 
-  using _segments = await useSmallSegments(life);
+  using _segments = useSmallSegments();
   return await Members.open(count, start, ({ all }) => all[0].node.campaign());
 }
 
 export const REPLICAS = {
   count: 3,
   stop: (members, index) => members.stop(index),
-  async start(members, index, life) {
-    using _segments = await useSmallSegments(life);
+  async start(members, index) {
+    using _segments = useSmallSegments();
     await members.start(index);
   },
   lead: (members) =>

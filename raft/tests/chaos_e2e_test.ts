@@ -1,15 +1,14 @@
 /**
  * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw
- * must be linearizable, and what was acknowledged must be there in the end. Further clusters mix
- * this version with the latest release, and with 0.1.0.
+ * must be linearizable, and what was acknowledged must be there in the end.
  */
 import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
-import { IS_SOAK, setting } from "../../_internal/testing/settings.ts";
+import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { eventually } from "../../_internal/testing/until.ts";
 import { EtcdClient } from "../../servers/etcd/client.ts";
 import { RaftError } from "../errors.ts";
-import { pause, RAFT_COMMAND, raftCommandIn, spawn } from "../testdata/processes.ts";
+import { pause, RAFT_COMMAND, spawn } from "../testdata/processes.ts";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
@@ -21,13 +20,6 @@ const ROUNDS = IS_SOAK ? 12 : 3;
 /** Six are one client of each kind for each member. */
 const CLIENTS = IS_SOAK ? 20 : 6;
 const KEYS = 5;
-const RELEASES = [
-  { variable: "GROUNDWORK_V0_5_0", marks: "(seeded)" },
-  { variable: "GROUNDWORK_V0_4_0", marks: "(seeded) (soak)" },
-  { variable: "GROUNDWORK_V0_1_0", marks: "(seeded) (soak)" },
-];
-
-type CommandLine = readonly string[];
 
 /** A connection between two members that can be cut: it falls silent, and is reset when the cut ends. */
 class Link {
@@ -94,13 +86,6 @@ class Member {
   links: Link[] = [];
   process: Deno.ChildProcess | undefined;
   client!: EtcdClient;
-  readonly #commands: readonly CommandLine[];
-  #starts = 0;
-
-  /** Each start takes the next of the commands. */
-  constructor(commands: readonly CommandLine[]) {
-    this.#commands = commands;
-  }
 
   async start(members: Member[]): Promise<void> {
     const cluster = members.map((other, i) =>
@@ -108,7 +93,7 @@ class Member {
     );
     const id = String(members.indexOf(this) + 1);
     this.process = spawn([
-      ...this.#commands[this.#starts++ % this.#commands.length]!,
+      ...RAFT_COMMAND,
       "node",
       "--id",
       id,
@@ -287,23 +272,7 @@ ifAllowed.test(
   { ignore: !CAN_STOP },
   async () => {
     for (const seed of drawSeeds(1)) {
-      await survive(new Chaos([0, 1, 2].map(() => new Member([RAFT_COMMAND])), seed));
+      await survive(new Chaos([0, 1, 2].map(() => new Member()), seed));
     }
   },
 );
-
-for (const { variable, marks } of RELEASES) {
-  const checkout = setting(variable);
-  ifAllowed.test(
-    `members of this version and of ${variable} keep them together ${marks}`,
-    { ignore: !CAN_STOP || checkout === undefined },
-    async () => {
-      // One member changes sides whenever it is killed.
-      const released = raftCommandIn(checkout!);
-      const commands = [[released], [RAFT_COMMAND], [released, RAFT_COMMAND]];
-      for (const seed of drawSeeds(1)) {
-        await survive(new Chaos(commands.map((turns) => new Member(turns)), seed));
-      }
-    },
-  );
-}

@@ -21,6 +21,7 @@ function startAlone(options: Partial<RaftNodeOptions<number>>): Promise<RaftNode
 
 storeContract({
   name: "RaftNode",
+  fixtures: { folder: new URL("../testdata/folders/node/", import.meta.url), format: 2 },
   // A node keeps a proposal until its disk takes it.
   fullDiskKind: "timeout",
   async open(dataDir, log) {

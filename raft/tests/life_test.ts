@@ -2,7 +2,7 @@
 // Slow: it restarts whole stores many times.
 import { untilQuiet } from "../../_internal/testing/life/growth.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
-import * as raft from "../mod.ts";
+import { RaftNode } from "../mod.ts";
 import { decode, encode } from "../testdata/group.ts";
 import { LOG_WORK, observeRaftDisk, openGroup, REPLICAS } from "./_test_life.ts";
 
@@ -63,7 +63,6 @@ function subjectOf(count) {
     rounds: 18,
     begin: () => new Map(),
     async open(life) {
-      const { RaftNode } = await life.load("raft/mod.ts", raft);
       return await openGroup(life, count, async (options) => {
         const table = new Table();
         const node = await RaftNode.start({ ...options, stateMachine: table });
@@ -94,10 +93,15 @@ function subjectOf(count) {
   };
 }
 
-lifeContract({ ...subjectOf(1), name: "A single `RaftNode`" });
+lifeContract({
+  ...subjectOf(1),
+  name: "A single `RaftNode`",
+  fixtures: { folder: new URL("../testdata/lives/node/", import.meta.url), format: 2 },
+});
 lifeContract({
   ...subjectOf(3),
   name: "A group of `RaftNode`s",
+  fixtures: { folder: new URL("../testdata/lives/group/", import.meta.url), format: 2 },
   restarts: 14,
   steady: {},
   replicas: { ...REPLICAS, absenceMs: 86_400_000 },

@@ -130,7 +130,7 @@ serverContract({
   notApplicable: { "stale socket": "it listens on TCP only" },
 });
 
-const upkeep: Omit<StoreSubject, "name" | "open"> = {
+const upkeep: Omit<StoreSubject, "name" | "fixtures" | "open"> = {
   advice: /broker repair/,
   bookkeeping: /(meta|checkpoint|\.index|\.exists)$/,
   smallHeapMib: 176,
@@ -155,6 +155,7 @@ function isRunning({ finished }: Broker): Promise<boolean> {
 storeContract({
   ...upkeep,
   name: "A broker's queue",
+  fixtures: { folder: new URL("./testdata/folders/queue/", import.meta.url), format: 1 },
   async open(path, log) {
     const broker = await Broker.start({ port: 0, dataDir: path, log });
     const { amqp } = broker;
@@ -200,6 +201,7 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "A broker's topic",
+  fixtures: { folder: new URL("./testdata/folders/topic/", import.meta.url), format: 1 },
   refusesLog: /kafka storage error/,
   async open(path, log) {
     const broker = await Broker.start({ port: 0, dataDir: path, log });
@@ -257,6 +259,7 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "LogStore",
+  fixtures: { folder: new URL("./testdata/folders/log_store/", import.meta.url), format: 1 },
   async open(path, log, purpose) {
     const segmentBytes = purpose === "fill" ? 2 ** 24 : 2_000;
     await using opening = new AsyncDisposableStack();

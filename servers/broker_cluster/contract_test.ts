@@ -16,6 +16,7 @@ const SETTINGS = { secret: "s", tickMs: 20 };
 
 storeContract({
   name: "RaftReplication",
+  fixtures: { folder: new URL("./testdata/folders/member/", import.meta.url), format: 1 },
   async open(path, log) {
     const peers = { 0: `127.0.0.1:${freePort()}` };
     const member = await RaftReplication.start({ ...SETTINGS, id: 0, peers, path, log });

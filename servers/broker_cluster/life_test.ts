@@ -7,8 +7,8 @@ import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { amqpLife } from "../broker/tests/_test_amqp_life.ts";
 import { kafkaLife } from "../broker/tests/_test_kafka_life.ts";
-import * as multi from "../multi_raft/internal.ts";
-import * as cluster from "./mod.ts";
+import { MultiRaft } from "../multi_raft/internal.ts";
+import { RaftReplication } from "./mod.ts";
 
 const IDS = [0, 1, 2];
 const LOG_BYTES = 32_768;
@@ -19,7 +19,6 @@ const ABSENCE_MS = 8 * 86_400_000;
 const rafts = new Set();
 
 async function replicate(life, id) {
-  const { RaftReplication } = await life.load("servers/broker_cluster/mod.ts", cluster);
   const replication = await RaftReplication.start({
     id,
     peers: life.model.peers,
@@ -47,8 +46,7 @@ async function overrun(brokers) {
 }
 
 /** Brokers have no command that moves a leader, so the test reaches for their Raft groups. */
-async function observe(_, life) {
-  const { MultiRaft } = await life.load("servers/multi_raft/internal.ts", multi);
+function observe(_, life) {
   rafts.clear();
   return replaceMethods(MultiRaft.prototype, (real) => ({
     start(...args) {
@@ -79,6 +77,10 @@ for (const [name, subjectOf] of [["Kafka", kafkaLife], ["AMQP", amqpLife]]) {
   lifeContract({
     ...subject,
     name: `A cluster of ${name} brokers`,
+    fixtures: {
+      folder: new URL(`./testdata/lives/${name.toLowerCase()}/`, import.meta.url),
+      format: 1,
+    },
     restarts: 7,
     operationsPerRun: 6,
     // Raft's log levels off late, so only the long form has the rounds for this.

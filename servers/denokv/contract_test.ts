@@ -30,6 +30,7 @@ serverContract<ShardedNode>({
 
 storeContract({
   name: "ShardedNode",
+  fixtures: { folder: new URL("./testdata/folders/node/", import.meta.url), format: 1 },
   // It keeps 128 MiB free.
   smallDiskMib: 256,
   async open(path, log) {

@@ -6,7 +6,7 @@ import { untilQuiet } from "../../_internal/testing/life/growth.ts";
 import { Members } from "../../_internal/testing/life/members.ts";
 import { lifeContract } from "../../_internal/testing/life_contract.ts";
 import { decode, encode } from "../../raft/testdata/group.ts";
-import * as sharded from "./mod.ts";
+import { ShardedClient, ShardedNode } from "./mod.ts";
 
 const HOUR_MS = 3_600_000;
 const TTL_MS = 100 * HOUR_MS;
@@ -23,7 +23,6 @@ const SETTINGS = {
 };
 
 async function open(life) {
-  const { ShardedClient, ShardedNode } = await life.load("servers/denokv/mod.ts", sharded);
   const { ports } = life.model;
   const launch = async (index) => {
     const node = await ShardedNode.start({
@@ -192,11 +191,17 @@ function subjectOf(count) {
   };
 }
 
-lifeContract({ ...subjectOf(3), name: "A sharded cluster", replicas: REPLICAS });
+lifeContract({
+  ...subjectOf(3),
+  name: "A sharded cluster",
+  fixtures: "has stored ports",
+  replicas: REPLICAS,
+});
 
 lifeContract({
   ...subjectOf(1),
   name: "A single sharded store",
+  fixtures: { folder: new URL("./testdata/lives/node/", import.meta.url), format: 1 },
   work: WORK,
   steady: {
     async "expiring keys"(stores, life, round) {

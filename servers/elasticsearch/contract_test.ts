@@ -19,6 +19,7 @@ async function readEverything(index: SearchIndex): Promise<void> {
 
 storeContract({
   name: "SearchIndex",
+  fixtures: { folder: new URL("./testdata/folders/index/", import.meta.url), format: 2 },
   async open(folder, log) {
     const index = await SearchIndex.open(folder, { dynamic: false, log });
     let lastSequence = -1;

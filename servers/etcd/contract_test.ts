@@ -111,6 +111,7 @@ serverContract<EtcdServer>({
 
 storeContract({
   name: "EtcdServer",
+  fixtures: { folder: new URL("./testdata/folders/server/", import.meta.url), format: 2 },
   async open(dataDir, log) {
     const server = await EtcdServer.start({ port: 0, dataDir, log, snapshotEntries: 7 });
     const { member, url } = server;

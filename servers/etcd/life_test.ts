@@ -12,7 +12,7 @@ import {
   placeOf,
   REPLICAS,
 } from "../../raft/tests/_test_life.ts";
-import * as etcd from "./mod.ts";
+import { EtcdMember, restoreBackup } from "./mod.ts";
 
 const TTL_MS = 36_000_000;
 /** Leases also age in real time, so the model trusts only a part of their TTL. */
@@ -161,7 +161,6 @@ function subjectOf(count) {
     jumpMs: TTL_MS / 10,
     begin: () => ({ keys: new Map(), leases: new Map(), names: new Set() }),
     async open(life) {
-      const { EtcdMember } = await life.load("servers/etcd/mod.ts", etcd);
       const settings = { autoCompaction: { revisions: 20 }, limits: { quotaBytes: 2 ** 21 } };
       return await openGroup(life, count, (place) => EtcdMember.start({ ...place, ...settings }));
     },
@@ -177,7 +176,6 @@ function subjectOf(count) {
         fs.writeFileSync(path, await member.snapshot());
       }),
     async restore(path, life) {
-      const { restoreBackup } = await life.load("servers/etcd/mod.ts", etcd);
       for (let index = 0; index < count; index++) {
         await restoreBackup({ path }, placeOf(life, count, index));
       }
@@ -189,6 +187,7 @@ function subjectOf(count) {
 lifeContract({
   ...subjectOf(1),
   name: "A single etcd member",
+  fixtures: { folder: new URL("./testdata/lives/member/", import.meta.url), format: 2 },
   restarts: 20,
   rounds: 18,
   operations: { ...OPERATIONS, putLarge },
@@ -206,6 +205,7 @@ lifeContract({
 lifeContract({
   ...subjectOf(3),
   name: "An etcd cluster",
+  fixtures: { folder: new URL("./testdata/lives/cluster/", import.meta.url), format: 2 },
   restarts: 7,
   replicas: { ...REPLICAS, absenceMs: 2 * TTL_MS },
   work: { ...WORK, "received snapshot": /^remove \d\/member\/state\/\d+$/ },

@@ -40,7 +40,7 @@ async function command(folder: string, ...words: string[]): Promise<boolean> {
   return await main(["--db", folder, ...words], streams) === 0;
 }
 
-const upkeep: Omit<StoreSubject, "name" | "open"> = {
+const upkeep: Omit<StoreSubject, "name" | "fixtures" | "open"> = {
   advice: /kv repair --data /,
   repair: async (folder, refusal) =>
     assert(await command(folder, "repair", ...refusal.match(/--lifetimes/) ?? [])),
@@ -56,6 +56,7 @@ const upkeep: Omit<StoreSubject, "name" | "open"> = {
 storeContract({
   ...upkeep,
   name: "Database",
+  fixtures: { folder: new URL("../../kv/testdata/folders/database/", import.meta.url), format: 1 },
   alwaysRuns: ["full disk"],
   async open(folder, log) {
     const db = await Database.open(folder, { log });
@@ -86,6 +87,7 @@ storeContract({
 storeContract({
   ...upkeep,
   name: "KvConnectServer",
+  fixtures: { folder: new URL("./testdata/folders/server/", import.meta.url), format: 1 },
   async open(path, log) {
     const server = await KvConnectServer.start({ password: TOKEN, port: 0, dataDir: path, log });
     const client = new ConnectClient(server.url);

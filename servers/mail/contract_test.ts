@@ -82,6 +82,7 @@ async function command(folder: string, word: string): Promise<boolean> {
 
 storeContract({
   name: "MailServer",
+  fixtures: { folder: new URL("./testdata/folders/server/", import.meta.url), format: 2 },
   notApplicable: IS_SOAK ? {} : { "bounded reads": "it needs GROUNDWORK_SOAK" },
   smallValueLength: 30_000,
   advice: /kv repair --data /,

@@ -7,6 +7,7 @@ import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { parseConnectionUrl, PostgresConnection, PostgresError } from "../../orm/postgres/mod.ts";
 import { clusters } from "./engine.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
+import { FORMATS } from "./session/folder_keys.ts";
 
 /** Starts a server with an engine of its own, and a table. */
 async function start(options: EngineServerOptions): Promise<EngineServer> {
@@ -106,6 +107,10 @@ serverContract<EngineServer>({
 
 storeContract({
   name: "Engine",
+  fixtures: {
+    folder: new URL("./testdata/folders/engine/", import.meta.url),
+    format: FORMATS.latest,
+  },
   async open(folder, log) {
     const engine = await Engine.open(folder, { log });
     await engine.query(

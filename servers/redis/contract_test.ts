@@ -93,7 +93,7 @@ async function drain({ port }: RedisServer, args: string[]): Promise<void> {
 }
 
 /** A server that keeps its data in the append-only file, or else saves after each write. */
-function store(name: string, appendonly: "yes" | "no"): StoreSubject {
+function store(name: string, appendonly: "yes" | "no"): Omit<StoreSubject, "fixtures"> {
   const optionsOf = (dir: string): RedisServerOptions => ({ dir, parameters: { appendonly } });
   return {
     name,
@@ -164,11 +164,13 @@ function store(name: string, appendonly: "yes" | "no"): StoreSubject {
 
 storeContract({
   ...store("`RedisServer` with an append-only file", "yes"),
+  fixtures: { folder: new URL("./testdata/folders/aof/", import.meta.url), format: 1 },
   alwaysRuns: ["one large value"],
 });
 
 storeContract({
   ...store("`RedisServer` with snapshots", "no"),
+  fixtures: { folder: new URL("./testdata/folders/rdb/", import.meta.url), format: 1 },
   notApplicable: {
     "torn tail": "a snapshot appears whole or not at all",
     "refused write": "a write is acknowledged before it is saved",

@@ -5,6 +5,7 @@ import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { storeContract } from "../../_internal/testing/store_contract.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { timestampOf } from "./_signing.ts";
+import { FORMAT_VERSION } from "./_records.ts";
 import { exchange, TestS3 } from "./_test_client.ts";
 import { main } from "./cli.ts";
 import { S3Server } from "./mod.ts";
@@ -84,6 +85,10 @@ const PADDING = " ".repeat(70_000);
 
 storeContract({
   name: "S3Server",
+  fixtures: {
+    folder: new URL("./testdata/folders/server/", import.meta.url),
+    format: FORMAT_VERSION,
+  },
   async open(folder, log) {
     const s3 = await TestS3.open({ log }, folder);
     const paddingOf = (key: string) => /^key\d*[05]$/.test(key) ? PADDING : "";

@@ -8,6 +8,7 @@ import type { Ending, LifeSubject, Listing } from "./subject.ts";
 
 /** A fault that has not struck after this many operations gets its last chance in `close()`. */
 const MAX_OPERATIONS_TO_FAULT = 25;
+const FILLING_ROUNDS = 6;
 const SHOWN_DIFFERENCES = 6;
 
 const ANY_OPERATION = "";
@@ -62,20 +63,18 @@ export class History<Store, Model> implements AsyncDisposable {
     };
   }
 
-  /** Lets the previous release write the folder, and closes or kills it. */
-  async runPreviousRelease(): Promise<void> {
-    this.#life.isPrevious = true;
+  /** Writes to an empty folder, and closes or kills the store. Returns what it then holds. */
+  async fill(isKilled: boolean): Promise<Listing> {
     await this.#open();
-    for (let round = 0; round < 6; round++) await this.#work();
+    for (let round = 0; round < FILLING_ROUNDS; round++) await this.#work();
     await this.#subject.sync?.(this.#store!, this.#life);
+    await this.#subject.settle?.(this.#store!, this.#life);
+    const listing = await this.#compare();
 
-    const image = this.#life.seed % 2 === 0 ? this.#disk.capture() : undefined;
+    const image = isKilled ? this.#disk.capture() : undefined;
     await this.#close();
     if (image) this.#disk.restore(image);
-
-    this.#disk.syncAll();
-    this.#life.isPrevious = false;
-    this.#life.note(`== upgrade after a ${image ? "crash" : "close"}`);
+    return listing;
   }
 
   /** Opens the store, and compares it with the model. */
@@ -294,11 +293,12 @@ export class History<Store, Model> implements AsyncDisposable {
     await this.#close();
   }
 
-  async #compare(): Promise<void> {
+  async #compare(): Promise<Listing> {
     const found = await this.#subject.list(this.#store!, this.#life);
     const expected = await this.#subject.expected(this.#life.model, this.#life, found);
     assertNoDifference(differingKeys(expected, found), expected, found);
     this.#life.count("compared entry", found.size);
+    return found;
   }
 
   /** Finds out whether the interrupted write has happened, and goes on with that model. */
@@ -320,7 +320,8 @@ export class History<Store, Model> implements AsyncDisposable {
       assertNoDifference(strays, listings[0]!, found);
       life.note("== the write is repeated");
       await life.repeat(this.#store!);
-      return await this.#compare();
+      await this.#compare();
+      return;
     }
 
     if (match < 0) assertNoDifference(differences[0]!, listings[0]!, found);

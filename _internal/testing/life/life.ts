@@ -1,10 +1,7 @@
 import { mkdirSync, realpathSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { Random } from "../../random.ts";
 import { temporaryFolder } from "../folders.ts";
-import { fileIn } from "../moved_paths.ts";
-import { setting } from "../settings.ts";
 import { JumpingClock } from "./clock.ts";
 
 const START_MS = Date.UTC(2030, 0, 1);
@@ -18,8 +15,8 @@ export class Life<Store, Model> implements Disposable {
   readonly trace: string[] = [];
   /** The contract replaces it after a crash, so an adapter keeps no reference to it. */
   model!: Model;
-  /** Whether the previous release is running. An adapter avoids any known fault of it. */
-  isPrevious = false;
+  /** Whether the folder comes from a fixture, and so may name ports that are taken. */
+  isFixture = false;
   /** The name of the steady workload, if one is running. */
   workload: string | undefined;
   /** What the latest operation gave to {@linkcode repeatable}. */
@@ -28,12 +25,6 @@ export class Life<Store, Model> implements Disposable {
   constructor(readonly seed: number, readonly counts: Map<string, number> = new Map()) {
     this.random = new Random(seed);
     mkdirSync(this.folder, { mode: 0o700 });
-  }
-
-  /** Returns `current`, or the same module of the release that must run. `path` is the current one. */
-  async load<Module>(path: string, current: Module): Promise<Module> {
-    const root = setting(this.isPrevious ? "GROUNDWORK_V0_5_0" : "GROUNDWORK_LIFE_SOURCE");
-    return root ? await import(pathToFileURL(fileIn(root, path)).href) : current;
   }
 
   /** Adds a line to the history that a failure shows. */

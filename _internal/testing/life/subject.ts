@@ -1,4 +1,5 @@
 /** What a store gives to `lifeContract()`. */
+import type { Fixtures } from "../store/fixtures.ts";
 import type { ObservedDisk } from "./disk.ts";
 import type { Life } from "./life.ts";
 
@@ -34,6 +35,8 @@ export interface Replicas<Store, Model> {
 export interface LifeSubject<Store, Model> {
   /** The store's name, with which the tests' names begin. */
   name: string;
+  /** The folders in which releases have left it, unless its members store each other's ports. */
+  fixtures: Fixtures | "has stored ports";
   /** Returns the model of an empty store, with any settings that it draws for this life. */
   begin(life: Life<Store, Model>): Awaitable<Model>;
   /** Copies a model. Default: `structuredClone()`. */
@@ -83,5 +86,5 @@ export interface LifeSubject<Store, Model> {
   /** The most operations before a run begins to end. Default: 20. */
   operationsPerRun?: number;
   /** What cannot apply, each with its reason. */
-  notApplicable?: Partial<Record<Ending | "previous release", string>>;
+  notApplicable?: Partial<Record<Ending, string>>;
 }

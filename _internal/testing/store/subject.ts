@@ -1,6 +1,7 @@
 /** How a store presents itself to `storeContract()`. */
 import type { ErrorKind } from "../../coded_error.ts";
 import type { Log } from "../../log.ts";
+import type { Fixtures } from "./fixtures.ts";
 
 /** An open store, or a server on a folder together with a client. Its disposal closes both. */
 export interface OpenStore extends AsyncDisposable {
@@ -35,6 +36,7 @@ export type StoreCaseName =
   | "damage after kill"
   | "nothing gone for good"
   | "damaged JSON"
+  | "stored folders"
   | "held folder"
   | "torn tail"
   | "failed replay"
@@ -49,12 +51,15 @@ export type StoreCaseName =
 export interface StoreSubject {
   /** The store's name, with which the tests' names begin. */
   name: string;
+  /** The folders that releases have written through `open()`. */
+  fixtures: Fixtures;
   /**
    * Opens the store, and creates the folder if necessary.
    *
    * @param purpose A fill needs files of the usual sizes, and a full disk the most durable setting.
+   * A fixture may name ports that are taken.
    */
-  open(folder: string, log: Log, purpose?: "fill" | "full disk"): Promise<OpenStore>;
+  open(folder: string, log: Log, purpose?: "fill" | "full disk" | "fixture"): Promise<OpenStore>;
   /** Matches the way to repair in a refusal, such as `/kv repair/`. */
   advice: RegExp;
   /** Follows that advice, given the refusal's message. */
@@ -84,5 +89,5 @@ export interface StoreSubject {
   /** The disk for "refused write" and "full disk", if the store keeps more space free than the usual one has. */
   smallDiskMib?: number;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
-  notApplicable?: Partial<Record<StoreCaseName, string>>;
+  notApplicable?: Partial<Record<Exclude<StoreCaseName, "stored folders">, string>>;
 }

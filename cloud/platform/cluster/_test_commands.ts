@@ -39,9 +39,3 @@ export function writeApplication(folder: string): string[] {
   );
   return ["--dir", folder, "--", Deno.execPath(), "run", "-A", "main.js"];
 }
-
-/** Returns the command line of the version that is unpacked in a folder. */
-export function releasedCli(folder: string): string[] {
-  const flags = [`--config=${folder}/deno.json`, `--import-map=${folder}/import_map.json`];
-  return [Deno.execPath(), "run", "-A", "--no-check", ...flags, `${folder}/cloud/platform/cli.ts`];
-}

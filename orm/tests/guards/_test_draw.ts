@@ -101,18 +101,13 @@ function declaredIn(guards: readonly Placed[]): string[] {
   return guards.filter(({ origin }) => origin === "models").map(({ guard }) => guard.name);
 }
 
-/** Draws the case of a seed. Without `hasGuardsInModels`, the models declare only views. */
-export function drawCase(
-  seed: number,
-  { hasGuardsInModels }: { hasGuardsInModels: boolean },
-): Case {
+/** Draws the case of a seed. */
+export function drawCase(seed: number): Case {
   const random = new Random(seed);
   const way = random.pick(["migrate", "migrate", "shadow", "push"] as const);
   const empty: Case = { way, isOwner: random.chance(0.3), guards: [], changes: [] };
 
-  const declarable = GUARDS.filter(({ declared }) =>
-    hasGuardsInModels ? declared !== undefined : declared === "view"
-  );
+  const declarable = GUARDS.filter(({ declared }) => declared !== undefined);
   const guarded = { ...empty, guards: drawGuards(random, empty, declarable) };
   return { ...guarded, changes: drawChanges(random, guarded, declarable) };
 }

@@ -4,7 +4,6 @@
  * The right result of a change comes from a twin that never migrates: its tables are created as the
  * changed models describe them, its guards by plain SQL, and PostgreSQL itself does the renames.
  */
-import { join, toFileUrl } from "@std/path";
 import type { Database, Migration, Renames } from "../../mod.ts";
 import { cluster } from "../../postgres/_test_cluster.ts";
 import { PostgresConnection } from "../../postgres/mod.ts";
@@ -100,11 +99,6 @@ function changesGuards({ changes }: Case): boolean {
 function hidesRows(facts: Facts): boolean {
   const seenBy = (tenant: string) => facts.get(`rows of all_tickets for ${tenant} as guards_app`);
   return seenBy("red") !== seenBy("blue");
-}
-
-/** Imports the ORM of a release from its source. */
-export function loadRelease(root: string): Promise<Orm> {
-  return import(toFileUrl(join(root, "orm/mod.ts")).href);
 }
 
 /** A database in which cases run one after another. */

@@ -1,13 +1,11 @@
 /**
  * Draws guards and a change of the models, and checks on PostgreSQL that the change alters nothing else.
- * With `GROUNDWORK_LIFE_SOURCE`, the seeded test runs on that release, whose models have no guards.
  */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
-import { setting } from "../../../_internal/testing/settings.ts";
 import * as orm from "../../mod.ts";
 import { postgresTest } from "../../postgres/_test_cluster.ts";
-import { loadRelease, Rig } from "./_test_rig.ts";
+import { Rig } from "./_test_rig.ts";
 import { type Case, describeCase, drawCase, namedBy, shrink, without } from "./_test_draw.ts";
 
 const MAX_REFUSED_SHARE = 0.1;
@@ -22,12 +20,11 @@ async function explain(rig: Rig, seed: number, drawn: Case): Promise<string> {
 }
 
 postgresTest("A migration changes only what the models have changed (seeded)", async () => {
-  const source = setting("GROUNDWORK_LIFE_SOURCE");
-  await using rig = await Rig.open(source === undefined ? orm : await loadRelease(source));
+  await using rig = await Rig.open(orm);
   const counts = { cases: 0, refused: 0, hidingRows: 0, guards: 0 };
 
   for (const seed of drawSeeds(MIN_CASES)) {
-    const drawn = drawCase(seed, { hasGuardsInModels: source === undefined });
+    const drawn = drawCase(seed);
     const { faults, refusal, hidesRows } = await rig.run(drawn);
     if (faults.length > 0) assertEquals(faults, [], await explain(rig, seed, drawn));
 

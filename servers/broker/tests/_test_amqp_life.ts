@@ -2,7 +2,7 @@
 /** AMQP's queues, exchanges and settings for `lifeContract()`, on one broker or several. */
 import { Members } from "../../../_internal/testing/life/members.ts";
 import { encodeBatch } from "../log/record_batch.ts";
-import * as brokerModule from "../mod.ts";
+import { Broker } from "../mod.ts";
 
 export const TTL_MS = 3_600_000;
 const QUEUES = {
@@ -152,7 +152,6 @@ function expected({ queues, exchanges, policies }, { clock }) {
 /** `replicate(life, index)` opens a broker's logs, as a `Replication` with `close()`. */
 export function amqpLife(count, replicate) {
   const launch = async (life, index) => {
-    const { Broker } = await life.load("servers/broker/mod.ts", brokerModule);
     const replication = await replicate(life, index);
     const broker = await Broker.start({ port: 0, replication, clock: life.clock });
     const close = () => broker.close().finally(() => replication.close());

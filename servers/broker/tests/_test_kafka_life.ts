@@ -2,7 +2,7 @@
 /** Kafka's topics and offsets for `lifeContract()`, on one broker or several. */
 import { Members } from "../../../_internal/testing/life/members.ts";
 import { readAll, text } from "../kafka/_test_broker.ts";
-import * as kafka from "../kafka/mod.ts";
+import { KafkaService } from "../kafka/mod.ts";
 
 const HOUR_MS = 3_600_000;
 export const RETENTION_MS = 4 * HOUR_MS;
@@ -176,7 +176,6 @@ function steadily(name, recordsOf) {
 /** `replicate(life, index)` opens a broker's logs, as a `Replication` with `close()`. */
 export function kafkaLife(count, replicate) {
   const launch = async (life, index) => {
-    const { KafkaService } = await life.load("servers/broker/kafka/mod.ts", kafka);
     const replication = await replicate(life, index);
     const service = new KafkaService({ replication, clock: life.clock, autoCreateTopics: false });
     // Its clients are in this process, and dial nothing.

@@ -1,22 +1,27 @@
 // @ts-nocheck: tests need no type annotations
 // Slow: it restarts whole stores many times.
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as logs from "../log/mod.ts";
+import { LogStore, standalone } from "../log/mod.ts";
 import { amqpLife, consumeMegabyte, flood } from "./_test_amqp_life.ts";
 import { kafkaLife } from "./_test_kafka_life.ts";
 
-async function openLogs(life) {
-  const { LogStore, standalone } = await life.load("servers/broker/log/mod.ts", logs);
+function openLogs(life) {
   const store = LogStore.open(life.folder, { clock: life.clock, segmentBytes: 8_192 });
   return { ...standalone(store), close: () => store.close() };
 }
 
-lifeContract({ ...kafkaLife(1, openLogs), name: "A Kafka broker", restarts: 20 });
+lifeContract({
+  ...kafkaLife(1, openLogs),
+  name: "A Kafka broker",
+  fixtures: { folder: new URL("../testdata/lives/kafka/", import.meta.url), format: 1 },
+  restarts: 20,
+});
 
 const amqp = amqpLife(1, openLogs);
 lifeContract({
   ...amqp,
   name: "An AMQP broker",
+  fixtures: { folder: new URL("../testdata/lives/amqp/", import.meta.url), format: 1 },
   restarts: 20,
   operations: { ...amqp.operations, flood },
   work: { ...amqp.work, "trimmed queue": "counted" },

@@ -162,6 +162,7 @@ async function openStore(dataDir: string, log: Log) {
 
 storeContract({
   name: "SearchServer",
+  fixtures: { folder: new URL("../testdata/folders/server/", import.meta.url), format: 1 },
   open: openStore,
   advice: /search check --repair --(?:data|index)/,
   bookkeeping: /manifest(\.copy)?$|\.json$/,

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as search from "../search_index.ts";
+import { SearchIndex } from "../search_index.ts";
 
 const COLORS = ["red", "green", "blue"];
 
@@ -20,11 +20,11 @@ function remove(life, id = drawId(life)) {
 
 lifeContract({
   name: "`SearchIndex`",
+  fixtures: { folder: new URL("../testdata/lives/index/", import.meta.url), format: 2 },
   jumpMs: 60_000,
   restarts: 20,
   begin: () => ({ documents: new Map(), addedFields: 0 }),
   async open(life) {
-    const { SearchIndex } = await life.load("servers/elasticsearch/search_index.ts", search);
     const limits = { bufferBytes: life.workload ? 65_536 : 8_192 };
     const options = { limits, clock: life.clock, log() {} };
     return await SearchIndex.open(life.folder, options);

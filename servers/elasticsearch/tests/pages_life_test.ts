@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Pages hide their duplicates, so one change takes several writes to the index. */
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as pages from "../pages/mod.ts";
+import { PageIndex } from "../pages/mod.ts";
 
 const TOPICS = ["walrus", "volcano", "harp"];
 
@@ -10,12 +10,12 @@ const htmlOf = (topic) => `<title>${topic}</title><p>${`${topic} `.repeat(20)}`;
 
 lifeContract({
   name: "`PageIndex`",
+  fixtures: { folder: new URL("../testdata/lives/pages/", import.meta.url), format: 2 },
   jumpMs: 1,
   restarts: 12,
   operationsPerRun: 6,
   begin: () => new Map(),
   async open(life) {
-    const { PageIndex } = await life.load("servers/elasticsearch/pages/mod.ts", pages);
     return await PageIndex.open(life.folder);
   },
 

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** The life of a server's folder: indexes that come and go, and what it keeps beside them. */
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as http from "../http/handler.ts";
+import { createHandler } from "../http/handler.ts";
 
 /** The definitions that are kept by name, each with a body that carries a mark. */
 const DEFINITIONS = {
@@ -44,12 +44,12 @@ function onIndex(run) {
 
 lifeContract({
   name: "The search server",
+  fixtures: { folder: new URL("../testdata/lives/server/", import.meta.url), format: 1 },
   jumpMs: 60_000,
   restarts: 20,
   operationsPerRun: 10,
   begin: () => ({ indexes: {}, definitions: {} }),
   async open(life) {
-    const { createHandler } = await life.load("servers/elasticsearch/http/handler.ts", http);
     return await createHandler({ dataDir: life.folder, clock: life.clock, log() {} });
   },
 

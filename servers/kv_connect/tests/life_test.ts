@@ -9,7 +9,7 @@ import {
 } from "../../../_internal/testing/kv_connect.ts";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
 import { DATABASE_WORK, withSmallDatabase } from "../../../kv/tests/_test_small_database.ts";
-import * as connect from "../server.ts";
+import { KvConnectServer } from "../server.ts";
 
 const TTL_MS = 60_000;
 /** The protocol's `MutationType` and `ValueEncoding`. */
@@ -65,16 +65,16 @@ function writing(draw) {
 
 lifeContract({
   name: "`KvConnectServer`",
+  fixtures: { folder: new URL("../testdata/lives/server/", import.meta.url), format: 1 },
   jumpMs: TTL_MS / 10,
   restarts: 20,
   operationsPerRun: 10,
   begin: () => ({ entries: new Map(), versionstamp: "" }),
   async open(life) {
-    const { KvConnectServer } = await life.load("servers/kv_connect/server.ts", connect);
     const options = { port: 0, password: TOKEN, dataDir: life.folder, clock: life.clock, log() {} };
     const resources = new AsyncDisposableStack();
     const { url } = resources.use(
-      await withSmallDatabase(life, () => KvConnectServer.start(options)),
+      await withSmallDatabase(() => KvConnectServer.start(options)),
     );
     return Object.assign(resources, { client: resources.use(new ConnectClient(url)) });
   },

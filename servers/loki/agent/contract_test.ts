@@ -60,6 +60,7 @@ async function open(folder: string, options: LogAgentOptions) {
 
 storeContract({
   name: "LogAgent",
+  fixtures: { folder: new URL("../testdata/folders/agent/", import.meta.url), format: 1 },
   open: (folder, log) => open(folder, { log }),
   advice: /loki agent --repair/,
   handsOver: true,

@@ -104,6 +104,7 @@ const READS = [
 
 storeContract({
   name: "LogServer",
+  fixtures: { folder: new URL("../testdata/folders/server/", import.meta.url), format: 1 },
   async open(dataDir, log) {
     const limits = { maxSourceBytesPerSecond: Infinity };
     const server = await LogServer.start({ port: 0, dataDir, whenFull: "refuse", log, limits });

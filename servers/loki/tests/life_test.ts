@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals } from "@std/assert";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as logs from "../log_store.ts";
+import { LogStore } from "../log_store.ts";
 
 const HOUR = 3_600_000;
 const SOURCES = ["api", "web", "debug"];
@@ -32,6 +32,7 @@ function remove(store, life, filter) {
 
 lifeContract({
   name: "`LogStore`",
+  fixtures: { folder: new URL("../testdata/lives/store/", import.meta.url), format: 1 },
   jumpMs: 2 * HOUR,
   begin: ({ random, workload }) => ({
     lines: [],
@@ -43,7 +44,6 @@ lifeContract({
     },
   }),
   async open(life) {
-    const { LogStore } = await life.load("servers/loki/log_store.ts", logs);
     return await LogStore.open(life.folder, { ...life.model.options, clock: life.clock, log() {} });
   },
 

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
 import { DATABASE_WORK, withSmallDatabase } from "../../../kv/tests/_test_small_database.ts";
-import * as mail from "../_store.ts";
+import { MailStore } from "../_store.ts";
 import { DEFAULT_MAIL_LIMITS } from "../limits.ts";
 
 const HOUR = 3_600_000;
@@ -41,14 +41,14 @@ function mark(store, life, marks) {
 
 lifeContract({
   name: "The mail store",
+  fixtures: { folder: new URL("../testdata/lives/store/", import.meta.url), format: 2 },
   jumpMs: HOUR,
   restarts: 20,
   begin: () => ({ messages: new Map(), saved: { snapshot: [], messages: new Map() } }),
   async open(life) {
-    const { MailStore } = await life.load("servers/mail/_store.ts", mail);
     const log = ({ message }) => life.count(message);
     const options = { limits: LIMITS, clock: life.clock, log };
-    const store = await withSmallDatabase(life, () => MailStore.open(life.folder, options));
+    const store = await withSmallDatabase(() => MailStore.open(life.folder, options));
     return Object.assign(store, { [Symbol.asyncDispose]: () => store.close() });
   },
 

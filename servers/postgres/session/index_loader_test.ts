@@ -1,13 +1,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
-import { join, toFileUrl } from "@std/path";
+import { join } from "@std/path";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { fileIn } from "../../../_internal/testing/moved_paths.ts";
-import { setting } from "../../../_internal/testing/settings.ts";
+import { unpackFixture } from "../../../_internal/testing/store/fixtures.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { Engine } from "../mod.ts";
 
-const RELEASED = setting("GROUNDWORK_V0_1_0_BUILD_2");
 const DAY =
   `create function day(timestamptz) returns date language sql immutable as 'select $1::date';
   create table t (id int, ts timestamptz)`;
@@ -16,8 +14,8 @@ const TWO_DAYS =
   `${IN_TOKYO}; insert into t values (1, '2024-01-01 23:00'), (2, '2024-01-02 01:00')`;
 const SECOND_DAY = "select id from t where day(ts) = '2024-01-02'";
 
-async function write(path: string, sql: string, engine = Engine): Promise<void> {
-  const db = await engine.open(path);
+async function write(path: string, sql: string): Promise<void> {
+  const db = await Engine.open(path);
   await db.query(sql).finally(() => db.close());
 }
 
@@ -31,22 +29,21 @@ async function usesIndex(db: Engine, query: string): Promise<boolean> {
   return (await valuesOf(db, `explain ${query}`)).join().includes("Index");
 }
 
-/** Runs a test on a folder that the release has written. */
-function releasedTest(name: string, sql: string, run: (path: string) => Promise<void>): void {
-  const title = `${name}, in a folder of the release (e2e)${
-    RELEASED ? "" : " (needs GROUNDWORK_V0_1_0_BUILD_2)"
-  }`;
-  Deno.test(title, { ignore: !RELEASED }, async () => {
+type FolderTest = (path: string) => Promise<void>;
+
+/** Runs a test on a folder from before format 4, which stored no keys of indexes. */
+function storedTest(name: string, fixture: string, run: FolderTest): void {
+  ifAllowed.test(`${name}, in a folder without stored keys`, async () => {
     using folder = temporaryFolder();
-    const released = await import(toFileUrl(fileIn(RELEASED!, "servers/postgres/mod.ts")).href);
-    await write(folder.path, sql, released.Engine);
+    const file = `../testdata/folders/indexes/format_1_0.1.0-build.2_${fixture}.json.gz`;
+    unpackFixture(new URL(file, import.meta.url), folder.path);
     await run(folder.path);
   });
 }
 
-/** Runs it also on one that this version has written. */
-function bothTest(name: string, sql: string, run: (path: string) => Promise<void>): void {
-  releasedTest(name, sql, run);
+/** Runs it also on a folder in which this version has run the statements that made the fixture. */
+function bothTest(name: string, fixture: string, sql: string, run: FolderTest): void {
+  storedTest(name, fixture, run);
   ifAllowed.test(name, async () => {
     using folder = temporaryFolder();
     await write(folder.path, sql);
@@ -56,6 +53,7 @@ function bothTest(name: string, sql: string, run: (path: string) => Promise<void
 
 bothTest(
   "an index whose function relies on the search path opens",
+  "search_path",
   `create schema app; set search_path = app;
   create function norm(text) returns text language sql immutable as 'select lower($1)';
   create function slug(text) returns text language sql immutable as 'select norm($1)';
@@ -72,6 +70,7 @@ bothTest(
 for (const kind of ["index", "unique index"]) {
   bothTest(
     `rows of another time zone are found after opening a plain or unique index (${kind})`,
+    kind.replace(" ", "_"),
     `${DAY}; create ${kind} on t (day(ts)); ${TWO_DAYS}`,
     async (path) => {
       await using db = await Engine.open(path);
@@ -86,6 +85,7 @@ for (const kind of ["index", "unique index"]) {
 
 bothTest(
   "an index function finds rows through indexes that were made after its own",
+  "later_indexes",
   `create table names (id int, name text); insert into names values (1, 'Ada');
   create function same(int) returns int language sql immutable as 'select $1';
   create function name_of(int) returns text language sql immutable as 'select name from names where id = $1';
@@ -101,6 +101,7 @@ bothTest(
 
 bothTest(
   "an index whose predicate was written with the day first opens",
+  "day_first",
   `set datestyle = 'ISO, DMY'; create table t as select date '2025-01-01' d;
   create unique index on t (d) where d <@ '[25/12/2024,)'::daterange`,
   async (path) => {
@@ -112,6 +113,7 @@ bothTest(
 
 bothTest(
   "a table can be read and emptied although its indexes can no longer be computed",
+  "failing",
   `create type mood as enum (); create table t (id int, type regtype); insert into t values (1, 'mood');
   create function f(int) returns int language sql immutable as 'select $1';
   create index on t (f(id)); create index on t (id) where type = 'mood'::regtype;
@@ -126,9 +128,10 @@ bothTest(
   },
 );
 
-releasedTest(
+// A unique index on `day(ts)`, and the rows of `TWO_DAYS`, which have the same key in UTC.
+storedTest(
   "an index that cannot be built is named and unused until REINDEX",
-  `${DAY}; create unique index on t (day(ts)); ${TWO_DAYS}`,
+  "unbuildable",
   async (path) => {
     {
       await using db = await openLogging(path);
@@ -143,9 +146,10 @@ releasedTest(
   },
 );
 
-releasedTest(
+// A plain index on `day(ts)`, and the rows of `TWO_DAYS`, in a database whose zone is Tokyo's.
+storedTest(
   "an index serves the sessions that have the settings under which it was built",
-  `${DAY}; create index on t (day(ts)); ${TWO_DAYS}; alter database postgres ${IN_TOKYO}`,
+  "database_zone",
   async (path) => {
     await using db = await openLogging(path);
     assertMatch(db.messages.join(), /only by sessions with timezone = 'Asia\/Tokyo'/);
@@ -187,11 +191,10 @@ ifAllowed.test("the keys of indexes last through changes, REINDEX, TRUNCATE and 
   assertEquals([await valuesOf(copy, `${IN_TOKYO}; ${SECOND_DAY}`), copy.messages], [[2], []]);
 });
 
-releasedTest(
+// Indexes on `s` and `upper(s)`, and two rows with 3,200 and 12,800 characters.
+storedTest(
   "index entries above the limit of PostgreSQL open, and can be read and deleted",
-  `create table k (id int, s text unique); create index on k (upper(s));
-  insert into k select 1, string_agg(md5(g::text), '') from generate_series(1, 100) g;
-  insert into k select 2, string_agg(md5(g::text), '') from generate_series(1, 400) g`,
+  "long_entries",
   async (path) => {
     const lookUp = "select id from k where s = (select s from k where id = 2)";
     for (let opening = 0; opening < 2; opening++) {

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as sql from "../mod.ts";
+import { Engine } from "../mod.ts";
 import { createTable, drawWrite, emptyDatabase, TABLE_NAMES, WRITES } from "./_test_writes.ts";
 
 const RELATIONS = `select relname name, relkind::text kind, obj_description(oid) as comment,
@@ -58,6 +58,7 @@ const wideRows = (life) => `select g id, '${life.text(500)}' s from generate_ser
 
 lifeContract({
   name: "The SQL engine",
+  fixtures: { folder: new URL("../testdata/lives/engine/", import.meta.url), format: 12 },
   begin: (life) => ({
     databases: { postgres: emptyDatabase() },
     hasRole: false,
@@ -66,7 +67,6 @@ lifeContract({
     cacheBytes: life.workload ? 2 ** 19 : life.random.pick([2 ** 14, 2 ** 16, 2 ** 18]),
   }),
   async open(life) {
-    const { Engine } = await life.load("servers/postgres/mod.ts", sql);
     const { folder, clock, model: { cacheBytes } } = life;
     return await Engine.open(folder, {
       clock,

@@ -101,6 +101,7 @@ const READS = [
 
 storeContract({
   name: "TimeSeriesServer",
+  fixtures: { folder: new URL("../testdata/folders/server/", import.meta.url), format: 1 },
   async open(dataDir, log) {
     const server = await TimeSeriesServer.start({ port: 0, dataDir, log, admin: true });
     const { db, url } = server, timeMs = START_MS - 12 * 3_600_000;

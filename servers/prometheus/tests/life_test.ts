@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
-import * as tsdb from "../time_series.ts";
+import { TimeSeries } from "../time_series.ts";
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -19,7 +19,6 @@ function keptFromMs({ options }, { clock }, id) {
 }
 
 async function openWith(life, options) {
-  const { TimeSeries } = await life.load("servers/prometheus/time_series.ts", tsdb);
   return await TimeSeries.open(life.folder, { ...options, clock: life.clock, log() {} });
 }
 
@@ -107,6 +106,7 @@ function drawOptions({ random, seed }) {
 
 lifeContract({
   name: "`TimeSeries`",
+  fixtures: { folder: new URL("../testdata/lives/store/", import.meta.url), format: 1 },
   jumpMs: 3 * HOUR,
   restarts: 40,
   operationsPerRun: 12,

@@ -2,11 +2,10 @@
 import { existsSync } from "node:fs";
 import { turn } from "../../../_internal/event_loop.ts";
 import { replaceMethods } from "../../../_internal/testing/life/observe_files.ts";
-import * as files from "../persistence/files.ts";
+import { SYSTEM_FILES } from "../persistence/files.ts";
 
 /** Reports a server's file operations to the life contract. Syncs are only recorded. */
-export async function observe(disk, life) {
-  const { SYSTEM_FILES } = await life.load("servers/redis/persistence/files.ts", files);
+export function observe(disk) {
   const opened = new Map();
 
   return replaceMethods(SYSTEM_FILES, (real) => ({

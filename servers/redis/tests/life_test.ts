@@ -4,7 +4,7 @@ import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { sleep } from "../../../_internal/time.ts";
-import * as redis from "../mod.ts";
+import { RedisServer } from "../mod.ts";
 import { Wire } from "../_test_wire.ts";
 import { emptyModel, HOUR_MS, sweep, Write } from "./_test_model.ts";
 import { observe } from "./_test_observe.ts";
@@ -23,7 +23,6 @@ async function infoOf({ wire }, ...sections) {
 }
 
 async function startMember(life, dir, parameters) {
-  const { RedisServer } = await life.load("servers/redis/mod.ts", redis);
   const server = await RedisServer.start({
     port: 0,
     dir,
@@ -120,6 +119,7 @@ const LOGGED = {
 lifeContract({
   ...LOGGED,
   name: "Redis with an append-only file",
+  fixtures: { folder: new URL("../testdata/lives/aof/", import.meta.url), format: 1 },
   open: (life) => startMember(life, life.folder, WITH_LOG),
   restarts: 60,
 });
@@ -127,6 +127,7 @@ lifeContract({
 lifeContract({
   ...COMMON,
   name: "Redis with snapshots",
+  fixtures: { folder: new URL("../testdata/lives/rdb/", import.meta.url), format: 1 },
   open: (life) => startMember(life, life.folder, { save: "1 1" }),
   // SAVE is refused while a background save runs.
   sync: ({ wire }) => until(async () => await wire.call("save") === "OK"),
@@ -201,6 +202,7 @@ class Pair {
 lifeContract({
   ...LOGGED,
   name: "Redis with a replica",
+  fixtures: { folder: new URL("../testdata/lives/replica/", import.meta.url), format: 1 },
   begin: () => ({ ...emptyModel(), leader: 0 }),
   open: Pair.open,
   async list(pair, life) {

@@ -5,9 +5,8 @@ import { readdirSync } from "node:fs";
 import { lifeContract } from "../../../_internal/testing/life_contract.ts";
 import { DATABASE_WORK, withSmallDatabase } from "../../../kv/tests/_test_small_database.ts";
 import { BLOBS_FOLDER, KEYS, read } from "../_records.ts";
-import * as client from "../_test_client.ts";
+import { TestS3, textsIn } from "../_test_client.ts";
 
-const { textsIn } = client;
 const DAY = 86_400_000;
 /** `plain` may have a lifecycle rule, and `versions` may have versioning. */
 const BUCKETS = ["plain", "versions"];
@@ -118,12 +117,12 @@ function adderTo(listing) {
 
 lifeContract({
   name: "The S3 store",
+  fixtures: { folder: new URL("../testdata/lives/store/", import.meta.url), format: 2 },
   jumpMs: DAY / 2,
   restarts: 20,
   begin: () => ({}),
   async open(life) {
-    const { TestS3 } = await life.load("servers/s3/_test_client.ts", client);
-    return await withSmallDatabase(life, () => TestS3.open({ clock: life.clock }, life.folder));
+    return await withSmallDatabase(() => TestS3.open({ clock: life.clock }, life.folder));
   },
 
   weights: { "PutObject": 5, "multipart upload": 4, "DeleteObject of a version": 4 },

@@ -10,7 +10,7 @@ import { isJson } from "../../../../_internal/is_json.ts";
 import { lifeContract } from "../../../../_internal/testing/life_contract.ts";
 import { HEADERS } from "../../protocol.ts";
 import { setUp } from "../_test_rig.ts";
-import * as agents from "../log_agent.ts";
+import { LogAgent } from "../log_agent.ts";
 
 const files = new RealFileSystem();
 
@@ -45,7 +45,6 @@ class Shipper {
   /** Starts the agent anew, and waits until it has read this text from standard input. */
   async start(input = "") {
     await this.agent?.close();
-    const { LogAgent } = await this.#life.load("servers/loki/agent/log_agent.ts", agents);
     const read = Promise.withResolvers();
     const stdin = ReadableStream.from((function* () {
       yield Buffer.from(input);
@@ -94,6 +93,7 @@ function rotate(life, move) {
 
 lifeContract({
   name: "`LogAgent`",
+  fixtures: { folder: new URL("../../testdata/lives/agent/", import.meta.url), format: 1 },
   jumpMs: 60_000,
   restarts: 15,
   operationsPerRun: 8,
