@@ -15,15 +15,18 @@ import { countVisit } from "../compose/_test_project.ts";
 import { run, StartedStack } from "./_test_cli.ts";
 
 const FIXTURES = { folder: new URL("./testdata/folders/stacks/", import.meta.url), format: 1 };
-const URLS = [/redis:\/\/\S+(?=\s)/, /postgres(?:ql)?:\/\/\S+(?=\s)/];
+const URLS = { redis: /redis:\/\/\S+(?=\s)/, postgres: /postgres:\/\/\S+(?=\s)/ };
 
-/** Starts Redis and PostgreSQL on a folder, visits both, and returns their counts of visits. */
-async function visit(dataDir: string): Promise<number[]> {
-  const stack = new StartedStack(dataDir, ["redis", "postgres"]);
+type Services = (keyof typeof URLS)[];
+
+/** Starts services on a folder, and checks that each has now had this number of visits. */
+async function visit(dataDir: string, services: Services, count: number): Promise<void> {
+  const stack = new StartedStack(dataDir, services);
   try {
-    const counts: number[] = [];
-    for (const pattern of URLS) counts.push(await countVisit((await stack.until(pattern))[0]));
-    return counts;
+    for (const name of services) {
+      const [url] = await stack.until(URLS[name]);
+      assertEquals(await countVisit(url), count, name);
+    }
   } finally {
     stack.process.kill("SIGTERM");
     await stack.end();
@@ -38,19 +41,21 @@ async function succeed(...args: string[]): Promise<void> {
 recordFixtures("the stack", async () => {
   using folder = temporaryFolder();
   const data = join(folder.path, "data");
-  await visit(data);
+  const services: Services = ["redis", "postgres"];
+  await visit(data, services, 1);
   await succeed("backup", "--data", data, join(folder.path, "backup.tar"));
-  saveFixture(newFixture(FIXTURES), packFolder(folder.path));
+  saveFixture(newFixture(FIXTURES), packFolder(folder.path), services);
 });
 
 ifAllowed.test("a stored stack starts with its data, and so does its backup", () =>
   checkFixtures(FIXTURES, async (fixture) => {
     using folder = temporaryFolder();
-    unpackFixture(fixture, folder.path);
+    const services = unpackFixture<Services>(fixture, folder.path);
     const data = join(folder.path, "data");
-    assertEquals([await visit(data), await visit(data)], [[2, 2], [3, 3]]);
+    await visit(data, services, 2);
+    await visit(data, services, 3);
 
     const restored = join(folder.path, "restored");
     await succeed("restore", "--data", restored, join(folder.path, "backup.tar"));
-    assertEquals(await visit(restored), [2, 2]);
+    await visit(restored, services, 2);
   }));

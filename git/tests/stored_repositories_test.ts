@@ -30,7 +30,7 @@ const HISTORY = [
 const CONFLICTS = { squash: "merge --squash rival", stash: "stash pop" };
 
 async function linesOf(git, command) {
-  return (await git.run(command.split(" "))).out.split("\n").filter(Boolean);
+  return (await git.run(command.split(" "))).split("\n").filter(Boolean);
 }
 
 async function assertWhole(git) {
