@@ -41,7 +41,8 @@ async function assertWhole(git) {
     `refs/stash:WIP on main: ${(await linesOf(git, "rev-parse --short main~"))[0]} one`,
     "refs/tags/v1:v1",
   ]);
-  assertEquals(await linesOf(git, "log -g --format=%s main"), ["two", "one"]);
+  // `gc` has expired the first entry.
+  assertEquals(await linesOf(git, "log -g --format=%gs main"), ["commit: two"]);
 
   const texts = [];
   for (const name of ["v1", "rival", "stash", "main"]) {
