@@ -1,5 +1,5 @@
 /**
- * Three processes of `raft node` are killed, stopped and cut off, under gRPC clients: what they saw
+ * Three processes of `raft serve` are killed, stopped and cut off, under gRPC clients: what they saw
  * must be linearizable, and what was acknowledged must be there in the end.
  */
 import { assert, assertEquals } from "@std/assert";
@@ -94,12 +94,12 @@ class Member {
     const id = String(members.indexOf(this) + 1);
     this.process = spawn([
       ...RAFT_COMMAND,
-      "node",
+      "serve",
       "--id",
       id,
       "--cluster",
       cluster.join(),
-      "--data-dir",
+      "--data",
       this.dataDir,
       // So few that a member which was away often needs a snapshot.
       "--snapshot-count=50",
