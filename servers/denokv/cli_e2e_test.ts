@@ -90,7 +90,10 @@ ifAllowed.test("`kv serve` keeps an acknowledged write over a kill", async () =>
   using folder = temporaryFolder();
   const program = fromFileUrl(new URL("../../kv/cli.ts", import.meta.url));
   for (const isFirst of [true, false]) {
-    await using server = new ServerProcess(["--db", folder.path, "serve", "--port", "0"], program);
+    await using server = new ServerProcess(
+      ["serve", "--data", folder.path, "--port", "0"],
+      program,
+    );
     await using client = new ConnectClient(await server.ready);
     if (isFirst) await client.put("a", "1");
     else assert(await client.get("a") === "1" && await server.stop("SIGTERM") === 0);

@@ -34,10 +34,10 @@ serverContract<KvConnectServer>({
 
 const encoder = new TextEncoder();
 
-/** Runs `groundwork kv --db FOLDER COMMAND`, and tells whether it succeeded. */
+/** Runs `groundwork kv COMMAND --data FOLDER`, and tells whether it succeeded. */
 async function command(folder: string, ...words: string[]): Promise<boolean> {
   const streams = { output() {}, error() {}, progress() {}, input: ReadableStream.from([]) };
-  return await main(["--db", folder, ...words], streams) === 0;
+  return await main([...words, "--data", folder], streams) === 0;
 }
 
 const upkeep: Omit<StoreSubject, "name" | "fixtures" | "open"> = {

@@ -74,10 +74,10 @@ serverContract<MailServer>({
   },
 });
 
-/** Runs `groundwork kv --db FOLDER COMMAND`, and tells whether it succeeded. */
+/** Runs `groundwork kv COMMAND --data FOLDER`, and tells whether it succeeded. */
 async function command(folder: string, word: string): Promise<boolean> {
   const streams = { output() {}, error() {}, progress() {}, input: ReadableStream.from([]) };
-  return await main(["--db", folder, word], streams) === 0;
+  return await main([word, "--data", folder], streams) === 0;
 }
 
 storeContract({
