@@ -201,7 +201,20 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     return this.#caller.service(name, options);
   }
 
-  /** Calls a method by its full name, `Service.method`. */
+  /**
+   * Calls a method by its full name, `Service.method`.
+   *
+   * @example
+   * ```ts
+   * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const Text = { upper: (text: string) => text.toUpperCase() };
+   * await using server = new RpcServer({ services: { Text } });
+   * await using client = await RpcClient.connect(server);
+   * assertEquals(await client.call("Text.upper", ["hi"]), "HI");
+   * ```
+   */
   call(name: string, args: unknown[] = [], options: CallOptions = {}): RpcCall<unknown> {
     return this.#caller.call(name, args, options);
   }

@@ -12,7 +12,7 @@ import {
 } from "../calls/call_runner.ts";
 import { describeError, type ErrorData } from "../calls/errors.ts";
 import { encodeWith } from "../codecs/value_writer.ts";
-import { type RpcCodec } from "../codec.ts";
+import type { RpcCodec } from "../codec.ts";
 import { decodeMessagePack, encodeMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";

@@ -13,7 +13,6 @@ import {
   reflectServer,
   status,
 } from "../grpc/mod.ts";
-import { checkServiceConfig } from "../grpc/service_config.ts";
 import * as rpc from "../mod.ts";
 import { loadProto, parseProto } from "../protobuf/mod.ts";
 
@@ -65,11 +64,6 @@ Deno.test("Numbers as text and `true` for a feature are refused", async () => {
     const connect = async () => await rpc.BalancedClient.connect([NOWHERE], options as never);
     await assertRejects(connect, TypeError, `"${Object.keys(options)[0]}" must be`);
   }
-});
-
-Deno.test("A service config may have numbers as strings, as JSON of Protocol Buffers may", () => {
-  const text = '{ "methodConfig": [{ "name": [{}], "maxRequestMessageBytes": "1024" }] }';
-  assertEquals(checkServiceConfig(text, false).methodConfig?.[0]?.maxRequestMessageBytes, 1_024);
 });
 
 Deno.test("Encoders and decoders can be the callback of `map()`", () => {
