@@ -4,6 +4,7 @@ import { isDiskFull } from "./disk/disk_full.ts";
 /**
  * A class of failures that is the same in all modules:
  *
+ * - `outcome_unknown`: the write or call may have happened. This kind comes before any other;
  * - `invalid_argument`: an argument or option is not valid;
  * - `not_found`: the requested item does not exist;
  * - `conflict`: the operation conflicts with existing data or a concurrent change;
@@ -21,6 +22,8 @@ import { isDiskFull } from "./disk/disk_full.ts";
  * @category Shared types
  */
 export type ErrorKind =
+  /** Read before you repeat the write, unless repeating is harmless. */
+  | "outcome_unknown"
   /** An argument, an option, a query or a setting is wrong. */
   | "invalid_argument"
   | "not_found"
@@ -46,6 +49,7 @@ export type ErrorKind =
 
 /** The codes of each kind, beside its own name. Those of five characters are SQLSTATEs. */
 const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = {
+  outcome_unknown: ["unknown_outcome"],
   invalid_argument: [
     "bad_data",
     "bad_query",
@@ -62,6 +66,7 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
     "unknown_field",
     "usage",
     "ERR_CONFIG",
+    "ERR_REDIS_USAGE",
     "KV_ENCODING",
     "KV_OPTIONS",
     "KV_ORDER",
@@ -74,6 +79,7 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
     "serialization",
     "stale",
     "unique",
+    "ERR_REDIS_CONFLICT",
     "KV_CONFLICT",
     "KV_EXISTS",
     "23505",
@@ -84,10 +90,19 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
   in_use: ["busy", "locked", "KV_LOCKED", "55006"],
   corrupt: ["corrupted", "damaged", "KV_CORRUPTION", "XX001"],
   disk_full: ["full", "53100"],
-  unavailable: ["connection", "no_leader", "not_leader", "rate_limited"],
-  timeout: [],
+  unavailable: [
+    "connection",
+    "no_leader",
+    "not_leader",
+    "network_exception",
+    "rate_limited",
+    "unreachable",
+    "ERR_REDIS_CONNECT",
+    "ERR_REDIS_QUEUE_FULL",
+  ],
+  timeout: ["ERR_REDIS_TIMEOUT"],
   unsupported: ["KV_COMPARATOR", "0A000"],
-  closed: ["disposed", "stopped", "KV_CLOSED"],
+  closed: ["disposed", "stopped", "ERR_REDIS_CLOSED", "KV_CLOSED"],
 };
 
 /**
@@ -98,8 +113,8 @@ const CODES: Readonly<Record<Exclude<ErrorKind, "other">, readonly string[]>> = 
  * import { CodedError, RpcError } from "@groundwork/std/rpc";
  * import { assert } from "@std/assert";
  *
- * const error: unknown = new RpcError("timeout", "The call took too long");
- * assert(error instanceof CodedError && error.kind === "timeout");
+ * const error: unknown = new RpcError("not_found", "There is no such method");
+ * assert(error instanceof CodedError && error.kind === "not_found");
  * ```
  *
  * @category Shared types
@@ -110,12 +125,26 @@ export abstract class CodedError extends Error {
 
   /** The failure in words that all systems share. If `code` only names a step, the cause decides. */
   get kind(): ErrorKind {
-    for (const [kind, codes] of Object.entries(CODES)) {
-      if (kind === this.code || codes.includes(this.code)) return kind as ErrorKind;
-    }
-    if (this.cause instanceof CodedError) return this.cause.kind;
-    return isDiskFull(this) ? "disk_full" : "other";
+    if (isOutcomeUnknown(this)) return "outcome_unknown";
+    // An error with the flag has answered for itself.
+    const asksCause = !("isOutcomeUnknown" in this) && kindOfCode(this.code) === undefined;
+    return asksCause && this.cause instanceof CodedError ? this.cause.kind : reasonOf(this);
   }
+}
+
+function kindOfCode(code: string): ErrorKind | undefined {
+  const found = Object.entries(CODES).find(([kind, codes]) =>
+    kind === code || codes.includes(code)
+  );
+  return found?.[0] as ErrorKind | undefined;
+}
+
+/** Returns the kind of what has gone wrong, also where a flag says that the write may have happened. */
+export function reasonOf(error: CodedError): ErrorKind {
+  const kind = kindOfCode(error.code);
+  if (kind !== undefined) return kind;
+  if (error.cause instanceof CodedError) return reasonOf(error.cause);
+  return isDiskFull(error) ? "disk_full" : "other";
 }
 
 /** A failure that has only a kind. It is the cause of an error whose own code does not tell that. */

@@ -24,3 +24,14 @@ Deno.test("`CodedError.kind` follows the code, and else the cause", () => {
     assertEquals(new SomeError(code, cause).kind, kind, code);
   }
 });
+
+Deno.test("`CodedError.kind` tells first of a write that may have happened", () => {
+  const flagged = (isOutcomeUnknown: boolean, code: string, cause?: unknown) =>
+    Object.assign(new SomeError(code, cause), { isOutcomeUnknown });
+  const inDoubt = flagged(true, "full");
+
+  assertEquals(inDoubt.kind, "outcome_unknown");
+  assertEquals(new SomeError("failed", inDoubt).kind, "outcome_unknown");
+  assertEquals(flagged(false, "KV_READ_ONLY", inDoubt).kind, "disk_full");
+  assertEquals(new SomeError("closed", inDoubt).kind, "closed");
+});

@@ -1,3 +1,5 @@
+import { CodedError } from "../_internal/coded_error.ts";
+
 /**
  * The kind of a peer's failure:
  *
@@ -30,7 +32,7 @@ export type PeerErrorCode = "unreachable" | "unauthorized" | "protocol" | "load"
  *
  * @category Peers
  */
-export class PeerError extends Error {
+export class PeerError extends CodedError {
   /** `PeerError`. */
   override readonly name = "PeerError";
   /** The kind of failure. */

@@ -38,13 +38,13 @@ import {
   DatabaseNotFoundError,
   type DatabaseStats,
   EncodingError,
-  escapeBytes,
   exportJsonLines,
   importJsonLines,
   type IteratorOptions,
   type JsonLinesProgress,
-  toJsonLine,
 } from "./mod.ts";
+import { escapeBytes } from "../_internal/bytes/escape_bytes.ts";
+import { toJsonLine } from "./json_lines.ts";
 
 /** Every command accepts all of these, and shows those that it uses. */
 const OPTIONS = {

@@ -1,7 +1,9 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { drawSeeds } from "../_internal/testing/seeds.ts";
-import { EncodingError, escapeBytes, unescapeBytes } from "./mod.ts";
+import { EncodingError } from "./mod.ts";
+import { escapeBytes } from "../_internal/bytes/escape_bytes.ts";
+import { unescapeBytes } from "./escape.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

@@ -5,3 +5,4 @@ export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
 export { after } from "./reads/range.ts";
+export { unescapeBytes } from "./escape.ts";

@@ -5,12 +5,11 @@ import {
   Database,
   EncodingError,
   exportJsonLines,
-  fromJsonLine,
   importJsonLines,
   LimitError,
   MemoryFileSystem,
-  toJsonLine,
 } from "./mod.ts";
+import { fromJsonLine, toJsonLine } from "./json_lines.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

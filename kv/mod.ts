@@ -44,12 +44,28 @@ export type { CutLog } from "./engine/engine.ts";
 export type { SortedRun } from "./engine/ingest.ts";
 export type { RepairReport } from "./recovery/repair.ts";
 export type { DatabaseStats, LevelStats, VerifyReport } from "./engine/maintenance.ts";
-export * from "./batch.ts";
+export { Batch } from "./batch.ts";
 export type { ChangesOptions, WatchEvent, WatchOptions } from "./changes.ts";
 export { type Codec, codecs, type CodecTypes, type Tuple, type TupleElement } from "./codec.ts";
-export * from "./database.ts";
-export * from "./errors.ts";
-export * from "./escape.ts";
+export { Database, type DatabaseOptions, type LongOptions } from "./database.ts";
+export {
+  ChangesGoneError,
+  ComparatorError,
+  CorruptionError,
+  DatabaseClosedError,
+  DatabaseExistsError,
+  DatabaseLockedError,
+  DatabaseNotFoundError,
+  DatabaseOptionsError,
+  EncodingError,
+  KvError,
+  type KvErrorCode,
+  LimitError,
+  OrderError,
+  ReadOnlyError,
+  TransactionConflictError,
+  WriteError,
+} from "./errors.ts";
 export {
   type FileSystem,
   RealFileSystem,
@@ -63,7 +79,13 @@ export {
   type KeyRange,
   type ReadOptions,
 } from "./iterator.ts";
-export * from "./json_lines.ts";
+export {
+  exportJsonLines,
+  type ExportOptions,
+  importJsonLines,
+  type ImportOptions,
+  type JsonLinesProgress,
+} from "./json_lines.ts";
 export {
   type Encoded,
   type Encoding,
@@ -89,7 +111,7 @@ export {
   type PutOptions,
   type WriteOptions,
 } from "./operation.ts";
-export * from "./snapshot.ts";
+export { Snapshot } from "./snapshot.ts";
 export { Transaction, type TransactionIsolation, type TransactionOptions } from "./transaction.ts";
 
 // Types that the signatures above name.

@@ -1,4 +1,4 @@
-import { CodedError } from "../_internal/coded_error.ts";
+import { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
 
 /**
  * The kind of failure, which is the same on every database:
@@ -43,6 +43,12 @@ export type DatabaseErrorCode =
   | "unknown_outcome"
   | "aborted"
   | "other";
+
+/**
+ * PostgreSQL's codes for damaged data and indexes, and SQLite's: `SQLITE_CORRUPT` with its extended
+ * codes, and `SQLITE_NOTADB`.
+ */
+const DAMAGE = ["XX001", "XX002", "11", "267", "523", "779", "26"];
 
 /**
  * Where an error came from, as far as the database says.
@@ -106,5 +112,10 @@ export class DatabaseError extends CodedError {
     this.constraint = details.constraint;
     this.sqlState = details.sqlState;
     this.query = details.query;
+  }
+
+  /** The failure in words that all systems share. It is `corrupt` if the database reports damage. */
+  override get kind(): ErrorKind {
+    return this.code === "other" && DAMAGE.includes(this.sqlState!) ? "corrupt" : super.kind;
   }
 }

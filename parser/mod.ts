@@ -24,11 +24,51 @@
  *
  * @module
  */
-export * from "./span.ts";
-export * from "./diagnostic.ts";
-export * from "./lexer.ts";
-export * from "./token_stream.ts";
-export * from "./pratt.ts";
-export * from "./visitor.ts";
-export * from "./pretty_printer.ts";
+export {
+  type EditorPosition,
+  type EditorRange,
+  type SourcePosition,
+  SourceText,
+  type Span,
+} from "./span.ts";
+export {
+  type Diagnostic,
+  type DiagnosticLabel,
+  renderDiagnostic,
+  type RenderDiagnosticOptions,
+  type Severity,
+} from "./diagnostic.ts";
+export {
+  END_TOKEN,
+  ERROR_TOKEN,
+  Lexer,
+  LexerDefinitionError,
+  type LexerOptions,
+  TokenBuffer,
+  type TokenRule,
+} from "./lexer.ts";
+export { type ErrorDetails, TokenStream, type TokenStreamOptions } from "./token_stream.ts";
+export {
+  type BracketRule,
+  type InfixRule,
+  type PostfixRule,
+  type PrattGrammar,
+  type PrattOptions,
+  PrattParser,
+  type PrefixRule,
+} from "./pratt.ts";
+export { fold, type Visitor, walk, type WalkDecision } from "./visitor.ts";
+export {
+  type Document,
+  type DocumentNode,
+  group,
+  hardLine,
+  ifBroken,
+  indent,
+  join,
+  line,
+  printDocument,
+  type PrintOptions,
+  softLine,
+} from "./pretty_printer.ts";
 export * from "./json/mod.ts";

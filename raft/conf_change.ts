@@ -23,7 +23,7 @@ const TRANSITIONS: readonly ConfChangeTransition[] = [
  *
  * @example
  * ```ts
- * import { decodeConfChange, encodeConfChange, encodeConfChangeV1 } from "@groundwork/std/raft";
+ * import { decodeConfChange, encodeConfChange, encodeConfChangeV1 } from "@groundwork/std/raft/core";
  * import { assertEquals } from "@std/assert";
  *
  * const add = { type: "ConfChangeAddNode", nodeId: 4n } as const;

@@ -68,7 +68,7 @@ export interface CoreStatus extends SoftState, HardState {
  *
  * @example A group of one member
  * ```ts
- * import { MemoryStorage, RaftCore } from "@groundwork/std/raft";
+ * import { MemoryStorage, RaftCore } from "@groundwork/std/raft/core";
  * import { assertEquals } from "@std/assert";
  *
  * const storage = new MemoryStorage();

@@ -54,7 +54,7 @@ function quoteByte(byte: number): string {
  *
  * @example
  * ```ts
- * import { describeEntries, describeEntry } from "@groundwork/std/raft";
+ * import { describeEntries, describeEntry } from "@groundwork/std/raft/core";
  * import { assertEquals } from "@std/assert";
  *
  * const data = new TextEncoder().encode("hi");
@@ -97,7 +97,7 @@ export function describeEntries(entries: readonly Entry[], format?: EntryFormatt
  *
  * @example
  * ```ts
- * import { describeConfState, EMPTY_CONF_STATE } from "@groundwork/std/raft";
+ * import { describeConfState, EMPTY_CONF_STATE } from "@groundwork/std/raft/core";
  * import { assertStringIncludes } from "@std/assert";
  *
  * assertStringIncludes(describeConfState({ ...EMPTY_CONF_STATE, voters: [1n, 2n] }), "voters");

@@ -53,7 +53,8 @@ export type RaftErrorCode =
  *
  * @example
  * ```ts
- * import { decodeConfChange, RaftError } from "@groundwork/std/raft";
+ * import { RaftError } from "@groundwork/std/raft";
+ * import { decodeConfChange } from "@groundwork/std/raft/core";
  * import { assertEquals, assertThrows } from "@std/assert";
  *
  * const decode = () => decodeConfChange({ type: "EntryConfChangeV2", data: Uint8Array.of(0xff) });
@@ -80,4 +81,14 @@ export function inDoubt(reason: RaftError): RaftError {
   if (reason.code === "outcome_unknown") return reason;
   const message = `${reason.message}; the write may or may not take effect`;
   return new RaftError("outcome_unknown", message, { cause: reason.cause ?? reason });
+}
+
+/** The error for a proposal that the leader has no room for. It is safe to repeat. */
+export function diskFullError(): RaftError {
+  return new RaftError("proposal_dropped", "The leader's disk is full");
+}
+
+/** The error for an operation of a member that has left its group. */
+export function removedError(id: bigint): RaftError {
+  return new RaftError("removed", `Member ${id.toString(16)} was removed from its group`);
 }

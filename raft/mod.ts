@@ -9,7 +9,7 @@
  * - {@linkcode RaftError} tells whether a failed write may have happened.
  * - {@linkcode MemoryNetwork} connects members in one process, for tests.
  *
- * {@linkcode RaftCore} is the protocol alone, without clock or I/O. Left out: many groups on shared connections.
+ * `raft/core` has the protocol alone, without clock or I/O. Left out: many groups on shared connections.
  *
  * @example
  * ```ts
@@ -32,25 +32,51 @@
  *
  * @module
  */
-export * from "./conf_change.ts";
-export * from "./core.ts";
 export type { OperationOptions } from "./replica/deadline.ts";
-export * from "./describe.ts";
-export * from "./disk.ts";
+export { type Disk, type DiskFile, type DiskLock, RealDisk, type Synced } from "./disk.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
-export * from "./node.ts";
+export { type ProposeOptions, RaftNode, type ReadOptions } from "./node.ts";
 export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.ts";
+export type { MemberChange } from "./replica/member_change.ts";
 export type { Outcome, Position } from "./replica/replica.ts";
 export type { RaftRepairReport } from "./storage/remains.ts";
-export * from "./recover_cluster.ts";
-export * from "./repair_log.ts";
-export * from "./restore_backup.ts";
-export * from "./state_machine.ts";
-export * from "./storage.ts";
-export * from "./rpc_transport.ts";
-export * from "./transport.ts";
+export {
+  recoverCluster,
+  type RecoverClusterOptions,
+  type RecoveryReport,
+} from "./recover_cluster.ts";
+export { repairLog, type RepairLogOptions } from "./repair_log.ts";
+export { restoreBackup, type RestoreBackupOptions } from "./restore_backup.ts";
+export type {
+  DurableStateMachine,
+  SnapshotPosition,
+  StateExport,
+  StateMachine,
+} from "./state_machine.ts";
+export {
+  DEFAULT_TRANSPORT_LIMITS,
+  RpcTransport,
+  type RpcTransportOptions,
+  type TransportLimits,
+} from "./rpc_transport.ts";
+export {
+  MemoryNetwork,
+  type NetworkFaults,
+  type Transport,
+  type TransportHandler,
+} from "./transport.ts";
 export type { TransportTls } from "./transport_tls.ts";
-export * from "./types.ts";
+export type {
+  ConfChange,
+  ConfChangeSingle,
+  ConfChangeTransition,
+  ConfChangeType,
+  ConfState,
+  Entry,
+  EntryType,
+  MemberId,
+  Snapshot,
+} from "./types.ts";
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";

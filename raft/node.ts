@@ -1,10 +1,9 @@
 import { randomBytes } from "node:crypto";
 import { captureContext } from "../_internal/async_context.ts";
 import { callSafely } from "../_internal/call_safely.ts";
-import { messageOf } from "../_internal/message_of.ts";
 import { logEntry } from "../_internal/log.ts";
 import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
-import { checkOptions, checkValue, oneOf } from "../_internal/options.ts";
+import { checkOptions, checkValue } from "../_internal/options.ts";
 import {
   type Clock,
   immediate,
@@ -15,21 +14,13 @@ import {
 } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/tracer.ts";
 import { absolutePath } from "../_internal/platform.ts";
-import { withAddresses } from "./network/change_addresses.ts";
 import { AddressBook } from "./network/address_book.ts";
 import { checkChange } from "./network/check_change.ts";
 import { encodeBackup } from "./storage/backup_file.ts";
-import { encodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
-import { CONF_CHANGE_TYPES } from "./protocol/conf_change_types.ts";
 import { withAdvice } from "./storage/damage.ts";
-import {
-  Deadline,
-  type LateCode,
-  type OperationOptions,
-  type Settled,
-} from "./replica/deadline.ts";
+import { Deadline, type LateCode, type OperationOptions } from "./replica/deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
-import { inDoubt, RaftError } from "./errors.ts";
+import { diskFullError, inDoubt, RaftError, removedError } from "./errors.ts";
 import {
   decodeFrame,
   encodeError,
@@ -37,10 +28,7 @@ import {
   encodeMessage,
   encodeProbe,
   encodeProgress,
-  encodeRequest,
-  encodeResponse,
   type Frame,
-  type Purpose,
   rosterOf,
 } from "./network/frames.ts";
 import { handOver, type HandoverHost, successorOf } from "./replica/handover.ts";
@@ -53,29 +41,29 @@ import {
   type NodeStatus,
   type RaftNodeOptions,
 } from "./node_options.ts";
-import { MEMBER_ID, OPERATION_RULES, POLICY, requiring } from "./_options.ts";
+import { MEMBER_ID, OPERATION_RULES, POLICY } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
 import { type Outcome, type Position, Replica } from "./replica/replica.ts";
 import { isDurable, lackOf, type Lifecycle, lifecycleOf } from "./replica/machine_checks.ts";
+import {
+  assertReachable,
+  entryOf,
+  isSettled,
+  type MemberChange,
+  readChanges,
+} from "./replica/member_change.ts";
+import { Requests } from "./replica/requests.ts";
+import { Responder } from "./replica/responder.ts";
+import { SnapshotTransfer } from "./replica/snapshot_transfer.ts";
 import { SnapshotPacer } from "./replica/snapshot_pacer.ts";
-import { chunksOf, exportState, importState, paced } from "./replica/snapshot_stream.ts";
-import type { DurableStateMachine, SnapshotPosition, StateExport } from "./state_machine.ts";
+import { chunksOf } from "./replica/snapshot_stream.ts";
+import type { DurableStateMachine, SnapshotPosition } from "./state_machine.ts";
 import { RpcTransport } from "./rpc_transport.ts";
 import type { Transport } from "./transport.ts";
-import {
-  type ConfChangeSingle,
-  type Entry,
-  type EntryType,
-  type MemberId,
-  type Message,
-  NO_BYTES,
-  NO_MEMBER,
-} from "./types.ts";
+import { type EntryType, type MemberId, NO_BYTES, NO_MEMBER } from "./types.ts";
 import { SEGMENT_BYTES, WriteAheadLog } from "./storage/wal.ts";
 
 const TICKS_PER_HEARTBEAT = 5;
-/** The time for a transport to report that a request never left, which makes it safe to repeat. */
-const BOUNCE_TICKS = 2;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
 /** The most bytes that those may have: twice what can be on its way to a follower. */
@@ -120,51 +108,19 @@ export interface ReadOptions extends OperationOptions {
   maxStalenessMs?: number;
 }
 
-/**
- * A change for {@linkcode RaftNode.changeMembership}.
- *
- * @category Members and state machines
- */
-export interface MemberChange extends ConfChangeSingle {
-  /** Where the member is, as in the option `members`. Every member learns it, and keeps it over restarts. */
-  address?: string;
-}
-
 const PROPOSE_RULES = { ...OPERATION_RULES, leaderTerm: "number", copy: "boolean" } as const;
 const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" } as const;
 const ASK_RULES = { ...OPERATION_RULES, to: MEMBER_ID };
 const MEMBERSHIP_RULES = { ...PROPOSE_RULES, context: "bytes" } as const;
-const CHANGE_RULES = {
-  type: oneOf(...CONF_CHANGE_TYPES),
-  nodeId: MEMBER_ID,
-  address: {
-    expected: "an address such as localhost:8001",
-    test: (value: unknown) => typeof value === "string" && value !== "",
-  },
-};
-const CHANGE_POLICY = requiring("type", "nodeId");
 
 /** Longer than the transport's longest backoff and a default election timeout together. */
 const START_GRACE_MS = 600;
 /** Ticks between checks whether another member should lead. */
 const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
-/** The pause before a snapshot that failed is sent again. */
-const SNAPSHOT_RETRY_MS = 500;
 /** The longest that a leader waits for its successor when it is closed, however long elections take. */
 const MAX_HANDOVER_MS = 5000;
 /** The default timeout of the operations that take longer with a larger state. */
 const LONG_TIMEOUT_MS = 60_000;
-
-interface Request {
-  to: MemberId;
-  purpose: Purpose;
-  /** Whether it is meant for the leader, and so is in vain once there is another. */
-  isForLeader: boolean;
-  /** Until when a former leader may still answer. */
-  lastTick: number;
-  frame: Uint8Array;
-  settled: Settled<Uint8Array>;
-}
 
 /**
  * A member of a replicated group. A proposal that has resolved survives the loss of any minority of
@@ -241,6 +197,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #replica!: Replica<Result>;
   #identity!: Identity;
   readonly #addressBook: AddressBook;
+  readonly #requests: Requests<Result>;
+  readonly #responder: Responder<Result>;
+  readonly #snapshots: SnapshotTransfer<Result>;
   /** The last entry that each member has applied, by its last answer to a probe. */
   readonly #appliedBy = new Map<MemberId, number>();
   #wasRemoved = false;
@@ -251,10 +210,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #closed = false;
   readonly #closing = new AbortController();
   #resigning: Promise<void> | undefined;
-  #forwardedCount = 0;
   #failure: Error | undefined;
-  /** The snapshot that is being received. */
-  #importing: Promise<Uint8Array> | undefined;
   #flushing = false;
   #proposalsSinceIdle = 0;
   readonly #deadlines = new Set<Deadline>();
@@ -267,9 +223,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #handoverIndex = Infinity;
   /** When the last confirmed read began: the state has all that was committed before. */
   #freshAt = -Infinity;
-  /** Random, so that a response to a request from before a restart matches none. */
-  #nextRequest = Math.floor(Math.random() * 2 ** 48);
-  readonly #requests = new Map<number, Request>();
   /** Woken when the leader changes. */
   readonly #leaderWaiters = new Set<() => void>();
 
@@ -296,6 +249,36 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       });
     }
     this.#addressBook = new AddressBook(this.#transport, (...alert) => this.#alert(...alert));
+
+    const host = {
+      transport: this.#transport,
+      replica: () => this.#replica,
+      identity: () => this.#identity,
+      assertOpen: () => this.#assertOpen(),
+    };
+    this.#requests = new Requests({
+      ...host,
+      electionTicks: this.#electionTicks,
+      leader: () => this.leader,
+      ticks: () => this.#ticks,
+      heardAt: (id) => this.#heardAt.get(id) ?? -Infinity,
+    });
+    const { onRequest } = options;
+    this.#responder = new Responder({
+      ...host,
+      id,
+      outbox: this.#outbox,
+      onRequest: onRequest && ((data, from) => this.#context.run(() => onRequest(data, from))),
+      sendRoster: (to) => this.#sendRoster(to),
+      flush: () => this.#flush(),
+      logError: (message) => this.#log("error", message),
+    });
+    this.#snapshots = new SnapshotTransfer({
+      ...host,
+      stateMachine,
+      signal: this.#closing.signal,
+      warn: (message) => this.#log("warn", message),
+    });
   }
 
   #createPacer(): SnapshotPacer {
@@ -362,7 +345,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       this.#rosterChanged();
       await this.#transport.start({
         receive: (from, frame) => this.#receive(from, frame),
-        receiveSnapshot: (from, frame, chunks) => this.#receiveSnapshot(from, frame, chunks),
+        receiveSnapshot: (from, frame, chunks) => this.#snapshots.receive(from, frame, chunks),
         unreachable: (to, unsent) => this.#unreachable(to, unsent),
       });
       if (this.#failure !== undefined) throw this.#failure;
@@ -449,7 +432,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const now = this.#clock.monotonic();
     for (const deadline of this.#deadlines) deadline.poll(now);
     this.#pacer?.tick(now);
-    this.#expireRequests();
+    this.#requests.expire();
     if (++this.#ticks % HANDOVER_TICKS === 0) {
       if (this.leader === this.id) this.#seekBetterLeader();
       this.#identity.save();
@@ -556,11 +539,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         catchUpBytes: (this.#options.snapshotBytes ?? 2 * CATCH_UP_BYTES) / 2,
         pacer: this.#pacer,
         send: (message) => {
-          if (message.type === "MsgSnap") this.#sendSnapshot(message, false);
+          if (message.type === "MsgSnap") this.#snapshots.send(message, false);
           else this.#outbox.send(message);
         },
         // The snapshot of a durable machine is only a note, and its export is cheap.
-        sendSavedSnapshot: this.#durable ? undefined : (sent) => this.#sendSnapshot(sent, true),
+        sendSavedSnapshot: this.#durable ? undefined : (sent) => this.#snapshots.send(sent, true),
         snapshotFailed: (error) =>
           this.#alert("error", `snapshot() has failed, trying again: ${error.message}`, error),
         strict: this.#options.strict === true,
@@ -656,63 +639,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if (isStarted) this.#announceStatus();
   }
 
-  /** Returns a `MsgSnap` with its data. The current state stands in for a saved snapshot that cannot be read. */
-  async #loadSnapshot(message: Message, isSaved: boolean): Promise<[Message, StateExport]> {
-    const snapshot = message.snapshot!;
-    if (isSaved) {
-      try {
-        return [message, chunksOf(await this.#replica.readSnapshot(snapshot))];
-      } catch (error) {
-        this.#assertOpen();
-        this.#log("warn", `sending the current state instead of a snapshot: ${messageOf(error)}`);
-        message = { ...message, snapshot: { ...snapshot, ...this.#replica.position } };
-      }
-    }
-    return [message, await exportState(this.#options.stateMachine)];
-  }
-
-  async #sendSnapshot(request: Message, isSaved: boolean): Promise<void> {
-    const { to } = request;
-    const { signal } = this.#closing;
-    try {
-      const [message, loaded] = await this.#loadSnapshot(request, isSaved);
-      using state = loaded;
-      const frame = encodeMessage(message, this.#identity.stamp);
-      await this.#transport.sendSnapshot(to, frame, paced(state, signal));
-      this.#replica.reportSnapshot(to, true);
-    } catch (error) {
-      if (this.#closed) return;
-      this.#log(
-        "warn",
-        `cannot send a snapshot to ${to.toString(16)}: ${(error as Error).message}`,
-      );
-      await sleep(SNAPSHOT_RETRY_MS, { signal });
-      this.#replica.reportSnapshot(to, false);
-    }
-  }
-
-  async #receiveSnapshot(
-    from: MemberId,
-    bytes: Uint8Array,
-    chunks: AsyncIterable<Uint8Array>,
-  ): Promise<void> {
-    this.#assertOpen();
-    const frame = decodeFrame(bytes);
-    const message = frame.kind === "message" ? frame.message : undefined;
-    if (message?.snapshot === undefined || message.from !== from || message.term < this.term) {
-      throw new RaftError("protocol", "it is not a snapshot of the current leader");
-    }
-    if (!this.#identity.admits(from, rosterOf(frame))) {
-      throw new RaftError("wrong_cluster", "it is a snapshot of another cluster");
-    }
-    if (this.#importing !== undefined) {
-      throw new RaftError("protocol", "another one is being received");
-    }
-    this.#importing = importState(this.#options.stateMachine, paced(chunks, this.#closing.signal));
-    const data = await this.#importing.finally(() => this.#importing = undefined);
-    this.#replica.step({ ...message, snapshot: { ...message.snapshot, data } });
-  }
-
   #log(level: NodeLogEntry["level"], message: string): void {
     this.#options.log?.(logEntry(level, message, {}, this.#clock));
   }
@@ -731,13 +657,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #changed(): void {
     const { lead } = this.#replica.core;
-    // A leader that has handed over still answers. One that was silent before the election will not.
-    for (const request of this.#requests.values()) {
-      if (!request.isForLeader || request.to === lead) continue;
-      const lastTick = (this.#heardAt.get(request.to) ?? -Infinity) + this.#electionTicks;
-      request.lastTick = Math.min(request.lastTick, Math.max(lastTick, this.#ticks + BOUNCE_TICKS));
-    }
-    this.#expireRequests();
+    this.#requests.followLeader(lead);
 
     if (lead !== NO_MEMBER) {
       for (const wake of this.#leaderWaiters) wake();
@@ -755,15 +675,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     microtask(() => {
       if (tellsOfStop || !this.#closed) this.#call("onStatus", () => onStatus(this.status()));
     });
-  }
-
-  /** Nobody knows whether a former leader that is silent has appended what it was sent. */
-  #expireRequests(): void {
-    for (const [number, { lastTick }] of this.#requests) {
-      if (this.#ticks < lastTick) continue;
-      const reason = "The leader was lost while it had the request";
-      this.#settleRequest(number, new RaftError("outcome_unknown", reason));
-    }
   }
 
   /** Lets the replica work after this turn of the event loop, for all that has come up in it. */
@@ -1081,22 +992,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       context?: Uint8Array;
     } = {},
   ): Promise<Position> {
-    const owner = "RaftNode.changeMembership()";
-    options = checkOptions(owner, options, MEMBERSHIP_RULES, POLICY);
+    options = checkOptions("RaftNode.changeMembership()", options, MEMBERSHIP_RULES, POLICY);
     const { context = NO_BYTES, leaderTerm }: ProposeOptions & { context?: Uint8Array } = options;
-    // An entry that cannot be decoded would stop every member that reads it.
-    changes = checkValue(owner, "changes", changes, "array", POLICY)
-      .map((change) => checkOptions(owner, change, CHANGE_RULES, CHANGE_POLICY));
-    if (changes.length === 0) throw new RaftError("invalid_argument", "No change was given");
-    for (const change of changes) this.#assertReachable(change);
+    changes = readChanges(changes);
+    for (const change of changes) {
+      assertReachable(change, this.id, this.#addressBook, this.#transport);
+    }
 
-    // etcd's tools read the old form, which has room for one change.
-    const [type, data]: [EntryType, Uint8Array] = changes.length === 1
-      ? ["EntryConfChange", encodeConfChangeV1(changes[0]!, context)]
-      : [
-        "EntryConfChangeV2",
-        encodeConfChange({ transition: "ConfChangeTransitionAuto", changes, context }),
-      ];
+    const { type, data } = entryOf(changes, context);
     using deadline = this.#deadline(options);
     const checking = checkChange(changes, {
       confState: () => this.#replica.position.confState,
@@ -1110,29 +1013,13 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     });
     if (checking !== undefined) await checking;
 
-    const { index, term } = await this.#propose(
-      type,
-      withAddresses(data, changes),
-      deadline,
-      leaderTerm,
-    );
-    while (!this.#isMembershipSettled()) {
+    const { index, term } = await this.#propose(type, data, deadline, leaderTerm);
+    while (!isSettled(this.#replica, this.#identity)) {
       if (this.#identity.isRemoved) this.#greetAll();
       await this.#pause(deadline, "outcome_unknown");
       if (this.#closed) throw inDoubt(this.#closedError());
     }
     return { index, term };
-  }
-
-  /** A voter that cannot be reached could cost the majority that is needed to remove it again. */
-  #assertReachable({ type, nodeId, address }: MemberChange): void {
-    if (address !== undefined) this.#addressBook.check(address);
-    if (type !== "ConfChangeAddNode" || address !== undefined || nodeId === this.id) return;
-    if (this.#transport.hasAddress?.(nodeId) ?? true) return;
-
-    const reason = `Cannot make member ${nodeId.toString(16)} a voter: its address is not known. ` +
-      'Give the change an "address"';
-    throw new RaftError("invalid_argument", reason);
   }
 
   /** Whether a member answers within the longest election timeout. */
@@ -1146,18 +1033,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       await this.#pause(deadline, "timeout");
     }
     return false;
-  }
-
-  /** Whether joint consensus is over, for good. */
-  #isMembershipSettled(): boolean {
-    const { voters, votersOutgoing, learnersNext } = this.#replica.status().confState;
-    const { isRemoved, roster } = this.#identity;
-    if (!isRemoved) return votersOutgoing.length === 0 && this.#replica.areChangesDurable;
-
-    // A member that is removed gets no more of the log, but the rosters show who else has left.
-    return votersOutgoing.every((id) =>
-      voters.includes(id) || learnersNext.includes(id) || roster.seats.get(id)?.isRemoved
-    );
   }
 
   #deadline(options: OperationOptions): Deadline {
@@ -1193,7 +1068,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       try {
         return await (leader === this.id
           ? this.#append(type, data, deadline)
-          : this.#forward(leader, type, data, deadline));
+          : this.#requests.propose(leader, type, data, deadline));
       } catch (error) {
         // Only what is certainly not in the log is tried again.
         if (!(error instanceof RaftError) || error.code !== "proposal_dropped") throw error;
@@ -1216,30 +1091,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       this.#proposalsSinceIdle = isIdle ? 1 : this.#proposalsSinceIdle + 1;
       this.#flush();
     }, "outcome_unknown");
-  }
-
-  /** Has the leader append an entry, and waits here for the position that it names. */
-  async #forward(
-    leader: MemberId,
-    type: EntryType,
-    data: Uint8Array,
-    deadline: Deadline,
-  ): Promise<Outcome<Result>> {
-    const request = new Uint8Array(data.length + 1);
-    request[0] = ENTRY_TYPES.indexOf(type);
-    request.set(data, 1);
-    const release = this.#replica.recall();
-    try {
-      const response = await this.#request(leader, "propose", request, deadline, "outcome_unknown");
-      const view = new DataView(response.buffer, response.byteOffset);
-      const position = { index: view.getFloat64(0), term: view.getFloat64(8) };
-      return await deadline.wait(
-        (settled) => this.#replica.await(position, settled),
-        "outcome_unknown",
-      );
-    } finally {
-      release();
-    }
   }
 
   async #findLeader(deadline: Deadline): Promise<MemberId> {
@@ -1325,42 +1176,13 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     data = new Uint8Array(checkValue("RaftNode.ask()", "data", data, "bytes", POLICY));
     using deadline = this.#deadline(options);
     const to = options.to ?? await this.#findLeader(deadline);
-    if (to === this.id) return await this.#answer(data, this.id);
-    return await this.#request(to, "ask", data, deadline, "timeout");
-  }
-
-  #request(
-    to: MemberId,
-    purpose: Purpose,
-    data: Uint8Array,
-    deadline: Deadline,
-    lateCode: LateCode,
-  ): Promise<Uint8Array> {
-    this.#assertOpen();
-    const number = this.#nextRequest++;
-    const waiting = deadline.wait<Uint8Array>((settled) => {
-      const frame = encodeRequest(number, purpose, data);
-      const isForLeader = to === this.leader;
-      this.#requests.set(number, { to, purpose, isForLeader, lastTick: Infinity, frame, settled });
-      this.#transport.send(to, frame);
-    }, lateCode);
-    return waiting.finally(() => this.#requests.delete(number));
-  }
-
-  #settleRequest(number: number, error: RaftError | undefined, data?: Uint8Array): void {
-    const request = this.#requests.get(number);
-    this.#requests.delete(number);
-    request?.settled(error, data);
+    if (to === this.id) return await this.#responder.answer(data, this.id);
+    return await this.#requests.ask(to, data, deadline);
   }
 
   #unreachable(to: MemberId, unsent: readonly Uint8Array[]): void {
     if (this.#closed) return;
-    for (const [number, request] of this.#requests) {
-      if (request.to !== to) continue;
-      const code = unsent.includes(request.frame) ? "proposal_dropped" : "outcome_unknown";
-      const reason = `The connection to member ${to.toString(16)} was lost`;
-      this.#settleRequest(number, new RaftError(code, reason));
-    }
+    this.#requests.unreachable(to, unsent);
     this.#replica.core.reportUnreachable(to);
     this.#flush();
   }
@@ -1408,56 +1230,12 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       case "progress":
         return void this.#appliedBy.set(from, frame.applied);
       case "response":
-        return this.#settleRequest(frame.id, undefined, frame.data);
+        return this.#requests.settle(frame.id, undefined, frame.data);
       case "error":
-        return this.#settleRequest(frame.id, frame.error);
+        return this.#requests.settle(frame.id, frame.error);
       case "request":
-        return this.#serve(from, frame.id, frame.purpose, frame.data);
+        return this.#responder.serve(from, frame.id, frame.purpose, frame.data);
     }
-  }
-
-  #serve(from: MemberId, number: number, purpose: Purpose, data: Uint8Array): void {
-    const fail = (error: unknown) => {
-      if (!(error instanceof RaftError)) this.#log("error", `onRequest() has failed: ${error}`);
-      const known = error instanceof RaftError ? error : new RaftError(
-        "protocol",
-        `Member ${this.id.toString(16)} has failed to answer; see its log`,
-      );
-      this.#transport.send(from, encodeError(number, known));
-    };
-    if (purpose === "ask") {
-      this.#answer(data, from)
-        .then((answer) => this.#transport.send(from, encodeResponse(number, answer)), fail);
-      return;
-    }
-    this.#forwardedCount++;
-    if (this.#identity.roster.seats.get(from)?.isRemoved) {
-      this.#sendRoster(from);
-      return fail(removedError(from));
-    }
-    if (!this.reserve(data.length)) return fail(diskFullError());
-    const entry: Pick<Entry, "type" | "data"> = {
-      type: ENTRY_TYPES[data[0] ?? 0] ?? "EntryNormal",
-      data: data.subarray(1),
-    };
-    this.#replica.propose(entry, (error, position) => {
-      if (position === undefined) return fail(error);
-      this.#outbox.expedite(from, position.index);
-      const response = new Uint8Array(16);
-      const view = new DataView(response.buffer);
-      view.setFloat64(0, position.index);
-      view.setFloat64(8, position.term);
-      // It leaves before the entry does, so the other end knows the place when the entry arrives.
-      this.#transport.send(from, encodeResponse(number, response));
-    });
-    this.#flush();
-  }
-
-  async #answer(data: Uint8Array, from: MemberId): Promise<Uint8Array> {
-    const { onRequest } = this.#options;
-    if (onRequest === undefined) throw new RaftError("protocol", "This member takes no requests");
-    const answer = await this.#context.run(() => onRequest(data, from));
-    return checkValue("onRequest()", "result", answer, "bytes", POLICY);
   }
 
   /**
@@ -1542,7 +1320,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         this.#replica.core.transferLeadership(to);
         this.#flush();
       },
-      forwardedCount: () => this.#forwardedCount,
+      forwardedCount: () => this.#responder.forwardedCount,
       signal: this.#closing.signal,
       heartbeatMs,
       timeoutMs: Math.min(2 * electionMs, MAX_HANDOVER_MS),
@@ -1584,9 +1362,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#closed = true;
     this.#timer?.cancel();
     const reason = this.#closedError();
-    for (const [number, { purpose }] of this.#requests) {
-      this.#settleRequest(number, purpose === "propose" ? inDoubt(reason) : reason);
-    }
+    this.#requests.close(reason);
     for (const wake of this.#leaderWaiters) wake();
     this.#closing.abort(reason);
     for (const end of this.#pauses) end();
@@ -1595,7 +1371,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#outbox.flush();
     await this.#transport.close();
     await this.#identity?.close();
-    await this.#importing?.catch(() => {});
+    await this.#snapshots.idle();
     if (this.#lifecycle !== undefined) {
       await (async () => await this.#lifecycle!.close?.())().catch((error) =>
         this.#failure ??= error
@@ -1627,19 +1403,9 @@ function describeCatchUp(id: MemberId, applied: number | undefined, index: numbe
     "cannot be reached";
 }
 
-function diskFullError(): RaftError {
-  return new RaftError("proposal_dropped", "The leader's disk is full");
-}
-
-function removedError(id: MemberId): RaftError {
-  return new RaftError("removed", `Member ${id.toString(16)} was removed from its group`);
-}
-
 const ROLES = {
   StateLeader: "leader",
   StateFollower: "follower",
   StatePreCandidate: "pre_candidate",
   StateCandidate: "candidate",
 } as const;
-
-const ENTRY_TYPES: readonly EntryType[] = ["EntryNormal", "EntryConfChange", "EntryConfChangeV2"];

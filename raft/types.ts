@@ -139,7 +139,7 @@ export interface ReadState {
 /**
  * The kinds of messages, in the order of their numbers in `raftpb`.
  *
- * @internal
+ * @category Protocol core
  */
 export const MESSAGE_TYPES = [
   "MsgHup",

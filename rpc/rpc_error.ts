@@ -1,4 +1,4 @@
-import { CodedError } from "../_internal/coded_error.ts";
+import { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
 
 /**
  * The reason for a failure that the method itself did not cause:
@@ -25,6 +25,15 @@ export type RpcErrorCode =
   | "too_large"
   | "protocol"
   | "unsupported";
+
+/** The codes with which a call can end while or after its method runs. */
+const INTERRUPTIONS: readonly RpcErrorCode[] = [
+  "canceled",
+  "timeout",
+  "unavailable",
+  "too_large",
+  "protocol",
+];
 
 /**
  * One thing that a schema found wrong with the arguments of a call.
@@ -93,6 +102,11 @@ export class RpcError extends CodedError {
     this.notStarted = options.notStarted ?? false;
     if (options.status !== undefined) this.status = options.status;
     if (options.issues !== undefined) this.issues = options.issues;
+  }
+
+  /** The failure in words that all systems share. It is `outcome_unknown` if the method may have run. */
+  override get kind(): ErrorKind {
+    return !this.notStarted && INTERRUPTIONS.includes(this.code) ? "outcome_unknown" : super.kind;
   }
 }
 

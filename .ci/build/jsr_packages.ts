@@ -48,10 +48,7 @@ const ONLY_IN_STD: ReadonlySet<string> = new Set(["./cloud/cli", "./cache/cli", 
 export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
   "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
-  "kv/mod.ts": ["escapeBytes", "fromJsonLine", "toJsonLine", "unescapeBytes"],
   "orm/mod.ts": ["comparable", "drawTree", "fingerprint", "orderList", "orderOf", "rowsByName"],
-  "parser/mod.ts": ["excerptOf", "indexOf", "treeLines", "typeName"],
-  "raft/mod.ts": ["entriesBytes", "entryBytes", "NO_BYTES", "quoteBytes", "sliceWithin"],
 };
 
 /**

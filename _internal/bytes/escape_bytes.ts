@@ -16,18 +16,6 @@ function hexOf(bytes: Uint8Array): string {
 /**
  * Bytes as text for people, which `unescapeBytes()` takes back. No control character, no line
  * break and nothing that turns text around is left in it; it is not escaped for HTML.
- *
- * @example
- * ```ts
- * import { escapeBytes, unescapeBytes } from "@groundwork/std/kv";
- * import { assertEquals } from "@std/assert";
- *
- * const bytes = new Uint8Array([0x6b, 0xc3, 0xbc, 0x00]);
- * assertEquals(escapeBytes(bytes), "kü\\x00");
- * assertEquals(unescapeBytes("kü\\x00"), bytes);
- * ```
- *
- * @internal
  */
 export function escapeBytes(bytes: Uint8Array): string {
   let text: string;

@@ -10,7 +10,7 @@ import * as fs from "node:fs";
 import { ifAllowed } from "./permissions.ts";
 import { drawSeeds } from "./seeds.ts";
 import { IS_SOAK } from "./settings.ts";
-import { CodedError, type ErrorKind } from "../coded_error.ts";
+import { CodedError, type ErrorKind, reasonOf } from "../coded_error.ts";
 import { LOST_FOLDER } from "../disk/lost_folder.ts";
 import { formatJsonLog, type Log, type LogEntry, logEntry } from "../log.ts";
 import { isWindows } from "../platform_rules.ts";
@@ -81,7 +81,7 @@ async function assertWhole(store: OpenStore): Promise<void> {
 }
 
 function assertKind(error: unknown, kind: ErrorKind): void {
-  const found = error instanceof CodedError ? error.kind : "none";
+  const found = error instanceof CodedError ? reasonOf(error) : "none";
   assert(found === kind, `The kind is ${found} instead of ${kind}: ${error}`);
 }
 

@@ -1,3 +1,5 @@
+import { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
+
 /** The kind of a connection failure; see {@linkcode RedisConnectionError}. */
 export type RedisConnectionErrorCode =
   | "ERR_REDIS_CONNECT"
@@ -6,9 +8,14 @@ export type RedisConnectionErrorCode =
   | "ERR_REDIS_QUEUE_FULL";
 
 /** The base class of the client's errors. */
-export abstract class RedisError extends Error {
+export abstract class RedisError extends CodedError {
   /** A stable code: `ERR_REDIS_…`, or the first word of the server's reply. */
-  abstract readonly code: string;
+  abstract override readonly code: string;
+
+  /** The failure in words that all systems share. It is `outcome_unknown` if the command may have run. */
+  override get kind(): ErrorKind {
+    return "sent" in this && this.sent ? "outcome_unknown" : super.kind;
+  }
 }
 
 /** The server answered with an error. */

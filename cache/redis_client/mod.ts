@@ -45,3 +45,4 @@ export type {
   ChannelEntry,
   ChannelSubscriber,
 } from "../../_internal/channels/types.ts";
+export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";

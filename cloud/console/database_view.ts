@@ -1,5 +1,5 @@
 /** What the page of a database needs from it, and a table of it as the source of a grid. */
-import { unescapeBytes } from "../../kv/mod.ts";
+import { unescapeBytes } from "../../kv/internal.ts";
 import { describeCascade } from "./_cascade.ts";
 import { quoteName } from "./_quote_name.ts";
 import {

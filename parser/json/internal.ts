@@ -3,3 +3,5 @@ export { type CommandIo, JSON_COMMANDS } from "./_cli.ts";
 export { JsonPathError } from "./_path_error.ts";
 export { type PathDialect, PathEvaluator } from "./_path_eval.ts";
 export type { Operator as PathOperator } from "./_path_syntax.ts";
+export { treeLines } from "./tree.ts";
+export { typeName } from "./tree.ts";

@@ -15,23 +15,53 @@
  *
  * @module
  */
-export * from "./error.ts";
+export { type JsonErrorCode, type JsonLocation, JsonSyntaxError } from "./error.ts";
 export { JsonNumber, RepeatedMembers } from "./value.ts";
-export * from "./parse.ts";
-export * from "./tokenize.ts";
-export * from "./parse_stream.ts";
-export * from "./lines.ts";
-export * from "./stringify.ts";
-export * from "./equal.ts";
-export * from "./tree.ts";
-export * from "./edit.ts";
-export * from "./format.ts";
-export * from "./document.ts";
-export * from "./pointer.ts";
-export * from "./patch.ts";
-export * from "./schema.ts";
-export * from "./path.ts";
-export * from "./i_regexp.ts";
+export { type JsonDialect, parse, type ParseOptions, validate } from "./parse.ts";
+export {
+  type JsonToken,
+  type JsonTokenKind,
+  JsonTokenStream,
+  type JsonTokenStreamOptions,
+  tokenize,
+  type TokenizeOptions,
+} from "./tokenize.ts";
+export { JsonParseStream, type JsonParseStreamOptions, validateStream } from "./parse_stream.ts";
+export {
+  type JsonLinesParseOptions,
+  JsonLinesParseStream,
+  JsonLinesStringifyStream,
+} from "./lines.ts";
+export { JsonValueError, stringify, type StringifyOptions } from "./stringify.ts";
+export { equal } from "./equal.ts";
+export type { JsonTypeName, TreeOptions, TreePart } from "./tree.ts";
+export { type Edit, edit, editAll, type EditOptions, locate } from "./edit.ts";
+export { format, type FormatOptions } from "./format.ts";
+export { JsonDocument } from "./document.ts";
+export { JsonPointer, JsonPointerError } from "./pointer.ts";
+export {
+  applyPatch,
+  diff,
+  JsonPatchError,
+  mergePatch,
+  type PatchOperation,
+  type PatchOptions,
+} from "./patch.ts";
+export {
+  JsonSchema,
+  JsonSchemaError,
+  type JsonSchemaOptions,
+  type SchemaIssue,
+  SchemaValidationError,
+} from "./schema.ts";
+export {
+  JsonPath,
+  JsonPathError,
+  type JsonPathNode,
+  type JsonPathOptions,
+  normalizedPath,
+} from "./path.ts";
+export { IRegexp, IRegexpError } from "./i_regexp.ts";
 
 // Types that the signatures above name.
 export type {

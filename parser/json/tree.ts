@@ -63,7 +63,6 @@ const SCALAR_PART: Record<JsonTypeName, TreePart> = {
  *
  * @example
  * ```ts
- * import { treeLines } from "@groundwork/std/parser/json";
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals([...treeLines({ name: "Go", tags: ["fast"] })], [

@@ -1,6 +1,6 @@
 import { format as formatBytes } from "@std/fmt/bytes";
 import { formatTable } from "../../_internal/cli/table.ts";
-import { escapeBytes } from "../../kv/mod.ts";
+import { escapeBytes } from "../../_internal/bytes/escape_bytes.ts";
 import type { ClusterStatus, PlacementRule } from "./store/contract.ts";
 
 function shown(key: Uint8Array): string {

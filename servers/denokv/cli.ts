@@ -21,7 +21,7 @@ import { writeLine } from "../../_internal/line_writer.ts";
 import { withStopSignal } from "../../_internal/platform.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
 import { sleep } from "../../_internal/time.ts";
-import { escapeBytes } from "../../kv/mod.ts";
+import { escapeBytes } from "../../_internal/bytes/escape_bytes.ts";
 import { statusText } from "./_status_text.ts";
 import { shortageOf } from "./store/violations.ts";
 import {

@@ -4,7 +4,12 @@
  */
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
-import { CodedError, isOutcomeUnknown, UNKNOWN_OUTCOME } from "../../_internal/coded_error.ts";
+import {
+  CodedError,
+  isOutcomeUnknown,
+  reasonOf,
+  UNKNOWN_OUTCOME,
+} from "../../_internal/coded_error.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -97,7 +102,7 @@ export async function keepMessage(
   } catch (error) {
     // Some mailboxes may have their copies by now.
     const outcome = id !== "" || isOutcomeUnknown(error) ? `. ${UNKNOWN_OUTCOME}` : "";
-    const isFull = error instanceof CodedError && error.kind === "disk_full";
+    const isFull = error instanceof CodedError && reasonOf(error) === "disk_full";
     if (isFull) refuseMessage(host, `452 4.3.1 The disk is full${outcome}`);
     log?.(logEntry("error", "a message cannot be stored", { reason: messageOf(error) }));
     refuseMessage(host, `451 4.3.0 The message cannot be stored${outcome}`);

@@ -12,7 +12,7 @@
  */
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { CodedError, KindError } from "../../_internal/coded_error.ts";
+import { CodedError, KindError, reasonOf } from "../../_internal/coded_error.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
@@ -318,7 +318,7 @@ export class MailStore {
   /** Marks a message that is being read. On a full disk it stays unread, so that reading works. */
   async markAsRead({ entry }: Mail): Promise<void> {
     await this.mark([entry.id], { isRead: true }).catch((error) => {
-      if (!(error instanceof CodedError && error.kind === "disk_full")) throw error;
+      if (!(error instanceof CodedError && reasonOf(error) === "disk_full")) throw error;
     });
   }
 

@@ -1,7 +1,7 @@
 /** The proposals and reads of one group that wait for their outcome. Each kind goes to the core in batches. */
 import { Deque } from "@std/data-structures";
 import { type Entry, RaftError, type ReadState } from "../../raft/internal.ts";
-import type { RaftCore } from "../../raft/protocol/internal.ts";
+import type { RaftCore } from "../../raft/protocol/mod.ts";
 
 /** For all groups of a store together. */
 const MAX_PROPOSED_BYTES = 64 * 2 ** 20;

@@ -7,7 +7,7 @@ import {
   NO_BYTES,
   RaftError,
 } from "../../raft/internal.ts";
-import { RaftCore } from "../../raft/protocol/internal.ts";
+import { RaftCore } from "../../raft/protocol/mod.ts";
 import type { GroupLog } from "./_group_log.ts";
 import { type Envelope, GONE, SLEEP, WAKE } from "./_messages.ts";
 import { jsonBytes, parseJson } from "./_reader.ts";

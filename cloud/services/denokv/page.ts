@@ -1,6 +1,6 @@
 /** The console's page for the sharded store: the key space over the stores, and what is moving. */
 import { timeoutSignal } from "../../../_internal/time.ts";
-import { escapeBytes } from "../../../kv/mod.ts";
+import { escapeBytes } from "../../../_internal/bytes/escape_bytes.ts";
 import type { ShardedClient, ShardedCluster } from "../../../servers/denokv/mod.ts";
 import { DENOKV } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";

@@ -1,5 +1,6 @@
 /** etcd's keys as the source of a grid. They are read from one node, with or without a quorum. */
-import { escapeBytes, unescapeBytes } from "../../../kv/mod.ts";
+import { escapeBytes } from "../../../_internal/bytes/escape_bytes.ts";
+import { unescapeBytes } from "../../../kv/internal.ts";
 import type { KeyValue } from "../../../servers/etcd/client.ts";
 import type { EtcdMember } from "../../../servers/etcd/mod.ts";
 import { type Filter, type GridRow, type GridSource, valueOfBytes } from "../../console/grid.ts";

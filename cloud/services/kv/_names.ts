@@ -1,5 +1,6 @@
 /** Keys and values of the store as people wrote them: namespaces and encodings, found by their bytes. */
-import { codecs, type Database, escapeBytes } from "../../../kv/mod.ts";
+import { codecs, type Database } from "../../../kv/mod.ts";
+import { escapeBytes } from "../../../_internal/bytes/escape_bytes.ts";
 
 const MARK = 0x21; // "!"
 const EQUALS = 0x3d;

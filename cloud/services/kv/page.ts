@@ -1,13 +1,8 @@
 /** The console's page for the key-value store: its keys, its levels as they change, and a read box. */
 import { sleep } from "../../../_internal/time.ts";
-import {
-  codecs,
-  type Database,
-  EncodingError,
-  escapeBytes,
-  KvError,
-  unescapeBytes,
-} from "../../../kv/mod.ts";
+import { codecs, type Database, EncodingError, KvError } from "../../../kv/mod.ts";
+import { escapeBytes } from "../../../_internal/bytes/escape_bytes.ts";
+import { unescapeBytes } from "../../../kv/internal.ts";
 import { type Context, HttpError } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";

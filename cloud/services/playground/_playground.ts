@@ -1,6 +1,7 @@
 /** What the playground says of a JSON text and of a Monkey program: plain objects, for a worker to send. */
 import { systemClock } from "../../../_internal/time.ts";
-import { JsonSyntaxError, parse, treeLines, typeName } from "../../../parser/json/mod.ts";
+import { JsonSyntaxError, parse } from "../../../parser/json/mod.ts";
+import { treeLines, typeName } from "../../../parser/json/internal.ts";
 import { renderDiagnostic, SourceText } from "../../../parser/mod.ts";
 import {
   childrenOf,

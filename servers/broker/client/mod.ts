@@ -31,3 +31,4 @@ export type {
 
 // Types that the signatures above name.
 export type { Codec } from "../../../kv/codec.ts";
+export { CodedError, type ErrorKind } from "../../../_internal/coded_error.ts";

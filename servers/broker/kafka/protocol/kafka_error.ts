@@ -1,3 +1,4 @@
+import { CodedError } from "../../../../_internal/coded_error.ts";
 import { ERROR_TABLE, type ErrorRule } from "./error_table.ts";
 
 export type ErrorName = keyof typeof ERROR_TABLE;
@@ -20,7 +21,7 @@ function codeOf(number: number): string {
 const RULES = new Map(ROWS.map(([, rule]) => [codeOf(rule.number), rule]));
 
 /** An error of Kafka's protocol, or a failure to reach a broker. */
-export class KafkaError extends Error {
+export class KafkaError extends CodedError {
   /** Always `KafkaError`. */
   override readonly name = "KafkaError";
   /**
