@@ -22,7 +22,7 @@ export const LIBRARIES: readonly string[] = [
   "git",
 ];
 /** The packages that hold code. */
-export const MODULES: readonly string[] = [INTERNAL, ...LIBRARIES, POSTGRES, "servers", "cloud"];
+export const MODULES: readonly string[] = [INTERNAL, ...LIBRARIES, "servers", POSTGRES, "cloud"];
 /** The page of `@groundwork/std` on JSR. The repository's own README is written for npm. */
 export const STD_README = ".ci/build/jsr_readme.md";
 
@@ -46,7 +46,6 @@ const ONLY_IN_STD: ReadonlySet<string> = new Set(["./cloud/cli", "./cache/cli", 
 
 /** Helpers that an entry point exports in `@groundwork/std`, and not in its module's package. */
 export const HELPERS: Readonly<Record<string, readonly string[]>> = {
-  "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
   "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
   "orm/mod.ts": ["comparable", "drawTree", "fingerprint", "orderList", "orderOf", "rowsByName"],
 };

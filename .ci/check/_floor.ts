@@ -51,7 +51,7 @@ const BANS: readonly Ban[] = [
     /" kmgt"|\(ns\|us\|ms\|s\|m\|h\)|\(ms\|s\|m\|h\b/,
     "`parseDuration()` or `parseSize()` in _internal/cli/units.ts",
   ],
-  [/\bparse\b.*"@std\/yaml"/, "`readYaml()` in _internal/yaml/read.ts"],
+  [/\bparse\b.*"@std\/yaml"/, "`readYaml()` in servers/common/yaml/read.ts"],
   [/0xedb88320/i, "`crc32()` of node:zlib"],
   [/0x82f63b78/i, "the CRC-32C of _internal/bytes/"],
   [/\bclass Queue</, "`Deque` of @std/data-structures"],

@@ -52,11 +52,15 @@ const CLOUD_ORDER = [
 /** The package's executable. Its URL is for starting a process, and not for an import. */
 const EXECUTABLE = "cloud/_bin.ts";
 
+/** The floor of the servers. They and `cloud/` may import any of its files. */
+const COMMON = "servers/common";
+
 /** The folders of `servers/`, each with the others that it may import. Each is a unit. */
 const SERVERS: Readonly<Record<string, readonly string[]>> = {
   alerts: ["series"],
   broker: [],
   broker_cluster: ["broker", "multi_raft"],
+  common: [],
   denokv: ["kv_connect", "multi_raft"],
   elasticsearch: [],
   etcd: [],
@@ -99,7 +103,8 @@ export function unitOf(path: string): string {
 
 /** Whether a file may import one of another unit: an entry point, or, for a test, a test's helper. */
 function isOffered(importer: string, target: string): boolean {
-  return folderOf(target) === FLOOR || EXPORTED.has(target) || ENTRANCE.test(target) ||
+  return [FLOOR, COMMON].includes(unitOf(target)) || EXPORTED.has(target) ||
+    ENTRANCE.test(target) ||
     (TEST_CODE.test(importer) && TEST_CODE.test(target));
 }
 
@@ -117,7 +122,7 @@ function problemOfCloudOrder(path: string, target: string): string | undefined {
 
 function problemOfServerOrder(path: string, target: string): string | undefined {
   const [from, to] = [innerFolderOf(path), innerFolderOf(target)];
-  if (from === to || SERVERS[from]?.includes(to)) return undefined;
+  if (from === to || unitOf(target) === COMMON || SERVERS[from]?.includes(to)) return undefined;
   return `servers/${from} may not import ${target}`;
 }
 

@@ -37,8 +37,11 @@ export const SUITE_USES: readonly SuiteUse[] = [
   },
   { folder: "search/cranfield", usedBy: "servers/elasticsearch/cranfield_conformance_test.ts" },
   { folder: "search/cranfield", usedBy: "cloud/ml/ranking_conformance_test.ts" },
-  { folder: "search/snowball", usedBy: "_internal/stemmers/stemmers_conformance_test.ts" },
-  { folder: "search/snowball/2024", usedBy: "_internal/stemmers/stemmers_conformance_test.ts" },
+  { folder: "search/snowball", usedBy: "servers/common/stemmers/stemmers_conformance_test.ts" },
+  {
+    folder: "search/snowball/2024",
+    usedBy: "servers/common/stemmers/stemmers_conformance_test.ts",
+  },
   { folder: "lua", usedBy: "parser/lua/lua_conformance_test.ts" },
   { folder: "llhttp", usedBy: "web/server/http1_conformance_test.ts" },
   { folder: "html5lib", usedBy: "web/crawler/html_tokenizer_conformance_test.ts" },

@@ -8,7 +8,6 @@ import { parseArgs } from "@std/cli";
 import { didYouMean } from "../did_you_mean.ts";
 import { messageOf } from "../message_of.ts";
 import { VERSION } from "../version.ts";
-import { versionRule, type Versions } from "../versions.ts";
 import { parseDuration, parseSize } from "./units.ts";
 
 export { didYouMean, VERSION };
@@ -273,15 +272,4 @@ export async function runCommand(
     writeError(printable(messageOf(error)));
     return 1;
   }
-}
-
-/** Reads a flag that names one of a server's versions. */
-export function readVersion(
-  flag: string,
-  text: string | undefined,
-  versions: Versions,
-): string | undefined {
-  const { test, expected } = versionRule(versions);
-  if (text === undefined || test(text)) return text;
-  throw new UsageError(`--${flag} needs ${expected}, not "${text}".`);
 }

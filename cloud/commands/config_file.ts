@@ -4,7 +4,7 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { isPlainObject } from "../../_internal/records.ts";
 import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
-import { readYaml } from "../../_internal/yaml/read.ts";
+import { readYaml } from "../../servers/common/yaml/read.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { readSelection, type Selection } from "../services/load_services.ts";
 import { LOGIN_SETTINGS } from "../services/login_settings.ts";

@@ -1,5 +1,5 @@
 /** The images that the services stand in for. */
-import { splitImageName } from "../../_internal/image_name.ts";
+import { splitImageName } from "../../servers/common/image_name.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import type { RunConfig } from "../container/images/internal.ts";
 import type { Image, Reference } from "../image_settings/container.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { REDIS_VERSIONS } from "../../_internal/versions.ts";
+import { REDIS_VERSIONS } from "../../servers/common/versions.ts";
 import { Engine } from "../../servers/postgres/mod.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { folderWith } from "../testing/_test_folder.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertObjectMatch, assertRejects } from "@std/assert";
 import { basename } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { REDIS_VERSIONS } from "../../_internal/versions.ts";
+import { REDIS_VERSIONS } from "../../servers/common/versions.ts";
 import { ComposeError } from "../compose_file/compose_error.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { describeOmissions } from "./plan.ts";

@@ -1,5 +1,5 @@
 /** A page for a database: an editor for statements, its tables in the grid, a diagram, imports and sessions. */
-import type { Activity } from "../../_internal/activity.ts";
+import type { Activity } from "../../servers/common/activity.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";

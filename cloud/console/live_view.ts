@@ -1,5 +1,5 @@
 /** The live view of what an application sends to a service. `browser/live_view.ts` fills it. */
-import type { Activity } from "../../_internal/activity.ts";
+import type { Activity } from "../../servers/common/activity.ts";
 import type { ConsoleMount } from "../stack/service.ts";
 
 /** The markup, for the page at `path`. */

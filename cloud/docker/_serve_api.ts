@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ListenError } from "../../_internal/net/listen_error.ts";
-import { createAuthority, issue } from "../../_internal/net/private_authority.ts";
+import { createAuthority, issue } from "../../servers/common/net/private_authority.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { serveTls } from "../../web/http2/mod.ts";
 import { serve } from "../../web/server/mod.ts";

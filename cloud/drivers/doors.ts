@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { assert } from "../../_internal/assert.ts";
-import { drainBacklog } from "../../_internal/net/backlog.ts";
+import { drainBacklog } from "../../servers/common/net/backlog.ts";
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import {
   listen,

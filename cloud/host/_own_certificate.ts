@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { pemCertificates } from "../../_internal/pem.ts";
-import { createAuthority, issue } from "../../_internal/net/private_authority.ts";
+import { createAuthority, issue } from "../../servers/common/net/private_authority.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import type { ContainerSpec } from "./container_spec.ts";
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { decodeText } from "../../_internal/decode_text.ts";
-import { findVersion, nearestVersion, type Versions } from "../../_internal/versions.ts";
+import { findVersion, nearestVersion, type Versions } from "../../servers/common/versions.ts";
 import { leniently } from "../compose_file/compose_error.ts";
 import { isFolder } from "../compose_file/files.ts";
 import type { PortMapping } from "../compose_file/values.ts";

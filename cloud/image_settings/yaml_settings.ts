@@ -1,5 +1,5 @@
 /** A server's mounted YAML file, as a list of settings. */
-import { SettingsError, toTree, type Tree } from "../../_internal/yaml/settings.ts";
+import { SettingsError, toTree, type Tree } from "../../servers/common/yaml/settings.ts";
 import type { Container } from "./container.ts";
 
 function flatten(tree: Tree, path: string): [path: string, value: string][] {

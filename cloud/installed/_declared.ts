@@ -1,6 +1,6 @@
 /** The server that a project declares, by an image or by a setting. */
-import { splitImageName } from "../../_internal/image_name.ts";
-import { findVersion, REDIS_VERSIONS } from "../../_internal/versions.ts";
+import { splitImageName } from "../../servers/common/image_name.ts";
+import { findVersion, REDIS_VERSIONS } from "../../servers/common/versions.ts";
 
 export type Product = "PostgreSQL" | "Redis" | "Valkey";
 

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { versionNumber } from "../../_internal/versions.ts";
+import { versionNumber } from "../../servers/common/versions.ts";
 import { REAL_PATH_VARIABLE, REAL_VARIABLE } from "../drivers/installed.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
 import type { Declared, Product } from "./_declared.ts";

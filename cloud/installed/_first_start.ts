@@ -4,7 +4,7 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { NodeStream } from "../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { DEFAULT_PREPARED_TRANSACTIONS } from "../../_internal/postgres_settings.ts";
+import { DEFAULT_PREPARED_TRANSACTIONS } from "../../servers/common/postgres_settings.ts";
 import { quote, quoteText } from "../../orm/internal.ts";
 import {
   type PostgresConnection,

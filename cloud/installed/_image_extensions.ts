@@ -1,6 +1,6 @@
 /** The steps that the images of extensions add to the official one's first start. */
 import { basename, join } from "node:path";
-import { splitImageName } from "../../_internal/image_name.ts";
+import { splitImageName } from "../../servers/common/image_name.ts";
 import { quote } from "../../orm/internal.ts";
 import { loginOf, type PostgresSettings } from "../services/postgres/definition.ts";
 import type { Installation } from "./types.ts";

@@ -6,7 +6,7 @@ import {
   DEFAULT_LOCALE,
   defaultCtypeOf,
   UNICODE_LOCALE,
-} from "../../_internal/postgres_settings.ts";
+} from "../../servers/common/postgres_settings.ts";
 import { readFlags } from "../image_settings/container.ts";
 import { loginOf, type PostgresSettings } from "../services/postgres/definition.ts";
 import { Child } from "./_child.ts";

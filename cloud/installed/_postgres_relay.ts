@@ -4,7 +4,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { isSameSecret } from "../../_internal/net/secret.ts";
-import { LOCAL_SECRET_PARAMETER } from "../../_internal/postgres_settings.ts";
+import { LOCAL_SECRET_PARAMETER } from "../../servers/common/postgres_settings.ts";
 import { deadline } from "../../_internal/time.ts";
 import {
   endOfMessage,

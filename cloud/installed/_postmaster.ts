@@ -4,7 +4,7 @@ import { connect, type Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { NodeStream } from "../../_internal/net/byte_stream.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { versionHasSetting } from "../../_internal/postgres_settings.ts";
+import { versionHasSetting } from "../../servers/common/postgres_settings.ts";
 import { PostgresConnection, PostgresError } from "../../orm/postgres/mod.ts";
 import { HOSTNAME } from "../drivers/control.ts";
 import {

@@ -6,7 +6,8 @@
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { RespErrorReply, type RespValue, utf8ByteString } from "../../servers/redis/mod.ts";
+import { RespErrorReply, type RespValue } from "../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../servers/redis/internal.ts";
 import { HOSTNAME } from "../drivers/control.ts";
 import { OwnUse, RedisSession } from "../services/redis/internal.ts";
 import type { Child } from "./_child.ts";

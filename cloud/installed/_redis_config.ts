@@ -1,7 +1,7 @@
 /** The `redis.conf` of an installed Redis or Valkey. */
 import { basename } from "node:path";
 import { quote } from "../../servers/redis/internal.ts";
-import { splitArguments, utf8ByteString } from "../../servers/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../servers/redis/internal.ts";
 import { type DriverContext, settingsReader } from "../drivers/driver.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
 import type { RedisSettings, RedisTopologySettings } from "../services/redis/definition.ts";

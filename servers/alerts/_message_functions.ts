@@ -1,7 +1,7 @@
 /** The functions that Alertmanager adds to the templates of notifications. */
 import { Buffer } from "node:buffer";
 import { compareText, quote } from "../../_internal/go_text.ts";
-import { compileLayout } from "../../_internal/go_time_layout.ts";
+import { compileLayout } from "../common/go_time_layout.ts";
 import { UTC } from "../../_internal/time_zone.ts";
 import * as go from "../../parser/go_template/internal.ts";
 import { safeHtml } from "./_escaper.ts";

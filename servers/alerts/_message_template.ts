@@ -1,6 +1,6 @@
 /** The templates of notifications: https://prometheus.io/docs/alerting/latest/notifications/ */
-import { findFiles } from "../../_internal/cli/find_files.ts";
-import { readText, type Settings } from "../../_internal/yaml/settings.ts";
+import { findFiles } from "../common/cli/find_files.ts";
+import { readText, type Settings } from "../common/yaml/settings.ts";
 import * as go from "../../parser/go_template/internal.ts";
 import { Escaper, MARKUP } from "./_escaper.ts";
 import { MESSAGE_FUNCTIONS } from "./_message_functions.ts";

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { anySignal } from "../../_internal/any_signal.ts";
-import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../common/yaml/settings.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { timeoutSignal } from "../../_internal/time.ts";
 import { title } from "../../parser/go_template/internal.ts";

@@ -1,5 +1,5 @@
 /** The `time_intervals` of an `alertmanager.yml`, in which a route is muted or active. */
-import type { Settings } from "../../_internal/yaml/settings.ts";
+import type { Settings } from "../common/yaml/settings.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { daysInMonth, findTimeZone } from "../../_internal/time_zone.ts";
 

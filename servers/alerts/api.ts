@@ -1,9 +1,9 @@
 /** Alerts and silences by Alertmanager's API v2, as `amtool` and Prometheus use it. */
-import { Settings, toTree } from "../../_internal/yaml/settings.ts";
+import { Settings, toTree } from "../common/yaml/settings.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { compareText } from "../../_internal/go_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { ALERTMANAGER_VERSION } from "../../_internal/versions.ts";
+import { ALERTMANAGER_VERSION } from "../common/versions.ts";
 import { Failure } from "../../web/api/internal.ts";
 import type { Call } from "../series/http/internal.ts";
 import {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Settings } from "../../_internal/yaml/settings.ts";
+import { Settings } from "../common/yaml/settings.ts";
 import { readTemplates } from "./_message_template.ts";
 import { loadRouting } from "./routing.ts";
 import { Template } from "./template.ts";

@@ -1,7 +1,7 @@
 /** `alertmanager.yml`: https://prometheus.io/docs/alerting/latest/configuration/ */
 import { resolve } from "@std/path";
 import { stringify } from "@std/yaml";
-import type { ContainerView } from "../../_internal/cli/container_view.ts";
+import type { ContainerView } from "../common/cli/container_view.ts";
 import {
   type Keys,
   originOf,
@@ -10,7 +10,7 @@ import {
   toTree,
   type Tree,
   withoutNulls,
-} from "../../_internal/yaml/settings.ts";
+} from "../common/yaml/settings.ts";
 import { compareText, quote } from "../../_internal/go_text.ts";
 import { type LabelList, Matcher, matchesAll, type MatchOperator } from "../series/internal.ts";
 import { GLOBAL_KEYS, readReceivers } from "./_receivers.ts";

@@ -1,6 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 
-import { writeOutput } from "../../_internal/cli/output.ts";
+import { writeOutput } from "../common/cli/output.ts";
 import type { Replication } from "./log/mod.ts";
 
 /** The surroundings of a command. */

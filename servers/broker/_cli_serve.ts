@@ -6,9 +6,9 @@ import {
   readNumber,
   readPort,
   readSize,
-  readVersion,
   UsageError,
 } from "../../_internal/cli/command_line.ts";
+import { readVersion } from "../common/cli/read_version.ts";
 import type { Command, Given, Options } from "../../_internal/cli/commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import { defined } from "../../_internal/defined.ts";
@@ -17,7 +17,7 @@ import type { Log } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
-import { KAFKA_VERSIONS, RABBITMQ_VERSIONS } from "../../_internal/versions.ts";
+import { KAFKA_VERSIONS, RABBITMQ_VERSIONS } from "../common/versions.ts";
 import type { CommandContext, Protocol } from "./_cli_context.ts";
 import { Broker } from "./broker.ts";
 import type { Replication } from "./log/mod.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
-import { activityOf } from "../../_internal/activity.ts";
+import { activityOf } from "../common/activity.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { closeStream } from "../../_internal/net/byte_stream.ts";
 import { dial } from "../../_internal/net/dial.ts";

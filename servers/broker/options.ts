@@ -14,7 +14,7 @@ import {
   refuseBoth,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
-import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../_internal/versions.ts";
+import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../common/versions.ts";
 import { isTable } from "./amqp/fields.ts";
 import { RabbitVersion } from "./amqp/version.ts";
 import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { Inventory } from "../../_internal/disk/inventory.ts";
-import { readContents } from "../../_internal/disk/read_contents.ts";
+import { readContents } from "../common/disk/read_contents.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import type { ReplicaState } from "../broker/log/mod.ts";
 import { RaftError } from "../../raft/internal.ts";

@@ -8,7 +8,7 @@ import {
   readServerFlags,
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
-import { SEARCH_VERSION_RULE } from "../../_internal/versions.ts";
+import { SEARCH_VERSION_RULE } from "../common/versions.ts";
 import type { CommandContext } from "./_cli_common.ts";
 import { DEFAULT_SEARCH_HTTP_LIMITS } from "./http/limits.ts";
 import { SearchServer } from "./http/server.ts";

@@ -2,7 +2,7 @@
 
 /** The version of etcd whose interface this is. */
 /** kube-apiserver asks for the progress of watches, which streaming lists need, from this version on. */
-export { ETCD_VERSION } from "../../_internal/versions.ts";
+export { ETCD_VERSION } from "../common/versions.ts";
 export const CLUSTER_VERSION = "3.4";
 /** The kind of alarm that refuses writes which take space. */
 export const NO_SPACE = 1;

@@ -3,7 +3,7 @@
  * one in use. A snapshot is received into the next, so a crash leaves the old state or the new one.
  */
 import { type FileSystem, RealFileSystem } from "../../_internal/disk/file_system.ts";
-import { readContents } from "../../_internal/disk/read_contents.ts";
+import { readContents } from "../common/disk/read_contents.ts";
 import { prepareContents } from "../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { RaftError } from "../../raft/internal.ts";

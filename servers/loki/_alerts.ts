@@ -1,5 +1,5 @@
 /** Evaluates alert rules, and hands their alerts to the notifier. */
-import { loadSettings, readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
+import { loadSettings, readText, Settings, toTree } from "../common/yaml/settings.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import type { Timer } from "../../_internal/time.ts";

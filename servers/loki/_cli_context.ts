@@ -1,6 +1,6 @@
 /** The parts that the commands of `cli.ts` share. */
 import { printable } from "../../_internal/cli/command_line.ts";
-import { writeOutput } from "../../_internal/cli/output.ts";
+import { writeOutput } from "../common/cli/output.ts";
 import { optionalVariable } from "../../_internal/permissions.ts";
 
 /** The surroundings of a command. */

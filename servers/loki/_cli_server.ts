@@ -14,7 +14,7 @@ import {
   readServerFlags,
   serverFlags,
 } from "../../_internal/cli/server_options.ts";
-import { type Keys, readText, Settings, toTree } from "../../_internal/yaml/settings.ts";
+import { type Keys, readText, Settings, toTree } from "../common/yaml/settings.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { announce, type CommandContext, formatCount } from "./_cli_context.ts";

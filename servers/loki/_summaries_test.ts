@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { decodeLine } from "./_decode_line.ts";
 import { toJson } from "./_output.ts";
 import { found, NOW, openStore, texts } from "./_test_helpers.ts";
-import { compileLayout } from "../../_internal/go_time_layout.ts";
+import { compileLayout } from "../common/go_time_layout.ts";
 import { UTC } from "../../_internal/time_zone.ts";
 import { LogsError } from "./mod.ts";
 

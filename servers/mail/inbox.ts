@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Socket } from "node:net";
 import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
-import { createAuthority, issue } from "../../_internal/net/private_authority.ts";
+import { createAuthority, issue } from "../common/net/private_authority.ts";
 import { BASIC_CHALLENGE, readAuthorization } from "../../_internal/net/secret.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { TlsAcceptor } from "../../_internal/net/tls_acceptor.ts";

@@ -1,5 +1,5 @@
 import { importOutsideContext } from "../../_internal/async_context.ts";
-import { versionHasSetting } from "../../_internal/postgres_settings.ts";
+import { versionHasSetting } from "../common/postgres_settings.ts";
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";

@@ -13,7 +13,7 @@ import {
   refuseBoth,
 } from "../../_internal/options.ts";
 import type { Clock } from "../../_internal/time.ts";
-import { activityOf } from "../../_internal/activity.ts";
+import { activityOf } from "../common/activity.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
 import { clusters, Engine } from "./engine.ts";
 import type { Compilations } from "./executor/plan_cache.ts";

@@ -1,7 +1,7 @@
 /** An engine's clients, for a caller that listens itself. The types hide the engine's own, as in `sealed_images.ts`. */
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { type Activity, activityOf } from "../../_internal/activity.ts";
+import { type Activity, activityOf } from "../common/activity.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";

@@ -1,6 +1,6 @@
 /** `prometheus.yml`, and the rule files that it names. */
 import { stringify } from "@std/yaml";
-import type { ContainerView } from "../../_internal/cli/container_view.ts";
+import type { ContainerView } from "../common/cli/container_view.ts";
 import {
   type Keys,
   loadSettings,
@@ -9,7 +9,7 @@ import {
   Settings,
   toTree,
   withoutNulls,
-} from "../../_internal/yaml/settings.ts";
+} from "../common/yaml/settings.ts";
 import { quote } from "../../_internal/go_text.ts";
 import { loadRouting, type Routing } from "../alerts/internal.ts";
 import { TimeSeriesError, toLabelList } from "../series/internal.ts";

@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../common/yaml/settings.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";

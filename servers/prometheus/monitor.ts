@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { resolve } from "@std/path";
-import { ContainerView } from "../../_internal/cli/container_view.ts";
+import { ContainerView } from "../common/cli/container_view.ts";
 import { type Log, logEntry, safeLog } from "../../_internal/log.ts";
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";

@@ -1,6 +1,6 @@
 /** Parameters of CONFIG and redis.conf: kinds, defaults, checks. */
 import { resolve } from "@std/path";
-import { findFiles, isPattern } from "../../_internal/cli/find_files.ts";
+import { findFiles, isPattern } from "../common/cli/find_files.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
 import { globMatch } from "./_glob.ts";
 import { Version } from "./_version.ts";

@@ -9,7 +9,7 @@ import {
   type OptionRules,
   refuseBoth,
 } from "../../_internal/options.ts";
-import { REDIS_VERSIONS, versionRule } from "../../_internal/versions.ts";
+import { REDIS_VERSIONS, versionRule } from "../common/versions.ts";
 import { Config } from "./_config.ts";
 import { DEFAULT_REDIS_LIMITS, type RedisLimits, type RedisServerOptions } from "./options.ts";
 

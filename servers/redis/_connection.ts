@@ -1,5 +1,5 @@
 /** A connection of a client: one reader, one writer, nothing copied that need not be. */
-import type { Activity } from "../../_internal/activity.ts";
+import type { Activity } from "../common/activity.ts";
 import { executeWatched } from "./_monitor.ts";
 import { concat } from "@std/bytes";
 import { type Clock, microtask, systemClock } from "../../_internal/time.ts";

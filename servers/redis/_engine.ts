@@ -1,5 +1,5 @@
 /** The server without sockets: its data, its clients, and the parts that work on them, all on one thread. */
-import type { Activity } from "../../_internal/activity.ts";
+import type { Activity } from "../common/activity.ts";
 import { type Clock, microtask, nowMicros, systemClock } from "../../_internal/time.ts";
 import { Access } from "./_access.ts";
 import { Acl } from "./acl/acl.ts";

@@ -1,4 +1,4 @@
-import type { BorrowedAddress } from "../../_internal/net/borrowed_listener.ts";
+import type { BorrowedAddress } from "../common/net/borrowed_listener.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { Engine } from "./_engine.ts";
 

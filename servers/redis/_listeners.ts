@@ -1,6 +1,6 @@
 /** The addresses that a server listens on: those of `bind` with `port` and `tls-port`, and a Unix socket. */
-import { drainBacklog } from "../../_internal/net/backlog.ts";
-import { type BorrowedAddress, borrowedListener } from "../../_internal/net/borrowed_listener.ts";
+import { drainBacklog } from "../common/net/backlog.ts";
+import { type BorrowedAddress, borrowedListener } from "../common/net/borrowed_listener.ts";
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import { listenErrorOf } from "../../_internal/net/free_port.ts";
 import {

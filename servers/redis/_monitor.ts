@@ -1,5 +1,5 @@
 /** MONITOR: every command as a line of text. */
-import { type Activity, MAX_ACTIVITY_TEXT } from "../../_internal/activity.ts";
+import { type Activity, MAX_ACTIVITY_TEXT } from "../common/activity.ts";
 import { type Clock, nowMicros, systemClock } from "../../_internal/time.ts";
 import { STACK_LIBRARY } from "./_timing.ts";
 import type { Client } from "./_client.ts";

@@ -1,5 +1,6 @@
 /** The commands `redis serve` and `redis repair`. */
-import { readChoice, readVersion, UsageError } from "../../_internal/cli/command_line.ts";
+import { readChoice, UsageError } from "../../_internal/cli/command_line.ts";
+import { readVersion } from "../common/cli/read_version.ts";
 import { type Command, command, type Given } from "../../_internal/cli/commands.ts";
 import { readCommand } from "../../_internal/cli/run_commands.ts";
 import { readLog, readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
@@ -8,13 +9,15 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { startOnFreePort } from "../../_internal/net/free_port.ts";
-import { REDIS_VERSIONS } from "../../_internal/versions.ts";
+import { REDIS_VERSIONS } from "../common/versions.ts";
 import { joinValues, SUMMARIES } from "./_redis_words.ts";
 import { checkStart } from "./_check_start.ts";
 import { Config } from "./_config.ts";
 import { parametersOf } from "./_config_rewrite.ts";
 import { quote } from "./_quote.ts";
-import { formatLogEntry, RedisServer, type RedisServerOptions, utf8ByteString } from "./mod.ts";
+import { formatLogEntry } from "./_log.ts";
+import { RedisServer, type RedisServerOptions } from "./mod.ts";
+import { utf8ByteString } from "./resp.ts";
 
 const DEFAULT_PORT = 6379;
 

@@ -1,4 +1,4 @@
-import type { BorrowedAddress } from "../../_internal/net/borrowed_listener.ts";
+import type { BorrowedAddress } from "../common/net/borrowed_listener.ts";
 import { BORROWED } from "./_engines.ts";
 import type { RedisServerOptions } from "./options.ts";
 import { RedisServer } from "./server.ts";

@@ -1,7 +1,7 @@
 /** The `tls-*` parameters of redis.conf, as the TLS settings of listeners and of a replica's link. */
 import { createPrivateKey } from "node:crypto";
 import { resolve } from "@std/path";
-import { findFiles } from "../../_internal/cli/find_files.ts";
+import { findFiles } from "../common/cli/find_files.ts";
 import type { DialTls } from "../../_internal/net/dial.ts";
 import {
   type ListenerTls,

@@ -1,5 +1,5 @@
 /** The version of Redis that a server is. */
-import { findVersion, REDIS_VERSIONS, versionNumber } from "../../_internal/versions.ts";
+import { findVersion, REDIS_VERSIONS, versionNumber } from "../common/versions.ts";
 
 /** The version of a server that is given none. */
 export const REDIS_VERSION = "7.2.4";

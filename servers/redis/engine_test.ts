@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { Activity } from "../../_internal/activity.ts";
+import { Activity } from "../common/activity.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { Client, type Transport } from "./_client.ts";
 import { registerCommands } from "./commands/register.ts";

@@ -23,3 +23,4 @@ export {
 export { startBehind } from "./_start_behind.ts";
 export { serverTls } from "./_tls.ts";
 export { REDIS_VERSION } from "./_version.ts";
+export { splitArguments, utf8ByteString } from "./resp.ts";

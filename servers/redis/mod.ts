@@ -20,10 +20,21 @@
  * @module
  */
 export type { RedisServerCluster, RedisServerClusterOptions } from "./cluster/server_cluster.ts";
-export { formatLogEntry, type RedisLogEntry } from "./_log.ts";
+export type { RedisLogEntry } from "./_log.ts";
 export { DEFAULT_REDIS_LIMITS, type RedisLimits, type RedisServerOptions } from "./options.ts";
 export type { RedisReplicaSet, RedisReplicaSetOptions } from "./replication/replica_set.ts";
-export * from "./resp.ts";
+export {
+  encodeRequest,
+  type ReplyOptions,
+  ReplyParser,
+  type RequestLimits,
+  RequestParser,
+  RespErrorReply,
+  RespProtocolError,
+  RespPush,
+  RespStatus,
+  type RespValue,
+} from "./resp.ts";
 export * from "./server.ts";
 
 // Types that the signatures above name.

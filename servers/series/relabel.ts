@@ -1,6 +1,6 @@
 /** https://prometheus.io/docs/prometheus/latest/configuration/configuration/#relabel_config */
 import { createHash } from "node:crypto";
-import type { Keys, Settings } from "../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../common/yaml/settings.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { Re2 } from "../../parser/regexp/mod.ts";
 import { getLabel, type LabelList, setLabel } from "./labels.ts";

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { Settings, toTree } from "../../_internal/yaml/settings.ts";
+import { Settings, toTree } from "../common/yaml/settings.ts";
 import { toLabelList, toLabelObject } from "./internal.ts";
 import { readRelabeller } from "./relabel.ts";
 

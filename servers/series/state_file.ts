@@ -1,5 +1,5 @@
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
-import { readContents } from "../../_internal/disk/read_contents.ts";
+import { readContents } from "../common/disk/read_contents.ts";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { TimeSeriesError } from "./errors.ts";

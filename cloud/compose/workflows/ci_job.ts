@@ -1,8 +1,8 @@
 /** A job of a CI system, as far as a test run needs it. */
 import { readFileSync } from "node:fs";
 import { decodeText } from "../../../_internal/decode_text.ts";
-import { parseYaml, valueOf, type YamlNode } from "../../../_internal/yaml/parser.ts";
-import { YamlError } from "../../../_internal/yaml/scanner.ts";
+import { parseYaml, valueOf, type YamlNode } from "../../../servers/common/yaml/parser.ts";
+import { YamlError } from "../../../servers/common/yaml/scanner.ts";
 import { ComposeError } from "../../compose_file/compose_error.ts";
 import type { Variables } from "../addresses.ts";
 

@@ -1,5 +1,5 @@
 /** Names of images: `[registry/]repository[:tag][@digest]`. */
-import { splitImageName } from "../../../_internal/image_name.ts";
+import { splitImageName } from "../../../servers/common/image_name.ts";
 import { ContainerError } from "../container_error.ts";
 
 export const DOCKER_HUB = "docker.io";

@@ -16,7 +16,7 @@ import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { PlatformError } from "../platform_error.ts";
 import { readSpared, writeSpared } from "../spared_file.ts";
-import type { KeyPair } from "../../../_internal/net/private_authority.ts";
+import type { KeyPair } from "../../../servers/common/net/private_authority.ts";
 
 /** An etcd cluster that exists already. Certificates and the key are PEM text. */
 export interface ExternalEtcd {

@@ -7,7 +7,7 @@ import type { Log } from "../../../_internal/log.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import type { EtcdClient } from "../../../servers/etcd/client.ts";
 import { PlatformError } from "../platform_error.ts";
-import { createAuthority } from "../../../_internal/net/private_authority.ts";
+import { createAuthority } from "../../../servers/common/net/private_authority.ts";
 import { callNode, connectNode, DEFAULT_PORT, fetchAuthority } from "./dial.ts";
 import type { ClusterKeys, ExternalEtcd, NodeFile } from "./folder.ts";
 import { lastingPort, onLastingPort, probePort } from "./lasting_ports.ts";

@@ -14,7 +14,7 @@ import type { Handler, Member } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { decrypt, deriveKey, encrypt, NONCE_BYTES } from "../sealing.ts";
 import { ApiPort, type Services } from "./_api_port.ts";
-import { issue } from "../../../_internal/net/private_authority.ts";
+import { issue } from "../../../servers/common/net/private_authority.ts";
 import { ANY_NODE, PeerConnections } from "./dial.ts";
 import * as embedded from "./_etcd_member.ts";
 import { type NodeFile, ownFolder, readNodeFile, writeIfChanged, writeNodeFile } from "./folder.ts";

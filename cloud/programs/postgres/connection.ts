@@ -1,6 +1,6 @@
 /** A session in PostgreSQL's simple query protocol, in which every value is text. */
 import { Buffer } from "node:buffer";
-import { LOCAL_SECRET_PARAMETER } from "../../../_internal/postgres_settings.ts";
+import { LOCAL_SECRET_PARAMETER } from "../../../servers/common/postgres_settings.ts";
 import {
   bytesOf,
   MessageReader,

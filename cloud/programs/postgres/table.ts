@@ -1,6 +1,6 @@
 /** Prints a result in psql's formats: aligned, unaligned and CSV, each also expanded. */
 import { unicodeWidth } from "@std/cli";
-import { formatCsvRecord } from "../../../_internal/postgres_csv.ts";
+import { formatCsvRecord } from "../../../servers/common/postgres_csv.ts";
 import type { Column, Row } from "./connection.ts";
 
 /** The OIDs of the types that are aligned to the right: integers, floats, numeric, money, oid, xid, cid. */

@@ -9,8 +9,8 @@ import {
   RespErrorReply,
   RespProtocolError,
   type RespValue,
-  splitArguments,
 } from "../../../servers/redis/mod.ts";
+import { splitArguments } from "../../../servers/redis/internal.ts";
 import { connect, type Process, type Program, type Socket } from "../_process.ts";
 import { encode } from "../_text.ts";
 import { readClientTls } from "../_tls.ts";

@@ -1,5 +1,5 @@
 /** The images of Kafka by Apache, Confluent and Bitnami, and Redpanda's. */
-import { KAFKA_VERSIONS } from "../../../_internal/versions.ts";
+import { KAFKA_VERSIONS } from "../../../servers/common/versions.ts";
 import { CHECKED_BROKER_CONFIGS } from "../../../servers/broker/internal.ts";
 import {
   type Container,

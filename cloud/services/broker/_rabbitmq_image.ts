@@ -1,5 +1,5 @@
 /** The images of RabbitMQ: the official one, and Bitnami's. */
-import { RABBITMQ_VERSIONS } from "../../../_internal/versions.ts";
+import { RABBITMQ_VERSIONS } from "../../../servers/common/versions.ts";
 import type { Container, Image, Reading } from "../../image_settings/container.ts";
 import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { isKnownPlugin } from "../../programs/broker/plugins.ts";

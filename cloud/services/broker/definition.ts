@@ -1,4 +1,8 @@
-import { KAFKA_VERSIONS, RABBITMQ_VERSIONS, versionRule } from "../../../_internal/versions.ts";
+import {
+  KAFKA_VERSIONS,
+  RABBITMQ_VERSIONS,
+  versionRule,
+} from "../../../servers/common/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The broker's user in a stack with a password. */

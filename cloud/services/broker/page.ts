@@ -1,5 +1,5 @@
 /** The console's page of the broker: queues, topics and groups, their messages, and dead letters. */
-import { activityOf } from "../../../_internal/activity.ts";
+import { activityOf } from "../../../servers/common/activity.ts";
 import { isJson } from "../../../_internal/is_json.ts";
 import { KafkaError, type TopicInfo } from "../../../servers/broker/client/mod.ts";
 import { AmqpError, type Broker, type QueueInfo } from "../../../servers/broker/mod.ts";

@@ -1,5 +1,5 @@
 /** The images of Elasticsearch and OpenSearch. */
-import { ELASTICSEARCH_VERSIONS, OPENSEARCH_VERSIONS } from "../../../_internal/versions.ts";
+import { ELASTICSEARCH_VERSIONS, OPENSEARCH_VERSIONS } from "../../../servers/common/versions.ts";
 import {
   type Container,
   type Image,

@@ -1,5 +1,5 @@
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
-import { SEARCH_VERSION_RULE } from "../../../_internal/versions.ts";
+import { SEARCH_VERSION_RULE } from "../../../servers/common/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 /** The settings of Elasticsearch, in a stack and in tests. A stack creates the contents at its first start. */

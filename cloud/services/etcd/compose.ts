@@ -1,5 +1,5 @@
 /** The images of etcd, whose flags are also variables: `--name` is `ETCD_NAME`. */
-import { ETCD_VERSION } from "../../../_internal/versions.ts";
+import { ETCD_VERSION } from "../../../servers/common/versions.ts";
 import { parseDuration } from "../../../_internal/cli/units.ts";
 import {
   type Container,

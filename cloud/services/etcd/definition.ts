@@ -1,4 +1,4 @@
-import { ETCD_VERSION, onlyVersionRule } from "../../../_internal/versions.ts";
+import { ETCD_VERSION, onlyVersionRule } from "../../../servers/common/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const ETCD = {

@@ -1,6 +1,6 @@
 /** Loki's configuration file, of which the port, the limits and the retention have an effect. */
 import { dirname } from "@std/path";
-import { readText, Settings, toTree } from "../../../_internal/yaml/settings.ts";
+import { readText, Settings, toTree } from "../../../servers/common/yaml/settings.ts";
 import type { LogHttpLimits, LogStoreLimits } from "../../../servers/loki/mod.ts";
 
 /** The parts of a file that have an effect here. */

@@ -1,5 +1,5 @@
 /** Loki's image. */
-import { LOKI_VERSION } from "../../../_internal/versions.ts";
+import { LOKI_VERSION } from "../../../servers/common/versions.ts";
 import {
   type Container,
   type Image,

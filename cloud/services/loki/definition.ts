@@ -1,4 +1,4 @@
-import { LOKI_VERSION, onlyVersionRule } from "../../../_internal/versions.ts";
+import { LOKI_VERSION, onlyVersionRule } from "../../../servers/common/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const LOKI = {

@@ -1,5 +1,5 @@
 /** The settings that a container gives PostgreSQL: by flags, by files, and through `initdb`. */
-import { versionHasSetting } from "../../../_internal/postgres_settings.ts";
+import { versionHasSetting } from "../../../servers/common/postgres_settings.ts";
 import { type Container, readFlags } from "../../image_settings/container.ts";
 import { splitWords } from "../../compose_file/values.ts";
 import { readConfigFile } from "./_config_file.ts";

@@ -9,7 +9,7 @@ import { connectTo } from "./_session.ts";
 import { listDatabases } from "./_setup.ts";
 import { DEFAULT_NAME, POSTGRES } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
-import type { Activity } from "../../../_internal/activity.ts";
+import type { Activity } from "../../../servers/common/activity.ts";
 import { databasePage, type ExtraView } from "../../console/database_page.ts";
 import {
   type ColumnName,

@@ -1,5 +1,5 @@
 /** The images of Prometheus, and of Alertmanager, for which the same server's notifier stands in. */
-import { ALERTMANAGER_VERSION, PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
+import { ALERTMANAGER_VERSION, PROMETHEUS_VERSION } from "../../../servers/common/versions.ts";
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
 import { parseSize } from "../../../_internal/cli/units.ts";

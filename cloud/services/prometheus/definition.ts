@@ -1,4 +1,4 @@
-import { onlyVersionRule, PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
+import { onlyVersionRule, PROMETHEUS_VERSION } from "../../../servers/common/versions.ts";
 import type { ServiceDefinition } from "../../stack/definition.ts";
 
 export const PROMETHEUS = {

@@ -1,11 +1,6 @@
 /** The commands that a user types on the Redis page: in the tab's session, or alone in a connection. */
-import {
-  RespErrorReply,
-  RespProtocolError,
-  type RespValue,
-  splitArguments,
-  utf8ByteString,
-} from "../../../servers/redis/mod.ts";
+import { RespErrorReply, RespProtocolError, type RespValue } from "../../../servers/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { TabSession } from "../../console/tab_sessions.ts";
 import { decode, formatReply, MAX_SHOWN_CHARACTERS } from "./_reply.ts";
 import { type RedisAddress, RedisSession } from "./_session.ts";

@@ -2,7 +2,7 @@
  * Dragonfly's image, which runs as Redis. Its flags are those of
  * dragonflydb.io/docs/managing-dragonfly/flags.
  */
-import { findVersion, REDIS_VERSIONS } from "../../../_internal/versions.ts";
+import { findVersion, REDIS_VERSIONS } from "../../../servers/common/versions.ts";
 import {
   type Container,
   type Image,

@@ -1,5 +1,6 @@
 /** Pub/Sub on the console's page: the channels, publishing, and the messages of a pattern. */
-import { RespErrorReply, type RespValue, utf8ByteString } from "../../../servers/redis/mod.ts";
+import { RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../../servers/redis/internal.ts";
 import { textOf } from "../../console/grid.ts";
 import { decode } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";

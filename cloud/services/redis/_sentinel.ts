@@ -14,7 +14,8 @@ import {
   type SentinelView,
   type Watched,
 } from "../../../servers/redis/internal.ts";
-import { type RedisServer, RespErrorReply, utf8ByteString } from "../../../servers/redis/mod.ts";
+import { type RedisServer, RespErrorReply } from "../../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { WatchedPrimary } from "./definition.ts";
 import { OwnUse, RedisSession } from "./_session.ts";
 

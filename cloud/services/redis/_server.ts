@@ -1,5 +1,5 @@
 import { join } from "@std/path";
-import { activityOf } from "../../../_internal/activity.ts";
+import { activityOf } from "../../../servers/common/activity.ts";
 import { sleep } from "../../../_internal/time.ts";
 import {
   contentsOf,

@@ -1,5 +1,5 @@
 /** The stack's own way to talk to its Redis server: for the console's page, checks and backups. */
-import type { Activity } from "../../../_internal/activity.ts";
+import type { Activity } from "../../../servers/common/activity.ts";
 import { concat } from "@std/bytes";
 import { type ByteStream, streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
@@ -12,8 +12,8 @@ import {
   ReplyParser,
   RespErrorReply,
   type RespValue,
-  utf8ByteString,
 } from "../../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../../servers/redis/internal.ts";
 
 /** Where the server is, what it asks for, and what the stack itself has asked it so far. */
 export interface RedisAddress {

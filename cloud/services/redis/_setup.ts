@@ -1,11 +1,6 @@
 /** The first-start scripts of the Redis service: one command on each line, as typed into redis-cli. */
-import {
-  type RedisServer,
-  RespErrorReply,
-  type RespValue,
-  splitArguments,
-  utf8ByteString,
-} from "../../../servers/redis/mod.ts";
+import { type RedisServer, RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { Script } from "../../stack/first_start.ts";
 import { addressOf, type RedisAddress, RedisSession } from "./_session.ts";
 

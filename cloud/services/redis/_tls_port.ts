@@ -1,7 +1,7 @@
 /** TLS for the service's Redis. Unlike `tls-port`, its port may be any free one. */
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { Config, quote, serverTls } from "../../../servers/redis/internal.ts";
-import { utf8ByteString } from "../../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../../servers/redis/internal.ts";
 import { type DriverContext, settingsReader } from "../../drivers/driver.ts";
 import { REDIS, type RedisTopologySettings } from "./definition.ts";
 

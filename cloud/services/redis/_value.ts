@@ -1,7 +1,8 @@
 /** One key of Redis on the console's page: what it holds, and the changes that can be made. */
 import { Buffer } from "node:buffer";
 import { isJson } from "../../../_internal/is_json.ts";
-import { RespErrorReply, type RespValue, utf8ByteString } from "../../../servers/redis/mod.ts";
+import { RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
+import { utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { RedisSession } from "./_session.ts";
 import { decode, formatReply, formatScalar } from "./_reply.ts";
 import { type PageRequest, SHAPES } from "./_shapes.ts";

@@ -1,5 +1,5 @@
 /** The images of Redis and Valkey: the official ones, Redis Stack, and Bitnami's. */
-import { findVersion, REDIS_VERSIONS, versionNumber } from "../../../_internal/versions.ts";
+import { findVersion, REDIS_VERSIONS, versionNumber } from "../../../servers/common/versions.ts";
 import type {
   Container,
   Image,

@@ -1,4 +1,4 @@
-import { REDIS_VERSIONS, versionRule } from "../../../_internal/versions.ts";
+import { REDIS_VERSIONS, versionRule } from "../../../servers/common/versions.ts";
 import type { ServiceDescription } from "../../stack/definition.ts";
 
 /** The settings of Redis, in a stack and in tests. */

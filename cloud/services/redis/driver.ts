@@ -2,7 +2,7 @@ import { join } from "@std/path";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
-import type { BorrowedAddress } from "../../../_internal/net/borrowed_listener.ts";
+import type { BorrowedAddress } from "../../../servers/common/net/borrowed_listener.ts";
 import {
   applyRuntimeState,
   ENGINES,

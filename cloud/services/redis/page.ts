@@ -1,6 +1,7 @@
 /** The console's page for the Redis server: its keys, its figures as they change, and a box for commands. */
 import { Buffer } from "node:buffer";
-import { RespErrorReply, splitArguments, utf8ByteString } from "../../../servers/redis/mod.ts";
+import { RespErrorReply } from "../../../servers/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { Context } from "../../../web/mod.ts";
 import { type OpenRedis, RedisSession } from "./_session.ts";
 import { REDIS } from "./definition.ts";

@@ -4,7 +4,7 @@ import { defined } from "../../../_internal/defined.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { decodeText } from "../../../_internal/decode_text.ts";
 import { canonicalName, Config, quote } from "../../../servers/redis/internal.ts";
-import { splitArguments, utf8ByteString } from "../../../servers/redis/mod.ts";
+import { splitArguments, utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { RedisSettings } from "./definition.ts";
 
 /** Files, addresses and the process, which the service chooses itself. Nearly every redis.conf has some. */

@@ -1,5 +1,5 @@
 /** The exchanges and queues of one broker, as its connections and the in-process library use them. */
-import { Activity } from "../../../_internal/activity.ts";
+import { Activity } from "../../common/activity.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { type Clock, microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import type { Replication } from "../log/mod.ts";

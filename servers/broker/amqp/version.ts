@@ -1,5 +1,5 @@
 /** The version of RabbitMQ that a broker is. */
-import { findVersion, RABBITMQ_VERSIONS, versionNumber } from "../../../_internal/versions.ts";
+import { findVersion, RABBITMQ_VERSIONS, versionNumber } from "../../common/versions.ts";
 import type { AmqpLimits } from "./limits.ts";
 
 const DEFAULT_VERSION = "3.13.0";

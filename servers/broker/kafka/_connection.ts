@@ -1,4 +1,4 @@
-import type { Activity } from "../../../_internal/activity.ts";
+import type { Activity } from "../../common/activity.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type Clock, systemClock, type Timer } from "../../../_internal/time.ts";

@@ -1,8 +1,8 @@
-import { activityOf } from "../../../_internal/activity.ts";
+import { activityOf } from "../../common/activity.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { systemClock, type Timer } from "../../../_internal/time.ts";
-import { versionNumber } from "../../../_internal/versions.ts";
+import { versionNumber } from "../../common/versions.ts";
 import { Cluster, type Link } from "../client/cluster.ts";
 import { KafkaClient } from "../client/kafka_client.ts";
 import { BrokerLogError } from "../log/log_error.ts";

@@ -5,7 +5,7 @@ import { recordedCases, type Session } from "../../../_internal/testing/recorded
 import { ManualClock } from "../../../_internal/manual_clock.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { seeded } from "../_test_helpers.ts";
-import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
+import { zstdDecompress, zstdStore } from "../../common/zstd.ts";
 import { drawSeeds } from "../../../_internal/testing/seeds.ts";
 import { standalone } from "../log/mod.ts";
 import { encodeBatch } from "../log/record_batch.ts";

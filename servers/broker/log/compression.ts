@@ -2,7 +2,7 @@
 import * as zlib from "node:zlib";
 import { concat } from "@std/bytes";
 import { readVarint } from "../../../_internal/bytes/read_varint.ts";
-import { zstdDecompress, zstdStore } from "../../../_internal/bytes/zstd.ts";
+import { zstdDecompress, zstdStore } from "../../common/zstd.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../../kv/snappy.ts";
 import { lz4Compress, lz4Decompress } from "./_lz4.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
-import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { readContents } from "../../common/disk/read_contents.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";

@@ -1,7 +1,7 @@
 /** The stemmers and stop words of the languages. Each is loaded when a filter first needs it. */
 import { importOutsideContext } from "../../../_internal/async_context.ts";
 import { detach } from "../../../_internal/detach.ts";
-import type { Language } from "../../../_internal/stemmers/stop_words.ts";
+import type { Language } from "../../common/stemmers/stop_words.ts";
 import { lowerCase } from "./_characters.ts";
 import type { Parameters } from "./parameters.ts";
 import { allTokens, eachToken, type Filter, keepTokens, mapTerms, type Token } from "./_token.ts";
@@ -10,36 +10,35 @@ type Stem = (word: string) => string;
 type Stemmers = Readonly<Record<string, () => Promise<Stem>>>;
 
 export const SNOWBALL_STEMMERS: Stemmers = {
-  armenian: async () => (await import("../../../_internal/stemmers/armenian.ts")).stem,
-  basque: async () => (await import("../../../_internal/stemmers/basque.ts")).stem,
-  catalan: async () => (await import("../../../_internal/stemmers/catalan.ts")).stem,
-  danish: async () => (await import("../../../_internal/stemmers/danish.ts")).stem,
-  dutch: async () => (await import("../../../_internal/stemmers/dutch.ts")).stem,
-  english: async () => (await import("../../../_internal/stemmers/english.ts")).stem,
-  estonian: async () => (await import("../../../_internal/stemmers/estonian.ts")).stem,
-  finnish: async () => (await import("../../../_internal/stemmers/finnish.ts")).stem,
-  french: async () => (await import("../../../_internal/stemmers/french.ts")).stem,
-  german: async () => (await import("../../../_internal/stemmers/german.ts")).stem,
-  german2: async () => (await import("../../../_internal/stemmers/german.ts")).stemWithDigraphs,
-  hungarian: async () => (await import("../../../_internal/stemmers/hungarian.ts")).stem,
-  irish: async () => (await import("../../../_internal/stemmers/irish.ts")).stem,
-  italian: async () => (await import("../../../_internal/stemmers/italian.ts")).stem,
-  kp: async () => (await import("../../../_internal/stemmers/kraaij_pohlmann.ts")).stem,
-  lithuanian: async () => (await import("../../../_internal/stemmers/lithuanian.ts")).stem,
-  lovins: async () => (await import("../../../_internal/stemmers/lovins.ts")).stem,
+  armenian: async () => (await import("../../common/stemmers/armenian.ts")).stem,
+  basque: async () => (await import("../../common/stemmers/basque.ts")).stem,
+  catalan: async () => (await import("../../common/stemmers/catalan.ts")).stem,
+  danish: async () => (await import("../../common/stemmers/danish.ts")).stem,
+  dutch: async () => (await import("../../common/stemmers/dutch.ts")).stem,
+  english: async () => (await import("../../common/stemmers/english.ts")).stem,
+  estonian: async () => (await import("../../common/stemmers/estonian.ts")).stem,
+  finnish: async () => (await import("../../common/stemmers/finnish.ts")).stem,
+  french: async () => (await import("../../common/stemmers/french.ts")).stem,
+  german: async () => (await import("../../common/stemmers/german.ts")).stem,
+  german2: async () => (await import("../../common/stemmers/german.ts")).stemWithDigraphs,
+  hungarian: async () => (await import("../../common/stemmers/hungarian.ts")).stem,
+  irish: async () => (await import("../../common/stemmers/irish.ts")).stem,
+  italian: async () => (await import("../../common/stemmers/italian.ts")).stem,
+  kp: async () => (await import("../../common/stemmers/kraaij_pohlmann.ts")).stem,
+  lithuanian: async () => (await import("../../common/stemmers/lithuanian.ts")).stem,
+  lovins: async () => (await import("../../common/stemmers/lovins.ts")).stem,
   none: () => Promise.resolve((word) => word),
-  norwegian: async () => (await import("../../../_internal/stemmers/norwegian.ts")).stem,
-  porter: async () => (await import("../../../_internal/stemmers/porter.ts")).stem,
-  portuguese: async () => (await import("../../../_internal/stemmers/portuguese.ts")).stem,
-  romanian: async () => (await import("../../../_internal/stemmers/romanian.ts")).stem,
-  russian: async () => (await import("../../../_internal/stemmers/russian.ts")).stem,
-  spanish: async () => (await import("../../../_internal/stemmers/spanish.ts")).stem,
-  swedish: async () => (await import("../../../_internal/stemmers/swedish.ts")).stem,
-  turkish: async () => (await import("../../../_internal/stemmers/turkish.ts")).stem,
+  norwegian: async () => (await import("../../common/stemmers/norwegian.ts")).stem,
+  porter: async () => (await import("../../common/stemmers/porter.ts")).stem,
+  portuguese: async () => (await import("../../common/stemmers/portuguese.ts")).stem,
+  romanian: async () => (await import("../../common/stemmers/romanian.ts")).stem,
+  russian: async () => (await import("../../common/stemmers/russian.ts")).stem,
+  spanish: async () => (await import("../../common/stemmers/spanish.ts")).stem,
+  swedish: async () => (await import("../../common/stemmers/swedish.ts")).stem,
+  turkish: async () => (await import("../../common/stemmers/turkish.ts")).stem,
 };
 
-const revisedPorter = async () =>
-  (await import("../../../_internal/stemmers/porter.ts")).revisedStem;
+const revisedPorter = async () => (await import("../../common/stemmers/porter.ts")).revisedStem;
 
 /** Harman's S-stemmer, which removes plurals only. */
 function minimalEnglish(word: string): string {
@@ -123,7 +122,7 @@ const EDITS: { readonly [Name in Language]?: readonly [added: string, removed: s
 };
 
 async function snowballWords(language: Language): Promise<Iterable<string>> {
-  const { stopWords } = await import("../../../_internal/stemmers/stop_words.ts");
+  const { stopWords } = await import("../../common/stemmers/stop_words.ts");
   const [added = [], removed = []] = EDITS[language]?.map((words) => words.split(" ")) ?? [];
   return [...stopWords(language), ...added].filter((word) => !removed.includes(word));
 }

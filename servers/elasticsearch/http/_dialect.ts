@@ -1,5 +1,5 @@
 /** The product and the version that a server answers as, and the features in which they differ. */
-import { findVersion, SEARCH_VERSIONS, versionNumber } from "../../../_internal/versions.ts";
+import { findVersion, SEARCH_VERSIONS, versionNumber } from "../../common/versions.ts";
 import { Failure } from "./_failure.ts";
 import { isObject, type Json, own } from "./_reader.ts";
 

@@ -1,7 +1,7 @@
 import type { Log } from "../../../_internal/log.ts";
 import { integer, type OptionRules } from "../../../_internal/options.ts";
 import type { Clock } from "../../../_internal/time.ts";
-import { SEARCH_VERSION_RULE } from "../../../_internal/versions.ts";
+import { SEARCH_VERSION_RULE } from "../../common/versions.ts";
 import { ACCESS_RULES } from "../../../web/api/internal.ts";
 import type { ClientTlsOptions } from "../../../web/http_client/mod.ts";
 import type { SearchIndex } from "../search_index.ts";

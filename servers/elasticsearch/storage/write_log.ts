@@ -6,7 +6,7 @@
  */
 import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
-import { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import { LogWriter } from "../../common/disk/log_writer.ts";
 import {
   BATCH_HEADER,
   isMark,

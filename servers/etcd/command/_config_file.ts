@@ -1,6 +1,6 @@
 /** etcd's configuration file: YAML or JSON with the names of the flags, and two sections for TLS. */
 import { UsageError } from "../../../_internal/cli/command_line.ts";
-import { readYaml } from "../../../_internal/yaml/read.ts";
+import { readYaml } from "../../common/yaml/read.ts";
 
 /** The prefix of the flags that each section stands for. */
 const SECTIONS = new Map([["client-transport-security", ""], ["peer-transport-security", "peer-"]]);

@@ -1,7 +1,7 @@
 /** The connection to a server that takes Loki's push: its settings, and one request. */
 import { Buffer } from "node:buffer";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
-import { type Keys, readSecret, type Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, readSecret, type Settings } from "../../common/yaml/settings.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { parseServerUrl } from "../_server_url.ts";
 import { HEADERS, PUSH_PATH } from "../protocol.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { Settings } from "../../../_internal/yaml/settings.ts";
+import { Settings } from "../../common/yaml/settings.ts";
 import { HEADERS } from "../protocol.ts";
 import { Aggregator, AGGREGATOR_KEYS, readAggregator } from "./_aggregator.ts";
 import { BatchBuilder, halve, isGzip, streamsOf } from "./_batch.ts";

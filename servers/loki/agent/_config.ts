@@ -9,11 +9,11 @@ import {
   Settings,
   toTree,
   type Tree,
-} from "../../../_internal/yaml/settings.ts";
+} from "../../common/yaml/settings.ts";
 import { homeFolder } from "../../../_internal/platform.ts";
 import { findTimeZone } from "../../../_internal/time_zone.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { compileLayout } from "../../../_internal/go_time_layout.ts";
+import { compileLayout } from "../../common/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
 import { AGGREGATOR_KEYS, type AggregatorSettings, readAggregator } from "./_aggregator.ts";
 import { type EntryRules, type LineParser, type Pairs, parse, WRAPPERS } from "./_entries.ts";

@@ -11,7 +11,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import { sleep } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { decodeLine } from "../_decode_line.ts";
-import { withFraction } from "../../../_internal/go_time_layout.ts";
+import { withFraction } from "../../common/go_time_layout.ts";
 import type { KeptSource } from "./_config.ts";
 import { type InputContext, JoinedInput, journalDecoder, readStream } from "./_inputs.ts";
 

@@ -7,7 +7,7 @@ import {
   type TimeReader,
   toStamp,
   withFraction,
-} from "../../../_internal/go_time_layout.ts";
+} from "../../common/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
 import { findInJson, type JsonPath } from "../logql/fields.ts";
 import { BSD_TIME } from "../syslog/parse.ts";

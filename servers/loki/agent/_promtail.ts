@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "@std/path";
-import { type Keys, Settings, SettingsError, type Tree } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings, SettingsError, type Tree } from "../../common/yaml/settings.ts";
 import { readRelabeller, toLabelList, toLabelObject } from "../../series/internal.ts";
 import { AGGREGATOR_KEYS, readAggregator } from "./_aggregator.ts";
 import { type AgentConfig, loadTree, readLimits, readSource, type Source } from "./_config.ts";

@@ -4,10 +4,10 @@
  */
 import { Buffer } from "node:buffer";
 import { parseSize } from "../../../_internal/cli/units.ts";
-import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../common/yaml/settings.ts";
 import { findTimeZone, UTC } from "../../../_internal/time_zone.ts";
 import { matchesAll, toLabelList } from "../../series/internal.ts";
-import { compileLayout, type Stamp } from "../../../_internal/go_time_layout.ts";
+import { compileLayout, type Stamp } from "../../common/go_time_layout.ts";
 import { stripEscapes } from "../format_line.ts";
 import { type JsonPath, scanLogfmt } from "../logql/fields.ts";
 import { runStages } from "../logql/line.ts";

@@ -1,7 +1,7 @@
 import * as fs from "node:fs";
 import { join } from "@std/path";
 import { importOutsideContext } from "../../../_internal/async_context.ts";
-import { loadSettings } from "../../../_internal/yaml/settings.ts";
+import { loadSettings } from "../../common/yaml/settings.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { formatTextLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";

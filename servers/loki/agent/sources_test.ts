@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { until } from "../../../_internal/testing/until.ts";
 import { serve } from "../../../web/server/mod.ts";
-import { compileLayout } from "../../../_internal/go_time_layout.ts";
+import { compileLayout } from "../../common/go_time_layout.ts";
 import { findTimeZone } from "../../../_internal/time_zone.ts";
 import { LogsError } from "../errors.ts";
 import { setUp } from "./_test_rig.ts";

@@ -30,7 +30,7 @@ import { checkHeap, malformed, parseRfc3339 } from "./_intake.ts";
 import { toJsonBytes } from "./_json_body.ts";
 
 /** The version of Loki whose API it follows. Grafana enables features by it. */
-export { LOKI_VERSION } from "../../../_internal/versions.ts";
+export { LOKI_VERSION } from "../../common/versions.ts";
 export const HOUR_MS = 3_600_000;
 const DEFAULT_LIMIT = 100;
 /** A tail lists this many of the lines that it dropped. */

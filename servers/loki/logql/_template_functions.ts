@@ -19,7 +19,7 @@ import {
 } from "../../../parser/go_template/internal.ts";
 import { parse } from "../../../parser/json/mod.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
-import { compileLayout } from "../../../_internal/go_time_layout.ts";
+import { compileLayout } from "../../common/go_time_layout.ts";
 import { parseBytes, parseSeconds } from "./units.ts";
 
 /** The parts of a line that a template sees. */

@@ -13,7 +13,7 @@
 import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
-import type { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import type { LogWriter } from "../../common/disk/log_writer.ts";
 import type { LabelList } from "../../series/internal.ts";
 import type { Batch, Entry, Run } from "./entry.ts";
 import { joinFields, splitFields, verified, withChecksum } from "./_framing.ts";

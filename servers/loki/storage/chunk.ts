@@ -14,7 +14,7 @@ import { Buffer } from "node:buffer";
 import * as zlib from "node:zlib";
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { readVarint, varintEnd } from "../../../_internal/bytes/read_varint.ts";
-import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
+import { readZstd } from "../../common/read_zstd.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { LogsError } from "../errors.ts";
 import type { Entry, Stream } from "./entry.ts";

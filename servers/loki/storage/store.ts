@@ -5,7 +5,7 @@
  */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
-import type { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import type { LogWriter } from "../../common/disk/log_writer.ts";
 import { invariant } from "../../../_internal/invariant.ts";
 import { logTornTail } from "../../../_internal/log.ts";
 import { heapLimitBytes } from "../../../_internal/memory.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
-import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { readContents } from "../../common/disk/read_contents.ts";
 import { runtimeHas } from "../../../_internal/runtime_has.ts";
 import { randomIntegers } from "../../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";

@@ -1,6 +1,6 @@
 /** Syslog messages, in the formats of RFC 5424 and RFC 3164. */
 import type { TimeZone } from "../../../_internal/time_zone.ts";
-import { toStamp } from "../../../_internal/go_time_layout.ts";
+import { toStamp } from "../../common/go_time_layout.ts";
 
 /** A syslog message. Parts that it lacks are `undefined`. */
 export interface SyslogMessage {

@@ -1,5 +1,5 @@
 // Roles and databases. The catalog of every database has a copy of those that were created or altered.
-import { DEFAULT_LOCALE, defaultCtypeOf } from "../../../_internal/postgres_settings.ts";
+import { DEFAULT_LOCALE, defaultCtypeOf } from "../../common/postgres_settings.ts";
 import { type Locale, type Order, orderOfLocale } from "../types/locale.ts";
 import { SqlError } from "../sql_error.ts";
 import { BOOTSTRAP_ROLE, DATABASE_OWNER, EVERYBODY } from "./acl.ts";

@@ -1,5 +1,5 @@
 // CREATE TEXT SEARCH CONFIGURATION and DICTIONARY, and changes of mappings.
-import { LANGUAGES } from "../../../_internal/stemmers/stop_words.ts";
+import { LANGUAGES } from "../../common/stemmers/stop_words.ts";
 import type { SearchConfiguration } from "../catalog/objects.ts";
 import { findSearchObject } from "../catalog/text_search.ts";
 import { SqlError, unsupported } from "../sql_error.ts";

@@ -1,5 +1,5 @@
 /** Results and plans as the shell prints them. */
-import { formatCsvRecord } from "../../../_internal/postgres_csv.ts";
+import { formatCsvRecord } from "../../common/postgres_csv.ts";
 import { drawBox, drawTree, printable } from "../../../orm/internal.ts";
 import type { PlanNode } from "../commands/explain.ts";
 import type { SqlError } from "../sql_error.ts";

@@ -2,7 +2,7 @@ import {
   DEFAULT_LOCALE,
   DEFAULT_PREPARED_TRANSACTIONS,
   defaultCtypeOf,
-} from "../../../_internal/postgres_settings.ts";
+} from "../../common/postgres_settings.ts";
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { isMissing } from "../catalog/missing.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";

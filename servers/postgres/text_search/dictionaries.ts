@@ -1,5 +1,5 @@
 /** Turns tokens into lexemes (PostgreSQL 15, section 12.6). */
-import { type Language, stopWords } from "../../../_internal/stemmers/stop_words.ts";
+import { type Language, stopWords } from "../../common/stemmers/stop_words.ts";
 import { SqlError } from "../sql_error.ts";
 import { BUILTIN_SEARCH_OBJECTS } from "../types/regconfig.ts";
 import { lowerCase } from "../types/text.ts";

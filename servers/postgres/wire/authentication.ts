@@ -3,7 +3,7 @@ import { createHash, randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { isSameSecret } from "../../../_internal/net/secret.ts";
-import { LOCAL_SECRET_PARAMETER } from "../../../_internal/postgres_settings.ts";
+import { LOCAL_SECRET_PARAMETER } from "../../common/postgres_settings.ts";
 import type { TlsAcceptor } from "../../../_internal/net/tls_acceptor.ts";
 import { certificateHash } from "../../../orm/internal.ts";
 import type { Cluster } from "../session/cluster.ts";

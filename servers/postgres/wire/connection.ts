@@ -2,7 +2,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Buffer } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type Activity, MAX_ACTIVITY_TEXT } from "../../../_internal/activity.ts";
+import { type Activity, MAX_ACTIVITY_TEXT } from "../../common/activity.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Tracer } from "../../../_internal/trace/tracer.ts";
 import { rootScope } from "../analyzer/stored.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { Activity } from "../../../_internal/activity.ts";
+import type { Activity } from "../../common/activity.ts";
 import { type LogEntry, logEntry } from "../../../_internal/log.ts";
 import type { ListenerTls } from "../../../_internal/net/server_tls.ts";
 import { TlsAcceptor } from "../../../_internal/net/tls_acceptor.ts";

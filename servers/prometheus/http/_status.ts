@@ -1,7 +1,7 @@
 /** The endpoints that describe the server. */
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { formatDuration } from "../../../_internal/go_text.ts";
-import { PROMETHEUS_VERSION } from "../../../_internal/versions.ts";
+import { PROMETHEUS_VERSION } from "../../common/versions.ts";
 import { Metrics, type MetricSnapshot, processMetrics } from "../../../web/telemetry/mod.ts";
 import { badParameter, type Call } from "../../series/http/internal.ts";
 import { toRows, toSnapshots } from "../../series/internal.ts";

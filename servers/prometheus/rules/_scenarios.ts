@@ -1,5 +1,5 @@
 /** The contents of a file of unit tests for rules. */
-import { type Keys, Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings } from "../../common/yaml/settings.ts";
 import { parseFloat64 } from "../../../_internal/go_text.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { parseTime } from "../../series/http/internal.ts";

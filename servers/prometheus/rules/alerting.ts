@@ -1,5 +1,5 @@
 /** The key `alerting`: the Alertmanagers and webhooks that get alerts as they come. */
-import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../common/yaml/settings.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Destination, destinationOf, type Notice } from "../../alerts/internal.ts";
 import { Endpoint, ENDPOINT_KEYS, readUrl, urlOf } from "../../series/http/internal.ts";

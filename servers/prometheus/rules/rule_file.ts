@@ -1,5 +1,5 @@
 /** Rule files: https://prometheus.io/docs/prometheus/latest/configuration/recording_rules/ */
-import { type Keys, Settings } from "../../../_internal/yaml/settings.ts";
+import { type Keys, Settings } from "../../common/yaml/settings.ts";
 import { quote } from "../../../_internal/go_text.ts";
 import { type LabelList, METRIC_NAME, toLabelList } from "../../series/internal.ts";
 import { parseQuery, printQuery, TYPE_NAMES } from "../../series/promql/internal.ts";

@@ -1,5 +1,5 @@
 /** Unit tests of rules: https://prometheus.io/docs/prometheus/latest/configuration/unit_testing_rules/ */
-import { loadSettings } from "../../../_internal/yaml/settings.ts";
+import { loadSettings } from "../../common/yaml/settings.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { formatDuration, formatGeneral, quote } from "../../../_internal/go_text.ts";
 import { ManualClock } from "../../../_internal/manual_clock.ts";

@@ -1,6 +1,6 @@
 /** The sources of targets that are asked over the network: DNS, HTTP and Docker. */
 import dns from "node:dns/promises";
-import type { Settings } from "../../../_internal/yaml/settings.ts";
+import type { Settings } from "../../common/yaml/settings.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { Endpoint, ENDPOINT_KEYS, readUrl } from "../../series/http/internal.ts";
 import { type LabelList, setLabel, toLabelList } from "../../series/internal.ts";

@@ -1,7 +1,7 @@
 /** The targets of a job or a set of Alertmanagers: listed, in files, or from a source on the network. */
 import { dirname } from "@std/path";
-import { findFiles } from "../../../_internal/cli/find_files.ts";
-import { type Keys, readText, Settings, toTree } from "../../../_internal/yaml/settings.ts";
+import { findFiles } from "../../common/cli/find_files.ts";
+import { type Keys, readText, Settings, toTree } from "../../common/yaml/settings.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
 import { JsonNumber, parse } from "../../../parser/json/mod.ts";

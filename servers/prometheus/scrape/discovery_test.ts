@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Settings } from "../../../_internal/yaml/settings.ts";
+import { Settings } from "../../common/yaml/settings.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { getLabel } from "../../series/internal.ts";

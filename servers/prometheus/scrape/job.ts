@@ -1,5 +1,5 @@
 /** One of the `scrape_configs`, and the targets that it makes of discovered labels. */
-import type { Keys, Settings } from "../../../_internal/yaml/settings.ts";
+import type { Keys, Settings } from "../../common/yaml/settings.ts";
 import { formatDuration, parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
 import { Endpoint, ENDPOINT_KEYS, urlOf } from "../../series/http/internal.ts";
 import {

@@ -5,7 +5,7 @@
  * in its place, so that what a crash leaves behind can be told from a damaged block.
  */
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
-import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { readContents } from "../../common/disk/read_contents.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { heapGuard } from "../../../_internal/memory.ts";
 import {

@@ -1,6 +1,6 @@
 /** Whole files, and parts of large ones. */
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
-import { OpenFiles } from "../../../_internal/disk/open_files.ts";
+import { OpenFiles } from "../../common/disk/open_files.ts";
 import { FieldReader } from "./_binary.ts";
 
 const READ_AHEAD_BYTES = 32_768;

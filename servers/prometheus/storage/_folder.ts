@@ -13,7 +13,7 @@
 import { commandLine } from "../../../_internal/cli/command_name.ts";
 import type { FileSystem, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { Inventory } from "../../../_internal/disk/inventory.ts";
-import { readContents } from "../../../_internal/disk/read_contents.ts";
+import { readContents } from "../../common/disk/read_contents.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { logEntry } from "../../../_internal/log.ts";
 import { type Matcher, TimeSeriesError } from "../../series/internal.ts";
@@ -28,7 +28,7 @@ import {
 } from "./_block.ts";
 import { type BlockContent, writeBlock } from "./_block_writer.ts";
 import { FileCache, removeFolder, sizeOf } from "./_files.ts";
-import { guardFiles } from "../../../_internal/disk/guard_files.ts";
+import { guardFiles } from "../../common/disk/guard_files.ts";
 import { moveToLost } from "../../../_internal/disk/lost_folder.ts";
 import type { Interval } from "./sample_edits.ts";
 import { encodeTombstones } from "./_tombstones.ts";

@@ -11,7 +11,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
-import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
+import { readZstd } from "../../common/read_zstd.ts";
 import { snappyDecompress } from "../../../kv/snappy.ts";
 import { damage, FieldReader } from "./_binary.ts";
 

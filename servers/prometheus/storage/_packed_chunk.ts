@@ -14,7 +14,7 @@
  */
 import { Buffer } from "node:buffer";
 import * as zlib from "node:zlib";
-import { readZstd } from "../../../_internal/bytes/read_zstd.ts";
+import { readZstd } from "../../common/read_zstd.ts";
 import { FieldReader, FieldWriter } from "./_binary.ts";
 import type { Samples, Summary } from "../../series/internal.ts";
 import { type Chunk, toChunks } from "./chunks.ts";

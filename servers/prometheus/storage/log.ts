@@ -6,7 +6,7 @@
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import type { Inventory } from "../../../_internal/disk/inventory.ts";
-import { LogWriter } from "../../../_internal/disk/log_writer.ts";
+import { LogWriter } from "../../common/disk/log_writer.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type LabelList, Samples, TimeSeriesError } from "../../series/internal.ts";

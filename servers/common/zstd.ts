@@ -2,8 +2,8 @@
  * Zstandard (RFC 8878) for runtimes that lack it: a decoder without dictionaries, and a writer that
  * only frames. Section numbers are the RFC's.
  */
-import { getOrInsert } from "../get_or_insert.ts";
-import { ByteWriter } from "./byte_writer.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 
 const MAGIC = 0xfd2fb528;
 /** The magic number of a skippable frame, without its last four bits, which may be any. */

@@ -1,9 +1,17 @@
 /** A private authority and the certificates that it issues (RFC 5280). */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { DER, der, derIdentifier } from "../der.ts";
-import { parseIp } from "./parse_ip.ts";
-import { certify, extension, nameOf, newKey, OID, publicKeyOf, TAG } from "../x509.ts";
+import { DER, der, derIdentifier } from "../../../_internal/der.ts";
+import { parseIp } from "../../../_internal/net/parse_ip.ts";
+import {
+  certify,
+  extension,
+  nameOf,
+  newKey,
+  OID,
+  publicKeyOf,
+  TAG,
+} from "../../../_internal/x509.ts";
 
 /** A certificate and its key, as PEM. */
 export interface KeyPair {

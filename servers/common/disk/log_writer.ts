@@ -1,4 +1,4 @@
-import type { StorageFile } from "./file_system.ts";
+import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 
 /** A point in a log's life: the number of changes so far, and the size of the file then. */
 interface Point {

@@ -1,5 +1,5 @@
 /** The versions of other products that the servers can answer as. The definitions of services load this file. */
-import type { CustomRule } from "./options.ts";
+import type { CustomRule } from "../../_internal/options.ts";
 
 /** The versions that a server has, oldest first: one `MAJOR.MINOR.PATCH` for each minor version. */
 export type Versions = readonly string[];

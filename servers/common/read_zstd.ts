@@ -1,5 +1,5 @@
 import * as zlib from "node:zlib";
-import { runtimeHas } from "../runtime_has.ts";
+import { runtimeHas } from "../../_internal/runtime_has.ts";
 import { zstdDecompress } from "./zstd.ts";
 
 /**

@@ -1,12 +1,12 @@
 /** Checked access to YAML files of settings, in the style of Prometheus. A key that nothing reads is an error. */
 import { dirname, resolve } from "@std/path";
-import { didYouMean } from "../did_you_mean.ts";
-import { parsePrometheusDuration, quote } from "../go_text.ts";
-import { messageOf } from "../message_of.ts";
-import { decodeText } from "../decode_text.ts";
+import { didYouMean } from "../../../_internal/did_you_mean.ts";
+import { parsePrometheusDuration, quote } from "../../../_internal/go_text.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
+import { decodeText } from "../../../_internal/decode_text.ts";
 import type { ContainerView } from "../cli/container_view.ts";
 import { findFiles, isPattern } from "../cli/find_files.ts";
-import { parseSize } from "../cli/units.ts";
+import { parseSize } from "../../../_internal/cli/units.ts";
 import { readYaml } from "./read.ts";
 
 /** Scalars stay text until their key says what they are, so that the label value `1.0` is not `1`. */

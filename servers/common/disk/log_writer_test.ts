@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertStrictEquals, assertThrows } from "@std/assert";
 import { LogWriter } from "./log_writer.ts";
-import { MemoryFileSystem } from "./memory_file_system.ts";
+import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
 
 function setUp() {
   const disk = new MemoryFileSystem();

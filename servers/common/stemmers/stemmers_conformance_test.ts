@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { SUITES } from "../testing/suites.ts";
+import { SUITES } from "../../../_internal/testing/suites.ts";
 
 /** By the folder of each vocabulary. */
 const WORD_COUNTS = {

@@ -1,4 +1,4 @@
-import type { Listener } from "./listen.ts";
+import type { Listener } from "../../../_internal/net/listen.ts";
 
 /** An address that a server reports as its own, while somebody else listens there and brings it the clients. */
 export type BorrowedAddress = Pick<Listener, "hostname" | "port">;

@@ -1,4 +1,4 @@
-import { turn } from "../event_loop.ts";
+import { turn } from "../../../_internal/event_loop.ts";
 
 /** More than the system queues for a port by default, since a runtime may accept only one in a turn. */
 const MAX_TURNS = 4_096;

@@ -1,4 +1,4 @@
-import type { FileSystem } from "./file_system.ts";
+import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 
 /** Reads a whole file. */
 export function readContents(files: Pick<FileSystem, "open">, path: string): Uint8Array {

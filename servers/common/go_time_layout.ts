@@ -1,5 +1,11 @@
 /** Reads times by Go's layouts, which show how `Mon Jan 2 15:04:05 MST 2006` would be written. */
-import { DAY_MS, daysInMonth, parseOffset, type TimeZone, toInstant } from "./time_zone.ts";
+import {
+  DAY_MS,
+  daysInMonth,
+  parseOffset,
+  type TimeZone,
+  toInstant,
+} from "../../_internal/time_zone.ts";
 
 /** Epoch milliseconds, and the nanoseconds beyond them. */
 export type Stamp = readonly [ms: number, ns: number];

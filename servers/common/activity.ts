@@ -1,6 +1,6 @@
 /** The latest requests of a server's clients, for the console. They are recorded only while somebody looks. */
-import { detach } from "./detach.ts";
-import { systemClock } from "./time.ts";
+import { detach } from "../../_internal/detach.ts";
+import { systemClock } from "../../_internal/time.ts";
 
 /** A request, as text for people. */
 export interface SeenRequest {

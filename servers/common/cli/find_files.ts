@@ -1,6 +1,6 @@
 /** The patterns of `rule_files` and `file_sd_configs`. */
 import { globToRegExp, join, parse as parsePath } from "@std/path";
-import { compareText } from "../go_text.ts";
+import { compareText } from "../../../_internal/go_text.ts";
 
 export function isPattern(path: string): boolean {
   return /[*?[]/.test(path);

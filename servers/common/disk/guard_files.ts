@@ -1,4 +1,4 @@
-import type { FileSystem } from "./file_system.ts";
+import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 
 /** A file system that calls `check` before each change by path, which that may refuse by throwing. */
 export function guardFiles(files: FileSystem, check: () => void): FileSystem {
