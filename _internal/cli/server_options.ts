@@ -55,6 +55,9 @@ export function readSecretFile(path: string): string {
   }
   const secret = decodeText(bytes, path).trim();
   if (secret === "") throw new Error(`Cannot use ${path}: it is empty`);
+  if (secret.includes("\0")) {
+    throw new Error(`Cannot use ${path}: it has NUL characters. Save it as UTF-8.`);
+  }
   return secret;
 }
 

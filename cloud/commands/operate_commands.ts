@@ -9,7 +9,7 @@ import { throwIfDenial } from "../../_internal/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
 import { withOtherPorts } from "../host/open_ports.ts";
 import { overridingNames } from "../host/variables.ts";
-import { CATALOG, findService } from "../services/catalog.ts";
+import { CATALOG, findService, findServiceById } from "../services/catalog.ts";
 import { announceUndo, type UndoOptions } from "../stack/announce_undo.ts";
 import { describeRestored } from "../stack/bin_messages.ts";
 import { pointOutUnpurged, reportingBin, reportingSetAside } from "../stack/watch_bin.ts";
@@ -286,7 +286,9 @@ async function forksAmong(
 ): Promise<string[]> {
   const isService = (word: string) =>
     running?.compose?.services.includes(word) ?? findService(word) !== undefined;
-  const others = words.filter((word) => !isService(word));
+  // The status lists a service by its id, which is not a word of commands.
+  const isId = (word: string) => running?.compose === undefined && findServiceById(word);
+  const others = words.filter((word) => !isService(word) && !isId(word));
   if (running === undefined || others.length === 0) return [];
 
   const { services } = await askStatus(running);

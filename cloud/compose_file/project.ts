@@ -76,8 +76,10 @@ function reading<Result>(shown: string, step: () => Result): Result {
   } catch (cause) {
     if (!(cause instanceof ComposeError || cause instanceof TextEncodingError)) throw cause;
     if (cause.message.startsWith(`${shown}:`)) throw cause;
-    const code = cause instanceof ComposeError ? cause.code : "invalid_argument";
-    throw new ComposeError(code, `${shown}: ${cause.message}`, { cause });
+    if (cause instanceof TextEncodingError) {
+      throw new ComposeError("invalid_argument", new TextEncodingError(shown).message, { cause });
+    }
+    throw new ComposeError(cause.code, `${shown}: ${cause.message}`, { cause });
   }
 }
 

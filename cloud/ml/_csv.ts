@@ -19,13 +19,15 @@ export function tableError(name: string, reason: string, place: MlErrorPlace = {
   return new MlError("invalid_data", `Cannot use ${name}${at}: ${reason}`, place);
 }
 
-/** Removes the spaces around quoted cells. The parser's own option for that would also remove the tabs between cells. */
+/**
+ * Removes the blanks around quoted cells, which the parser would take for a part of them. The pattern
+ * matches every quoted cell whole, so that it never begins inside one.
+ */
 function withoutPadding(text: string, delimiter: string): string {
   const edge = `${RegExp.escape(delimiter)}|\\n`;
-  const beforeCell = `(?<=^|${edge}) +(?=")`;
-  // An even number of quotes does not end a cell, unless that is empty.
-  const afterCell = `(?<=[^"]"(?:"")*|(?:^|${edge}) *"") +(?=${edge}|$)`;
-  return text.replace(new RegExp(`(?= )(?:${beforeCell}|${afterCell})`, "g"), "");
+  const blanks = delimiter === "\t" ? " *" : "[ \\t]*";
+  const cell = `(?<=^|${edge})${blanks}(?<quoted>"[^"]*(?:""[^"]*)*")${blanks}(?=${edge}|$)`;
+  return text.replace(new RegExp(cell, "g"), "$<quoted>");
 }
 
 /** Spreadsheets protect leading zeros as ="007". */

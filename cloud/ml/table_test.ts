@@ -248,3 +248,15 @@ Deno.test("a model reads a comma in an object's string as its decimal comma, unl
   assertEquals(predict("1.234", 1.234, "2.345,5"), ["far", "near", "far"]);
   assertThrows(() => predict("1,234", "2,345.5", "2,5"), Error, "is not a number like 1234.5");
 });
+
+Deno.test("`Table.parse()` changes nothing inside a quoted cell, whatever is around it", () => {
+  const cells = ['Smith, "Bob"', '["x" , "y"]', 'a; "b" ;c', 'x\n  "y" \nz', 'a\t "b"'];
+  for (const delimiter of [",", ";", "\t"]) {
+    for (const padding of ["", " ", delimiter === "\t" ? "  " : " \t"]) {
+      const quote = (cell) => `${padding}"${cell.replaceAll('"', '""')}"${padding}`;
+      const rows = [["a", "b"], ...cells.map((cell) => [cell, cell])];
+      const table = Table.parse(rows.map((row) => row.map(quote).join(delimiter)).join("\n"));
+      assertEquals([table.cells("a"), table.cells("b")], [cells, cells]);
+    }
+  }
+});

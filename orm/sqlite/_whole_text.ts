@@ -11,7 +11,7 @@ function meaningOf(text: string): string {
 }
 
 /**
- * Returns the text if SQLite reads all of its SQL. SQLite stops at a NUL, and unlike PostgreSQL it
+ * Returns the text that SQLite reads, if that has all of the SQL. SQLite stops at a NUL, and unlike PostgreSQL it
  * does not end a line comment at a carriage return.
  *
  * @throws {DatabaseError} With code `bad_query` otherwise.
@@ -35,5 +35,5 @@ export function wholeText(text: string): string {
       { query: text },
     );
   }
-  return text;
+  return end < 0 ? text : text.slice(0, end);
 }

@@ -45,3 +45,8 @@ Deno.test("SQLite runs a script that has no statement after its NUL", async () =
     assertEquals(await db.query(raw("SELECT a FROM t")), [{ a: 1 }], JSON.stringify(end));
   }
 });
+
+Deno.test("SQLite refuses a statement that is only a NUL", async () => {
+  await using db = memory();
+  await assertRejects(() => db.query(raw("\0")), DatabaseError, "contains no statements");
+});
