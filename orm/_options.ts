@@ -1,21 +1,8 @@
 import { checkOptions, integer, oneOf, type OptionPolicy } from "../_internal/options.ts";
-import { DatabaseError } from "./errors.ts";
-
-/** Refuses a bad option with a {@linkcode DatabaseError} whose code is `bad_query`. */
-export const BAD_QUERY: OptionPolicy = {
-  error: (message) => new DatabaseError("bad_query", message),
-};
-
-/** {@linkcode BAD_QUERY}, with options that protect something and so may not be `undefined`. */
-export function guarding(...guards: string[]): OptionPolicy {
-  return { ...BAD_QUERY, guards };
-}
+import { BAD_QUERY, DEADLINE_RULES, guarding } from "./base/options.ts";
 
 /** The policy of everything that can be opened read-only. */
 export const GUARDS_READ_ONLY: OptionPolicy = guarding("readOnly");
-
-/** The rules of the options that end a call early. */
-export const DEADLINE_RULES = { signal: "signal", timeoutMs: "nonNegative" } as const;
 
 /** The rules of the options that a database has whatever its driver. */
 export const DATABASE_RULES = {
@@ -60,9 +47,6 @@ export const TRANSACTION_RULES = {
   acquireSignal: "signal",
   ...DEADLINE_RULES,
 } as const;
-
-/** The policy of a transaction's options. */
-export const GUARDS_TRANSACTION: OptionPolicy = guarding("isolation", "readOnly");
 
 const STREAM_RULES = { batchRows: integer(1), ...DEADLINE_RULES } as const;
 /** How many rows a stream reads at a time. */

@@ -32,19 +32,20 @@ import {
   modelSource,
   open,
   pushSchema,
-  Shell,
   TABLE,
   type TableBase,
   type TrialOptions,
   writeMigration,
 } from "./mod.ts";
+import { Shell } from "./shell.ts";
 import type { ValueKind } from "./dialect.ts";
 import { compareGuards, compareWithModels, makesModels } from "./migrations/check_database.ts";
 import { checkModelFiles } from "./migrations/check_model_files.ts";
 import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
 import { harmOf, LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
-import { environmentPassword, parseConnectionUrl } from "./postgres/options.ts";
+import { environmentPassword } from "./wire/environment.ts";
+import { parseConnectionUrl } from "./wire/connection_url.ts";
 
 const IN_MEMORY = "sqlite::memory:";
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";

@@ -45,5 +45,5 @@ export { open, type OpenOptions } from "./open.ts";
 
 // The types that the signatures above refer to.
 export type { Log } from "../_internal/log.ts";
-export type { PoolOptions } from "./postgres/connection_pool.ts";
+export type { PoolOptions } from "./wire/connection_pool.ts";
 export type { SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";

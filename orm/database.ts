@@ -8,10 +8,11 @@ import {
   type DeadlineOptions,
   streamWithDeadline,
   withDeadline,
-} from "./execution/deadline.ts";
-import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
+} from "./base/deadline.ts";
+import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import { allowCombining, beginsEarly, combiningOf } from "./execution/shortcuts.ts";
-import { BAD_QUERY, DATABASE_RULES, GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
+import { DATABASE_RULES, TRANSACTION_RULES } from "./_options.ts";
+import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { DriverValue } from "./dialect.ts";
 import type {
   Actor,

@@ -1,5 +1,3 @@
-import type { DriverConnection } from "./driver.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "./migrations/schema_description.ts";
 import type { TableBase } from "./table.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { StoredColumn } from "./sql.ts";
@@ -124,50 +122,6 @@ export interface JsonDialect {
    * second.
    */
   readonly contains: readonly [before: string, between: string, after: string];
-}
-
-/**
- * How a schema is read, compared and changed.
- *
- * @category Drivers
- */
-export interface SchemaDialect {
-  /** Describes what is there. The tables in which tools keep their own state are left out. */
-  introspect(connection: DriverConnection, schemas?: readonly string[]): Promise<SchemaDescription>;
-  /** The statements that make all of a description, in an order that works. */
-  statements(schema: SchemaDescription): string[];
-  /** The statements that create tables with their indexes, in an order that works. */
-  create(tables: readonly TableBase[]): string[];
-  /**
-   * Runs a function in an empty schema that nobody else sees and that is gone afterwards. The
-   * connection is in no transaction, and in none afterwards.
-   */
-  scratch<T>(
-    connection: DriverConnection,
-    run: (scratch: DriverConnection) => Promise<T>,
-  ): Promise<T>;
-  /** The statements that turn one schema into another. */
-  diff(
-    connection: DriverConnection,
-    from: SchemaDescription,
-    to: SchemaDescription,
-    renames: Renames,
-  ): Promise<SchemaDiff>;
-  /** Takes the lock of migrations, or waits for it; returns a function that releases it. */
-  lock(connection: DriverConnection): Promise<() => Promise<void>>;
-  /** The statement that starts a step. */
-  readonly begin: string;
-  /**
-   * Runs a step's text within its transaction, and checks what it must not break. `history` are the texts
-   * of the steps applied so far: what none of them made was made by hand. A trial has none.
-   * `inverse` is the text of the opposite direction, which tells what the step's author saw.
-   */
-  apply(
-    connection: DriverConnection,
-    text: string,
-    history?: readonly string[],
-    inverse?: string,
-  ): Promise<void>;
 }
 
 /**
@@ -357,6 +311,6 @@ export interface Dialect {
   readPlan(rows: readonly (readonly DriverValue[])[]): string[];
   /** How JSON is read. */
   readonly json: JsonDialect;
-  /** How a schema is read, compared and changed. */
-  readonly schema: SchemaDialect;
+  /** The statements that create tables with their indexes, in an order that works. */
+  createTables(tables: readonly TableBase[]): string[];
 }

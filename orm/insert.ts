@@ -9,13 +9,13 @@ import {
   isSet,
   nextVersion,
 } from "./statements/assignments.ts";
-import type { DeadlineOptions } from "./execution/deadline.ts";
+import type { DeadlineOptions } from "./base/deadline.ts";
 import { typed } from "./values/kinds.ts";
 import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
-import { conditionOf, holdsByNothing, refuseExtra } from "./statements/conditions.ts";
+import { conditionOf, holdsByNothing, refuseExtra } from "./expressions/condition_checks.ts";
 import { bounded, event, type Executor } from "./execution/executor.ts";
-import { CheckedTemplate } from "./values/foreign_values.ts";
+import { CheckedTemplate } from "./statements/foreign_values.ts";
 import {
   fieldsOf,
   layOut,
@@ -23,12 +23,12 @@ import {
   type Selection,
   type SelectionFields,
 } from "./statements/mapper.ts";
-import { BAD_QUERY } from "./_options.ts";
-import { inline } from "./migrations/schema_sql.ts";
+import { BAD_QUERY } from "./base/options.ts";
+import { inline } from "./ddl/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
-import { timeDefaults } from "./adoption/time_defaults.ts";
+import { timeDefaults } from "./ddl/time_defaults.ts";
 import { DatabaseError } from "./errors.ts";
 import { and } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";

@@ -1,6 +1,6 @@
 /** The parts of `orm` that other units of the package use. Users cannot import this file. */
 export { drawBox, printable } from "./shell/box.ts";
-export { operationOf } from "./execution/spans.ts";
+export { operationOf } from "./base/spans.ts";
 export { quote, quoteText, unquote } from "./sql_text/sql_tokens.ts";
 export {
   commentEnd,
@@ -13,6 +13,6 @@ export {
 } from "./sql_text/statements.ts";
 export { drawTree } from "./shell/draw_tree.ts";
 export { DatabaseError } from "./errors.ts";
-export { preparePassword } from "./postgres/saslprep.ts";
-export { certificateHash } from "./postgres/certificate_hash.ts";
-export { MessageWriter } from "./postgres/writer.ts";
+export { preparePassword } from "./wire/saslprep.ts";
+export { certificateHash } from "./wire/certificate_hash.ts";
+export { MessageWriter } from "./wire/writer.ts";

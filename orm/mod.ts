@@ -28,8 +28,15 @@
  *
  * @module
  */
-export type { DeadlineOptions } from "./execution/deadline.ts";
-export * from "./values/arithmetic.ts";
+export type { DeadlineOptions } from "./base/deadline.ts";
+export {
+  add,
+  type ArithmeticOperator,
+  divide,
+  multiply,
+  round,
+  subtract,
+} from "./values/arithmetic.ts";
 export {
   Change,
   type ChangeResult,
@@ -38,10 +45,42 @@ export {
   PreparedChange,
   RowChange,
 } from "./change.ts";
-export * from "./column.ts";
-export * from "./current_setting.ts";
-export * from "./database.ts";
-export * from "./values/dates.ts";
+export {
+  bigint,
+  blob,
+  boolean,
+  Column,
+  ColumnBuilder,
+  type ColumnDefinition,
+  date,
+  dynamic,
+  enumeration,
+  type InsertMode,
+  instant,
+  integer,
+  interval,
+  json,
+  numeric,
+  real,
+  type ReferenceOptions,
+  type ReferentialAction,
+  text,
+  time,
+  timestamp,
+  type TimestampOptions,
+  uuid,
+  varchar,
+} from "./column.ts";
+export { currentSetting, matchesSetting } from "./current_setting.ts";
+export { Database } from "./database.ts";
+export {
+  dateAdd,
+  type DateOptions,
+  dateSubtract,
+  dateTrunc,
+  type DateUnit,
+  type IntervalOperand,
+} from "./values/dates.ts";
 export { Delete } from "./delete.ts";
 export type {
   ArrayKind,
@@ -49,35 +88,170 @@ export type {
   DriverValue,
   JsonDialect,
   ScalarKind,
-  SchemaDialect,
   ValueKind,
   Wrapping,
 } from "./dialect.ts";
-export * from "./shell/draw_tree.ts";
-export * from "./driver.ts";
-export * from "./errors.ts";
-export * from "./expressions.ts";
-export * from "./insert.ts";
+export type {
+  Actor,
+  Driver,
+  DriverConnection,
+  DriverQueryOptions,
+  DriverResult,
+  StreamQueryOptions,
+} from "./driver.ts";
+export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "./errors.ts";
+export {
+  and,
+  arrayContained,
+  arrayContains,
+  arrayOverlaps,
+  asc,
+  avg,
+  between,
+  type CaseOptions,
+  caseWhen,
+  cast,
+  coalesce,
+  type Coalesced,
+  count,
+  countDistinct,
+  cumeDist,
+  denseRank,
+  desc,
+  eq,
+  escapeLike,
+  exists,
+  filter,
+  firstValue,
+  type FrameBound,
+  gt,
+  gte,
+  ilike,
+  inArray,
+  isNotNull,
+  isNull,
+  jsonContains,
+  jsonGet,
+  jsonHas,
+  jsonLength,
+  jsonNumber,
+  type JsonStep,
+  jsonText,
+  lag,
+  lastValue,
+  lead,
+  like,
+  lower,
+  lt,
+  lte,
+  max,
+  min,
+  ne,
+  not,
+  notExists,
+  notInArray,
+  now,
+  nthValue,
+  ntile,
+  type NullableBy,
+  type Operand,
+  optionalOr,
+  or,
+  Order,
+  over,
+  percentRank,
+  rank,
+  rowNumber,
+  sum,
+  upper,
+  type WindowFrame,
+  type WindowOptions,
+} from "./expressions.ts";
+export { type ConflictOptions, excluded, Insert } from "./insert.ts";
 export {
   findBranches,
   mergeMigrations,
   type MigrationBranches,
   type MigrationConflict,
 } from "./migrations/branches.ts";
-export * from "./migrations/introspect.ts";
-export * from "./migrations/model_source.ts";
-export * from "./migrations/migrate.ts";
+export {
+  checkSchema,
+  describeMigrations,
+  describeModels,
+  diffSchemas,
+  introspect,
+  type IntrospectOptions,
+} from "./migrations/introspect.ts";
+export { modelSource, type ModelSourceOptions } from "./migrations/model_source.ts";
+export {
+  adoptDatabase,
+  type AdoptOptions,
+  generateMigration,
+  migrateDown,
+  type MigrateDownOptions,
+  type MigrateOptions,
+  migrateUp,
+  type MigrateUpOptions,
+  migrateUpWithoutEngine,
+  type Migration,
+  type MigrationStatus,
+  migrationStatus,
+  pushSchema,
+  type TrialOptions,
+} from "./migrations/migrate.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
-export * from "./model.ts";
-export * from "./open.ts";
+export { model, type ModelClass } from "./model.ts";
+export { open, type OpenOptions } from "./open.ts";
 export type { Page, PageOptions } from "./paging/page.ts";
-export * from "./policy.ts";
+export { allowUnguarded, policy, type PolicyCondition, type PolicyOptions } from "./policy.ts";
 export { postgres, type PostgresOptions } from "./postgres/database.ts";
-export { postgresDialect } from "./drivers/postgres_dialect.ts";
-export * from "./drivers/postgres_driver.ts";
-export * from "./query.ts";
-export * from "./execution/query_process.ts";
-export * from "./schema.ts";
+export { postgresDialect } from "./postgres/postgres_dialect.ts";
+export { PostgresDriver } from "./postgres/postgres_driver.ts";
+export {
+  type FieldValue,
+  type LockOptions,
+  type Nullable,
+  PreparedQuery,
+  recursive,
+  type ResultOf,
+  type RowOfSource,
+  type Scope,
+  Select,
+  type StreamOptions,
+  type Subquery,
+  type SubqueryRow,
+  type ValueOf,
+} from "./query.ts";
+export {
+  type ProcessAnswer,
+  type ProcessRequest,
+  runInProcess,
+  type RunInProcessOptions,
+} from "./sqlite/query_process.ts";
+export {
+  many,
+  manyThrough,
+  one,
+  type Relation,
+  type RelationKey,
+  type RelationMap,
+  type TableMap,
+} from "./relations.ts";
+export type {
+  ChosenRow,
+  FindOptions,
+  FindPageOptions,
+  Include,
+  Loaded,
+  LoadedRelations,
+  PrepareFindOptions,
+  RelationAt,
+  RelationNames,
+  RelationOf,
+  RelationsOf,
+  TargetOf,
+} from "./relation_types.ts";
+export { PreparedFind, Schema } from "./schema.ts";
 export type { ActAsOptions } from "./execution/actor.ts";
 export type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
 export type { Selection, SelectionFields } from "./statements/mapper.ts";
@@ -103,13 +277,27 @@ export {
   value,
 } from "./sql.ts";
 export { sql } from "./sqlite/sql_template.ts";
-export * from "./migrations/schema_description.ts";
-export * from "./session.ts";
-export * from "./shell.ts";
-export * from "./sqlite/open_sqlite.ts";
-export * from "./sqlite/sqlite_dialect.ts";
+export type {
+  ColumnDescription,
+  ConstraintDescription,
+  OtherDescription,
+  ReferenceDescription,
+  Renames,
+  SchemaDescription,
+  SchemaDiff,
+  TableDescription,
+} from "./ddl/schema_description.ts";
+export {
+  type DatabaseOptions,
+  type LogEntry,
+  Session,
+  type SessionHookEvent,
+  type TransactionOptions,
+} from "./session.ts";
+export { memory, sqlite, type SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";
+export { sqliteDialect } from "./sqlite/sqlite_dialect.ts";
 export { SqliteDriver, type SqliteOptions } from "./sqlite/sqlite_driver.ts";
-export * from "./sqlite/sqlite_worker_driver.ts";
+export { SqliteWorkerDriver } from "./sqlite/sqlite_worker_driver.ts";
 export {
   alias,
   type ColumnMap,
@@ -137,47 +325,53 @@ export {
 } from "./table.ts";
 export { Transaction } from "./transaction.ts";
 export { Update } from "./update.ts";
-export * from "./validators.ts";
-export * from "./view.ts";
+export {
+  insertSchema,
+  type RowIssue,
+  type RowResult,
+  type RowSchema,
+  type RowSchemaOptions,
+  updateSchema,
+  type ValidRow,
+} from "./validators.ts";
+export { view, type ViewBuilder } from "./view.ts";
 
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "../_internal/standard_schema.ts";
 export type { Log, LogEntry as BaseLogEntry } from "../_internal/log.ts";
+export type { BatchQuery } from "./wire/connection.ts";
+export type {
+  BasicConnection,
+  CursorOptions,
+  Notification,
+  QueryOptions,
+} from "./wire/basic_connection.ts";
+export type { CopyBoth, PostgresConnection } from "./wire/connection.ts";
+export type { PoolOptions, PoolStatistics } from "./wire/connection_pool.ts";
+export type { CopyIn } from "./wire/copy_in.ts";
+export type { ServerFields } from "./wire/errors.ts";
+export type { PostgresListener, Subscription } from "./wire/listener.ts";
+export type { QueryResult } from "./wire/operations.ts";
 export type {
   AuthenticationMethod,
-  BasicConnection,
-  BatchQuery,
-  ChangeStream,
   ConnectionOptions,
-  CopyBoth,
-  CopyIn,
-  CursorOptions,
-  Field,
   HostOptions,
   IntegerMode,
-  Notification,
-  PoolLease,
-  PoolOptions,
-  PoolStatistics,
-  PostgresConnection,
-  PostgresListener,
-  PostgresPool,
-  PostgresTransaction,
-  Queryable,
-  QueryOptions,
-  QueryResult,
-  ServerFields,
   ServerSocket,
   SslMode,
-  SubscribeOptions,
-  Subscription,
-  TableChange,
   TargetSessionAttributes,
   TlsVersion,
+} from "./wire/options.ts";
+export type { TableChange } from "./wire/pgoutput.ts";
+export type { PostgresPool } from "./wire/pool.ts";
+export type { PoolLease } from "./wire/pool_lease.ts";
+export type { Queryable } from "./wire/queryable.ts";
+export type { Field } from "./wire/rows.ts";
+export type { ChangeStream, SubscribeOptions } from "./wire/subscribe.ts";
+export type {
+  PostgresTransaction,
   TransactionOptions as PostgresTransactionOptions,
-  TypeCodec,
-  TypeInfo,
-  TypeRegistry,
-} from "./postgres/mod.ts";
+} from "./wire/transaction.ts";
+export type { TypeCodec, TypeInfo, TypeRegistry } from "./wire/types.ts";
 export type { TemporalValue } from "./values/temporal.ts";

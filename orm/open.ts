@@ -1,5 +1,5 @@
 import { checkOptions, pickOptions } from "../_internal/options.ts";
-import { EngineDriver } from "./drivers/engine_driver.ts";
+import { EngineDriver } from "./postgres/engine_driver.ts";
 import {
   DATABASE_RULES,
   GUARDS_READ_ONLY,
@@ -7,12 +7,12 @@ import {
   SQLITE_DATABASE_RULES,
 } from "./_options.ts";
 import { withReplicas } from "./execution/replicas.ts";
-import type { PoolOptions } from "./postgres/pool.ts";
+import type { PoolOptions } from "./wire/pool.ts";
 import { Database } from "./database.ts";
 import { sqlite, type SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";
 import { DatabaseError } from "./errors.ts";
-import { postgresDialect } from "./drivers/postgres_dialect.ts";
-import { PostgresDriver } from "./drivers/postgres_driver.ts";
+import { postgresDialect } from "./postgres/postgres_dialect.ts";
+import { PostgresDriver } from "./postgres/postgres_driver.ts";
 import { toPoolOptions } from "./postgres/pool_driver.ts";
 
 /**

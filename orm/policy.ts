@@ -1,9 +1,9 @@
 import { checkOptions, either, oneOf } from "../_internal/options.ts";
-import { guarding } from "./_options.ts";
+import { guarding } from "./base/options.ts";
 import { DatabaseError } from "./errors.ts";
-import { MAX_NAME_BYTES, nameBytes } from "./migrations/schema_sql.ts";
+import { MAX_NAME_BYTES, nameBytes } from "./ddl/schema_sql.ts";
 import { identifier, join, raw, type Sql, sql } from "./sql.ts";
-import { conditionOf, holdsByNothing } from "./statements/conditions.ts";
+import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import { VIEW_BUILDER } from "./statements/view_builder.ts";
 import { infoOf, makeTable, type Policy, type TableBase } from "./table.ts";
 import type { ViewBuilder } from "./view.ts";

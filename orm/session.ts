@@ -3,14 +3,15 @@ import { checkOptions } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
-import { refuseExtra } from "./statements/conditions.ts";
-import { checkDeadline, type DeadlineOptions } from "./execution/deadline.ts";
+import { refuseExtra } from "./expressions/condition_checks.ts";
+import { checkDeadline, type DeadlineOptions } from "./base/deadline.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
-import { MISSING_IN_SESSION } from "./statements/missing_members.ts";
-import { BAD_QUERY, withBatchRows } from "./_options.ts";
+import { MISSING_IN_SESSION } from "./base/missing_members.ts";
+import { withBatchRows } from "./_options.ts";
+import { BAD_QUERY } from "./base/options.ts";
 import { IS_RETRIED, type PlannedQuery } from "./execution/shortcuts.ts";
-import { inStatementSpan, withStatementSpan } from "./execution/spans.ts";
+import { inStatementSpan, withStatementSpan } from "./base/spans.ts";
 import type { Dialect, DriverValue, StoredValueChecks } from "./dialect.ts";
 import type { DriverResult, StreamQueryOptions } from "./driver.ts";
 import { Delete } from "./delete.ts";
@@ -668,7 +669,7 @@ export abstract class Session implements Executor {
    * ```
    */
   async createTables(...tables: TableBase[]): Promise<void> {
-    const statements = this.dialect.schema.create(tables);
+    const statements = this.dialect.createTables(tables);
     await this.transaction(async (inner) => {
       for (const text of statements) await inner.execute({ text, parameters: [] }, false);
     });

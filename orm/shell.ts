@@ -6,10 +6,10 @@ import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
 import { introspect } from "./migrations/introspect.ts";
-import type { SchemaDescription, TableDescription } from "./migrations/schema_description.ts";
+import type { SchemaDescription, TableDescription } from "./ddl/schema_description.ts";
 import { raw } from "./sql.ts";
-import { schemaDialectOf } from "./drivers/postgres_dialect.ts";
-import { copyInOf } from "./postgres/copy_in.ts";
+import { schemaDialectOf } from "./migrations/schema_dialect.ts";
+import { copyInOf } from "./postgres/pool_driver.ts";
 
 /** What opens a transaction, ends it, and what is a setting of the session. */
 const BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b/i;

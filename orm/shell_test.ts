@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { memory, open, Shell } from "./mod.ts";
+import { memory, open } from "./mod.ts";
+import { Shell } from "./shell.ts";
 import { cluster, serverTest } from "./postgres/_test_cluster.ts";
 
 Deno.test("`Shell.feed()` runs statements over several lines and draws tables", async () => {

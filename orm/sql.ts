@@ -1,6 +1,6 @@
 import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
-import { MISSING_IN_EXPRESSION } from "./statements/missing_members.ts";
+import { MISSING_IN_EXPRESSION } from "./base/missing_members.ts";
 import { isDated } from "./values/times.ts";
 import { chooseMappedValue } from "./values/unit_warnings.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";

@@ -1,7 +1,8 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, oneOf } from "../_internal/options.ts";
 import { containsSum, markFraction, markSum } from "./values/integer_sums.ts";
-import { BAD_QUERY, guarding, REFERENCE_RULES } from "./_options.ts";
+import { REFERENCE_RULES } from "./_options.ts";
+import { BAD_QUERY, guarding } from "./base/options.ts";
 import type { AlsoTaken } from "./values/temporal.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";

@@ -6,11 +6,12 @@ import {
   streamWithDeadline,
   untilAborted,
   withDeadline,
-} from "./execution/deadline.ts";
-import { refuseWithin, runEnclosed } from "./execution/enclosing.ts";
+} from "./base/deadline.ts";
+import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import type { Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
-import { GUARDS_TRANSACTION, TRANSACTION_RULES } from "./_options.ts";
+import { TRANSACTION_RULES } from "./_options.ts";
+import { GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type {
   DriverConnection,

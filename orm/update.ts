@@ -1,6 +1,6 @@
 import { columnOf } from "./statements/assignments.ts";
-import { refuseAllButOptions, refuseExtra } from "./statements/conditions.ts";
-import type { DeadlineOptions } from "./execution/deadline.ts";
+import { refuseAllButOptions, refuseExtra } from "./expressions/condition_checks.ts";
+import type { DeadlineOptions } from "./base/deadline.ts";
 import type { Executor } from "./execution/executor.ts";
 import { fieldsOf, type SelectionFields } from "./statements/mapper.ts";
 import { type ChangeState, type PreparedChange, RowChange } from "./change.ts";

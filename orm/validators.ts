@@ -3,7 +3,7 @@ import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_sch
 import { columnOf, fit } from "./statements/assignments.ts";
 import { DOUBLE_DIGITS } from "./values/decimal.ts";
 import { check, elementOf } from "./values/encode.ts";
-import { guarding } from "./_options.ts";
+import { guarding } from "./base/options.ts";
 import { checkPortable } from "./values/portable_values.ts";
 import { MOMENTS, writeInstant } from "./values/times.ts";
 import type { ColumnDefinition } from "./column.ts";

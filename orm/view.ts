@@ -1,5 +1,5 @@
 import { checkOptions, oneOf } from "../_internal/options.ts";
-import { guarding } from "./_options.ts";
+import { guarding } from "./base/options.ts";
 import { VIEW_BUILDER } from "./statements/view_builder.ts";
 import { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";

@@ -10,7 +10,7 @@ import type {
   Renames,
   SchemaDescription,
   TableDescription,
-} from "../migrations/schema_description.ts";
+} from "../ddl/schema_description.ts";
 
 /** The column that a column's foreign key leads to. */
 function referencedBy(table: TableDescription, column: string) {

@@ -1,14 +1,14 @@
 /** Says what introspection has guessed, and what it cannot see of the previous ORM's models. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { builderOf, chosenKind, postgresType, sqliteType } from "../columns/column_sources.ts";
+import { builderOf, chosenKind, postgresType, sqliteType } from "./column_sources.ts";
 import type { ModelSourceOptions } from "../migrations/model_source.ts";
 import { isText } from "../migrations/postgres_diff.ts";
 import type {
   ColumnDescription,
   SchemaDescription,
   TableDescription,
-} from "../migrations/schema_description.ts";
-import { isTimeType } from "../sqlite/held_kinds.ts";
+} from "../ddl/schema_description.ts";
+import { isTimeType } from "../migrations/held_kinds.ts";
 import { columnNamed, parseTable } from "../sqlite/sqlite_table.ts";
 
 const UPDATED = /^(?:last|date)?_?(?:updated?|modified|changed)_?(?:at|on|date|time)?$/i;

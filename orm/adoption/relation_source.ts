@@ -1,5 +1,5 @@
 /** Writes the `Schema` of introspected models, from their foreign keys. */
-import type { TableDescription } from "../migrations/schema_description.ts";
+import type { TableDescription } from "../ddl/schema_description.ts";
 
 /** A foreign key. */
 export interface ForeignKey {

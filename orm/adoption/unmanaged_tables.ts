@@ -1,5 +1,5 @@
 /** The tables that migrations leave alone. */
-import type { Renames, SchemaDescription } from "../migrations/schema_description.ts";
+import type { Renames, SchemaDescription } from "../ddl/schema_description.ts";
 import { keyOf } from "../migrations/schema_diff.ts";
 
 /** The tables in which tools keep their own state. No description has them. */

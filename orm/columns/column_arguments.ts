@@ -5,7 +5,7 @@ import {
   type OptionPolicy,
   type Rule,
 } from "../../_internal/options.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 
 /** The arguments of a type, once they are checked. */

@@ -1,6 +1,6 @@
 /** Checks the role and the settings with which a handle of a database runs its statements. */
 import { checkOptions, describeValue } from "../../_internal/options.ts";
-import { guarding } from "../_options.ts";
+import { guarding } from "../base/options.ts";
 import type { Actor } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 

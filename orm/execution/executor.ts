@@ -1,5 +1,10 @@
 import { systemClock } from "../../_internal/time.ts";
-import { abortedError, checkDeadline, type DeadlineOptions, timeoutReason } from "./deadline.ts";
+import {
+  abortedError,
+  checkDeadline,
+  type DeadlineOptions,
+  timeoutReason,
+} from "../base/deadline.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

@@ -1,5 +1,5 @@
 import { systemClock, type Timer } from "../../_internal/time.ts";
-import { abortedError } from "./deadline.ts";
+import { abortedError } from "../base/deadline.ts";
 import { DatabaseError } from "../errors.ts";
 
 /** The most callers that may wait for one session. */

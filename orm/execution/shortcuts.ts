@@ -10,12 +10,10 @@
 import type { Driver, DriverConnection } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";
 import type { Executor } from "./executor.ts";
+import type { IsRetried } from "../base/spans.ts";
 
 /** The relations that share the statement of their parents. */
 export type Combining = "none" | "joins" | "all";
-
-/** Whether the ORM responds to a statement's error by reading again in another way. */
-export type IsRetried = (error: unknown) => boolean;
 
 /** The key of an {@linkcode IsRetried}. As a symbol, it stays out of a query that is serialized. */
 export const IS_RETRIED = Symbol("isRetried");

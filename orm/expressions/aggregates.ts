@@ -1,8 +1,8 @@
 /** The functions that compute one value from many rows. */
 import { checkOptions } from "../../_internal/options.ts";
-import { refuseExtra } from "../statements/conditions.ts";
+import { refuseExtra } from "./condition_checks.ts";
 import { markFraction, markSum, withAllDigits } from "../values/integer_sums.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import type { ValueKind } from "../dialect.ts";
 import { type Codec, expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";

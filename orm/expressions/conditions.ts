@@ -1,6 +1,6 @@
 /** Comparisons, tests and their combinations. */
 import type { AlsoTaken } from "../values/temporal.ts";
-import { conditionOf, isNothing, negated, nothing, refuseExtra } from "../statements/conditions.ts";
+import { conditionOf, isNothing, negated, nothing, refuseExtra } from "./condition_checks.ts";
 import { isFractionFor } from "../values/integer_sums.ts";
 import {
   converted,

@@ -1,5 +1,5 @@
 /** Brings the sides of a comparison into the form in which the database compares them. */
-import { isNothing } from "../statements/conditions.ts";
+import { isNothing } from "./condition_checks.ts";
 import { isFractionFor } from "../values/integer_sums.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

@@ -1,7 +1,7 @@
 /** Patterns and letter case. */
 import { checkOptions } from "../../_internal/options.ts";
-import { refuseExtra } from "../statements/conditions.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { refuseExtra } from "./condition_checks.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { type Derived, expressionOf, Sql, sql, value } from "../sql.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { dialectCondition, text } from "./operands.ts";

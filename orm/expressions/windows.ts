@@ -1,6 +1,6 @@
 /** Windows and their functions. */
 import { checkOptions } from "../../_internal/options.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { join, raw, Sql, sql, valueFor } from "../sql.ts";
 import { oneOf, typed } from "../values/kinds.ts";

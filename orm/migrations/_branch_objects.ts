@@ -6,7 +6,7 @@ import { describeHistory, describeSteps } from "./_trial.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import type { Migration } from "./migrate.ts";
-import type { SchemaDescription, TableDescription } from "./schema_description.ts";
+import type { SchemaDescription, TableDescription } from "../ddl/schema_description.ts";
 
 const dialectOf = (db: TrialSite) => db?.dialect.name ?? "sqlite";
 

@@ -9,7 +9,7 @@ import { quote } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /**
  * Two migrations of different branches that disagree.

@@ -5,7 +5,7 @@ import { lossesOf } from "./schema_diff.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /** The columns that a generated step drops for good, by the keys that their tables have before it. */
 function droppedColumns({ text, inverse }: Step): Map<string, string[]> {

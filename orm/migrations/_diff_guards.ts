@@ -3,7 +3,7 @@ import { type Guard, guardKey, guardsOf, readGuardKey } from "./_guards.ts";
 import { withoutCasts } from "./_printed_text.ts";
 import { diffDescriptions, onConnection } from "./_trial.ts";
 import type { TrialSite } from "./_trial_site.ts";
-import { POLICY, ROW_SECURITY } from "./declared_guards.ts";
+import { POLICY, ROW_SECURITY } from "../ddl/declared_guards.ts";
 import { guardLoss } from "./losses.ts";
 import { describeAfter } from "./postgres_schema.ts";
 import type {
@@ -11,7 +11,7 @@ import type {
   Renames,
   SchemaDescription,
   SchemaDiff,
-} from "./schema_description.ts";
+} from "../ddl/schema_description.ts";
 import { renameStatements } from "./schema_diff.ts";
 import {
   diffWithViews,
@@ -22,7 +22,7 @@ import {
   withViewOptions,
 } from "./views.ts";
 import { withoutTables } from "../adoption/unmanaged_tables.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 
 /** The views and the guards to bring to the target's. All others stay as they are. */

@@ -9,7 +9,7 @@ import { inDatabaseSpelling } from "./_rename_spelling.ts";
 import { stepOf } from "./_step.ts";
 import { describeHistory, describeSteps } from "./_trial.ts";
 import { invert, migrationText } from "./schema_diff.ts";
-import { withKinds } from "./sqlite_kinds.ts";
+import { withKinds } from "../sqlite/sqlite_kinds.ts";
 import { declaredIn, viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
@@ -17,7 +17,7 @@ import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts"
 import type { TrialSite } from "./_trial_site.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migrate.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
 /** Makes the migration from the schema that the migrations so far make to `models`, if any. */
 export async function migrationTo(

@@ -7,8 +7,8 @@
 import { guardKey, guardsOf, readGuardKey } from "./_guards.ts";
 import { readTableChange } from "./_outside_tables.ts";
 import { statementsOf } from "./_step.ts";
-import { FORCED, ROW_SECURITY } from "./declared_guards.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import { FORCED, ROW_SECURITY } from "../ddl/declared_guards.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 import { keyOf } from "./schema_diff.ts";
 
 const DECLARES = "-- declares guard: ";

@@ -1,8 +1,8 @@
 /** Writes the guards of a description as the options of models. */
 import { guardsOf, type PrintedPolicy } from "./_guards.ts";
-import { FORCED, ROW_SECURITY } from "./declared_guards.ts";
+import { FORCED, ROW_SECURITY } from "../ddl/declared_guards.ts";
 import { tokenPattern } from "../sql_text/statements.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 
 /** The options of models by the names of the guards. */
 const OPTIONS: Readonly<Record<string, string>> = {

@@ -1,8 +1,8 @@
 /** Reads the guards out of a description of PostgreSQL's schema, and writes their statements. */
 import { flattenCondition } from "./_flatten_condition.ts";
 import { FULL_NAME, NAME, nameOf } from "./_postgres_names.ts";
-import { FORCED, POLICY, ROW_SECURITY } from "./declared_guards.ts";
-import type { OtherDescription, SchemaDescription } from "./schema_description.ts";
+import { FORCED, POLICY, ROW_SECURITY } from "../ddl/declared_guards.ts";
+import type { OtherDescription, SchemaDescription } from "../ddl/schema_description.ts";
 import { ownerOf, viewOptionsOf } from "./views.ts";
 import { qualified, quote } from "../sql_text/sql_tokens.ts";
 

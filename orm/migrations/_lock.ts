@@ -2,7 +2,7 @@
 import type { Log } from "../../_internal/log.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 import { PostgresLock } from "./_postgres_lock.ts";
 
 /** The lock for one run of migrations on one connection. */

@@ -15,7 +15,7 @@ import type {
   ReferenceDescription,
   SchemaDescription,
   TableDescription,
-} from "./schema_description.ts";
+} from "../ddl/schema_description.ts";
 
 /** Whether something was made neither by an extension nor as a part of something else. */
 const isOwn = (catalog: string, oid: string, bonds = "'e', 'i'") =>

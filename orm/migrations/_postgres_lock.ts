@@ -9,7 +9,7 @@
 import { backoffMs } from "../../_internal/backoff.ts";
 import { consoleLog, type Log, logEntry, safeLog } from "../../_internal/log.ts";
 import { deadline, sleep, systemClock } from "../../_internal/time.ts";
-import { withDeadline } from "../execution/deadline.ts";
+import { withDeadline } from "../base/deadline.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import { read } from "./schema_diff.ts";

@@ -6,7 +6,7 @@ import { namesIn } from "../sql_text/sql_tokens.ts";
 import type { DatabaseError } from "../errors.ts";
 import type { DriverConnection, DriverQueryOptions, DriverResult } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 
 const UNDEFINED_TABLE = "42P01";
 /** The SQLSTATEs of a column, constraint or index that is missing, or is there already. */

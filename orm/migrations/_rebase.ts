@@ -17,6 +17,7 @@ import type { RebasedStep, Step } from "./_step.ts";
 import { REBUILD } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /**
  * Adjusts each step to those before it. Steps that were generated one after another stay as they are.
@@ -35,6 +36,6 @@ export async function rebase(
   );
   if (!dropsTables) return checkTargets(rebased);
   return checkTargets(
-    await rebaseSqlite(rebased, (run) => dialect.schema.scratch(connection, run)),
+    await rebaseSqlite(rebased, (run) => schemaDialectOf(dialect).scratch(connection, run)),
   );
 }

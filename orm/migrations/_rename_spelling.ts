@@ -1,7 +1,7 @@
 /** Checks renames, and lets them use the models' spelling, such as `hourlyRate` for the column `hourly_rate`. */
 import { DatabaseError } from "../errors.ts";
 import { invert } from "./schema_diff.ts";
-import type { Renames, SchemaDescription, TableDescription } from "./schema_description.ts";
+import type { Renames, SchemaDescription, TableDescription } from "../ddl/schema_description.ts";
 
 const PARTS: readonly string[] = ["tables", "columns", "kinds"];
 const FORMS = '{ columns: { "table.old": "new" } } or { tables: { "old": "new" } }';

@@ -1,7 +1,7 @@
 /** Finds the renames that a merge must repeat for the migrations that it replaces. */
 import { readRename } from "./_definitions.ts";
 import { statementsOf } from "./_step.ts";
-import type { Renames, SchemaDescription } from "./schema_description.ts";
+import type { Renames, SchemaDescription } from "../ddl/schema_description.ts";
 
 /** The old and the new name of a table, or of one of its columns. */
 export interface NamePair {

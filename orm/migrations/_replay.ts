@@ -12,7 +12,7 @@ import { runStatement } from "./_run_statement.ts";
 import { withServerCatalogs } from "./_server_catalogs.ts";
 import { transactionControlOf } from "./_transaction_control.ts";
 import { NO_TRANSACTION, read } from "./schema_diff.ts";
-import { EngineDriver, openEngine } from "../drivers/engine_driver.ts";
+import { EngineDriver, openEngine } from "../postgres/engine_driver.ts";
 import { quote } from "../sql_text/sql_tokens.ts";
 import { type ScriptStatement, statementsIn } from "../sql_text/statements.ts";
 import type { Database } from "../database.ts";

@@ -1,6 +1,6 @@
 import type { ScriptStatement } from "../sql_text/statements.ts";
 import type { DriverConnection } from "../driver.ts";
-import { copyInOf } from "../postgres/copy_in.ts";
+import { copyInOf } from "../postgres/pool_driver.ts";
 
 /** Runs one statement of a script, with its data. */
 export async function runStatement(

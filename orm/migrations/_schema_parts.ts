@@ -2,7 +2,7 @@
 import { namesIn, normalize } from "../sql_text/sql_tokens.ts";
 import { ownerOf } from "./views.ts";
 import { parseTable } from "../sqlite/sqlite_table.ts";
-import type { SchemaDescription, TableDescription } from "./schema_description.ts";
+import type { SchemaDescription, TableDescription } from "../ddl/schema_description.ts";
 
 const LITERAL = /'(?:[^']|'')*'/g;
 /** The check of an enumeration in either database, with `'` in the place of each label. */

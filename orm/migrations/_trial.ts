@@ -4,8 +4,8 @@ import { withoutOutsideTables } from "./_outside_tables.ts";
 import { rebase } from "./_rebase.ts";
 import { type Step, stepOf } from "./_step.ts";
 import type { TrialSite } from "./_trial_site.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
-import { declaredGuards } from "./declared_guards.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
+import { declaredGuards } from "../ddl/declared_guards.ts";
 import { keyOf, NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
 import { DatabaseError } from "../errors.ts";
 import { infoOf, type TableBase } from "../table.ts";
@@ -13,7 +13,7 @@ import type { Migration } from "./migrate.ts";
 import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /** Runs a function on a connection of the database that is given, or of an empty SQLite database. */
 export async function onConnection<T>(
@@ -81,7 +81,7 @@ export function describeTables(
   return onConnection(db, (connection, dialect) => {
     const schema = schemaDialectOf(dialect);
     return schema.scratch(connection, async (scratch) => {
-      for (const text of schema.create(tables)) await scratch.script(text);
+      for (const text of dialect.createTables(tables)) await scratch.script(text);
       const description = await schema.introspect(scratch);
       if (dialect.name === "sqlite") return description;
 

@@ -16,10 +16,10 @@ import {
   ShadowRefusal,
 } from "./_replay.ts";
 import { checkUp } from "./_step.ts";
-import { postgresSchema } from "./postgres_schema.ts";
 import { read } from "./schema_diff.ts";
 import type { Database } from "../database.ts";
-import type { Dialect, SchemaDialect } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import { type SchemaDialect, withScratch } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
@@ -29,10 +29,6 @@ export type TrialSite = Pick<Database, "dialect" | "exclusive"> | undefined;
 
 /** The rules of {@linkcode TrialOptions}. */
 export const TRIAL_RULES = { shadowDatabase: "object" } as const satisfies Record<string, Rule>;
-
-function dialectWith(dialect: Dialect, scratch: SchemaDialect["scratch"]): Dialect {
-  return { ...dialect, schema: postgresSchema(dialect, scratch) };
-}
 
 function historyOf(migrations: readonly Pick<Migration, "name" | "up">[]): History {
   const texts = migrations.map(checkUp);
@@ -53,7 +49,7 @@ async function inShadow<T>(
     replayInShadow(live, shadow, historyOf(migrations), trial);
 
   try {
-    return await run(dialectWith(dialect, scratch));
+    return await run(withScratch(dialect, scratch));
   } catch (error) {
     if (!(error instanceof ShadowRefusal)) throw error;
     throw new DatabaseError("bad_query", `Cannot use the shadow database: ${error.message}`);
@@ -81,11 +77,11 @@ export async function withTrialDialect<T>(
       throw error;
     });
   try {
-    return await run(dialectWith(dialect, inEngine));
+    return await run(withScratch(dialect, inEngine));
   } catch (error) {
     if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
     const { outside } = historyOf(migrations);
-    return await run(dialectWith(dialect, (live, trial) => liveScratch(live, trial, outside)));
+    return await run(withScratch(dialect, (live, trial) => liveScratch(live, trial, outside)));
   }
 }
 
@@ -111,7 +107,7 @@ export async function withServerTrials<T>(
   };
 
   try {
-    return await run(dialectWith(dialect, scratch));
+    return await run(withScratch(dialect, scratch));
   } catch (error) {
     if (!(error instanceof EngineLimit)) throw error;
     throw new DatabaseError(

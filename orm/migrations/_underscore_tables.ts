@@ -11,7 +11,7 @@ import { keyOf, lossesOf, read } from "./schema_diff.ts";
 import { qualified } from "../sql_text/sql_tokens.ts";
 import type { Step } from "./_step.ts";
 import type { Migration } from "./migrate.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 import type { DriverConnection } from "../driver.ts";
 
 /** The reason that the down file of a baseline gives. */

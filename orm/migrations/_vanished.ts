@@ -9,14 +9,14 @@ import { areTwins, cannotHaveSeen, compareNames, hasDate, numberOf } from "./_or
 import { keyOfPart, type SchemaPart, schemaParts } from "./_schema_parts.ts";
 import { joinsIn, statementsOf, type Step } from "./_step.ts";
 import { trialTexts } from "./_trial.ts";
-import { ROW_SECURITY } from "./declared_guards.ts";
+import { ROW_SECURITY } from "../ddl/declared_guards.ts";
 import { guardLoss } from "./losses.ts";
 import { COPY, lossesOf, REBUILD } from "./schema_diff.ts";
 import { namesIn, normalize, unquote } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 const DROPS_TABLE = /^DROP\s+TABLE\b/i;
 const RENAMES = /^ALTER\s+TABLE\b.*\bRENAME\b/is;

@@ -1,5 +1,5 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import {
   describeConflict,
   examine,
@@ -23,7 +23,7 @@ import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
-import type { Renames, SchemaDescription } from "./schema_description.ts";
+import type { Renames, SchemaDescription } from "../ddl/schema_description.ts";
 import { migrationText } from "./schema_diff.ts";
 import type { TableBase } from "../table.ts";
 

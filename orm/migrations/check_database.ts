@@ -12,13 +12,13 @@ import { viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
 import { within, withoutTables } from "../adoption/unmanaged_tables.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { withHeldSizes } from "../sqlite/held_kinds.ts";
+import { withHeldSizes } from "./held_kinds.ts";
 import type { Database } from "../database.ts";
 import type { TableBase } from "../table.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
-import type { SchemaDescription, SchemaDiff } from "./schema_description.ts";
+import type { SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
 const MAY_GUARD = /\b(?:POLICY|SECURITY|security_\w+|check_option|CHECK\s+OPTION)\b/i;
 

@@ -1,6 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
-import { withHeldKinds } from "../sqlite/held_kinds.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { withHeldKinds } from "./held_kinds.ts";
+import { BAD_QUERY } from "../base/options.ts";
 
 import { compareWithModels } from "./check_database.ts";
 import { diffManaged } from "./_diff_guards.ts";
@@ -14,9 +14,9 @@ import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts"
 import { parseTable } from "../sqlite/sqlite_table.ts";
 import type { Database } from "../database.ts";
 import type { Migration, TrialOptions } from "./migrate.ts";
-import type { Renames, SchemaDescription, SchemaDiff } from "./schema_description.ts";
+import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 import type { TableBase } from "../table.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /**
  * Options of {@linkcode introspect}.

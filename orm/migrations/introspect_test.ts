@@ -6,7 +6,6 @@ import {
   type Database,
   DatabaseError,
   describeMigrations,
-  fingerprint,
   generateMigration,
   integer,
   introspect,
@@ -20,6 +19,7 @@ import {
   table,
   text,
 } from "../mod.ts";
+import { fingerprint } from "./introspect.ts";
 import { cluster, serverTest, slowServerTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../testdata/round_trip.ts";
 

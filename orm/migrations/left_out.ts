@@ -4,7 +4,7 @@ import { quoteText } from "../sql_text/sql_tokens.ts";
 import { BOOKKEEPING_TABLES } from "../adoption/unmanaged_tables.ts";
 import { infoOf, type TableBase } from "../table.ts";
 import type { Database } from "../database.ts";
-import type { SchemaDescription } from "./schema_description.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 
 const BOOKKEEPING = BOOKKEEPING_TABLES.map(quoteText).join(", ");
 

@@ -1,6 +1,6 @@
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
-import { BAD_QUERY, guarding } from "../_options.ts";
+import { BAD_QUERY, guarding } from "../base/options.ts";
 import {
   describeConflict,
   examine,
@@ -37,7 +37,7 @@ import {
   schemasOf,
   splitNewLabels,
 } from "./schema_diff.ts";
-import { KINDS_VERSIONS, kindsVersion } from "./sqlite_kinds.ts";
+import { KINDS_VERSIONS, kindsVersion } from "../sqlite/sqlite_kinds.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import { BEFORE_BASELINE, withoutPresentTables } from "./_underscore_tables.ts";
 import { within } from "../adoption/unmanaged_tables.ts";
@@ -46,9 +46,9 @@ import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
-import type { Renames } from "./schema_description.ts";
+import type { Renames } from "../ddl/schema_description.ts";
 import type { TableBase } from "../table.ts";
-import { schemaDialectOf } from "../drivers/postgres_dialect.ts";
+import { schemaDialectOf } from "./schema_dialect.ts";
 
 /**
  * One migration, as it is kept in two files.
@@ -192,8 +192,6 @@ export interface MigrateUpOptions extends MigrateOptions {
    */
   log?: Log;
 }
-
-export { migrationText };
 
 function statusOf(
   dialect: Dialect,

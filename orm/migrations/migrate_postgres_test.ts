@@ -11,7 +11,6 @@ import {
   describeModels,
   diffSchemas,
   enumeration,
-  fingerprint,
   generateMigration,
   identifier,
   integer,
@@ -20,7 +19,6 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
-  migrationText,
   modelSource,
   open,
   pushSchema,
@@ -30,6 +28,8 @@ import {
   type TableBase,
   text,
 } from "../mod.ts";
+import { migrationText } from "./schema_diff.ts";
+import { fingerprint } from "./introspect.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });

@@ -15,7 +15,6 @@ import {
   DatabaseError,
   describeModels,
   diffSchemas,
-  fingerprint,
   generateMigration,
   identifier,
   integer,
@@ -25,7 +24,6 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
-  migrationText,
   modelSource,
   readMigrations,
   sql,
@@ -35,6 +33,8 @@ import {
   text,
   writeMigration,
 } from "../mod.ts";
+import { migrationText } from "./schema_diff.ts";
+import { fingerprint } from "./introspect.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 

@@ -1,6 +1,6 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { compareNames } from "./_order.ts";
 import { NO_DOWN_FILE } from "./schema_diff.ts";

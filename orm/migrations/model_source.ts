@@ -1,5 +1,5 @@
 import { checkOptions, oneOf } from "../../_internal/options.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import {
   type ForeignKey,
   propertyKey,
@@ -8,7 +8,7 @@ import {
 } from "../adoption/relation_source.ts";
 import { TIMESTAMP_FORMATS } from "../values/times.ts";
 import type { TimestampOptions } from "../column.ts";
-import { postgresType, sqliteType, type TypeSource } from "../columns/column_sources.ts";
+import { postgresType, sqliteType, type TypeSource } from "../adoption/column_sources.ts";
 import { guardOptions, template } from "./_guard_source.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
@@ -20,7 +20,7 @@ import type {
   OtherDescription,
   SchemaDescription,
   TableDescription,
-} from "./schema_description.ts";
+} from "../ddl/schema_description.ts";
 
 /**
  * Options of {@linkcode modelSource}.

@@ -21,8 +21,8 @@ import type {
   SchemaDescription,
   SchemaDiff,
   TableDescription,
-} from "./schema_description.ts";
-import { createEnum } from "./postgres_create.ts";
+} from "../ddl/schema_description.ts";
+import { createEnum } from "../postgres/postgres_create.ts";
 
 /** A column as CREATE TABLE and ADD COLUMN define it. */
 export function columnDefinition(column: ColumnDescription): string {

@@ -1,7 +1,7 @@
 /** Differences between schemas as PostgreSQL's catalog describes them. No server takes part. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
-import { postgresDialect } from "../drivers/postgres_dialect.ts";
+import { postgresDialect } from "../postgres/postgres_dialect.ts";
 import { diff } from "./postgres_diff.ts";
 import { modelSource } from "./model_source.ts";
 import type {
@@ -11,7 +11,7 @@ import type {
   Renames,
   SchemaDescription,
   TableDescription,
-} from "./schema_description.ts";
+} from "../ddl/schema_description.ts";
 
 /** Reads `name type`, then `!` for NOT NULL, `key`, `identity`, and `= default` or `AS expression`. */
 function columnOf(text: string): ColumnDescription {

@@ -10,12 +10,12 @@ import { withLabelsFromStart } from "./schema_diff.ts";
 import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import { viewsOf } from "./views.ts";
-import type { Dialect, SchemaDialect } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { SchemaDialect } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
-import type { SchemaDescription } from "./schema_description.ts";
-import { createStatements } from "./postgres_create.ts";
+import type { SchemaDescription } from "../ddl/schema_description.ts";
 import { runStatement } from "./_run_statement.ts";
-import { copyInOf } from "../postgres/copy_in.ts";
+import { copyInOf } from "../postgres/pool_driver.ts";
 
 function introspect(
   connection: DriverConnection,
@@ -116,7 +116,6 @@ export const postgresSchema = (
 ): SchemaDialect => ({
   introspect,
   statements: statementsOf,
-  create: (models) => createStatements(dialect, models),
   scratch,
   diff: (connection, from, to, renames) =>
     diff(

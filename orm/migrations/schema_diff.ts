@@ -9,7 +9,7 @@ import type {
   SchemaDescription,
   SchemaDiff,
   TableDescription,
-} from "./schema_description.ts";
+} from "../ddl/schema_description.ts";
 
 /** The first line of a text whose statements a transaction would refuse. */
 export const NO_TRANSACTION = /^\s*-- no transaction[ \t]*(?:\r?\n|$)/;

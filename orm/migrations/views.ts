@@ -1,7 +1,7 @@
 import { FULL_NAME } from "./_postgres_names.ts";
 import { keyOf } from "./schema_diff.ts";
 import { namesIn, normalize, qualified } from "../sql_text/sql_tokens.ts";
-import type { OtherDescription, SchemaDescription, SchemaDiff } from "./schema_description.ts";
+import type { OtherDescription, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
 /** Marks a migration that drops views and creates them again: what was attached to them is restored. */
 export const RECREATES = "-- recreated below, with its triggers, indexes and privileges\n";

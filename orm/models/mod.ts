@@ -71,7 +71,6 @@ export {
   cast,
   coalesce,
   type Coalesced,
-  comparable,
   count,
   countDistinct,
   cumeDist,
@@ -117,8 +116,6 @@ export {
   optionalOr,
   or,
   Order,
-  orderList,
-  orderOf,
   over,
   percentRank,
   rank,
@@ -131,29 +128,30 @@ export {
 export { excluded } from "../insert.ts";
 export { recursive } from "../query.ts";
 export { model, type ModelClass } from "../model.ts";
+export { type PreparedFind, Schema } from "../schema.ts";
+export type {
+  ChosenRow,
+  FindOptions,
+  FindPageOptions,
+  Include,
+  Loaded,
+  LoadedRelations,
+  PrepareFindOptions,
+  RelationAt,
+  RelationNames,
+  RelationOf,
+  RelationsOf,
+  TargetOf,
+} from "../relation_types.ts";
 export {
-  type ChosenRow,
-  type FindOptions,
-  type FindPageOptions,
-  type Include,
-  type Loaded,
-  type LoadedRelations,
   many,
   manyThrough,
   one,
-  type PreparedFind,
-  type PrepareFindOptions,
   type Relation,
-  type RelationAt,
   type RelationKey,
   type RelationMap,
-  type RelationNames,
-  type RelationOf,
-  type RelationsOf,
-  Schema,
   type TableMap,
-  type TargetOf,
-} from "../schema.ts";
+} from "../relations.ts";
 export {
   type Codec,
   type CompiledQuery,
@@ -228,7 +226,6 @@ export type {
   Dialect,
   DriverValue,
   JsonDialect,
-  SchemaDialect,
   ValueKind,
   Wrapping,
 } from "../dialect.ts";
@@ -249,7 +246,7 @@ export type {
   SchemaDescription,
   SchemaDiff,
   TableDescription,
-} from "../migrations/schema_description.ts";
+} from "../ddl/schema_description.ts";
 export type { Page, PageOptions } from "../paging/page.ts";
 export type {
   FieldValue,
@@ -274,5 +271,5 @@ export type {
 } from "../session.ts";
 export type { Transaction } from "../transaction.ts";
 export type { Update } from "../update.ts";
-export type { DeadlineOptions } from "../execution/deadline.ts";
+export type { DeadlineOptions } from "../base/deadline.ts";
 export type { TemporalValue } from "../values/temporal.ts";

@@ -1,10 +1,10 @@
 /** Cursor pagination: the statement that reads one page, and the cursors at its ends. */
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
 import { narrow, type Selection } from "../statements/mapper.ts";
-import { BAD_QUERY, DEADLINE_RULES } from "../_options.ts";
+import { BAD_QUERY, DEADLINE_RULES } from "../base/options.ts";
 import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";

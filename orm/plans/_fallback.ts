@@ -1,7 +1,7 @@
 /** Decides what follows when a combined statement fails. */
 import { systemClock } from "../../_internal/time.ts";
 import { DatabaseError, type DatabaseErrorCode } from "../errors.ts";
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import type { Executor } from "../execution/executor.ts";
 
 /** The failures that say nothing about a statement's text. */

@@ -1,7 +1,7 @@
 /** The statement of a relation that is not read together with its parents. */
 import type { Dialect } from "../dialect.ts";
 import { Sql } from "../sql.ts";
-import { comparedColumns } from "../values/foreign_values.ts";
+import { comparedColumns } from "../statements/foreign_values.ts";
 import { PARENT_KEYS, type Statement } from "./_plan.ts";
 import type { Argument } from "./_shape.ts";
 

@@ -1,5 +1,5 @@
 /** Keeps the plans of a schema, and chooses how each call is read. */
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
 import { type Combining, combiningOf } from "../execution/shortcuts.ts";
 import type { Row } from "../statements/relation_keys.ts";

@@ -1,4 +1,4 @@
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import { requireRow } from "../statements/outcome.ts";
 
 /**

@@ -16,10 +16,10 @@ import type {
 import { DatabaseError } from "../errors.ts";
 import { allowEarlyBegin, beginsEarly } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
-import { effectsOf, tokenize } from "./_effects.ts";
-import { IDENTITY, type Identity, identityOf } from "./_preamble.ts";
-import { isControl } from "./_script_settings.ts";
-import { standsAlone } from "./_session_commands.ts";
+import { effectsOf, tokenize } from "../wire/effects.ts";
+import { IDENTITY, type Identity, identityOf } from "../wire/preamble.ts";
+import { isControl } from "../wire/script_settings.ts";
+import { standsAlone } from "../wire/session_commands.ts";
 import type { LeasedConnection, PoolDriver } from "./pool_driver.ts";
 
 /** A program may take its roles from its input, so their number has a limit. */

@@ -1,7 +1,7 @@
 /** Makes statements wait and time pass at a test's command, so that no test depends on its speed. */
 import { until } from "../../_internal/testing/until.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
-import { PostgresConnection } from "./connection.ts";
+import { PostgresConnection } from "../wire/connection.ts";
 
 /** A statement that waits while a {@linkcode Gate} is closed. */
 export const WAITS = "SELECT pg_advisory_xact_lock_shared(7)";

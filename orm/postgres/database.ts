@@ -9,15 +9,15 @@ import { DATABASE_RULES, GUARDS_READ_ONLY, POSTGRES_DATABASE_RULES } from "../_o
 import { Database } from "../database.ts";
 import type { Driver } from "../driver.ts";
 import type { DatabaseOptions } from "../session.ts";
-import { connectToFirst } from "./_hosts.ts";
-import { ensureSettings } from "./_local_settings.ts";
-import { logIn } from "./_login.ts";
-import { PLAIN_TYPES } from "./_plain_types.ts";
-import { BasicConnection } from "./basic_connection.ts";
-import { ConnectionPool, type PoolOptions, poolOptionsOf } from "./connection_pool.ts";
-import type { ConnectionOptions } from "./options.ts";
+import { connectToFirst } from "../wire/hosts.ts";
+import { ensureSettings } from "../wire/local_settings.ts";
+import { logIn } from "../wire/login.ts";
+import { PLAIN_TYPES } from "../wire/plain_types.ts";
+import { BasicConnection } from "../wire/basic_connection.ts";
+import { ConnectionPool, type PoolOptions, poolOptionsOf } from "../wire/connection_pool.ts";
+import type { ConnectionOptions } from "../wire/options.ts";
 import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
-import { queryDialect } from "./query_dialect.ts";
+import { postgresDialect } from "./postgres_dialect.ts";
 
 export type { Database };
 
@@ -72,7 +72,7 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
     acquire: (signal) => pool.acquire(signal),
     openExtra: () => pool.openExtra(),
     close: () => pool.close(),
-  }, queryDialect);
+  }, postgresDialect);
 }
 
 /**

@@ -23,24 +23,45 @@
  */
 
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
-export { PostgresChannelBackend, type PostgresChannelBackendOptions } from "./channel_backend.ts";
-export * from "./connection.ts";
-export * from "./errors.ts";
-export * from "./insert_query.ts";
-export * from "./listener.ts";
+export {
+  PostgresChannelBackend,
+  type PostgresChannelBackendOptions,
+} from "./channels/channel_backend.ts";
+export {
+  type BatchQuery,
+  type CopyBoth,
+  type CopyIn,
+  type CursorOptions,
+  type Field,
+  type Notification,
+  PostgresConnection,
+  type QueryOptions,
+  type QueryResult,
+} from "../wire/connection.ts";
+export {
+  codeOfState,
+  ConnectError,
+  type ConnectionLostDetails,
+  ConnectionLostError,
+  PostgresError,
+  ProtocolError,
+  type ServerFields,
+} from "../wire/errors.ts";
+export { insertQuery } from "../wire/insert_query.ts";
+export { type ListenerOptions, PostgresListener, type Subscription } from "../wire/listener.ts";
 export {
   type AuthenticationMethod,
   type ConnectionOptions,
-  environmentOptions,
   type HostOptions,
   type IntegerMode,
   optionsOf,
-  parseConnectionUrl,
   type ServerSocket,
   type SslMode,
   type TargetSessionAttributes,
   type TlsVersion,
-} from "./options.ts";
+} from "../wire/options.ts";
+export { environmentOptions } from "../wire/environment.ts";
+export { parseConnectionUrl } from "../wire/connection_url.ts";
 export { asPgPool } from "./pg/as_pg_pool.ts";
 export { PgCursor } from "./pg/pg_cursor.ts";
 export type {
@@ -52,19 +73,24 @@ export type {
   PgRowReader,
   PgTypes,
 } from "./pg/types.ts";
-export { type PoolOptions, type PoolStatistics, PostgresPool } from "./pool.ts";
-export { PoolLease } from "./pool_lease.ts";
-export type { Queryable } from "./queryable.ts";
-export { PostgresTransaction, type TransactionOptions } from "./transaction.ts";
-export * from "./subscribe.ts";
-export type { TableChange } from "./_pgoutput.ts";
-export * from "./types.ts";
-export * from "./values.ts";
+export { type PoolOptions, type PoolStatistics, PostgresPool } from "../wire/pool.ts";
+export { PoolLease } from "../wire/pool_lease.ts";
+export type { Queryable } from "../wire/queryable.ts";
+export { PostgresTransaction, type TransactionOptions } from "../wire/transaction.ts";
+export { type ChangeStream, subscribe, type SubscribeOptions } from "../wire/subscribe.ts";
+export type { TableChange } from "../wire/pgoutput.ts";
+export {
+  type TypeCodec,
+  type TypeInfo,
+  TypeRegistry,
+  type TypeRegistryOptions,
+} from "../wire/types.ts";
+export { Interval, json, JsonParameter, Range } from "../wire/values.ts";
 
 // The types that the signatures above refer to.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
-export type { BasicConnection } from "./basic_connection.ts";
-export type { DeadlineOptions } from "../execution/deadline.ts";
+export type { BasicConnection } from "../wire/basic_connection.ts";
+export type { DeadlineOptions } from "../base/deadline.ts";
 export type { LogChannelBackend } from "../../_internal/channels/log_backend.ts";
 export type {
   ChannelBackend,

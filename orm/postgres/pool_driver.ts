@@ -12,22 +12,23 @@ import {
   allowCombining,
   allowEarlyBegin,
   IS_RETRIED,
-  type IsRetried,
   type PlannedQuery,
 } from "../execution/shortcuts.ts";
+import type { IsRetried } from "../base/spans.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { actingDriver } from "./_acting_driver.ts";
-import { effectsOf } from "./_effects.ts";
-import type { QueryResult } from "./_operations.ts";
-import { IDENTITY, type WithIdentity, withoutWaiting } from "./_preamble.ts";
+import { effectsOf } from "../wire/effects.ts";
+import type { QueryResult } from "../wire/operations.ts";
+import { IDENTITY, type WithIdentity, withoutWaiting } from "../wire/preamble.ts";
 import {
   type BasicConnection,
   type CursorOptions,
   NARROW_ROWS,
   type QueryOptions,
   WIDE_ROWS,
-} from "./basic_connection.ts";
-import type { Lease, PoolOptions } from "./connection_pool.ts";
+} from "../wire/basic_connection.ts";
+import type { Lease, PoolOptions } from "../wire/connection_pool.ts";
+import { startCopyIn } from "../wire/copy_in.ts";
 
 /** The session settings in which the dialect reads times. */
 export const ORM_SETTINGS = { TimeZone: "UTC", IntervalStyle: "iso_8601" } as const;
@@ -220,4 +221,10 @@ function rolledBack(query: string): never {
     "The transaction was rolled back: one of its statements failed",
     { sqlState: "25P02", query },
   );
+}
+
+/** Returns the function that starts a COPY in a driver's session, if the session can copy. */
+export function copyInOf(session: DriverConnection): DriverConnection["copyIn"] {
+  if (session instanceof LeasedConnection) return (text) => startCopyIn(session.connection, text);
+  return session.copyIn?.bind(session);
 }

@@ -27,7 +27,7 @@ import {
   hasMixedScales,
   hasSeveralSpellings,
   leadingField,
-} from "../values/equal_rows.ts";
+} from "./_equal_rows.ts";
 import { isKeyed } from "../values/keys.ts";
 import { difference, inFormatOf, inTypeOf, typed, withPlainList } from "../values/kinds.ts";
 import { EMPTY, type SelectState, type SetOperand } from "./_state.ts";

@@ -1,10 +1,10 @@
 /** Runs a compiled select. */
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
-import type { CheckedTemplate } from "../values/foreign_values.ts";
+import type { CheckedTemplate } from "../statements/foreign_values.ts";
 import type { Selection } from "../statements/mapper.ts";
-import { MISSING_IN_PREPARED } from "../statements/missing_members.ts";
+import { MISSING_IN_PREPARED } from "../base/missing_members.ts";
 import { withBatchRows } from "../_options.ts";
 import { requireRow } from "../statements/outcome.ts";
 import {

@@ -1,9 +1,9 @@
 /** Recursive common table expressions. */
 import { checkOptions } from "../../_internal/options.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { join, Sql, type SqlSource } from "../sql.ts";
 import { makeTable, TABLE, type TableInfo } from "../table.ts";
-import { hasAmbiguousRows } from "../values/equal_rows.ts";
+import { hasAmbiguousRows } from "./_equal_rows.ts";
 import { difference } from "../values/kinds.ts";
 import { fixedScale, SCALES } from "../values/scales.ts";
 import { aligned, BY_STORED_VALUES, fieldsBeside } from "./_statement.ts";

@@ -1,13 +1,13 @@
 /** The builder of selects. */
 import { checkOptions } from "../../_internal/options.ts";
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { conditionOf, refuseAllButOptions, refuseExtra } from "../statements/conditions.ts";
-import type { DeadlineOptions } from "../execution/deadline.ts";
+import { conditionOf, refuseAllButOptions, refuseExtra } from "../expressions/condition_checks.ts";
+import type { DeadlineOptions } from "../base/deadline.ts";
 import { bounded, type Executor } from "../execution/executor.ts";
-import { CheckedTemplate } from "../values/foreign_values.ts";
+import { CheckedTemplate } from "../statements/foreign_values.ts";
 import { readCount } from "../statements/mapper.ts";
-import { MISSING_IN_SELECT } from "../statements/missing_members.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { MISSING_IN_SELECT } from "../base/missing_members.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { requireRow } from "../statements/outcome.ts";
 import { hasSelectHooks, runBeforeSelect } from "../statements/select_hooks.ts";
 import { DatabaseError } from "../errors.ts";

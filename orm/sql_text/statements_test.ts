@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { migrateUp, Shell, sql } from "../mod.ts";
+import { migrateUp, sql } from "../mod.ts";
+import { Shell } from "../shell.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 const SCRIPTS: Readonly<Record<string, string>> = {

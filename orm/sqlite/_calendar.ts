@@ -3,8 +3,8 @@ import { DAY_MS, daysInMonth, findTimeZone, toInstant } from "../../_internal/ti
 import { withoutKey } from "../values/decimal.ts";
 import { readInstant, readMoment, readStoredDay, writeMoment } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
-import { readInterval } from "../postgres/interval_text.ts";
-import { Interval } from "../postgres/values.ts";
+import { readInterval } from "../wire/interval_text.ts";
+import { Interval } from "../wire/values.ts";
 
 /** A moment: milliseconds since 1970, and the microseconds after that, from 0 to 999. */
 export interface Moment {

@@ -3,8 +3,8 @@ import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../values/decimal.ts";
 import { elementOf } from "../values/encode.ts";
 import { isDated, readBoolean, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
-import { convertKind } from "../migrations/convert_kind.ts";
-import type { Interval } from "../postgres/values.ts";
+import { convertKind } from "./convert_kind.ts";
+import type { Interval } from "../wire/values.ts";
 import { intervalOf, momentOf, storedMoment } from "./_calendar.ts";
 import { parseTagged, printJson, printList, type Tagged } from "./_jsonb.ts";
 

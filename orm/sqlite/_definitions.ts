@@ -5,7 +5,7 @@ import { isDated } from "../values/times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { inline } from "../migrations/schema_sql.ts";
+import { inline } from "../ddl/schema_sql.ts";
 import { raw, Sql } from "../sql.ts";
 import { TABLE, type TableBase } from "../table.ts";
 import { plainTextsOf } from "./sql_template.ts";

@@ -3,9 +3,9 @@ import type { Dialect } from "../dialect.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 import { refuseDifference } from "./_differences.ts";
 import { timeTemplate } from "./_plain_times.ts";
-import { sqliteSchema } from "./_sqlite_schema.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
 import { portable } from "./sqlite_portable.ts";
+import { createTables } from "./_create_tables.ts";
 
 let exactDialect: Dialect | undefined;
 
@@ -30,8 +30,9 @@ function createExactDialect(): Dialect {
     timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
     isExact: true,
     schemaText: exactView,
+    createTables: (models) => createTables(dialect, models, refuseDifference),
   };
-  return { ...dialect, schema: sqliteSchema(dialect, refuseDifference) };
+  return dialect;
 }
 
 /** The dialect of a driver. If `isExact`, it refuses the SQL that the usual one warns of. */

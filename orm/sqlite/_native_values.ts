@@ -5,7 +5,7 @@
  * @module
  */
 import { DOUBLE_DIGITS } from "../values/decimal.ts";
-import { readInterval } from "../postgres/interval_text.ts";
+import { readInterval } from "../wire/interval_text.ts";
 
 type Spelling = (args: readonly string[]) => string | undefined;
 

@@ -2,7 +2,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
 import type { DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { nodeSqlite } from "./_node_sqlite.ts";
+import { nodeSqlite } from "./node_sqlite.ts";
 
 type Row = DriverValue[];
 

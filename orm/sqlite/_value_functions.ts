@@ -9,7 +9,7 @@ import {
 } from "../values/decimal.ts";
 import { intervalLength } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
-import { Interval } from "../postgres/values.ts";
+import { Interval } from "../wire/values.ts";
 import {
   addIntervals,
   addToMoment,

@@ -2,7 +2,7 @@ import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
-import { createTableSql } from "../migrations/schema_sql.ts";
+import { createTableSql } from "../ddl/schema_sql.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { modelsIn, sourceOf } from "../testdata/round_trip.ts";
 import { warningsOf } from "../testdata/warnings.ts";

@@ -1,6 +1,6 @@
 // @ts-nocheck Expressions are made at run time.
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { createTableSql } from "../migrations/schema_sql.ts";
+import { createTableSql } from "../ddl/schema_sql.ts";
 import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, json, numeric, raw, sql, text } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";

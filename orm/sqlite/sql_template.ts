@@ -6,7 +6,7 @@
  */
 import { temporalKindOf } from "../values/temporal.ts";
 import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { MISSING_IN_TAG } from "../statements/missing_members.ts";
+import { MISSING_IN_TAG } from "../base/missing_members.ts";
 import { tokensOf } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../values/times.ts";
 import { Column } from "../column.ts";

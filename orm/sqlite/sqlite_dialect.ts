@@ -10,24 +10,17 @@ import {
   writeMoment,
 } from "../values/times.ts";
 import { quote } from "../sql_text/sql_tokens.ts";
-import { sqliteSchema } from "./_sqlite_schema.ts";
 import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
-import type {
-  Dialect,
-  DriverValue,
-  ScalarKind,
-  SchemaDialect,
-  ValueKind,
-  Wrapping,
-} from "../dialect.ts";
+import type { Dialect, DriverValue, ScalarKind, ValueKind, Wrapping } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { conversionSql } from "../migrations/convert_kind.ts";
-import { kindComment, KINDS_VERSIONS, kindsMark } from "../migrations/sqlite_kinds.ts";
+import { conversionSql } from "./convert_kind.ts";
+import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";
 import { ForeignValues } from "./foreign_values.ts";
 import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 import { warnOfDifference } from "./_differences.ts";
+import { createTables } from "./_create_tables.ts";
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   integer: "INTEGER",
@@ -117,8 +110,6 @@ const KEYS: Partial<Record<ValueKind, Wrapping>> = {
   "json[]": ["list_key(", ", 'json')"],
 };
 
-let schema: SchemaDialect | undefined;
-
 /**
  * The dialect of SQLite. Booleans are stored as 0 and 1, timestamps as ISO 8601 text in UTC with
  * milliseconds (which sorts by time), decimals and JSON as text. Decimals are compared, sorted and
@@ -146,9 +137,7 @@ export const sqliteDialect: Dialect = {
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
-  get schema(): SchemaDialect {
-    return schema ??= sqliteSchema(sqliteDialect, warnOfDifference);
-  },
+  createTables: (models) => createTables(sqliteDialect, models, warnOfDifference),
   placeholder: () => "?",
   storedValueChecks: (database) => ForeignValues.of(database),
   fromText: (

@@ -5,7 +5,7 @@ import { abortError, Lane } from "../execution/lane.ts";
 import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import type { DriverValue } from "../dialect.ts";
-import { nodeSqlite } from "./_node_sqlite.ts";
+import { nodeSqlite } from "./node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./sqlite_functions.ts";
 import { parametersOf, prepareArrays, readRows } from "./sqlite_rows.ts";

@@ -20,9 +20,9 @@ import {
   writeMoment,
 } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
-import { convertKind } from "../migrations/convert_kind.ts";
-import { fitSize, readLabel } from "../migrations/sqlite_sizes.ts";
-import type { Interval } from "../postgres/values.ts";
+import { convertKind } from "./convert_kind.ts";
+import { fitSize, readLabel } from "./sqlite_sizes.ts";
+import type { Interval } from "../wire/values.ts";
 import { addIntervals, intervalOf } from "./_calendar.ts";
 import type { Stored } from "./_cast.ts";
 import { NO_INTERVAL, VALUE_FUNCTIONS } from "./_value_functions.ts";

@@ -7,8 +7,8 @@ import {
   KINDS_VERSIONS,
   kindsMark,
   kindsVersion,
-} from "../migrations/sqlite_kinds.ts";
-import { isLimited, isSameSize, type Size } from "../migrations/sqlite_sizes.ts";
+} from "./sqlite_kinds.ts";
+import { isLimited, isSameSize, type Size } from "./sqlite_sizes.ts";
 import { quotedExpression } from "./_decimal_definition.ts";
 import { portable } from "./sqlite_portable.ts";
 

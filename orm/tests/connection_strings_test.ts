@@ -7,8 +7,8 @@ import { TestAuthority } from "../../_internal/testing/certificates.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { cluster, serverTest } from "../postgres/_test_cluster.ts";
-import { fakeServer, WELCOME } from "../postgres/_test_server.ts";
-import { poolOptionsOf } from "../postgres/connection_pool.ts";
+import { fakeServer, WELCOME } from "../wire/_test_server.ts";
+import { poolOptionsOf } from "../wire/connection_pool.ts";
 import { DatabaseError, PostgresConnection, PostgresPool } from "../postgres/mod.ts";
 
 const read = (parameters) => poolOptionsOf(`postgres:///?${parameters}`, {});

@@ -30,24 +30,24 @@ import {
   many,
   memory,
   migrateUp,
-  migrationText,
   modelSource,
   ne,
   numeric,
   one,
   open,
-  orderOf,
   over,
   placeholder,
   recursive,
   rowNumber,
   Schema,
-  Shell,
   sql,
   table,
   text,
   value,
 } from "../mod.ts";
+import { orderOf } from "../expressions/order.ts";
+import { migrationText } from "../migrations/schema_diff.ts";
+import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 
 const users = table("users", { id: integer().primaryKey(), name: text().notNull() });

@@ -8,7 +8,7 @@ const specifier = (path: string) => JSON.stringify(import.meta.resolve(path));
 ifAllowed.test("The code that reads rows is freed, however many shapes a program selects", async () => {
   const bytes = await heapGrowthPerStep(
     `import { integer, memory, table } from ${specifier("../mod.ts")};
-    import { compileRow } from ${specifier("../postgres/_rows.ts")};
+    import { compileRow } from ${specifier("../wire/rows.ts")};
     const items = table("items", { id: integer() });
     await using db = memory();
     await db.createTables(items);

@@ -10,16 +10,16 @@ import {
   adoptDatabase,
   checkSchema,
   type Database,
-  fingerprint,
   generateMigration,
   identifier,
   introspect,
   memory,
   migrateUp,
   open,
-  Shell,
   sql,
 } from "../mod.ts";
+import { fingerprint } from "../migrations/introspect.ts";
+import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { modelsIn, roundTrip, sourceOf } from "../testdata/round_trip.ts";
 

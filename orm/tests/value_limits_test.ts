@@ -5,7 +5,7 @@ import { check, checkStep, fitDecimal } from "../values/encode.ts";
 import { intervalLength, readMoment, writeInstant, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../dialect.ts";
 import * as orm from "../mod.ts";
-import { postgresDialect } from "../drivers/postgres_dialect.ts";
+import { postgresDialect } from "../postgres/postgres_dialect.ts";
 import { portable } from "../sqlite/sqlite_portable.ts";
 import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 

@@ -3,14 +3,14 @@ import { findTimeZone } from "../../_internal/time_zone.ts";
 import { check } from "./encode.ts";
 import { adapted, spelled, typed, withNow } from "./kinds.ts";
 import { asPostgresOperand } from "./precedence.ts";
-import { BAD_QUERY } from "../_options.ts";
+import { BAD_QUERY } from "../base/options.ts";
 import { isDated } from "./times.ts";
 import { subtract } from "./arithmetic.ts";
 import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { caseWhen, eq } from "../expressions.ts";
-import { readInterval } from "../postgres/interval_text.ts";
-import { Interval } from "../postgres/values.ts";
+import { readInterval } from "../wire/interval_text.ts";
+import { Interval } from "../wire/values.ts";
 import { type Derived, expressionOf, Sql, type SqlSource, value } from "../sql.ts";
 
 /**

@@ -4,7 +4,7 @@ import { temporalKindOf, temporalText } from "./temporal.ts";
 import { isFar, writeDay, writeInstant, writeInterval, writeTime } from "./times.ts";
 import type { ScalarKind, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import { Interval } from "../postgres/values.ts";
+import { Interval } from "../wire/values.ts";
 import { describe } from "../sql.ts";
 
 /** PostgreSQL's limit for arrays. */

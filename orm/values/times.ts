@@ -1,6 +1,6 @@
 import type { ValueKind } from "../dialect.ts";
-import { readDuration, readInterval } from "../postgres/interval_text.ts";
-import { Interval } from "../postgres/values.ts";
+import { readDuration, readInterval } from "../wire/interval_text.ts";
+import { Interval } from "../wire/values.ts";
 
 /** The kinds whose values are moments in time. */
 export const MOMENTS: readonly ValueKind[] = [

@@ -1,9 +1,9 @@
 /** Hands out clients, and emits the events of `pg`'s pool. */
 import type { EventEmitter } from "node:events";
 import { DatabaseError } from "../../errors.ts";
-import { callListener } from "../_call_listener.ts";
-import type { PostgresConnection } from "../connection.ts";
-import type { PostgresPool } from "../pool.ts";
+import { callListener } from "../../wire/call_listener.ts";
+import type { PostgresConnection } from "../../wire/connection.ts";
+import type { PostgresPool } from "../../wire/pool.ts";
 import type { AdapterContext } from "./_adapter_context.ts";
 import { Client } from "./_client.ts";
 import { toPgError } from "./_query.ts";

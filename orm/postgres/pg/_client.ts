@@ -1,8 +1,8 @@
 import { EventEmitter } from "node:events";
 import { quote } from "../../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../../errors.ts";
-import { callListener } from "../_call_listener.ts";
-import type { PoolLease } from "../pool_lease.ts";
+import { callListener } from "../../wire/call_listener.ts";
+import type { PoolLease } from "../../wire/pool_lease.ts";
 import type { AdapterContext } from "./_adapter_context.ts";
 import { defaultParser } from "./_parsers.ts";
 import { queryOf, refuseCallback, refuseWaitless, runQuery } from "./_query.ts";

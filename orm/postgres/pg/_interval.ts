@@ -1,4 +1,4 @@
-import type { Interval } from "../values.ts";
+import type { Interval } from "../../wire/values.ts";
 
 /** An interval as `pg` gives it: with a property for each unit that is not zero. */
 export class PgInterval {

@@ -1,9 +1,9 @@
 /** Reads the text of values into the forms that `pg` 8 gives by default. */
 import { Buffer } from "node:buffer";
-import { plainReader } from "../_plain_readers.ts";
-import { readArrayText } from "../array_text.ts";
-import { readInterval } from "../interval_text.ts";
-import { READERS } from "../readers.ts";
+import { plainReader } from "../../wire/plain_readers.ts";
+import { readArrayText } from "../../wire/array_text.ts";
+import { readInterval } from "../../wire/interval_text.ts";
+import { READERS } from "../../wire/readers.ts";
 import { PgInterval } from "./_interval.ts";
 
 type Parser = (text: string) => unknown;

@@ -1,12 +1,12 @@
 /** Runs statements, and gives their results and errors the shapes of `pg`. */
 import { deadline } from "../../../_internal/time.ts";
 import { DatabaseError } from "../../errors.ts";
-import { bytesOf, readText } from "../_bytes.ts";
-import type { Field, QueryResult } from "../connection.ts";
-import { PostgresError } from "../errors.ts";
-import type { Queryable } from "../queryable.ts";
+import { bytesOf, readText } from "../../wire/bytes.ts";
+import type { Field, QueryResult } from "../../wire/connection.ts";
+import { PostgresError } from "../../wire/errors.ts";
+import type { Queryable } from "../../wire/queryable.ts";
 import type { AdapterContext } from "./_adapter_context.ts";
-import { UntypedBytes } from "../_types.ts";
+import { UntypedBytes } from "../../wire/codecs.ts";
 import { parameterText } from "./_parameters.ts";
 import { defaultParser } from "./_parsers.ts";
 import type { PgModule, PgQuery, PgResult } from "./types.ts";

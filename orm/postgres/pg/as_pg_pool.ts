@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { DatabaseError } from "../../errors.ts";
-import { type Leftover, LoneStatements } from "../_lone_statements.ts";
-import { PostgresPool } from "../pool.ts";
+import { type Leftover, LoneStatements } from "../../wire/lone_statements.ts";
+import { PostgresPool } from "../../wire/pool.ts";
 import { AdapterContext } from "./_adapter_context.ts";
 import { Checkouts } from "./_checkouts.ts";
 import { queryOf, refuseCallback, refuseWaitless, runQuery } from "./_query.ts";

@@ -1,5 +1,5 @@
 import { DatabaseError } from "../../errors.ts";
-import type { PoolLease } from "../pool_lease.ts";
+import type { PoolLease } from "../../wire/pool_lease.ts";
 import { parameterTexts, RAW_ROWS, rowParser, toPgError } from "./_query.ts";
 import type { PgModule, PgRowReader, PgTypes } from "./types.ts";
 
