@@ -1,5 +1,5 @@
-/** The order of the modules, the servers and the folders of `cloud/`, and which of their files others may import. */
-import { dirname, join } from "node:path/posix";
+/** The order of the modules, the servers, the folders of `cloud/` and the layers of `orm/`, and which of their files others may import. */
+import { basename, dirname, join } from "node:path/posix";
 import { ON_DEMAND } from "../build/jsr_packages.ts";
 import { EXPORTED, TEST_CODE } from "../_project.ts";
 
@@ -51,6 +51,29 @@ const CLOUD_ORDER = [
 ];
 /** The package's executable. Its URL is for starting a process, and not for an import. */
 const EXECUTABLE = "cloud/_bin.ts";
+
+/**
+ * The layers of `orm/`, each with its folders and top files. A layer may import those before it, so
+ * the PostgreSQL client in `wire/` sees only the base.
+ */
+const ORM_LAYERS: Readonly<Record<string, readonly string[]>> = {
+  base: ["base/", "sql_text/", "errors.ts", "_bundled.ts"],
+  wire: ["wire/"],
+  values: [
+    ...["values/", "columns/", "expressions/", "sql.ts", "column.ts", "table.ts", "model.ts"],
+    ...["expressions.ts", "current_setting.ts", "dialect.ts", "driver.ts", "_options.ts"],
+  ],
+  statements: [
+    ...["statements/", "select/", "paging/", "plans/", "ddl/", "execution/"],
+    ...["query.ts", "change.ts", "insert.ts", "update.ts", "delete.ts", "view.ts", "policy.ts"],
+    ...["schema.ts", "relations.ts", "relation_types.ts", "validators.ts"],
+    ...["session.ts", "transaction.ts", "database.ts"],
+  ],
+  drivers: ["sqlite/", "postgres/", "open.ts"],
+  migrations: ["migrations/", "adoption/"],
+  entries: ["mod.ts", "core.ts", "models/", "lint.ts"],
+  commands: ["cli.ts", "shell.ts", "shell/", "internal.ts", "examples/", "query_bench.ts"],
+};
 
 /** The folders of `servers/`, each with the others that it may import. Each is a unit. */
 const SERVERS: Readonly<Record<string, readonly string[]>> = {
@@ -121,14 +144,35 @@ function problemOfServerOrder(path: string, target: string): string | undefined 
   return `servers/${from} may not import ${target}`;
 }
 
-/** Tests may import any server, and those of `cloud/` run the commands that are built on their folder. */
+/** Returns the folder or the top file of `orm/` by which its layers list a file. */
+function ormPartOf(path: string): string {
+  const folder = innerFolderOf(path);
+  return folder === "" ? basename(path) : `${folder}/`;
+}
+
+/** Returns the position of a file's layer in `orm/`, or -1. */
+function ormLayerOf(path: string): number {
+  return Object.values(ORM_LAYERS).findIndex((parts) => parts.includes(ormPartOf(path)));
+}
+
+function problemOfOrmOrder(path: string, target: string): string | undefined {
+  const [from, to] = [ormLayerOf(path), ormLayerOf(target)];
+  if (to >= 0 && to <= from) return undefined;
+
+  const order = Object.keys(ORM_LAYERS);
+  return `the layer "${order[from]}" of orm may not import ${target} (order: ${order.join(", ")})`;
+}
+
+/** Tests may import any server, and those of `orm/` and `cloud/` use what is built on their folder. */
 function problemOfOrder(path: string, target: string): string | undefined {
   const [from, to] = [folderOf(path), folderOf(target)];
   const isTest = TEST_CODE.test(path);
   if (from === TOOLS || (isTest && to === "servers")) return undefined;
   if (from === to) {
     if (from === "servers") return problemOfServerOrder(path, target);
-    return from === "cloud" && !isTest ? problemOfCloudOrder(path, target) : undefined;
+    if (isTest) return undefined;
+    if (from === "orm") return problemOfOrmOrder(path, target);
+    return from === "cloud" ? problemOfCloudOrder(path, target) : undefined;
   }
 
   const isEarlier = MODULE_ORDER.slice(0, MODULE_ORDER.indexOf(from)).includes(to);
@@ -141,13 +185,16 @@ function problemOfUnderscore(path: string, target: string): string | undefined {
   return `${target} is private to its folder, as its underscore says`;
 }
 
-/** Returns the folder of a file if the lists above lack it. */
+/** Returns the folder of a file, or a top file of `orm/`, if the lists above lack it. */
 function unlistedFolderOf(path: string): string | undefined {
   const [folder, inner] = [folderOf(path), innerFolderOf(path)];
   if (!["", TOOLS, BENCHMARKS, ...MODULE_ORDER].includes(folder)) return folder;
   if (folder === "servers" && !Object.hasOwn(SERVERS, inner)) return join(folder, inner);
   if (folder === "cloud" && inner !== "" && !CLOUD_ORDER.includes(inner)) {
     return join(folder, inner);
+  }
+  if (folder === "orm" && !TEST_CODE.test(path) && ormLayerOf(path) < 0) {
+    return inner === "" ? path : join(folder, inner);
   }
   return undefined;
 }

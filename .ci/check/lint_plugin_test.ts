@@ -149,6 +149,51 @@ Deno.test("the linter orders the folders of cloud/, for types and late loads too
   }
 });
 
+Deno.test("the linter orders the layers of orm/, for types and late loads too", () => {
+  const forms = [
+    "import { a } from X;",
+    "import type { A } from X;",
+    "export type { A } from X;",
+    "await import(X);",
+    "type A = typeof import(X);",
+    "export const A = new URL(X, import.meta.url);",
+  ];
+  const upward = [
+    ["orm/base/a.ts", "base", "../wire/pool.ts"],
+    ["orm/wire/a.ts", "wire", "../driver.ts"],
+    ["orm/wire/a.ts", "wire", "../postgres/pg/types.ts"],
+    ["orm/dialect.ts", "values", "./migrations/migrate.ts"],
+    ["orm/select/a.ts", "statements", "../sqlite/sqlite_dialect.ts"],
+    ["orm/postgres/a.ts", "drivers", "../migrations/migrate.ts"],
+    ["orm/migrations/a.ts", "migrations", "../mod.ts"],
+    ["orm/mod.ts", "entries", "./shell.ts"],
+  ] as const;
+  for (const form of forms) {
+    const importOf = (specifier: string) => form.replace("X", `"${specifier}"`);
+    assertEquals(check({ "orm/migrations/a.ts": importOf("../dialect.ts") }), [], form);
+    assertEquals(check({ "orm/wire/a_test.ts": importOf("../mod.ts") }), [], form);
+
+    for (const [path, layer, specifier] of upward) {
+      const problems = check({ [path]: importOf(specifier) });
+      const target = specifier.replace(/^\.+/, "orm");
+      assertEquals(
+        problems.map((problem) => problem.split(" (order: base, wire, ")[0]),
+        [`${path}: the layer "${layer}" of orm may not import ${target}`],
+        form,
+      );
+    }
+  }
+});
+
+Deno.test("the linter asks for the layer of a new folder or top file of orm/", () => {
+  assertEquals(check({ "orm/new/a.ts": "" }), [
+    "orm/new/a.ts: orm/new needs a place in .ci/check/_layers.ts",
+  ]);
+  assertEquals(check({ "orm/new.ts": "" }), [
+    "orm/new.ts: orm/new.ts needs a place in .ci/check/_layers.ts",
+  ]);
+});
+
 Deno.test("the linter asks for the place of a new folder of cloud/ or servers/", () => {
   assertEquals(check({ "cloud/new/a.ts": `import { a } from "../stack/b.ts";` }), [
     "cloud/new/a.ts: cloud/new needs a place in .ci/check/_layers.ts",
