@@ -3,7 +3,7 @@
  * engine by a computed specifier, which a bundler cannot follow.
  */
 
-const DRIVER = "orm/drivers/engine_driver.ts";
+const DRIVER = "orm/postgres/engine_driver.ts";
 const ENGINE = "servers/postgres/mod.ts";
 /** A module without imports, which every user of the ORM downloads anyway. */
 const SLOT = "orm/postgres/engine_types.ts";

@@ -49,7 +49,6 @@ export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
   "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
   "kv/mod.ts": ["escapeBytes", "fromJsonLine", "toJsonLine", "unescapeBytes"],
-  "orm/mod.ts": ["comparable", "drawTree", "fingerprint", "orderList", "orderOf", "rowsByName"],
   "parser/mod.ts": ["excerptOf", "indexOf", "treeLines", "typeName"],
   "raft/mod.ts": ["entriesBytes", "entryBytes", "NO_BYTES", "quoteBytes", "sliceWithin"],
 };
@@ -62,7 +61,7 @@ export const HELPERS: Readonly<Record<string, readonly string[]>> = {
 export const ON_DEMAND: Readonly<Record<string, { server: string; library: string }>> = {
   "kv/cli.ts": { server: "servers/kv_connect/mod.ts", library: "kv/cli.ts" },
   "orm/cli.ts": { server: "servers/postgres/cli.ts", library: "orm/cli.ts" },
-  "orm/drivers/engine_driver.ts": { server: "servers/postgres/mod.ts", library: "orm/mod.ts" },
+  "orm/postgres/engine_driver.ts": { server: "servers/postgres/mod.ts", library: "orm/mod.ts" },
   "git/commands/serve.ts": { server: "web/server/mod.ts", library: "git/cli.ts" },
 };
 

@@ -7,7 +7,7 @@ import {
   readPassword,
   readServerFields,
   startSession,
-} from "../../../orm/postgres/internal.ts";
+} from "../../../orm/wire/internal.ts";
 import {
   ConnectError,
   PostgresError,

@@ -1,5 +1,5 @@
 /** A connection to PostgreSQL with TLS. */
-import { openTransport } from "../../../orm/postgres/internal.ts";
+import { openTransport } from "../../../orm/wire/internal.ts";
 import type { ServerSocket } from "../../../orm/postgres/mod.ts";
 import { connect, type Process, type Socket } from "../_process.ts";
 import { readClientTls } from "../_tls.ts";
