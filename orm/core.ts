@@ -2,9 +2,6 @@
  * The ORM for an application: tables, queries and migrations, on SQLite and PostgreSQL.
  * `@groundwork/std/orm` exports the same objects, and adds the drivers' classes and the tools.
  *
- * From JSR, Deno downloads the SQL engine only when it is needed: for an `engine:` URL, and to try
- * out PostgreSQL migrations without a `shadowDatabase`.
- *
  * @example
  * ```ts
  * import { integer, migrateUp, open, table, text } from "@groundwork/std/orm/core";

@@ -87,8 +87,10 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * server. `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
  * The connection to a server opens on first use.
  *
- * `engine:PATH` runs the SQL engine in this process, so a bundle that uses this function includes
- * the engine. Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain
+ * The engine is loaded at the first query. For `engine:` in a bundle or in `deno compile`, add
+ * `import "@groundwork/std/servers/postgres"`; a clone needs that or `--allow-read`.
+ *
+ * Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain
  * functions, and `engine:PATH` does not run.
  *
  * On Deno, SQLite's `ATTACH` and `VACUUM` need `-A`.

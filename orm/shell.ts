@@ -41,19 +41,6 @@ function explained(statement: string): string | undefined {
 
 /**
  * A SQL shell without its terminal: text goes in, text comes out.
- *
- * @example
- * ```ts
- * import { assertEquals } from "@std/assert";
- * import { memory, Shell } from "@groundwork/std/orm";
- *
- * await using db = memory();
- * const shell = new Shell(db);
- * const { output } = await shell.feed("SELECT 1 AS one;\n");
- * assertEquals(output, "┌─────┐\n│ one │\n├─────┤\n│ 1   │\n└─────┘\n(1 row)\n");
- * ```
- *
- * @category Drivers
  */
 export class Shell implements AsyncDisposable {
   readonly #database: Database;

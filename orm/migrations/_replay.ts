@@ -18,12 +18,15 @@ import { type ScriptStatement, statementsIn } from "../sql_text/statements.ts";
 import type { Database } from "../database.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import type { Engine, EngineIdentity } from "../postgres/engine_types.ts";
+import type { Engine, EngineIdentity } from "../../_internal/sql_engine.ts";
 
 /** The engine cannot stand in for the server. This is not a fault of the migration. */
 export class EngineLimit extends Error {
   override readonly name = "EngineLimit";
 }
+
+/** The engine cannot be loaded, or does not start on this runtime. */
+export class EngineUnavailable extends EngineLimit {}
 
 /** The versions of PostgreSQL that the engine imitates. */
 const ENGINE_VERSIONS = { oldest: 13, newest: 18 } as const;
@@ -248,7 +251,7 @@ async function forkEmpty(identity: EngineIdentity): Promise<Engine> {
 /**
  * Runs a function on a new engine that resembles the live database. That one is only read.
  *
- * @throws {EngineLimit} If the engine lacks something that a script needs.
+ * @throws {EngineLimit} If the engine is unavailable, or lacks something that a script needs.
  */
 export async function replayInEngine<T>(
   live: DriverConnection,
@@ -262,7 +265,7 @@ export async function replayInEngine<T>(
   let connection: DriverConnection | undefined;
   try {
     connection = await driver.acquire().catch((cause) => {
-      throw new EngineLimit("The engine does not start on this runtime", { cause });
+      throw new EngineUnavailable(cause.message, { cause });
     });
     const replay = new Replay(connection, { live, path, ...history }, true);
     await replay.start();

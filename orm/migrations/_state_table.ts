@@ -1,5 +1,5 @@
 /** The table `_migrations`, in which a database records the migrations that it has applied. */
-import { createHash } from "node:crypto";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { qualified } from "../sql_text/sql_tokens.ts";
 import type { ScriptStatement } from "../sql_text/statements.ts";
@@ -11,7 +11,10 @@ const COLUMNS = `(
   "name" TEXT PRIMARY KEY NOT NULL, "checksum" TEXT NOT NULL, "applied" TEXT NOT NULL,
   "progress" TEXT)`;
 
-const checksumOf = (text: string) => createHash("sha256").update(text).digest("hex");
+function checksumOf(text: string): string {
+  const { createHash } = requireBuiltIn("node:crypto", "compare migrations");
+  return createHash("sha256").update(text).digest("hex");
+}
 
 /** Whether a file is the one that was applied, whatever its line ends and byte order mark. */
 export function isSame({ up }: { readonly up: string }, checksum: string): boolean {

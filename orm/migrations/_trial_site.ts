@@ -5,11 +5,13 @@
  * @module
  */
 import type { Rule } from "../../_internal/options.ts";
+import { warnOnce } from "../../_internal/warn_once.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn, rolesCreatedIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
 import {
   EngineLimit,
+  EngineUnavailable,
   type History,
   replayInEngine,
   replayInShadow,
@@ -56,65 +58,88 @@ async function inShadow<T>(
   }
 }
 
-/**
- * Runs a function with a dialect whose trials replay migrations in the shadow database, or else in the
- * engine. If the engine cannot run them, the function runs again, with trials in the live database. It
- * must therefore change nothing.
- */
-export async function withTrialDialect<T>(
-  dialect: Dialect,
-  migrations: readonly Pick<Migration, "name" | "up">[],
-  { shadowDatabase: shadow }: TrialOptions,
-  run: (dialect: Dialect) => Promise<T>,
-): Promise<T> {
-  if (dialect.name !== "postgres") return await run(dialect);
-  if (shadow !== undefined) return await inShadow(dialect, migrations, shadow, run);
-
-  const failures = new Set<unknown>();
-  const inEngine: SchemaDialect["scratch"] = (live, trial) =>
-    replayInEngine(live, historyOf(migrations), trial).catch((error) => {
-      failures.add(error);
-      throw error;
-    });
-  try {
-    return await run(withScratch(dialect, inEngine));
-  } catch (error) {
-    if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
-    const { outside } = historyOf(migrations);
-    return await run(withScratch(dialect, (live, trial) => liveScratch(live, trial, outside)));
-  }
-}
-
 const MAY_CREATE_SCHEMA = "SELECT 1 WHERE has_database_privilege(current_database(), 'CREATE')";
 
-/**
- * Like {@linkcode withTrialDialect}, but never refers to the engine, so that a bundler drops it. If
- * the role may not run a trial in the live database, it fails rather than miss a conflict.
- */
-export async function withServerTrials<T>(
+/** Stops a trial. A `DatabaseError` would be taken for the failure of a migration. */
+class TrialRefusal extends Error {}
+
+const warnOfNoTrial = /* @__PURE__ */ warnOnce("GROUNDWORK_MIGRATIONS_NOT_TRIED");
+
+/** Runs a function with trials in the live database, and calls `onDenied` if the role may run none. */
+async function inLiveDatabase<T>(
   dialect: Dialect,
   migrations: readonly Pick<Migration, "name" | "up">[],
-  { shadowDatabase: shadow }: TrialOptions,
+  onDenied: () => void,
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
-  if (dialect.name !== "postgres") return await run(dialect);
-  if (shadow !== undefined) return await inShadow(dialect, migrations, shadow, run);
-
   const scratch: SchemaDialect["scratch"] = async (live, trial) => {
-    // A `DatabaseError` would be taken for the failure of a migration.
-    if ((await read(live, MAY_CREATE_SCHEMA)).length === 0) throw new EngineLimit();
+    if ((await read(live, MAY_CREATE_SCHEMA)).length === 0) onDenied();
     return await liveScratch(live, trial, historyOf(migrations).outside);
   };
 
   try {
     return await run(withScratch(dialect, scratch));
   } catch (error) {
-    if (!(error instanceof EngineLimit)) throw error;
-    throw new DatabaseError(
-      "bad_query",
-      "Cannot check the branches for conflicts: the role may not create a schema. " +
-        "Grant it CREATE on the database, give a shadowDatabase, or call migrateUp()",
-    );
+    if (!(error instanceof TrialRefusal)) throw error;
+    throw new DatabaseError("bad_query", error.message);
+  }
+}
+
+function refuseTrial(lastResort: string): never {
+  throw new TrialRefusal(
+    "Cannot replay the migrations to check them: the role may not create a schema. " +
+      `Grant it CREATE on the database, give a shadowDatabase, or ${lastResort}`,
+  );
+}
+
+/** Says why no trial can run, given the reason why the engine has run none. */
+function reportNoTrial(failure: unknown): void {
+  if (failure instanceof EngineUnavailable) {
+    refuseTrial(`make the SQL engine available. ${failure.message}`);
+  }
+  // No import would help here, and the server may well run these migrations.
+  warnOfNoTrial(
+    "Cannot replay the migrations to check them: the SQL engine cannot run them, and the role " +
+      "may not create a schema. Grant it CREATE on the database, or give a shadowDatabase",
+  );
+}
+
+/** The options of a command's trials. */
+export interface TrialPlaces extends TrialOptions {
+  /** Replays migrations in the SQL engine. Without it, trials run in the server. */
+  readonly inEngine?: typeof replayInEngine | undefined;
+}
+
+/**
+ * Runs a function with a dialect whose trials replay migrations in the shadow database, or else in the
+ * engine. If the engine cannot run them, the function runs again, with trials in the live database. It
+ * must therefore change nothing.
+ *
+ * @throws {DatabaseError} If a trial is needed, there is no engine, and the role may not run one.
+ */
+export async function withTrialDialect<T>(
+  dialect: Dialect,
+  migrations: readonly Pick<Migration, "name" | "up">[],
+  { shadowDatabase: shadow, inEngine }: TrialPlaces,
+  run: (dialect: Dialect) => Promise<T>,
+): Promise<T> {
+  if (dialect.name !== "postgres") return await run(dialect);
+  if (shadow !== undefined) return await inShadow(dialect, migrations, shadow, run);
+  if (inEngine === undefined) {
+    return await inLiveDatabase(dialect, migrations, () => refuseTrial("call migrateUp()"), run);
+  }
+
+  const failures = new Set<unknown>();
+  const scratch: SchemaDialect["scratch"] = (live, trial) =>
+    inEngine(live, historyOf(migrations), trial).catch((error) => {
+      failures.add(error);
+      throw error;
+    });
+  try {
+    return await run(withScratch(dialect, scratch));
+  } catch (error) {
+    if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
+    return await inLiveDatabase(dialect, migrations, () => reportNoTrial(error), run);
   }
 }
 
@@ -129,7 +154,7 @@ export function withTrialSite<T>(
   return withTrialDialect(
     db.dialect,
     migrations,
-    options,
+    { ...options, inEngine: replayInEngine },
     (dialect) => run({ dialect, exclusive: (use) => db.exclusive(use) }),
   );
 }

@@ -11,6 +11,7 @@ import {
 } from "./_conflicts.ts";
 import { unseenDependents } from "./_dependents.ts";
 import { overwrittenGuards } from "./_drift.ts";
+import { replayInEngine } from "./_replay.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
 import { restoresSwitch } from "./_guard_records.ts";
@@ -24,8 +25,8 @@ import { joinsIn, type Step, stepOf } from "./_step.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
 import {
   TRIAL_RULES,
+  type TrialPlaces,
   type TrialSite,
-  withServerTrials,
   withTrialDialect,
   withTrialSite,
 } from "./_trial_site.ts";
@@ -82,7 +83,8 @@ export interface MigrationStatus {
 /**
  * Where PostgreSQL's migrations are replayed to learn what they make. By default that is the SQL engine,
  * in memory. If it cannot run them, only their definitions run in empty schemas of the live database,
- * and are rolled back.
+ * and are rolled back. The same holds in a bundle or an executable, unless the program has
+ * `import "@groundwork/std/servers/postgres"`.
  *
  * Only a pending migration changes your database. To learn what the applied ones make, `generate`,
  * `merge` and `adopt` replay them elsewhere, and so do `check` and `up` when there are branches.
@@ -319,13 +321,13 @@ function withLock(
   db: Database,
   migrations: readonly Migration[],
   options: MigrateUpOptions & MigrateDownOptions,
-  withSite: typeof withTrialDialect,
+  inEngine: TrialPlaces["inEngine"],
   plan: Planner,
 ): Promise<string[]> {
   const { dialect } = db;
   const byName = new Map(migrations.map((migration) => [migration.name, migration]));
   const withTrials = <T>(run: (dialect: Dialect) => Promise<T>) =>
-    withSite(dialect, migrations, options, run);
+    withTrialDialect(dialect, migrations, { ...options, inEngine }, run);
   return db.exclusive(async (connection) => {
     const lock = await lockMigrations(dialect, connection, options.log);
     const table = new StateTable(connection, dialect);
@@ -576,8 +578,9 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * is committed first, and stays after a failure.
  *
  * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
- * conflict, or an applied migration's file was changed or is missing. A failed statement throws its
- * own error. The failed step is rolled back, or marked dirty if it had already committed something.
+ * conflict or cannot be tried without the SQL engine, or an applied migration's file was changed or is
+ * missing. A failed statement throws its own error.
+ * The failed step is rolled back, or marked dirty if it had already committed something.
  *
  * @example
  * ```ts
@@ -601,11 +604,11 @@ export function migrateUp(
   migrations: readonly Migration[],
   options: MigrateUpOptions = {},
 ): Promise<string[]> {
-  return applyPending(db, migrations, options, withTrialDialect);
+  return applyPending(db, migrations, options, replayInEngine);
 }
 
 /**
- * Like {@linkcode migrateUp}, but leaves the SQL engine's 2 MB out of a bundle.
+ * Like {@linkcode migrateUp}, but never loads the SQL engine.
  *
  * The two differ only when PostgreSQL's pending migrations come from several branches. This one
  * tries them in temporary schemas of the database, in a transaction that is rolled back, or in
@@ -632,20 +635,20 @@ export function migrateUpWithoutEngine(
   migrations: readonly Migration[],
   options: MigrateUpOptions = {},
 ): Promise<string[]> {
-  return applyPending(db, migrations, options, withServerTrials);
+  return applyPending(db, migrations, options, undefined);
 }
 
 function applyPending(
   db: Database,
   migrations: readonly Migration[],
   options: MigrateUpOptions,
-  withSite: typeof withTrialDialect,
+  inEngine: TrialPlaces["inEngine"],
 ): Promise<string[]> {
   return withLock(
     db,
     migrations,
     checkOptions("a migration", options, MIGRATE_UP_RULES, MIGRATE_POLICY),
-    withSite,
+    inEngine,
     (applied) =>
       migrations.filter(({ name }) => applied.get(name)?.progress !== null)
         .map((migration) => stepOf(migration)),
@@ -685,7 +688,7 @@ export function migrateDown(
     db,
     migrations,
     checkOptions("a migration", { ...options, steps }, MIGRATE_DOWN_RULES, MIGRATE_POLICY),
-    withTrialDialect,
+    replayInEngine,
     (applied) =>
       inAppliedOrder(migrations, [...applied.keys()]).reverse()
         .filter(({ name }) => name === (options.name ?? name))

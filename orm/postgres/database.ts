@@ -1,6 +1,6 @@
 /**
- * The ORM on a PostgreSQL server, for programs whose size matters. Unlike `open()`, it brings neither
- * SQLite nor the SQL engine. Declare the tables with `@groundwork/std/orm/models`.
+ * The ORM on a PostgreSQL server, for programs whose size matters. Unlike `open()`, it does not bring
+ * SQLite. Declare the tables with `@groundwork/std/orm/models`.
  *
  * @module
  */

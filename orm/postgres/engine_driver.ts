@@ -6,7 +6,14 @@ import type { PoolOptions } from "../wire/connection_pool.ts";
 import type { ServerSocket } from "../wire/options.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 import { PostgresDriver } from "./postgres_driver.ts";
-import type { Engine, EngineIdentity } from "./engine_types.ts";
+import {
+  type Engine,
+  type EngineClass,
+  type EngineIdentity,
+  importedEngine,
+} from "../../_internal/sql_engine.ts";
+import { IS_BUNDLED } from "../_bundled.ts";
+import { DatabaseError } from "../errors.ts";
 
 function toServerSocket(stream: Duplex): ServerSocket {
   const chunks = stream[Symbol.asyncIterator]();
@@ -28,14 +35,30 @@ function toServerSocket(stream: Duplex): ServerSocket {
   };
 }
 
+/** What a program does to have the engine where the ORM cannot load it. */
+const IMPORT_THE_ENGINE = 'add import "@groundwork/std/servers/postgres" to the program';
+
+async function loadEngine(): Promise<EngineClass> {
+  if (importedEngine.Engine !== undefined) return importedEngine.Engine;
+  if (IS_BUNDLED) {
+    throw new DatabaseError("connection", `The bundle lacks the SQL engine: ${IMPORT_THE_ENGINE}`);
+  }
+
+  // A URL, since Deno reads all that a literal `import()` leads to before the program starts.
+  const url = new URL("../../servers/postgres/mod.ts", import.meta.url);
+  try {
+    const module: { Engine: EngineClass } = await importOutsideContext(() => import(url.href));
+    return module.Engine;
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const message = `Cannot load the SQL engine: ${IMPORT_THE_ENGINE} (${reason})`;
+    throw new DatabaseError("connection", message, { cause });
+  }
+}
+
 /** Loads the engine, and opens it on a data folder or in memory. */
 export async function openEngine(path?: string, identity: EngineIdentity = {}): Promise<Engine> {
-  const loading = importOutsideContext(() =>
-    // @ts-types="./engine_types.ts"
-    import("../../servers/postgres/mod.ts")
-  );
-  const { Engine } = await loading;
-  return await Engine.open(path, identity);
+  return await (await loadEngine()).open(path, identity);
 }
 
 /** The PostgreSQL driver on an engine of its own, which is loaded and opened on first use. */

@@ -1,4 +1,3 @@
-import process from "node:process";
 import type * as NodeSqlite from "node:sqlite";
 import { DatabaseError } from "../errors.ts";
 
@@ -9,7 +8,9 @@ import { DatabaseError } from "../errors.ts";
  * @throws {DatabaseError} With code `connection` if the runtime has no SQLite.
  */
 export function nodeSqlite(): typeof NodeSqlite {
-  const module = process.getBuiltinModule?.("node:sqlite") as typeof NodeSqlite | undefined;
+  const module = globalThis.process?.getBuiltinModule?.("node:sqlite") as
+    | typeof NodeSqlite
+    | undefined;
   // Earlier versions lack aggregates, rows as arrays, and the state of the transaction.
   if (module === undefined || !("aggregate" in module.DatabaseSync.prototype)) {
     throw new DatabaseError("connection", "SQLite needs Deno or Node.js 22.16");

@@ -1,4 +1,5 @@
 /** A program that uses the features which start a source file by its path, or load it late. */
+import "../../servers/postgres/mod.ts";
 import { open, runInProcess, sql, sqlite } from "../mod.ts";
 
 const path = Deno.args[0]!;

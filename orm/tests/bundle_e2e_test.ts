@@ -3,6 +3,8 @@ import { fromFileUrl, toFileUrl } from "@std/path";
 import { runInNewContext } from "node:vm";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { Engine, EngineServer } from "../../servers/postgres/mod.ts";
+import { open } from "../mod.ts";
 import { denoRun } from "../testdata/deno_run.ts";
 
 async function deno(...args: string[]): Promise<{ stdout: string; stderr: string }> {
@@ -13,7 +15,7 @@ async function deno(...args: string[]): Promise<{ stdout: string; stderr: string
   return { stdout, stderr };
 }
 
-ifAllowed.test("a bundle holds the SQL engine, and starts no file that lies beside it", async () => {
+ifAllowed.test("a bundle holds the SQL engine that it imports, and starts no file that lies beside it", async () => {
   const folder = await Deno.makeTempDir();
   try {
     const [, , , ...source] = denoRun("../testdata/bundled_app.ts", import.meta);
@@ -29,6 +31,29 @@ ifAllowed.test("a bundle holds the SQL engine, and starts no file that lies besi
     assertStringIncludes(stdout, '[{"engine":2}]');
   } finally {
     await Deno.remove(folder, { recursive: true });
+  }
+});
+
+ifAllowed.test("a bundle without the SQL engine names its import, and skips no trial", async () => {
+  const advice = 'add import "@groundwork/std/servers/postgres"';
+  using folder = temporaryFolder();
+  const [, , , ...source] = denoRun("../testdata/bundled_migrations.ts", import.meta);
+  const entry = fromFileUrl(source.pop()!);
+  await deno("bundle", "--quiet", ...source, "-o", `${folder.path}/app.js`, entry);
+
+  const outcomes = { postgres: "0002_a and 0002_b conflict", app: advice };
+  for (const [role, outcome] of Object.entries(outcomes)) {
+    await using engine = await Engine.open();
+    await using server = await EngineServer.start({ engine, port: 0, password: "secret" });
+    const urlOf = (user: string) => `postgres://${user}:secret@127.0.0.1:${server.port}/postgres`;
+    await using admin = open(urlOf("postgres"));
+    await admin.script("CREATE USER app PASSWORD 'secret'; GRANT ALL ON SCHEMA public TO app");
+
+    const { stdout } = await deno("run", "-A", `${folder.path}/app.js`, urlOf(role));
+    const [query, branches, states] = stdout.split("\n");
+    assertStringIncludes(query!, advice);
+    assertStringIncludes(branches!, outcome);
+    assertEquals(states, "applied,pending,pending");
   }
 });
 

@@ -1,5 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
-import process from "node:process";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { isPermitted, optionalVariable } from "../../_internal/permissions.ts";
 import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { ConnectError } from "./errors.ts";
@@ -46,7 +45,7 @@ function defaultFile(): string | undefined {
   const named = optionalVariable("PGPASSFILE");
   if (named) return named;
   const data = optionalVariable("APPDATA");
-  if (process.platform === "win32") return data && `${data}\\postgresql\\pgpass.conf`;
+  if (globalThis.process.platform === "win32") return data && `${data}\\postgresql\\pgpass.conf`;
   const home = optionalVariable("HOME");
   return home && `${home}/.pgpass`;
 }
@@ -60,10 +59,12 @@ export async function readPassword(options: ConnectionOptions): Promise<string |
   const path = options.passwordFile ?? defaultFile();
   if (path === undefined) return undefined;
   if (options.passwordFile === undefined && !isPermitted({ name: "read", path })) return undefined;
+
+  const { readFile, stat } = requireBuiltIn("node:fs", "read a password file").promises;
   let text: string;
   try {
     const { mode } = await stat(path);
-    if (process.platform !== "win32" && (mode & 0o077) !== 0) {
+    if (globalThis.process.platform !== "win32" && (mode & 0o077) !== 0) {
       throw new ConnectError(`Refused to use ${path}: others may read it; set its mode to 0600`);
     }
     text = decodeText(await readFile(path), path);

@@ -1,7 +1,9 @@
-import { createHash, createHmac } from "node:crypto";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { isSameDigest } from "../../_internal/bytes/same_digest.ts";
 import { preparePassword } from "./saslprep.ts";
 import { ConnectError } from "./errors.ts";
+
+const nodeCrypto = () => requireBuiltIn("node:crypto", "log in with a password");
 
 /** The most rounds of PBKDF2 that a server may ask for: about a second of work. */
 export const MAX_SCRAM_ITERATIONS = 2_000_000;
@@ -14,7 +16,7 @@ const encoder = new TextEncoder();
 type Bytes = Uint8Array<ArrayBuffer>;
 
 function hmac(key: Uint8Array, data: Uint8Array | string): Uint8Array {
-  return createHmac("sha256", key).update(data).digest();
+  return nodeCrypto().createHmac("sha256", key).update(data).digest();
 }
 
 /** How the exchange is bound to the TLS channel. */
@@ -90,7 +92,7 @@ export class ScramClient {
     const withoutProof = `c=${channel.toBase64()},r=${nonce}`;
     const message = `${this.#firstBare},${serverFirst},${withoutProof}`;
     const clientKey = hmac(salted, "Client Key");
-    const signature = hmac(createHash("sha256").update(clientKey).digest(), message);
+    const signature = hmac(nodeCrypto().createHash("sha256").update(clientKey).digest(), message);
     const proof = new Uint8Array(clientKey.length);
     for (let i = 0; i < proof.length; i++) proof[i] = clientKey[i]! ^ signature[i]!;
     this.#serverSignature = hmac(hmac(salted, "Server Key"), message);
@@ -136,6 +138,6 @@ async function saltPassword(
 
 /** The answer to a request for an MD5 password: of the password and name, then of that and the salt. */
 export function md5Password(user: string, password: string, salt: Uint8Array): string {
-  const inner = createHash("md5").update(password + user).digest("hex");
-  return "md5" + createHash("md5").update(inner).update(salt).digest("hex");
+  const inner = nodeCrypto().createHash("md5").update(password + user).digest("hex");
+  return "md5" + nodeCrypto().createHash("md5").update(inner).update(salt).digest("hex");
 }

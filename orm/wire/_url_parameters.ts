@@ -2,7 +2,7 @@
  * The URL parameters of libpq 18, `pg` and Prisma. Each takes effect, is refused by name, or only
  * tunes something that this driver lacks.
  */
-import { readFileSync } from "node:fs";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { decodeText } from "../../_internal/decode_text.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { DatabaseError } from "../errors.ts";
@@ -143,7 +143,9 @@ function stricter(mode: SslMode | undefined, other: SslMode): SslMode {
 }
 
 function readText(path: string): string {
-  return decodeText(globalThis.Deno?.readFileSync(path) ?? readFileSync(path), path);
+  const bytes = globalThis.Deno?.readFileSync(path) ??
+    requireBuiltIn("node:fs", `read ${path}`).readFileSync(path);
+  return decodeText(bytes, path);
 }
 
 /** How a parameter of a URL becomes an option. */

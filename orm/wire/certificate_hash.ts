@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { DER, type DerElement, derElements } from "../../_internal/der.ts";
 
 /** The hash that goes with each signature algorithm (RFC 5929, section 4.1), by its object identifier. */
@@ -23,7 +23,8 @@ const CERTIFICATE_HASHES: Readonly<Record<string, string>> = {
  */
 export function certificateHash(der: Uint8Array): Uint8Array | undefined {
   const name = CERTIFICATE_HASHES[signatureAlgorithm(der) ?? ""];
-  return name === undefined ? undefined : createHash(name).update(der).digest();
+  if (name === undefined) return undefined;
+  return requireBuiltIn("node:crypto", "hash a certificate").createHash(name).update(der).digest();
 }
 
 /** The object identifier in hexadecimal digits; `undefined` for what is not a certificate. */
