@@ -8,6 +8,7 @@ import { turn } from "../../_internal/event_loop.ts";
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
 import { checkOptions, integer } from "../../_internal/options.ts";
+import { importedEngine } from "../../_internal/sql_engine.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { builtinLocale } from "./catalog/collations.ts";
@@ -481,3 +482,6 @@ export class Engine implements AsyncDisposable {
     return this.close();
   }
 }
+
+// In a bundle, the ORM cannot load the engine by itself.
+importedEngine.Engine = Engine;
