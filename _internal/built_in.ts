@@ -10,6 +10,7 @@ interface BuiltIns {
   "node:dns/promises": typeof import("node:dns/promises");
   "node:events": typeof import("node:events");
   "node:fs": typeof import("node:fs");
+  "node:net": typeof import("node:net");
   "node:os": typeof import("node:os");
   "node:stream": typeof import("node:stream");
   "node:tls": typeof import("node:tls");

@@ -1,6 +1,7 @@
 /** Opens sockets of `node:net` and `node:tls`. Unlike `dial.ts`, it needs no `Deno` global. */
-import { connect, isIP, type OnReadOpts, type Socket } from "node:net";
-import * as nodeTls from "node:tls";
+import type { OnReadOpts, Socket } from "node:net";
+import type { SecureVersion, TLSSocket } from "node:tls";
+import { requireBuiltIn } from "../built_in.ts";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
 import type { Address } from "./address.ts";
 
@@ -27,9 +28,9 @@ export interface DialTls extends ClientTls {
   /** The password of an encrypted key. */
   passphrase?: string | undefined;
   /** The oldest version of TLS to accept. */
-  minVersion?: nodeTls.SecureVersion | undefined;
+  minVersion?: SecureVersion | undefined;
   /** The newest version of TLS to offer. */
-  maxVersion?: nodeTls.SecureVersion | undefined;
+  maxVersion?: SecureVersion | undefined;
 }
 
 const KEEP_ALIVE_DELAY_MS = 60_000;
@@ -96,6 +97,7 @@ export async function openSocket(
   const place = "path" in address
     ? { path: address.path }
     : { port: address.port, host: address.hostname };
+  const { connect } = requireBuiltIn("node:net", "open a connection");
   const socket = await opened(connect({ ...place, onread }), "connect", onFailure);
   if ("path" in address) return socket;
   if (keepAlive) socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
@@ -108,7 +110,9 @@ export function secureSocket(
   host: string,
   tls: DialTls,
   onFailure: OnFailure,
-): Promise<nodeTls.TLSSocket> {
+): Promise<TLSSocket> {
+  const { isIP } = requireBuiltIn("node:net", "use TLS");
+  const nodeTls = requireBuiltIn("node:tls", "use TLS");
   const { authorities, caCerts, verify = "full", alpnProtocols } = tls;
   const { passphrase, minVersion, maxVersion } = tls;
   const ca = authorities
