@@ -1,7 +1,6 @@
 /** Rewrites one TypeScript file for its package on JSR. Its lines keep their numbers. */
 import { dirname, join } from "@std/path/posix";
 import ts from "npm:typescript@5.9.3";
-import { appendixOf, loadingOf } from "./jsr_engine.ts";
 import { ON_DEMAND, ON_DEMAND_BY_URL } from "./jsr_packages.ts";
 import { isStdBarrel, stdFileOf } from "./_std_files.ts";
 
@@ -86,7 +85,6 @@ class Rewriter {
     for (const edit of this.#edits.toSorted((a, b) => b.start - a.start)) {
       text = text.slice(0, edit.start) + edit.text + text.slice(edit.end);
     }
-    text += appendixOf(this.#file.fileName, this.#linker.module);
     if (this.#loadedLate.size > 0) {
       text +=
         "\n// `deno cache` fetches these, and `deno run` loads them only when they are used.\n";
@@ -128,7 +126,7 @@ class Rewriter {
     const specifier = JSON.stringify(this.#linker.module(target));
     const { fileName } = this.#file;
     if (ON_DEMAND[fileName]?.server !== target) return this.#replace(literal, specifier);
-    this.#replace(node, loadingOf(fileName, `import(new URL(${specifier}, import.meta.url).href)`));
+    this.#replace(node, `import(new URL(${specifier}, import.meta.url).href)`);
   }
 
   #rewriteUrl(literal: ts.StringLiteral): void {

@@ -56,22 +56,22 @@ export const HELPERS: Readonly<Record<string, readonly string[]>> = {
 /**
  * For a library's file, the server that it imports only when a program asks for it. In the module's
  * package Deno downloads the server then; through `@groundwork/std`, together with `library`.
- * The linter allows a library no other import of `servers/`.
+ * The linter allows a library no other `import()` of `servers/`.
  */
 export const ON_DEMAND: Readonly<Record<string, { server: string; library: string }>> = {
   "kv/cli.ts": { server: "servers/kv_connect/mod.ts", library: "kv/cli.ts" },
   "orm/cli.ts": { server: "servers/postgres/cli.ts", library: "orm/cli.ts" },
-  "orm/postgres/engine_driver.ts": { server: "servers/postgres/mod.ts", library: "orm/mod.ts" },
   "git/commands/serve.ts": { server: "web/server/mod.ts", library: "git/cli.ts" },
 };
 
 /**
  * For a file, a module that it names by a URL, but that Deno downloads only when it is used. That
- * keeps `testing/postgres` small. All other entry points reach these modules in another way.
+ * keeps `testing/postgres` and `orm` small. The linter lets such a URL point to a later module.
  */
 export const ON_DEMAND_BY_URL: Readonly<Record<string, string>> = {
   "cloud/services/postgres/driver.ts": "cloud/services/postgres/init_scripts.ts",
   "cloud/testing/postgres.ts": "cloud/installed/postgres_driver.ts",
+  "orm/postgres/engine_driver.ts": "servers/postgres/mod.ts",
 };
 
 /** The stack runs this example as its gRPC service, so `cloud` has a private copy. */

@@ -1,6 +1,6 @@
 /** The order of the modules, the servers, the folders of `cloud/` and the layers of `orm/`, and which of their files others may import. */
 import { basename, dirname, join } from "node:path/posix";
-import { ON_DEMAND } from "../build/jsr_packages.ts";
+import { ON_DEMAND, ON_DEMAND_BY_URL } from "../build/jsr_packages.ts";
 import { EXPORTED, TEST_CODE } from "../_project.ts";
 
 /** The shared floor: it has no exports, and every module may import any of its files. */
@@ -216,11 +216,11 @@ function isChecked(path: string): boolean {
 export function problemOfModuleUrl(path: string, specifier: string): string | undefined {
   if (!/^\..*\.ts$/.test(specifier) || !isChecked(path) || TEST_CODE.test(path)) return undefined;
   const target = join(dirname(path), specifier);
-  if (target === EXECUTABLE) return undefined;
+  if (target === EXECUTABLE || target === ON_DEMAND_BY_URL[path]) return undefined;
   return problemOfUnderscore(path, target) ?? problemOfOrder(path, target);
 }
 
-/** Returns what is wrong with an `import()`, which alone may load a server for a library. */
+/** Returns what is wrong with an `import()`, which may load a listed server for a library. */
 export function problemOfLateImport(path: string, specifier: string): string | undefined {
   const isOnDemand = ON_DEMAND[path]?.server === join(dirname(path), specifier);
   return isOnDemand ? undefined : problemOfImport(path, specifier);

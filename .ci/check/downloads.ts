@@ -4,9 +4,8 @@
  * `deno task downloads [EXPORT...]` prints the counts. With `--record`, it writes those of new and
  * of smaller exports to `downloads.json`. It raises a count only if the export is named.
  */
-import { dirname, join, relative } from "@std/path/posix";
+import { dirname, join } from "@std/path/posix";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { appendixOf } from "../build/jsr_engine.ts";
 import { ON_DEMAND, ON_DEMAND_BY_URL } from "../build/jsr_packages.ts";
 import { importsOf } from "../_imports.ts";
 import { readConfig, ROOT } from "../_project.ts";
@@ -24,8 +23,7 @@ const namedModules = new Map<string, string[]>();
 /** Lists the modules that a file imports, also for their types alone, or names by a URL. */
 function modulesNamedBy(file: string): string[] {
   return getOrInsert(namedModules, file, () => {
-    const appendix = appendixOf(file, (path) => `./${relative(`/${dirname(file)}`, `/${path}`)}`);
-    const source = Deno.readTextFileSync(join(ROOT, file)) + appendix;
+    const source = Deno.readTextFileSync(join(ROOT, file));
     const urls = [...source.replaceAll(COMMENT_LINE, "").matchAll(MODULE_URL)]
       .map((match) => match.groups!["specifier"]!);
     return [...importsOf(source), ...urls]

@@ -6,11 +6,16 @@ Deno.test("no export downloads a tenth more files than its recorded count", () =
   assertEquals(problemsOf(countDownloads(), readRecord()), []);
 });
 
-Deno.test("only `testing/postgres` leaves out a module that it names by a URL", () => {
+Deno.test("besides the ORM's engine, only `testing/postgres` leaves out a module of a URL", () => {
+  const others = Object.entries(ON_DEMAND_BY_URL).filter(([file]) => !file.startsWith("orm/"));
   const incomplete = [...downloads()].filter(([, files]) =>
-    Object.entries(ON_DEMAND_BY_URL).some(([file, late]) => files.has(file) && !files.has(late))
+    others.some(([file, late]) => files.has(file) && !files.has(late))
   );
   assertEquals(incomplete.map(([name]) => name), ["testing/postgres"]);
+});
+
+Deno.test("`orm` downloads no server", () => {
+  assertEquals([...downloads().get("orm")!].filter((file) => file.startsWith("servers/")), []);
 });
 
 Deno.test("problemsOf() names the exports that have grown by a tenth, or are new", () => {

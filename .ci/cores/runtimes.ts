@@ -1,5 +1,5 @@
 /** Runs the table of `cases/` on each runtime, from the installed package. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { cpSync } from "node:fs";
@@ -162,11 +162,17 @@ async function migrateAs(role: string, folder: string, program: string): Promise
   await run(folder, ["node", program, urlOf(role)]);
 }
 
-/** A bundle tries branches in the engine, so its role needs no `CREATE` on the database. */
+/** A role without `CREATE` on the database needs the engine, which a bundle has only if it imports it. */
 async function checkMigrations(folder: string): Promise<void> {
   const bundled = await bundle(folder, "migrations.mjs", "--platform=node");
   await migrateAs("postgres", folder, bundled);
-  await migrateAs("app", folder, bundled);
+  await assertRejects(
+    () => migrateAs("app", folder, bundled),
+    Error,
+    'add import "@groundwork/std/servers/postgres"',
+  );
+  const withEngine = await bundle(folder, "migrations_with_engine.mjs", "--platform=node");
+  await migrateAs("app", folder, withEngine);
   await migrateAs("app", folder, "cases/migrations.mjs");
   console.log("ok     migrations, bundled and unbundled");
 }

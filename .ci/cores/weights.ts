@@ -39,9 +39,15 @@ export const PROGRAMS = {
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },
+  "`open()`": {
+    sizeBytes: 0,
+    code: `import { open } from "@groundwork/std/orm";
+      export default (url) => open(url);`,
+  },
   "`open()`, with the SQL engine": {
     sizeBytes: 2_688_246,
-    code: `import { open } from "@groundwork/std/orm";
+    code: `import "@groundwork/std/servers/postgres";
+      import { open } from "@groundwork/std/orm";
       export default (url) => open(url);`,
   },
   "One RPC method": {

@@ -33,6 +33,7 @@ const LIBRARIES = `
   import "jsr:@groundwork/parser";
   import "jsr:@groundwork/raft";
   import "jsr:@groundwork/rpc";
+  import "jsr:@groundwork/std/orm";
   import "jsr:@groundwork/web/app";`;
 
 /** Fills several memtables, which a thread encodes. */
@@ -146,7 +147,7 @@ class Project {
 /** Checks that the counts of `deno task downloads` are what Deno asks for, and that they suffice. */
 async function checkNarrowExports(parent: Project): Promise<void> {
   const counts = countDownloads();
-  for (const name of ["web/core", "orm/core", "testing/redis", "testing/postgres"]) {
+  for (const name of ["web/core", "orm", "orm/core", "testing/redis", "testing/postgres"]) {
     const empty = parent.another(name.replace("/", "_"));
     const paths = await empty.downloadsOf(() => empty.deno("cache", `jsr:@groundwork/std/${name}`));
     assertEquals(paths.filter((path) => MODULE_SOURCE.test(path)).length, counts[name], name);
@@ -193,12 +194,17 @@ async function checkLibraries(project: Project): Promise<void> {
   const downloads = await project.downloadsOf(() => project.deno("cache", libraries));
   assertEquals([...forFlushes, ...downloads].filter((path) => SERVER.test(path)), []);
 
-  const throughStd = project.write("through_std.ts", engineProgram("jsr:@groundwork/std/orm"));
-  await project.afterCaching(throughStd, async () => {
-    assertStringIncludes(await project.deno(...OFFLINE, throughStd), "sum: 2");
+  for (const orm of ["jsr:@groundwork/std/orm", "jsr:@groundwork/orm"]) {
+    const onDemand = project.write("on_demand.ts", engineProgram(orm));
+    assertStringIncludes(await project.deno("run", "-A", onDemand), "sum: 2");
+  }
+  const withEngine = project.write(
+    "with_engine.ts",
+    `import "jsr:@groundwork/std/servers/postgres";${engineProgram("jsr:@groundwork/std/orm")}`,
+  );
+  await project.afterCaching(withEngine, async () => {
+    assertStringIncludes(await project.deno(...OFFLINE, withEngine), "sum: 2");
   });
-  const onDemand = project.write("on_demand.ts", engineProgram("jsr:@groundwork/orm"));
-  assertStringIncludes(await project.deno("run", "-A", onDemand), "sum: 2");
 
   project.write("app.ts", 'export default () => new Response("from a thread");');
   const workers = project.write("workers.ts", WORKERS);

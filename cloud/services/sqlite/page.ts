@@ -2,11 +2,11 @@
 import {
   type Database,
   DatabaseError,
-  drawTree,
   raw,
   runInProcess,
   sqliteDialect,
 } from "../../../orm/mod.ts";
+import { drawTree } from "../../../orm/internal.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { databasePage } from "../../console/database_page.ts";
 import {
