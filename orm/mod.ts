@@ -199,6 +199,7 @@ export {
   pushSchema,
   type TrialOptions,
 } from "./migrations/migrate.ts";
+export { migrationText } from "./migrations/schema_diff.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export { model, type ModelClass } from "./model.ts";
 export { open, type OpenOptions } from "./open.ts";

@@ -7,6 +7,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Random } from "../../_internal/random.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { fingerprint } from "../migrations/introspect.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { Project } from "./_test_project.ts";
@@ -225,8 +226,8 @@ async function buildAnew({ db, project }) {
   await project.up(fresh);
   assertEquals(await catalogOf(fresh), await catalogOf(db), "in a new database");
   assertEquals(
-    orm.fingerprint(await orm.introspect(fresh)),
-    orm.fingerprint(await orm.introspect(db)),
+    fingerprint(await orm.introspect(fresh)),
+    fingerprint(await orm.introspect(db)),
   );
 }
 

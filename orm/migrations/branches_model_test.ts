@@ -1,5 +1,6 @@
 // Slow: each seed generates and applies the migrations of several branches.
 import { assert, assertEquals, assertGreater, assertInstanceOf } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { compareNames } from "./_order.ts";

@@ -120,11 +120,7 @@ export function describeMigrations(
   return withTrialSite(db, migrations, {}, (site) => describeHistory(migrations, site));
 }
 
-/**
- * The tables of a description in a form to compare: the same text for the same schema.
- *
- * @internal
- */
+/** The tables of a description in a form to compare: the same text for the same schema. */
 export function fingerprint(schema: SchemaDescription): string {
   const lines: string[] = [];
   for (const table of schema.tables.values()) {

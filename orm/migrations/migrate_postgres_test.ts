@@ -19,6 +19,7 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
+  migrationText,
   modelSource,
   open,
   pushSchema,
@@ -28,7 +29,6 @@ import {
   type TableBase,
   text,
 } from "../mod.ts";
-import { migrationText } from "./schema_diff.ts";
 import { fingerprint } from "./introspect.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 

@@ -24,6 +24,7 @@ import {
   migrateUp,
   type Migration,
   migrationStatus,
+  migrationText,
   modelSource,
   readMigrations,
   sql,
@@ -33,7 +34,6 @@ import {
   text,
   writeMigration,
 } from "../mod.ts";
-import { migrationText } from "./schema_diff.ts";
 import { fingerprint } from "./introspect.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";

@@ -1,6 +1,7 @@
 // @ts-nocheck Queries are made at run time.
 /** A call gives the same with a plan as without one. */
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Tracer } from "../../_internal/trace/tracer.ts";

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { importOutsideContext } from "../../_internal/async_context.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { allowCombining } from "../execution/shortcuts.ts";
 import type { PoolOptions } from "../wire/connection_pool.ts";
 import type { ServerSocket } from "../wire/options.ts";
@@ -50,8 +51,7 @@ async function loadEngine(): Promise<EngineClass> {
     const module: { Engine: EngineClass } = await importOutsideContext(() => import(url.href));
     return module.Engine;
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    const message = `Cannot load the SQL engine: ${IMPORT_THE_ENGINE} (${reason})`;
+    const message = `Cannot load the SQL engine: ${IMPORT_THE_ENGINE} (${messageOf(cause)})`;
     throw new DatabaseError("connection", message, { cause });
   }
 }

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** `db.actAs()`: directly, behind PgBouncer, and on the engine. */
 import { assertEquals, assertRejects, assertStrictEquals, assertThrows } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import {
   DatabaseError,

@@ -30,6 +30,7 @@ import {
   many,
   memory,
   migrateUp,
+  migrationText,
   modelSource,
   ne,
   numeric,
@@ -46,7 +47,6 @@ import {
   value,
 } from "../mod.ts";
 import { orderOf } from "../expressions/order.ts";
-import { migrationText } from "../migrations/schema_diff.ts";
 import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 

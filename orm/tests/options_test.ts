@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { Engine } from "../../servers/postgres/mod.ts";
 import { DatabaseError, integer, memory, open, table, timestamp } from "../mod.ts";
 import { PostgresListener, PostgresPool } from "../postgres/mod.ts";

@@ -5,7 +5,7 @@ import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import * as columns from "../column.ts";
 import * as expressions from "../expressions.ts";
 import * as orm from "../mod.ts";
-import * as relations from "../schema.ts";
+import * as relations from "../relations.ts";
 import { Choices, NUMBER_MAPPINGS, WRAPPERS } from "../testdata/column_mappings.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { ARITHMETIC_SEEDS, checkArithmetic } from "../testdata/random_arithmetic.ts";
@@ -78,7 +78,11 @@ databaseTest(
 databaseTest("An expression on a mapped column gives the program's values (seeded)", async (db) => {
   const covered = new Set();
   for (const seed of drawSeeds(ARITHMETIC_SEEDS)) {
-    const [fault] = await checkWrappedValues(orm, db, new Choices(seed, covered));
+    const [fault] = await checkWrappedValues(
+      { ...orm, ...expressions },
+      db,
+      new Choices(seed, covered),
+    );
     assertEquals(fault?.actual, fault?.expected, `seed ${seed}: ${fault?.text}`);
 
     for (const result of await checkArithmetic(orm, db, new Choices(seed, covered))) {

@@ -3,6 +3,7 @@
  * against a plain model.
  */
 import { assertArrayIncludes, assertEquals, assertGreater } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** The tables that the read of a relation touches, and the rows that it receives. */
 import { assertEquals } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";

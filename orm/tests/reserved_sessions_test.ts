@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Sessions of `reserve()` beside other callers. */
 import { assertEquals } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { memory, open, sql, table, text } from "../mod.ts";

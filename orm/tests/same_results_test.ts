@@ -27,7 +27,7 @@ const DRAWN = [SCALARS, AGGREGATES, WINDOW_FUNCTIONS].flatMap(Object.keys)
  */
 const NOT_DRAWN = [
   ...["alias", "excluded", "identifier", "raw", "sql", "table", "view"],
-  ...["comparable", "join", "orderList", "orderOf", "placeholder", "recursive", "dynamic"],
+  ...["join", "placeholder", "recursive", "dynamic"],
   ...["insertSchema", "many", "manyThrough", "model", "one", "tableWith", "updateSchema"],
   ...["policy", "allowUnguarded", "currentSetting", "matchesSetting"],
 ];

@@ -1,4 +1,5 @@
 import { assertEquals, assertInstanceOf, assertRejects, assertStringIncludes } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { formatTextLog, type Log, type LogEntry } from "../../_internal/log.ts";
 import type { FinishedSpan } from "../../_internal/trace/span.ts";

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** `signal` and `acquireSignal` of a transaction that runs, and of one that waits. */
 import { assertEquals } from "@std/assert";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
 import { open, raw } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 import { outcomeOf } from "../postgres/_test_pooled.ts";

@@ -1,9 +1,12 @@
 // @ts-nocheck Expressions are made at run time.
 import { assertEquals } from "@std/assert";
+import { comparable } from "../expressions.ts";
 import * as orm from "../mod.ts";
 import { raw, sql, table } from "../mod.ts";
 import * as models from "../models/mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
+
+const FUNCTIONS = { ...orm, comparable };
 
 const things = table("things", {
   id: orm.integer().primaryKey(),
@@ -133,7 +136,7 @@ const USES = {
 const WITHOUT_OPERAND =
   `alias bigint blob boolean cumeDist date denseRank dynamic enumeration escapeLike
   excluded exists identifier insertSchema instant integer interval join json many manyThrough model
-  notExists now ntile numeric one orderList orderOf percentRank placeholder rank raw real recursive
+  notExists now ntile numeric one percentRank placeholder rank raw real recursive
   rowNumber sql table tableWith text time timestamp updateSchema uuid varchar view allowUnguarded
   currentSetting matchesSetting policy`.split(/\s+/);
 
@@ -157,7 +160,7 @@ databaseTest("A plain operand gives the same result as one in parentheses", asyn
       const forms = kind in OPERANDS ? [(x) => x, (x) => x.reads(kind)] : [(x) => x.reads(kind)];
       const callsWith = (write) =>
         operands[kind].flatMap((x) =>
-          forms.flatMap((form) => uses(orm[name], form(write(x)), COLUMNS[kind]))
+          forms.flatMap((form) => uses(FUNCTIONS[name], form(write(x)), COLUMNS[kind]))
         );
       const expected = await rowsOf(callsWith((x) => sql`(${x})`));
       const found = await rowsOf(callsWith((x) => x)).catch(String);
