@@ -1,8 +1,10 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { deserialize, serialize } from "node:v8";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import type { DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { nodeSqlite } from "./node_sqlite.ts";
+
+const v8 = () => requireBuiltIn("node:v8", "set the rows of a stream aside");
 
 type Row = DriverValue[];
 
@@ -85,13 +87,13 @@ export class RowCursor {
       );
       this.#copy = { database, insert: database.prepare("INSERT INTO chunks VALUES (?, ?)") };
     }
-    this.#copy.insert.run(id, serialize(rows));
+    this.#copy.insert.run(id, v8().serialize(rows));
   }
 
   *#replay(chunks: number, last: Row[], failure?: { error: unknown }): Generator<Row, void> {
     const select = this.#copy?.database.prepare("SELECT rows FROM chunks WHERE id = ?");
     for (let id = 0; id < chunks; id++) {
-      for (const row of deserialize(select!.get(id)!.rows as Uint8Array) as Row[]) {
+      for (const row of v8().deserialize(select!.get(id)!.rows as Uint8Array) as Row[]) {
         // Bytes come back as views of the whole chunk.
         yield row.map((value) => value instanceof Uint8Array ? new Uint8Array(value) : value);
       }

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { fileURLToPath } from "node:url";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { isDeno, runtimePath, whyNoSqlite } from "../../_internal/runtime.ts";
 import { systemClock } from "../../_internal/time.ts";
@@ -183,7 +183,10 @@ function processCommand(folder: string): [program: string, ...args: string[]] {
   const script = new URL("./_query_process.ts", import.meta.url);
   const problem = whyNoSqlite();
   if (problem !== undefined) throw new DatabaseError("connection", problem);
-  if (!isDeno()) return [runtimePath(), "--no-warnings", fileURLToPath(script)];
+  if (!isDeno()) {
+    const { fileURLToPath } = requireBuiltIn("node:url", "start a process");
+    return [runtimePath(), "--no-warnings", fileURLToPath(script)];
+  }
 
   const permissions = ["--no-prompt", `--allow-read=${folder}`, `--allow-write=${folder}`];
   return [
