@@ -28,19 +28,19 @@ export const PROGRAMS = {
       export default (url) => postgres(url).select().from(users);`,
   },
   "`migrateUp()` on PostgreSQL": {
-    sizeBytes: 2_622_123,
+    sizeBytes: 507_841,
     code: `import { migrateUp } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
   },
   "`migrateUpWithoutEngine()`": {
-    sizeBytes: 395_290,
+    sizeBytes: 443_852,
     code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },
   "`open()`": {
-    sizeBytes: 0,
+    sizeBytes: 459_821,
     code: `import { open } from "@groundwork/std/orm";
       export default (url) => open(url);`,
   },
