@@ -12,7 +12,7 @@ ifAllowed.test("`environmentOptions()` reads all of libpq's variables, or fails"
   const program = `${folder.path}/main.js`;
   Deno.writeTextFileSync(
     program,
-    `import { environmentOptions } from "${import.meta.resolve("./options.ts")}";
+    `import { environmentOptions } from "${import.meta.resolve("./environment.ts")}";
     const { user, shuffleHosts } = environmentOptions();
     console.log(user, String(shuffleHosts));`,
   );
