@@ -2,9 +2,6 @@
  * The ORM for an application: tables, queries and migrations, on SQLite and PostgreSQL.
  * `@groundwork/std/orm` exports the same objects, and adds the drivers' classes and the tools.
  *
- * From JSR, Deno downloads the SQL engine only when it is needed: for an `engine:` URL, and to try
- * out PostgreSQL migrations without a `shadowDatabase`.
- *
  * @example
  * ```ts
  * import { integer, migrateUp, open, table, text } from "@groundwork/std/orm/core";
@@ -45,5 +42,5 @@ export { open, type OpenOptions } from "./open.ts";
 
 // The types that the signatures above refer to.
 export type { Log } from "../_internal/log.ts";
-export type { PoolOptions } from "./postgres/connection_pool.ts";
+export type { PoolOptions } from "./wire/connection_pool.ts";
 export type { SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";

@@ -1,5 +1,5 @@
 import { checkOptions, pickOptions } from "../_internal/options.ts";
-import { EngineDriver } from "./drivers/engine_driver.ts";
+import { EngineDriver } from "./postgres/engine_driver.ts";
 import {
   DATABASE_RULES,
   GUARDS_READ_ONLY,
@@ -7,12 +7,12 @@ import {
   SQLITE_DATABASE_RULES,
 } from "./_options.ts";
 import { withReplicas } from "./execution/replicas.ts";
-import type { PoolOptions } from "./postgres/pool.ts";
+import type { PoolOptions } from "./wire/pool.ts";
 import { Database } from "./database.ts";
 import { sqlite, type SqliteDatabaseOptions } from "./sqlite/open_sqlite.ts";
 import { DatabaseError } from "./errors.ts";
-import { postgresDialect } from "./drivers/postgres_dialect.ts";
-import { PostgresDriver } from "./drivers/postgres_driver.ts";
+import { postgresDialect } from "./postgres/postgres_dialect.ts";
+import { PostgresDriver } from "./postgres/postgres_driver.ts";
 import { toPoolOptions } from "./postgres/pool_driver.ts";
 
 /**
@@ -87,8 +87,10 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * server. `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
  * The connection to a server opens on first use.
  *
- * `engine:PATH` runs the SQL engine in this process, so a bundle that uses this function includes
- * the engine. Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain
+ * The engine is loaded at the first query. For `engine:` in a bundle or in `deno compile`, add
+ * `import "@groundwork/std/servers/postgres"`; a clone needs that or `--allow-read`.
+ *
+ * Where code generation is forbidden, as on Cloudflare Workers, rows are built by plain
  * functions, and `engine:PATH` does not run.
  *
  * On Deno, SQLite's `ATTACH` and `VACUUM` need `-A`.

@@ -6,10 +6,10 @@ import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
 import { introspect } from "./migrations/introspect.ts";
-import type { SchemaDescription, TableDescription } from "./migrations/schema_description.ts";
+import type { SchemaDescription, TableDescription } from "./ddl/schema_description.ts";
 import { raw } from "./sql.ts";
-import { schemaDialectOf } from "./drivers/postgres_dialect.ts";
-import { copyInOf } from "./postgres/copy_in.ts";
+import { schemaDialectOf } from "./migrations/schema_dialect.ts";
+import { copyInOf } from "./postgres/pool_driver.ts";
 
 /** What opens a transaction, ends it, and what is a setting of the session. */
 const BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b/i;
@@ -41,19 +41,6 @@ function explained(statement: string): string | undefined {
 
 /**
  * A SQL shell without its terminal: text goes in, text comes out.
- *
- * @example
- * ```ts
- * import { assertEquals } from "@std/assert";
- * import { memory, Shell } from "@groundwork/std/orm";
- *
- * await using db = memory();
- * const shell = new Shell(db);
- * const { output } = await shell.feed("SELECT 1 AS one;\n");
- * assertEquals(output, "┌─────┐\n│ one │\n├─────┤\n│ 1   │\n└─────┘\n(1 row)\n");
- * ```
- *
- * @category Drivers
  */
 export class Shell implements AsyncDisposable {
   readonly #database: Database;

@@ -11,7 +11,6 @@ import {
   describeModels,
   diffSchemas,
   enumeration,
-  fingerprint,
   generateMigration,
   identifier,
   integer,
@@ -30,6 +29,7 @@ import {
   type TableBase,
   text,
 } from "../mod.ts";
+import { fingerprint } from "./introspect.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 
 const users1 = table("users", { id: integer().primaryKey(), name: text().notNull() });

@@ -15,7 +15,6 @@ import {
   DatabaseError,
   describeModels,
   diffSchemas,
-  fingerprint,
   generateMigration,
   identifier,
   integer,
@@ -35,6 +34,7 @@ import {
   text,
   writeMigration,
 } from "../mod.ts";
+import { fingerprint } from "./introspect.ts";
 import { migrateAndDie } from "../testdata/migrate_victim.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 

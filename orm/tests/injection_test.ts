@@ -36,18 +36,18 @@ import {
   numeric,
   one,
   open,
-  orderOf,
   over,
   placeholder,
   recursive,
   rowNumber,
   Schema,
-  Shell,
   sql,
   table,
   text,
   value,
 } from "../mod.ts";
+import { orderOf } from "../expressions/order.ts";
+import { Shell } from "../shell.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 
 const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
