@@ -1,34 +1,34 @@
-import { isForeign, ownResponse } from "./response/decoded_response.ts";
-import { addValue, type Fields, isSharedField } from "./request/headers.ts";
-import { type DeclaredJson, jsonText } from "./response/json_text.ts";
-import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
-import { linkRequest, middlewareParams } from "./request/request_members.ts";
-import type { AppRequest } from "./request/app_request.ts";
-import type { StreamSource } from "./response/body_writer.ts";
-import type { CookieOptions } from "./cookies.ts";
-import type { Deadline } from "./features/deadline.ts";
-import {
-  type ClientWatch,
-  type Exchange,
-  type Features,
-  handMadeFeatures,
-  lacks,
-  type StagedHeader,
-} from "./features/features.ts";
-import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
-import { takeBody } from "../_internal/net/take_body.ts";
+import { importOutsideContext } from "../_internal/async_context.ts";
+import { markCopy } from "../_internal/net/request_copies.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
-import { keepBody } from "./request/kept_body.ts";
+import { takeBody } from "../_internal/net/take_body.ts";
+import { type CookieOptions, parseCookies } from "./cookies.ts";
+import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
+import type { AppRequest } from "./request/app_request.ts";
+import { bindUnlessNative } from "./request/bound_stream.ts";
+import { readCookie, writeCookie } from "./request/cookie_jar.ts";
+import { closerDeadline, type Deadline } from "./request/deadline.ts";
+import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
+import type { Fields } from "./request/headers.ts";
+import { requestField } from "./request/request_field.ts";
+import { ACCEPT, CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
+import { linkRequest, middlewareParams } from "./request/request_members.ts";
+import { markReplacement } from "./request/request_origin.ts";
+import type { StreamSource } from "./response/body_writer.ts";
+import { contentDisposition } from "./response/content_disposition.ts";
+import { type DeclaredJson, jsonText } from "./response/json_text.ts";
+import { renderPage } from "./response/render_page.ts";
+import { ResponseState } from "./response/response_state.ts";
+import { IMPLICIT_TYPE } from "./response/staged_headers.ts";
+import { eventResponse, type Exchange, streamedBody } from "./response/streamed.ts";
 import { fieldsOf, TAKES_TEXT, TextResponse } from "./response/text_response.ts";
+import type { HeaderMode, JsonResponse } from "./response/types.ts";
+import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
+import { asLazyRequest } from "./server/http1_request.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/types.ts";
-import { type Guarded, markCopy, UPGRADE_GUARD } from "../_internal/net/request_copies.ts";
-import { renderPage } from "./response/render_page.ts";
-import { copyResponse } from "./response/copy_response.ts";
-import { bindUnlessNative } from "./request/bound_stream.ts";
-import type { JsonResponse } from "./response/types.ts";
 
-export type { JsonResponse } from "./response/types.ts";
+export type { HeaderMode, JsonResponse } from "./response/types.ts";
 
 /**
  * Headers of a response, as a plain record: the cheapest form.
@@ -154,13 +154,6 @@ export interface PlainResponse extends Response {
 }
 
 /**
- * How {@linkcode Context.header} treats a header that is already set.
- *
- * @category Application
- */
-export type HeaderMode = "set" | "append" | "default";
-
-/**
  * The variables that the package's middleware sets.
  *
  * @internal
@@ -195,15 +188,12 @@ function typed(body: BodyInit | null, status: number, { type, init }: ContentTyp
   return response;
 }
 
-const TEXT = contentType("text/plain;charset=UTF-8");
+const TEXT = contentType(IMPLICIT_TYPE);
 const HTML = contentType("text/html; charset=utf-8");
 const JSON_TYPE = contentType("application/json");
 
-/**
- * The request whose cookies each response has. A middleware may keep what `next()` gave it, and
- * return that to other users after an outer layer has added a session.
- */
-const cookieOwners = new WeakMap<Response, object>();
+/** Loaded with the first file that is sent. */
+let files: typeof import("./static/answer_with_file.ts") | undefined;
 
 /** Throws only when a binding is read, since Hono's middleware tests for names with `in`. */
 const NO_BINDINGS: Bindings = new Proxy(Object.freeze({}), {
@@ -245,24 +235,13 @@ export class Context<
 > {
   readonly #host: ContextHost;
   #request: Request;
-  /** This request's own copy of the response, unless it needed none and has been handed over. */
-  #response: Response | undefined;
-  /** The value of `c.res = …`, which its maker may change until the response is next needed. */
-  #assigned: Response | undefined;
-  #isHandedOver = false;
-  #draft: Response | undefined;
-  /** All headers that were set on the context, in order: each response in turn gets them. */
-  #staged: StagedHeader[] | undefined;
-  /** The response that `#response` is a copy of. */
-  #copied: Response | undefined;
+  readonly #response: ResponseState;
   #variables: Partial<Variables> | undefined;
   #search: URLSearchParams | undefined;
   #url: URL | undefined;
   #cookies: Map<string, string> | undefined;
   #deadline: Deadline | undefined;
-  #disconnect: ClientWatch | undefined;
-  /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
-  #identity: object | undefined;
+  #disconnect: DisconnectWatch | undefined;
   #status = 200;
   #failure: { readonly error: unknown } | undefined;
 
@@ -274,12 +253,6 @@ export class Context<
   readonly params: PathParameters;
   /** The pattern of the route, or `undefined` where none matched: a label for metrics. */
   readonly pattern: string | undefined;
-  /**
-   * The optional parts that this request has.
-   *
-   * @internal
-   */
-  features: Features;
   /**
    * Writes the JSON while the handler of a strict route runs.
    *
@@ -295,11 +268,10 @@ export class Context<
     params: PathParameters,
     pattern: string | undefined,
     path: string = pathOf(request.url),
-    features: Features = handMadeFeatures,
   ) {
-    this.features = features;
     this.#host = host;
     this.#request = request;
+    this.#response = new ResponseState(request);
     this.info = info;
     this.path = path;
     this.params = params;
@@ -318,11 +290,12 @@ export class Context<
   /** Middleware replaces the request here, e.g. to put a limit on its body. */
   set req(request: Request) {
     const { method } = request;
-    if (method === "GET") this.features.markReplacement?.(request, this.#request);
+    if (method === "GET") markReplacement(request, this.#request);
     markCopy(request, this.#request);
     this.#request = method === "GET" || method === "HEAD"
       ? request
-      : markCopy((this.features.keepBody ?? keepBody)(request), request);
+      : markCopy(asLazyRequest(request), request);
+    this.#response.request = this.#request;
     this.#search = undefined;
     this.#url = undefined;
     this.#cookies = undefined;
@@ -354,37 +327,11 @@ export class Context<
    * {@linkcode Context.header}.
    */
   get res(): Response {
-    this.#takeAssigned();
-    return this.#response ?? (this.#draft ??= new Response());
+    return this.#response.current();
   }
 
   set res(response: Response | undefined) {
-    this.#takeAssigned();
-    if (response === undefined) {
-      this.#response = this.#copied = undefined;
-      return;
-    }
-    // A 304 has the fields of the response that it stands for: RFC 9110, section 15.4.5.
-    if (response.status === 304 && this.#response !== undefined && response !== this.#response) {
-      const fields = stagedOf(this.#response).filter(({ name }) =>
-        name === "content-location" || !describesBody(name)
-      );
-      response = withHeaders(copyResponse(response), fields, setEarly);
-    }
-    this.#takeDraft();
-    this.#assigned = response;
-  }
-
-  #takeAssigned(): void {
-    if (this.#assigned !== undefined) this.accept(this.#assigned);
-  }
-
-  /** Treats the headers of the draft as set on the context. */
-  #takeDraft(): void {
-    if (this.#draft === undefined) return;
-    const fields = stagedOf(this.#draft);
-    this.#draft = undefined;
-    for (const { name, value } of fields) this.header(name, value);
+    this.#response.assign(response);
   }
 
   /**
@@ -479,7 +426,7 @@ export class Context<
 
   /** Whether there is a response to read. */
   get hasRes(): boolean {
-    return this.#response !== undefined || this.#assigned !== undefined;
+    return this.#response.exists;
   }
 
   /**
@@ -549,9 +496,8 @@ export class Context<
    * ```
    */
   cookie(name: string, options: Pick<CookieOptions, "prefix" | "signed"> = {}): string | undefined {
-    const jar = this.features.cookies ?? lacks("c.cookie()", "cookies");
-    this.#cookies ??= jar.parse(this.#request);
-    return jar.read(this.#cookies, name, options, this.#host);
+    this.#cookies ??= parseCookies(requestField(this.#request, "cookie") ?? "");
+    return readCookie(this.#cookies, name, options, this, this.#host);
   }
 
   /**
@@ -577,14 +523,7 @@ export class Context<
    * ```
    */
   setCookie(name: string, value: string, options: CookieOptions = {}): void {
-    const jar = this.features.cookies ?? lacks("c.setCookie()", "cookies");
-    const cookie = jar.format(name, value, options, this, this.#host);
-
-    this.#takeAssigned();
-    const stays = jar.staysBeside(cookie);
-    this.#staged = this.#staged?.filter(stays);
-    this.#change(jar.headersOf(this.#response).filter(stays), "set-cookie");
-    this.header("set-cookie", cookie, "append");
+    this.#response.setCookie(writeCookie(name, value, options, this, this.#host));
   }
 
   /**
@@ -715,38 +654,8 @@ export class Context<
     value: string | undefined,
     mode: HeaderMode | { append?: boolean } = "set",
   ): void {
-    bound(this).#takeDraft();
-    this.#takeAssigned();
-    if (value === undefined) {
-      this.#unstage(name);
-      return this.#change([], name);
-    }
     if (typeof mode === "object") mode = mode.append ? "append" : "set";
-    if (mode === "set" && this.#staged !== undefined && !isSharedField(name)) this.#unstage(name);
-
-    const header = { name, value, mode };
-    (this.#staged ??= []).push(header);
-    this.#change([header]);
-  }
-
-  /** Removes a header from the response, if there is one yet, and then puts others on it. */
-  #change(added: readonly StagedHeader[], removed?: string): void {
-    const response = this.#response;
-    if (response === undefined || this.#isHandedOver) return;
-    this.#response = withHeaders(response, added, setLate, removed);
-    if (this.#response !== response) this.#copied = response;
-    this.#noteCookies(added);
-  }
-
-  #noteCookies(added: readonly StagedHeader[]): void {
-    if (added.some(isCookie)) cookieOwners.set(this.#response!, this.#identity ??= {});
-  }
-
-  /** Forgets the values that were set for a header. */
-  #unstage(name: string): void {
-    const isSame = (header: StagedHeader) =>
-      header.name.length === name.length && header.name.toLowerCase() === name.toLowerCase();
-    if (this.#staged?.some(isSame)) this.#staged = this.#staged.filter((header) => !isSame(header));
+    bound(this).#response.setHeader(name, value, mode);
   }
 
   /**
@@ -809,8 +718,7 @@ export class Context<
    * ```
    */
   attachment(filename?: string): void {
-    const disposition = this.features.contentDisposition ?? lacks("c.attachment()", "streaming");
-    this.header("content-disposition", disposition("attachment", filename));
+    this.header("content-disposition", contentDisposition("attachment", filename));
   }
 
   /**
@@ -880,7 +788,7 @@ export class Context<
     headers?: ResponseHeaders,
   ): PlainResponse | Promise<PlainResponse> {
     const context = bound(this);
-    const html = typeof page === "string" ? page : renderPage(page, context.features.renderHono);
+    const html = typeof page === "string" ? page : renderPage(page);
     return html instanceof Promise
       ? html.then((text) => context.#answer(text, status, HTML, headers))
       : context.#answer(html, status, HTML, headers);
@@ -986,8 +894,7 @@ export class Context<
    * ```
    */
   stream(source: StreamSource, status: number = this.#status, headers?: HeaderRecord): Response {
-    const stream = this.features.stream ?? lacks("c.stream()", "streaming");
-    return this.body(stream(source, this.#exchange()), status, headers);
+    return this.body(streamedBody(source, this.#exchange()), status, headers);
   }
 
   /**
@@ -1014,12 +921,12 @@ export class Context<
     source: AsyncIterable<SseEvent> | ((stream: SseStream) => void | Promise<void>),
     options: SseOptions = {},
   ): Response {
-    const sse = this.features.sse ?? lacks("c.sse()", "streaming");
-    return sse(source, options, this.#exchange());
+    return eventResponse(source, options, this.#exchange(), this.#response.chosen("content-type"));
   }
 
   /**
    * Answers with a file; see {@linkcode serveFile}. `path` is a file system path, not a URL path.
+   * It knows the content types of common extensions, and `serveFile()` those of all registered ones.
    *
    * @example
    * ```ts
@@ -1035,8 +942,15 @@ export class Context<
    * ```
    */
   async file(path: string, options?: ServeFileOptions): Promise<Response> {
-    const send = this.features.file ?? lacks("c.file()");
-    return await send(path, options, this.#exchange());
+    const request = this.#request;
+    files ??= await importOutsideContext(() => import("./static/answer_with_file.ts"));
+    const response = await files.answerWithFile(request, path, options);
+
+    for (const name of ["content-type", "cache-control"]) {
+      const value = response.ok ? this.#response.chosen(name) : undefined;
+      if (value !== undefined) response.headers.set(name, value);
+    }
+    return response;
   }
 
   /**
@@ -1051,7 +965,7 @@ export class Context<
   }
 
   #clientSignal(): AbortSignal {
-    this.#disconnect ??= this.features.watchDisconnect?.(this.info);
+    if (isOfDenoServe(this.info)) this.#disconnect ??= new DisconnectWatch();
     return this.#disconnect?.signalOf(this.#request) ?? this.#request.signal;
   }
 
@@ -1060,18 +974,8 @@ export class Context<
    *
    * @internal
    */
-  handOver(response: Response): Response {
-    const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.hasRes ||
-      this.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
-    let final = needsCopy ? this.accept(response) : response;
-    // Another application may pass this one on, cookies included.
-    if (this.#identity !== undefined) {
-      final = copyResponse(final);
-      cookieOwners.delete(final);
-    }
-
-    this.#response = final;
-    this.#isHandedOver = true;
+  [HAND_OVER](response: Response): Response {
+    const final = this.#response.handOver(response);
     return this.#disconnect === undefined ? final : this.#disconnect.watch(final);
   }
 
@@ -1087,63 +991,39 @@ export class Context<
    * call.
    */
   setDeadline(timeoutMs: number): void {
-    const closer = this.features.closerDeadline ?? lacks("c.setDeadline()", "timeout");
-    this.#deadline = closer(this.#deadline, timeoutMs);
+    this.#deadline = closerDeadline(this.#deadline, timeoutMs);
   }
 
-  /** Ends the deadline; the application calls it when there is a response. */
-  clearDeadline(): void {
+  /**
+   * Ends the deadline; the application calls it when there is a response.
+   *
+   * @internal
+   */
+  [CLEAR_DEADLINE](): void {
     this.#deadline?.clear();
   }
 
   /** Makes the response that the application gives for an error, as if nothing had caught it. */
   errorResponse(error: unknown): Promise<Response> {
-    this.#takeDraft();
-    // The response that an outer layer may have had is void, but not what the layers had set.
-    this.#response = this.#copied = this.#assigned = undefined;
-    this.#staged = this.#staged?.filter(fitsError);
+    this.#response.discard();
     this.#failure = { error };
     return this.#host.errorResponse(error, this);
   }
 
-  /** Makes a copy of a response the current one, with the headers that were set on the context. */
-  accept(response: Response): Response {
-    this.#assigned = undefined;
-    this.#takeDraft();
-    const before = this.#response;
-    if (response === before) return response;
-    (this.#request as Guarded)[UPGRADE_GUARD]?.note(response);
-    // A layer that kept the original: the copy has all that was set since.
-    if (before !== undefined && response === this.#copied) return before;
-
-    const copy = copyResponse(response);
-    const owner = cookieOwners.get(response);
-    if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
-    this.#copied = response;
-    if (this.#staged === undefined) return this.#response = copy;
-
-    // One that takes another's place describes its own body.
-    const staged = before === undefined
-      ? this.#staged
-      : this.#staged.filter(({ name }) => !describesBody(name));
-    this.#response = withHeaders(copy, staged, setEarly);
-    this.#noteCookies(staged);
-    return this.#response;
-  }
-
-  /** The value that was set for a header, which overrides a helper's default. */
-  #chosen(name: string): string | undefined {
-    return this.#staged?.findLast((header) =>
-      header.mode === "set" && header.name.toLowerCase() === name
-    )?.value;
+  /**
+   * Makes a copy of a response the current one, with the headers that were set on the context.
+   *
+   * @internal
+   */
+  [ACCEPT](response: Response): Response {
+    return this.#response.accept(response);
   }
 
   #exchange(): Exchange {
     return {
       request: this.#request,
       info: this.info,
-      signal: () => this.#clientSignal(),
-      chosen: (name) => this.#chosen(name),
+      signal: this.#clientSignal(),
       report: (error) => this.#host.reportError(error, this),
     };
   }
@@ -1158,7 +1038,9 @@ export class Context<
     const status = given ?? this.#status;
     if (typeof status === "object") return this.#answerWith(body, status, contentType, extra);
     let response: Response;
-    const chosenType = contentType === undefined ? undefined : this.#chosen("content-type");
+    const chosenType = contentType === undefined
+      ? undefined
+      : this.#response.chosen("content-type");
     if (chosenType !== undefined) {
       response = this.#standIn(body, status, contentType!) ?? new Response(body, { status });
       fieldsOf(response).set("content-type", chosenType);
@@ -1190,7 +1072,7 @@ export class Context<
     if (isResponse) takeBody(init);
     // A response that is given as the options describes its own body, not this one.
     if (contentType && (isResponse || !headers.has("content-type"))) {
-      headers.set("content-type", this.#chosen("content-type") ?? contentType.type);
+      headers.set("content-type", this.#response.chosen("content-type") ?? contentType.type);
       if (isResponse) headers.delete("content-length");
     }
     if (extra !== undefined) this.#setAll(headers, extra);
@@ -1212,7 +1094,7 @@ export class Context<
         headers.set(name, value as string);
         continue;
       }
-      if (value.length === 0) this.#unstage(name);
+      if (value.length === 0) this.#response.unstage(name);
       headers.delete(name);
       for (const item of value) headers.append(name, item);
     }
@@ -1227,77 +1109,5 @@ function bound<Self>(context: Self): Self {
   );
 }
 
-/** The type that the platform gives a response of text by itself: nobody chose it. */
-const IMPLICIT_TYPE = TEXT.type;
-/** Bun adds it only when it sends the response, too late for middleware such as `compress()`. */
+/** Bun adds the implicit type only when it sends the response, too late for middleware such as `compress()`. */
 const HAS_IMPLICIT_TYPE = !("Bun" in globalThis);
-
-/** Puts a header on a response that was made after it was set: what the response has wins. */
-function setEarly(headers: Fields, { name, value, mode }: StagedHeader): void {
-  if (mode === "append" || isSharedField(name)) {
-    if (mode !== "default" || !headers.has(name)) addValue(headers, name, value);
-  } else if (!headers.has(name)) {
-    headers.set(name, value);
-  } else if (
-    mode === "set" && name.toLowerCase() === "content-type" && headers.get(name) === IMPLICIT_TYPE
-  ) {
-    headers.set(name, value);
-  }
-}
-
-/** Puts a header on a response that was there before it was set. */
-function setLate(headers: Fields, { name, value, mode }: StagedHeader): void {
-  if (mode === "default") {
-    if (!headers.has(name)) headers.set(name, value);
-  } else if (mode === "append") {
-    headers.append(name, value);
-  } else if (isSharedField(name)) {
-    addValue(headers, name, value);
-  } else {
-    headers.set(name, value);
-  }
-}
-
-/** Puts headers on a response; an upgrade whose headers cannot be changed gets copied. */
-function withHeaders(
-  response: Response,
-  staged: readonly StagedHeader[],
-  put: (headers: Fields, header: StagedHeader) => void,
-  removed?: string,
-): Response {
-  const change = (target: Response): Response => {
-    const headers = fieldsOf(target);
-    if (removed !== undefined) headers.delete(removed);
-    for (const header of staged) put(headers, header);
-    return target;
-  };
-
-  try {
-    return change(response);
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error;
-    return change(ownResponse(response));
-  }
-}
-
-function stagedOf({ headers }: Response): StagedHeader[] {
-  return Array.from(headers, ([name, value]) => ({ name, value, mode: "set" }));
-}
-
-function isCookie({ name }: StagedHeader): boolean {
-  return name.length === "set-cookie".length && name.toLowerCase() === "set-cookie";
-}
-
-/** Whether a field says something of the very body that it is sent with. */
-function describesBody(name: string): boolean {
-  const lower = name.toLowerCase();
-  return (lower.startsWith("content-") && !lower.startsWith("content-security-policy")) ||
-    lower === "etag" || lower === "last-modified" || lower === "accept-ranges";
-}
-
-/** Whether a header that was set for a response that failed may be sent with the error. */
-function fitsError({ name, value }: StagedHeader): boolean {
-  const lower = name.toLowerCase();
-  if (describesBody(lower) || lower === "expires" || lower === "location") return false;
-  return lower !== "cache-control" || /\b(?:no-store|no-cache|private)\b/i.test(value);
-}

@@ -10,6 +10,7 @@ export { IpRanges } from "./request/ip_ranges.ts";
 export { mountPrefixOf } from "./routing/mount.ts";
 export { HEADERS, LIMITS, whole } from "./_options.ts";
 export { encodeLocation, normalizePath, pathOf } from "./routing/path.ts";
+export { ACCEPT } from "./request/request_link.ts";
 export { methodLabel } from "./request/request_labels.ts";
 export { retryDelayMs } from "./http_client/retry_delay.ts";
 export { TrustedProxies } from "./request/trusted_proxies.ts";

@@ -24,7 +24,7 @@
  */
 export * from "./handler.ts";
 export * from "./app.ts";
-export { CoreApp, type CoreAppOptions } from "./core/core_app.ts";
+export type { AppOptions as CoreAppOptions } from "./app_options.ts";
 export type * from "./request/app_request.ts";
 export type * from "./response/types.ts";
 export * from "./context.ts";

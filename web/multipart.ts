@@ -6,17 +6,19 @@
  *
  * @module
  */
-import { dirname, join } from "@std/path";
 import { concat, startsWith } from "@std/bytes";
+import { importOutsideContext } from "../_internal/async_context.ts";
 import { decodeUtf8Loosely } from "../_internal/bytes/utf8.ts";
 import { LIMITS } from "./_options.ts";
 import { checkLimits, checkOptions } from "../_internal/options.ts";
-import { absolutePath, renamePatiently } from "../_internal/disk/file_names.ts";
 import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
 import { cancellableBody } from "./request/cancellable_body.ts";
 
 const SAVE_RULES = { overwrite: "boolean" } as const;
+
+/** Loaded with the first part that is saved. */
+let uploads: typeof import("./request/save_stream.ts") | undefined;
 
 /**
  * Bounds on what a form may hold.
@@ -327,20 +329,8 @@ export class MultipartPart {
     if (typeof Deno === "undefined") {
       throw new TypeError("Cannot save a part: this runtime has no files");
     }
-    const target = absolutePath(path);
-    // An upload that breaks off must neither leave half a file nor destroy the one it replaces.
-    const written = options.overwrite
-      ? join(dirname(target), `.${crypto.randomUUID()}.part`)
-      : target;
-    const mode = await Deno.stat(target).then(({ mode }) => mode, () => null) ?? 0o666;
-    const file = await Deno.open(written, { write: true, createNew: true, mode });
-    try {
-      await this.body.pipeTo(file.writable);
-      if (written !== target) renamePatiently(() => Deno.renameSync(written, target));
-    } catch (error) {
-      await Deno.remove(written);
-      throw error;
-    }
+    uploads ??= await importOutsideContext(() => import("./request/save_stream.ts"));
+    await uploads.saveStream(this.body, path, options.overwrite);
     return this.#size;
   }
 

@@ -1,5 +1,6 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { type Features, lacks } from "./features/features.ts";
+import { checkGuards, noteRoute, noteUse } from "./routing/idle_guards.ts";
+import { webSocketRoute } from "./websocket/route.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
 import { prefixed, redirectForms } from "./routing/prefixed.ts";
@@ -202,8 +203,7 @@ export class RouteGroup<
     ) => unknown,
     options: WebSocketServerOptions = {},
   ): this {
-    const route = this.#table.features.webSocketRoute ?? lacks("app.ws()");
-    return this.on("GET", pattern, route(pattern, handler, options));
+    return this.on("GET", pattern, webSocketRoute(pattern, handler, options));
   }
 
   /**
@@ -278,7 +278,7 @@ export class RouteGroup<
       : this.#prefixed(middleware);
     for (const entry of entries) {
       this.#middleware.push(entry);
-      this.#table.features.guards?.noteUse(this.#table, entry, this.#prefix);
+      noteUse(this.#table, entry, this.#prefix);
     }
     return this;
   }
@@ -352,7 +352,7 @@ export class RouteGroup<
     const outer = this.chainOfMiddleware();
     if (table.onError !== undefined) outer.push(entering(table));
     const hasRoutes = table.router.routes.length > 0;
-    if (hasRoutes) table.features.guards?.check(table);
+    if (hasRoutes) checkGuards(table);
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
       const scope = scopes.get(middleware) ??
@@ -360,11 +360,7 @@ export class RouteGroup<
       return getOrInsert(moved, middleware, () => {
         const inner = prefixed(scope?.inner ?? middleware, base);
         if (scope === undefined) return inner;
-        return onlyFor(
-          this.#table.features,
-          { ...scope, pattern: join(base, scope.pattern) },
-          inner,
-        );
+        return onlyFor({ ...scope, pattern: join(base, scope.pattern) }, inner);
       });
     };
     const around = (inner: readonly Middleware[]) => [...outer, ...inner.map(move)];
@@ -425,7 +421,7 @@ export class RouteGroup<
     const handler = markReadsRest((context: Context): Response | Promise<Response> => {
       const { lazyReq, path, info } = context;
       const rest = restOf(context) ?? "";
-      const request = withPath(lazyReq, path, rest || "/", this.#table.features);
+      const request = withPath(lazyReq, path, rest || "/");
       markCopy(request, lazyReq);
       markMounted(request, context, path.slice(0, path.length - rest.length));
       return callHandler(mounted, request, info);
@@ -451,9 +447,7 @@ export class RouteGroup<
     if (this.#prefix !== "" && /^[\w:]/.test(pattern)) patterns.push(`${this.#prefix}/${pattern}`);
 
     return patterns.flatMap((full) =>
-      this.#prefixed(middleware).map((entry) =>
-        onlyFor(this.#table.features, { method, pattern: full }, entry)
-      )
+      this.#prefixed(middleware).map((entry) => onlyFor({ method, pattern: full }, entry))
     );
   }
 
@@ -465,11 +459,7 @@ export class RouteGroup<
     }
     const full = join(this.#prefix, pattern);
     const own = this.#prefixed(handlers.slice(0, -1).flat() as Middleware[])
-      .map((entry) =>
-        readsRest(entry)
-          ? onlyFor(this.#table.features, { method: "*", pattern: full }, entry)
-          : entry
-      );
+      .map((entry) => readsRest(entry) ? onlyFor({ method: "*", pattern: full }, entry) : entry);
     const middleware = [...this.chainOfMiddleware(), ...own];
     const handler = handlers.at(-1) as RouteHandler;
     if (typeof handler !== "function") {
@@ -483,7 +473,7 @@ export class RouteGroup<
     }
 
     this.#register(method, full, middleware, prefixed(handler, this.#prefix));
-    this.#table.features.guards?.noteRoute(this.#table, method, full, handler);
+    noteRoute(this.#table, { method, pattern: full }, handler);
     return this;
   }
 
@@ -497,7 +487,7 @@ export class RouteGroup<
 
   #registerPassing(scope: Scope, middleware: Middleware[]): void {
     checkNotJoined(this.#table, `add the route ${scope.method} "${scope.pattern}"`);
-    const matches = pathMatcher(scope.pattern, this.#table.features);
+    const matches = pathMatcher(scope.pattern);
     this.#table.passing.push({ ...scope, matches, middleware });
   }
 }
@@ -508,8 +498,8 @@ function join(prefix: string, pattern: string): string {
   return pattern === "/" ? prefix : prefix + pattern;
 }
 
-function onlyFor(features: Features, scope: Scope, inner: Middleware): Middleware {
-  const matcher = pathMatcher(scope.pattern, features);
+function onlyFor(scope: Scope, inner: Middleware): Middleware {
+  const matcher = pathMatcher(scope.pattern);
   const needsRest = readsRest(inner);
   const hasParams = scope.pattern.includes(":");
   const wrapper: Middleware = (context, next) => {
@@ -524,7 +514,7 @@ function onlyFor(features: Features, scope: Scope, inner: Middleware): Middlewar
   scopes.set(wrapper, { ...scope, inner });
 
   const form = redirectForms.get(inner);
-  if (form) redirectForms.set(wrapper, onlyFor(features, scope, form));
+  if (form) redirectForms.set(wrapper, onlyFor(scope, form));
   return wrapper;
 }
 

@@ -1,4 +1,4 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import {
   App,
   Context,
@@ -22,9 +22,8 @@ const FORM = {
 };
 
 const textOf = async (response: Response | Promise<Response>) => await (await response).text();
-const showError = (error: unknown) => new Response((error as Error).message, { status: 500 });
 
-Deno.test("`CoreApp` names the middleware that a method needs, and works with it", async () => {
+Deno.test("cookies, forms and streams work with and without their middleware", async () => {
   const cases: [string, RouteHandler, typeof forms, string][] = [
     ["c.cookie()", (c) => c.text(c.cookie("theme")!), cookies, "dark"],
     ["c.req.parseBody()", async (c) => c.json(await c.req.parseBody()), forms, '{"a":"1"}'],
@@ -32,22 +31,17 @@ Deno.test("`CoreApp` names the middleware that a method needs, and works with it
     ["c.sse()", (c) => c.sse((it) => it.send({ data: 1 })), streaming, "data: 1\n\n"],
   ];
   for (const [method, handler, middleware, expected] of cases) {
-    const app = new CoreApp().onError(showError).post("/without", handler).post(
+    const app = new CoreApp().post("/without", handler).post(
       "/with",
       middleware(),
       handler,
     );
-    assertEquals(
-      await textOf(app.request("/without", FORM)),
-      `Cannot use ${method} in a CoreApp: add the middleware ${middleware.name}()`,
-    );
-    assertEquals(await textOf(app.request("/with", FORM)), expected);
+    assertEquals(await textOf(app.request("/without", FORM)), expected, method);
+    assertEquals(await textOf(app.request("/with", FORM)), expected, method);
   }
-  assertThrows(() => new CoreApp().ws("/", () => {}), TypeError, "use App");
-  assertThrows(() => new CoreApp({ trustedProxies: [] } as never), TypeError, "unknown option");
 });
 
-Deno.test("middleware brings what it needs to a `CoreApp`", async () => {
+Deno.test("middleware that needs deadlines and cookies works in a `CoreApp`", async () => {
   const app = new CoreApp().use(
     timeout(60_000),
     language({ supported: ["en", "de"], cookie: "lang" }),
@@ -83,7 +77,7 @@ Deno.test("`CoreApp` reads a body again, also behind `mount()`, and refuses a ma
 
   assertEquals(await textOf(app.request("/in//form", FORM)), '["a=1",["a","1"]]');
   assertEquals((await app.request("/in/json", FORM)).status, 400);
-  assertEquals((await app.request("/in/form", { method: "POST", body: "text" })).status, 400);
+  assertEquals((await app.request("/in/form", { method: "POST", body: "text" })).status, 415);
 });
 
 Deno.test("a host's bindings and `waitUntil()` reach every handler", async () => {

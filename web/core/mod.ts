@@ -1,9 +1,11 @@
 /**
- * The smallest application, for edge runtimes, service workers and other bundles. It uses only Web APIs.
+ * The application with `HttpError` and the types of handlers, for edge runtimes, service workers and
+ * other bundles. It needs only Web APIs.
  *
  * @module
  */
-export { CoreApp, type CoreAppOptions, type ErrorHandler } from "./core_app.ts";
+export { App, CoreApp, type ErrorHandler } from "../app.ts";
+export type { AppOptions, AppOptions as CoreAppOptions } from "../app_options.ts";
 export { HttpError, type HttpErrorInit, type HttpErrorOptions } from "../http_error.ts";
 export type {
   Context,
@@ -22,6 +24,8 @@ export type {
 export type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
 
 // Types that the signatures above name.
+export type { Log, LogEntry } from "../../_internal/log.ts";
+export type { ForwardedHeader } from "../request/trusted_proxies.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { AppRequest, ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
 export type { BodyWriter, StreamSource } from "../response/body_writer.ts";

@@ -1,9 +1,8 @@
 /** One HTTP/1.1 connection of a client: a request at a time, sent while its response is read. */
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import { Input } from "../server/http1_input.ts";
+import { type ByteBuffer, Input } from "../server/http1_input.ts";
 import { Output } from "../server/http1_output.ts";
-import type { ByteBuffer } from "../server/http1_parser.ts";
 import { type BodyWire, ResponseBody, takeBytes } from "./_body.ts";
 import { HttpClientError, type HttpClientErrorCode } from "./error.ts";
 import { LenientResponseParser, type ResponseHead, ResponseParser } from "./_head.ts";

@@ -1,7 +1,8 @@
 /** The head of an HTTP/1 response, read as strictly as the server reads requests: RFC 9112. */
 import { Buffer } from "node:buffer";
 import { listOf } from "../request/headers.ts";
-import { type ByteBuffer, FieldScanner, readLength } from "../server/http1_parser.ts";
+import type { ByteBuffer } from "../server/http1_input.ts";
+import { FieldScanner, readLength } from "../server/http1_parser.ts";
 import type { HttpClientLimits } from "./types.ts";
 import type { Field } from "./message.ts";
 import { repairHead } from "./_repair_head.ts";

@@ -1,3 +1,4 @@
+import { ACCEPT } from "../request/request_link.ts";
 import { withSlashesDecoded } from "../routing/route_table.ts";
 import type { Context, Middleware, MiddlewareWith, Next } from "../context.ts";
 import { HttpError } from "../http_error.ts";
@@ -134,7 +135,7 @@ export function every<List extends MiddlewareOrCondition[]>(
   const run = (c: Context, index: number, next: Next): Promise<Response> => {
     if (index === middleware.length) return next();
     const inner = () => run(c, index + 1, next);
-    return runEntry(middleware[index]!, c, inner).then((response) => c.accept(response ?? c.res));
+    return runEntry(middleware[index]!, c, inner).then((response) => c[ACCEPT](response ?? c.res));
   };
   const combined: Middleware = (c, next) => run(c, 0, next);
   const forms = middleware.flatMap((entry) => redirectForms.get(entry) ?? []);

@@ -1,7 +1,6 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { trimBlanks } from "../request/headers.ts";
 import type { MiddlewareWith } from "../context.ts";
-import { withCookies } from "../features/cookies.ts";
 import { requestField } from "../request/request_field.ts";
 
 const RULES: OptionRules<LanguageOptions> = {
@@ -71,7 +70,7 @@ export function language(options: LanguageOptions): MiddlewareWith<{ language: s
   return (c, next) => {
     const asked = [
       query === undefined ? undefined : c.query(query),
-      cookie === undefined ? undefined : withCookies(c).cookie(cookie),
+      cookie === undefined ? undefined : c.cookie(cookie),
       ...preferences(requestField(c.lazyReq, "accept-language") ?? ""),
     ];
     const chosen = asked.map((tag) => tag === undefined ? undefined : find(tag))

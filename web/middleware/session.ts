@@ -6,7 +6,6 @@ import { warnOnce } from "../../_internal/warn_once.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
-import { withCookies } from "../features/cookies.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
 import { Signer } from "../_signer.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
@@ -539,7 +538,7 @@ export function session<Values extends object = Record<string, unknown>>(
   });
 
   return async (c, next) => {
-    const value = withCookies(c).cookie(name, cookie);
+    const value = c.cookie(name, cookie);
     let isUnread = false;
     let loaded: Found | undefined;
     try {

@@ -1,6 +1,5 @@
 import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import type { Middleware } from "../context.ts";
-import { closerDeadline } from "../features/deadline.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
@@ -65,7 +64,6 @@ export function timeout(options: TimeoutOptions | number): Middleware {
     throw new RangeError(`Cannot set a timeout of ${timeoutMs} ms`);
   }
   return withEffects<Middleware>({ statuses: [status] }, async (c, next) => {
-    if (c.features.closerDeadline === undefined) c.features = { ...c.features, closerDeadline };
     c.setDeadline(timeoutMs);
     const { signal } = c;
     let onAbort = () => {};

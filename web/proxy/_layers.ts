@@ -1,5 +1,6 @@
 /** The middleware around a route. It runs without an `App`, which would unpack requests and change paths. */
 import {
+  ACCEPT,
   compose,
   type ConnectionInfo,
   Context,
@@ -47,7 +48,7 @@ export function layersOf(settings: RouteSettings, guards: SharedGuards): Layers 
       return await chain(context);
     } catch (error) {
       // The context adds the fields that a layer has set, such as `RateLimit`.
-      return context.accept(refuse(error));
+      return context[ACCEPT](refuse(error));
     }
   };
 }

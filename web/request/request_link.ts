@@ -5,10 +5,14 @@ import type { ConnectionInfo } from "../handler.ts";
  */
 export const CONTEXT = Symbol("context");
 
-/** Whether a request's application carries out upgrades after its middleware, if it has one. */
-export function defersUpgrades(request: Request): boolean | undefined {
-  const context = (request as { [CONTEXT]?: { features: object } })[CONTEXT];
-  return context && "finishUpgrade" in context.features;
+// The keys of the methods of `Context` that only this package calls.
+export const ACCEPT: unique symbol = Symbol("accept");
+export const HAND_OVER: unique symbol = Symbol("handOver");
+export const CLEAR_DEADLINE: unique symbol = Symbol("clearDeadline");
+
+/** Whether a request has reached an application, which carries out upgrades after its middleware. */
+export function defersUpgrades(request: Request): boolean {
+  return (request as { [CONTEXT]?: object })[CONTEXT] !== undefined;
 }
 
 const CONNECTION = Symbol("connection");

@@ -6,7 +6,7 @@ import { CONTEXT } from "./request_link.ts";
 import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts";
 import type { Context } from "../context.ts";
 import type { Params } from "../routing/route_tree.ts";
-import { lacks } from "../features/features.ts";
+import { parseBody } from "./parse_body.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";
 
@@ -69,8 +69,7 @@ export class RequestMembers {
     this: Request & RequestMembers,
     options: ParseBodyOptions = {},
   ): Promise<ParsedBody> {
-    const parse = this[CONTEXT].features.parseBody ?? lacks("c.req.parseBody()", "forms");
-    return await parse(this, options);
+    return await parseBody(this, options);
   }
 }
 

@@ -1,5 +1,5 @@
-/** Turns the JSX that `c.html()` is given into text. It is in the core, so it loads no runtime. */
-import type { HonoElement } from "./hono_element.ts";
+/** Turns the JSX that `c.html()` is given into text. It loads no runtime. */
+import { type HonoElement, renderHono } from "./hono_element.ts";
 
 /** The members by which the kinds of pages are told apart. */
 interface Page {
@@ -10,16 +10,13 @@ interface Page {
 }
 
 /** Renders an element. Other bodies, such as bytes and streams, are returned as they are. */
-export function renderPage(
-  given: unknown,
-  renderHono = (element: HonoElement): string | Promise<string> => element.toString(),
-): string | Promise<string> {
+export function renderPage(given: unknown): string | Promise<string> {
   const page = given as Page | undefined;
   if (page instanceof Promise) {
     return page.then((ready) =>
       typeof ready === "string"
         ? refuse("a promise of", "write c.html(await …)")
-        : renderPage(ready, renderHono)
+        : renderPage(ready)
     );
   }
   if (isElement(page)) return page!.toHtml();

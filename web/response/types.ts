@@ -9,3 +9,10 @@ export interface JsonResponse<Value> extends Response {
   /** Exists for the type checker only. */
   readonly "~json": Value;
 }
+
+/**
+ * How {@linkcode Context.header} treats a header that is already set.
+ *
+ * @category Application
+ */
+export type HeaderMode = "set" | "append" | "default";

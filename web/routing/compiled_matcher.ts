@@ -27,7 +27,7 @@ import type { Compile } from "./route_set.ts";
 /** A match without parameters allocates nothing. */
 const NO_PARAMS: Params = Object.freeze(Object.create(null));
 
-/** The rule of the option `matcher`, which a `CoreApp` lacks. */
+/** The rule of the option `matcher`. */
 export const MATCHER = oneOf("auto", "compiled", "tree");
 
 type Find<T> = (method: string, path: string) => RouteMatch<T> | undefined;

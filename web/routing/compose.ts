@@ -1,3 +1,4 @@
+import { ACCEPT } from "../request/request_link.ts";
 import type { Context, Middleware, RouteHandler } from "../context.ts";
 
 /** A whole chain, composed once: middleware around middleware around a handler. */
@@ -35,7 +36,7 @@ function layer(middleware: Middleware, inner: Chain): Chain {
 async function runInner(context: Context, inner: Chain): Promise<Response> {
   const result = inner(context);
   const response = result instanceof Promise ? await result : result;
-  return context.accept(responseOf(context, response));
+  return context[ACCEPT](responseOf(context, response));
 }
 
 /** The result of a handler, which may have set `c.res` instead of returning it. */

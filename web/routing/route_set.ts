@@ -37,10 +37,10 @@ const COMMON_METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 /** Longest method name; what follows from RFC 9110's registry with room to spare. */
 const METHOD = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,32}$/;
 
-/** The routes of a `Router`, which describes them. The compiler is passed in, so a bundle can do without it. */
+/** The routes of a `Router`, which describes them. */
 export class RouteSet<T> {
   readonly #trailingSlash: "strict" | "redirect" | "ignore";
-  readonly #compile: Compile | undefined;
+  readonly #compile: Compile;
   readonly #literalColons: boolean;
   readonly #registrations: Registration<T>[] = [];
   /** The pattern that owns each shape of each method. */
@@ -50,7 +50,7 @@ export class RouteSet<T> {
   #bareMatcher: Matcher<T> | undefined;
   #methods: string[] = [];
 
-  constructor(options: RouterOptions, compile: Compile | undefined) {
+  constructor(options: RouterOptions, compile: Compile) {
     this.#trailingSlash = options.trailingSlash ?? "strict";
     this.#compile = compile;
     this.#literalColons = options.literalColons ?? false;
@@ -132,7 +132,7 @@ export class RouteSet<T> {
     const others = treeOf(["*"]);
     if (!own.has("HEAD")) trees.set("HEAD", trees.get("GET") ?? others);
     const walk = new TreeMatcher(trees, others);
-    return this.#compile?.(trees, others, walk) ?? walk;
+    return this.#compile(trees, others, walk);
   }
 
   /** Builds the tree of the patterns that end with `/*`, without that end. */

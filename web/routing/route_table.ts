@@ -1,8 +1,8 @@
 /** The routes of an application, as its groups register them and it finds them. */
 import type { Chain } from "./compose.ts";
 import { normalizePath } from "./path.ts";
-import type { Features } from "../features/features.ts";
-import { copyRequest } from "../request/copy_request.ts";
+import { withUrl } from "../server/http1_request.ts";
+import { compilerFor } from "./compiled_matcher.ts";
 import type { Context, Middleware, RouteHandler } from "../context.ts";
 import { RouteSet } from "./route_set.ts";
 import type { RouteMatch } from "./route_tree.ts";
@@ -48,7 +48,6 @@ export function includesMethod({ method }: Scope, asked: string): boolean {
  */
 export interface RouteTable {
   readonly router: RouteSet<Endpoint>;
-  readonly features: Features;
   /** The groups, for requests below them that match no route. */
   readonly groups: { readonly prefix: string; readonly middleware: () => Middleware[] }[];
   readonly passing: PassingRoute[];
@@ -78,11 +77,8 @@ export function checkNotJoined(table: RouteTable, action: string): void {
  * A test for the paths that a pattern matches, where a trailing slash is ignored. An encoded slash
  * counts as a slash too: a handler may read it as one, and what the pattern guards stays guarded.
  */
-export function pathMatcher(
-  pattern: string,
-  features?: Features,
-): (path: string) => RouteMatch<true> | undefined {
-  const router = new RouteSet<true>({ trailingSlash: "ignore" }, features?.compilerFor?.());
+export function pathMatcher(pattern: string): (path: string) => RouteMatch<true> | undefined {
+  const router = new RouteSet<true>({ trailingSlash: "ignore" }, compilerFor());
   router.add("*", pattern, true);
   // A malformed path throws here, and is answered with 400.
   return (path) =>
@@ -96,12 +92,7 @@ export function withSlashesDecoded(path: string): string {
 }
 
 /** The same request for another path. */
-export function withPath(
-  request: Request,
-  rawPath: string,
-  path: string,
-  { withUrl = copyRequest }: Features,
-): Request {
+export function withPath(request: Request, rawPath: string, path: string): Request {
   const { url } = request;
   const start = url.indexOf(rawPath, url.indexOf("://") + 3);
   return withUrl(request, url.slice(0, start) + path + url.slice(start + rawPath.length));

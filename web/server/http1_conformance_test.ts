@@ -11,7 +11,8 @@ import { Buffer } from "node:buffer";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { HttpError } from "../http_error.ts";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
-import { type ByteBuffer, ChunkDecoder, HeadParser, type RequestHead } from "./http1_parser.ts";
+import type { ByteBuffer } from "./http1_input.ts";
+import { ChunkDecoder, HeadParser, type RequestHead } from "./http1_parser.ts";
 
 interface Fixture {
   name: string;

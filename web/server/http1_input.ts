@@ -1,6 +1,9 @@
 /** The reading half of an HTTP/1 connection: a buffer, and one read at a time that fills it. */
+import type { Buffer } from "node:buffer";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import type { ByteBuffer } from "./http1_parser.ts";
+
+/** A Node buffer, with the exact and fast one-byte decoding that its types leave out. */
+export type ByteBuffer = Buffer & { latin1Slice(start: number, end: number): string };
 
 const FIRST_BUFFER_BYTES = 4_096;
 

@@ -1,6 +1,6 @@
 /** The writing half of an HTTP/1 connection: responses gather in a buffer, one write at a time. */
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import type { ByteBuffer } from "./http1_parser.ts";
+import type { ByteBuffer } from "./http1_input.ts";
 
 /** How many bytes gather before they have to be written. */
 const OUTPUT_BYTES = 16_384;

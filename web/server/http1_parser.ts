@@ -6,10 +6,8 @@
 import { Buffer } from "node:buffer";
 import type { Http1Limits } from "./http1_limits.ts";
 import { hexDigit, trimBlanks } from "../request/headers.ts";
+import type { ByteBuffer } from "./http1_input.ts";
 import { HttpError } from "../http_error.ts";
-
-/** A Node buffer, with the exact and fast one-byte decoding that its types leave out. */
-export type ByteBuffer = Buffer & { latin1Slice(start: number, end: number): string };
 
 const CR = 0x0d;
 const LF = 0x0a;

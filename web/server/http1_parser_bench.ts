@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { DEFAULT_HTTP1_LIMITS } from "./http1_limits.ts";
-import { type ByteBuffer, HeadParser } from "./http1_parser.ts";
+import type { ByteBuffer } from "./http1_input.ts";
+import { HeadParser } from "./http1_parser.ts";
 
 const LINES = [
   "GET /users/42?fields=name HTTP/1.1",

@@ -21,7 +21,7 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 import { toBodyError } from "../request/body_error.ts";
 import { forwarded } from "../request/forwarded.ts";
 import { type ConnectionHost, Http1Connection } from "./_http1_connection.ts";
-import type { ByteBuffer } from "./http1_parser.ts";
+import type { ByteBuffer } from "./http1_input.ts";
 import { LazyRequest } from "./http1_request.ts";
 import { describeError, escapeControls, formatTime } from "../../_internal/log_text.ts";
 import { pathOf } from "../routing/path.ts";

@@ -1,5 +1,4 @@
 /** One file as a response: validators, conditions, ranges, precompressed variants. */
-import { importOutsideContext } from "../../_internal/async_context.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { isDenial } from "../../_internal/permissions.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
@@ -25,7 +24,8 @@ const MAX_KEPT_HASHES = 1_000;
 const CODINGS: readonly Coding[] = ["br", "gzip"];
 const CODING_SUFFIX: Readonly<Record<Coding, string>> = { br: ".br", gzip: ".gz" };
 
-let mediaTypes: typeof import("./_media_types.ts") | undefined;
+/** Returns the content type for an extension such as `".png"`, if it knows one. */
+export type TypeLookup = (extension: string) => string | undefined;
 
 /** A file to send. */
 export interface SentFile {
@@ -49,9 +49,9 @@ export async function sendFile(
   request: Request,
   { path, askedPath, info: original, isAllowed }: SentFile,
   options: ServeFileOptions,
+  lookUpType: TypeLookup,
 ): Promise<Response> {
   if (!original.isFile) return plain(404);
-  mediaTypes ??= await importOutsideContext(() => import("./_media_types.ts"));
 
   let variant: Variant = { path, coding: undefined, info: original };
   let varies = false;
@@ -89,7 +89,7 @@ export async function sendFile(
     return new Response(null, { status: 304, headers });
   }
 
-  const type = typeOf(askedPath, options.contentTypes);
+  const type = typeOf(askedPath, options.contentTypes, lookUpType);
   headers.set("content-type", type);
   headers.set("x-content-type-options", "nosniff");
   headers.set("accept-ranges", "bytes");
@@ -207,11 +207,15 @@ function cacheControlOf(
   return unawaited((rule ?? defaultCacheRule)({ path, name, sizeBytes }));
 }
 
-function typeOf(path: string, types: Readonly<Record<string, string>> | undefined): string {
+function typeOf(
+  path: string,
+  types: Readonly<Record<string, string>> | undefined,
+  lookUp: TypeLookup,
+): string {
   const extension = extname(path).toLowerCase();
   if (extension === "") return "application/octet-stream";
   if (types !== undefined && Object.hasOwn(types, extension)) return types[extension]!;
-  return mediaTypes!.contentType(extension) ?? "application/octet-stream";
+  return lookUp(extension) ?? "application/octet-stream";
 }
 
 function applyHeaders(headers: Headers, extra: Readonly<Record<string, string>> | undefined): void {

@@ -1,7 +1,5 @@
-import { checkOptions } from "../../_internal/options.ts";
-import { FILE_RULES } from "./_file_rules.ts";
-import { sendFile, statusOfError } from "./_send.ts";
-import { methodNotAllowed, plain } from "./_plain_response.ts";
+import { registeredTypes } from "./_registry.ts";
+import { answerWithFile } from "./answer_with_file.ts";
 import type { ServeFileOptions } from "./types.ts";
 
 export { FileChangedError } from "./_stream.ts";
@@ -40,17 +38,5 @@ export async function serveFile(
   path: string,
   options: ServeFileOptions = {},
 ): Promise<Response> {
-  options = checkOptions("serveFile()", options, FILE_RULES);
-  if (request.method !== "GET" && request.method !== "HEAD") return methodNotAllowed();
-  if (typeof Deno === "undefined") {
-    throw new TypeError("Cannot serve a file: this runtime has no files");
-  }
-  try {
-    const info = Deno.statSync(path);
-    return await sendFile(request, { path, askedPath: path, info, isAllowed: undefined }, options);
-  } catch (error) {
-    const status = statusOfError(error);
-    if (status === undefined) throw error;
-    return plain(status);
-  }
+  return await answerWithFile(request, path, options, registeredTypes);
 }

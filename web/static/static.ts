@@ -21,6 +21,7 @@ import type { Listing, ListingEntry, ServeFileOptions } from "./types.ts";
 import { listingPolicy, readListing, renderListing } from "./_listing.ts";
 import { isInside, isSpelledAsAsked, splitPath } from "./_lookup.ts";
 import { methodNotAllowed, plain } from "./_plain_response.ts";
+import { registeredTypes } from "./_registry.ts";
 import { sendFile, statusOfError } from "./_send.ts";
 import { Context, type Next } from "../context.ts";
 import { forOthers, ownHandler } from "../../_internal/net/request_stand_in.ts";
@@ -288,7 +289,8 @@ class Folder {
     if (!info.isDirectory) {
       // A trailing slash names a directory, and a file is none.
       if (pathname.endsWith("/")) return plain(404);
-      return await sendFile(request, { path: real, askedPath: asked, info, isAllowed }, options);
+      const file = { path: real, askedPath: asked, info, isAllowed };
+      return await sendFile(request, file, options, await registeredTypes());
     }
     if (!pathname.endsWith("/")) return redirectToDirectory(request.url);
     if (this.#index !== false) {
@@ -298,7 +300,7 @@ class Folder {
         const indexInfo = Deno.statSync(path);
         if (isAllowed(path) && indexInfo.isFile) {
           const file = { path, askedPath: askedIndex, info: indexInfo, isAllowed };
-          return await sendFile(request, file, options);
+          return await sendFile(request, file, options, await registeredTypes());
         }
       } catch (error) {
         if (statusOfError(error) !== 404) throw error;

@@ -29,7 +29,7 @@ export interface ServeFileOptions {
    */
   precompressed?: boolean;
   /**
-   * Content types by extension (`".ts"`), before those of the media type registry.
+   * Content types by extension (`".ts"`), before the built-in ones.
    *
    * @default {none}
    */

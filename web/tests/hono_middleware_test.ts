@@ -21,30 +21,29 @@ async function describe(response: Response): Promise<unknown[]> {
   return [response.status, [...response.headers], await response.text()];
 }
 
-for (const app of [new App(), new CoreApp()]) {
-  Deno.test(`Hono's \`cors()\` and \`etag()\` respond in ${app.constructor.name} as in Hono`, async () => {
-    const hono = new Hono().use(cors(CORS), etag()).get("/", page).get("/fail", fail).onError(
-      sorry,
-    );
-    app.use(cors(CORS), etag()).get("/", page).get("/fail", fail).onError(sorry);
-    const tag = (await hono.request("/")).headers.get("etag")!;
+Deno.test("Hono's `cors()` and `etag()` respond in App as in Hono", async () => {
+  const app = new App();
+  const hono = new Hono().use(cors(CORS), etag()).get("/", page).get("/fail", fail).onError(
+    sorry,
+  );
+  app.use(cors(CORS), etag()).get("/", page).get("/fail", fail).onError(sorry);
+  const tag = (await hono.request("/")).headers.get("etag")!;
 
-    const requests: RequestInit[] = [
-      { headers: { origin: ORIGIN } },
-      { headers: { origin: "https://other.example" } },
-      { headers: { origin: ORIGIN, "if-none-match": tag } },
-      { method: "OPTIONS", headers: { origin: ORIGIN, "access-control-request-headers": "x-a" } },
-    ];
-    for (const init of requests) {
-      assertEquals(
-        await describe(await app.request("/", init)),
-        await describe(await hono.request("/", init)),
-      );
-    }
-    const { status, headers } = await app.request("/fail", requests[0]);
-    assertEquals([status, headers.get("access-control-allow-origin")], [500, ORIGIN]);
-  });
-}
+  const requests: RequestInit[] = [
+    { headers: { origin: ORIGIN } },
+    { headers: { origin: "https://other.example" } },
+    { headers: { origin: ORIGIN, "if-none-match": tag } },
+    { method: "OPTIONS", headers: { origin: ORIGIN, "access-control-request-headers": "x-a" } },
+  ];
+  for (const init of requests) {
+    assertEquals(
+      await describe(await app.request("/", init)),
+      await describe(await hono.request("/", init)),
+    );
+  }
+  const { status, headers } = await app.request("/fail", requests[0]);
+  assertEquals([status, headers.get("access-control-allow-origin")], [500, ORIGIN]);
+});
 
 Deno.test("Hono's `logger()` runs on a host without bindings", async () => {
   const lines: string[] = [];

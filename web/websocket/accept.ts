@@ -1,14 +1,6 @@
 /** The server's half of the opening handshake: RFC 6455, section 4.2. */
 import { bindContext } from "../../_internal/async_context.ts";
 import { unawaited } from "../failures/callbacks.ts";
-import { LIMITS } from "../_options.ts";
-import {
-  checkLimits,
-  checkOptions,
-  either,
-  oneOf,
-  type OptionRules,
-} from "../../_internal/options.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
@@ -16,18 +8,10 @@ import { listOf, trimBlanks } from "../request/headers.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
 import { acceptInDeno, canUpgradeInDeno } from "./deno_upgrade.ts";
 import { Endpoint, type Terms } from "./_endpoint.ts";
-import { acceptOffer, compressionOf, formatExtension } from "./_extension.ts";
+import { acceptOffer, formatExtension } from "./_extension.ts";
 import type { WebSocketCompression, WebSocketLimits, WebSocketServerOptions } from "./types.ts";
-import { DEFAULT_WEBSOCKET_LIMITS } from "./_limits.ts";
+import type { ServerSettings } from "./_server_settings.ts";
 import { acceptValue } from "./protocol.ts";
-
-const RULES: OptionRules<WebSocketServerOptions> = {
-  origins: either(oneOf("*"), "strings", "function"),
-  protocols: "strings",
-  compression: either("boolean", "object"),
-  limits: "object",
-  onError: "function",
-};
 
 const KEY = /^[A-Za-z0-9+/]{22}==$/;
 
@@ -39,16 +23,10 @@ export class WebSocketAcceptor {
   readonly #limits: WebSocketLimits;
   readonly #compression: WebSocketCompression | undefined;
 
-  constructor(options: WebSocketServerOptions) {
-    options = checkOptions("a WebSocket", options, RULES);
+  constructor({ options, limits, compression }: ServerSettings) {
     this.#options = options;
-    this.#limits = checkLimits(
-      "a WebSocket's limits",
-      DEFAULT_WEBSOCKET_LIMITS,
-      options.limits,
-      LIMITS,
-    );
-    this.#compression = compressionOf(options.compression ?? false);
+    this.#limits = limits;
+    this.#compression = compression;
   }
 
   accept(

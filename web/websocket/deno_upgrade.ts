@@ -7,12 +7,10 @@
 import { defersUpgrades } from "../request/request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { originOf } from "../request/request_origin.ts";
+import { deferUpgrade } from "../request/waiting_upgrades.ts";
 import { DenoSocket } from "./_deno_socket.ts";
 import type { Terms } from "./_endpoint.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
-
-/** The upgrades that wait for their `App`, by the request that Deno made. */
-const waiting = new WeakMap<Request, () => Response>();
 
 /** Whether this runtime has WebSockets of its own to offer. */
 export function canUpgradeInDeno(): boolean {
@@ -41,21 +39,8 @@ export function acceptInDeno(
     return response;
   };
 
-  if (!(defersUpgrades(request) ?? defersUpgrades(origin))) return upgrade();
-  waiting.set(origin, upgrade);
-  return new Response(null, { status: 101 });
-}
-
-/** Carries out the upgrade that a response of status 101 stands for, if one is waiting. */
-export function finishUpgrade(request: Request, response: Response): Response {
-  const origin = originOf(request);
-  const upgrade = waiting.get(origin);
-  if (upgrade === undefined) return response;
-  waiting.delete(origin);
-
-  const upgraded = upgrade();
-  for (const [name, value] of response.headers) upgraded.headers.append(name, value);
-  return upgraded;
+  if (!(defersUpgrades(request) || defersUpgrades(origin))) return upgrade();
+  return deferUpgrade(origin, upgrade);
 }
 
 /** Deno forgets the headers and the address of an upgraded request, and aborts its signal at once. */

@@ -3,7 +3,6 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
-import { CoreApp } from "../core/mod.ts";
 import { CREDENTIALS, MIDDLEWARE } from "../middleware/_test_catalog.ts";
 import { connectWebSocket, upgradeWebSocket } from "./websocket.ts";
 
@@ -24,38 +23,29 @@ const UPGRADES = {
 };
 
 const routed = (app, upgrade) => app.get("/in/ws", (c) => upgrade(c.req, c.info));
-const inner = (Kind, upgrade) => new Kind(QUIET).get("/ws", (c) => upgrade(c.req, c.info));
+const outer = (layer) => new App(QUIET).use(layer);
+const inner = (upgrade) => new App(QUIET).get("/ws", (c) => upgrade(c.req, c.info));
 
 /** Each makes a fetch handler that upgrades `/in/ws` behind a middleware. */
-const PLACES = {};
-for (const Outer of [App, CoreApp]) {
-  const outer = (layer) => new Outer(QUIET).use(layer);
-  Object.assign(PLACES, {
-    [Outer.name]: (layer, upgrade) => routed(outer(layer), upgrade).fetch,
-    [`${Outer.name} without the connection`]: (layer, upgrade) => {
-      const app = routed(outer(layer), upgrade);
-      return (request) => app.fetch(request);
-    },
-    [`${Outer.name} with a replaced request`]: (layer, upgrade) =>
-      routed(
-        outer(layer).use((c, next) => {
-          c.req = new Request(c.req.url, { headers: c.req.headers });
-          return next();
-        }),
-        upgrade,
-      ).fetch,
-    [`a handler in ${Outer.name}`]: (layer, upgrade) => outer(layer).mount("/in", upgrade).fetch,
-  });
-  for (const Inner of [App, CoreApp]) {
-    PLACES[`${Inner.name} in ${Outer.name}`] = (layer, upgrade) =>
-      outer(layer).mount("/in", inner(Inner, upgrade)).fetch;
-    PLACES[`${Inner.name} with the middleware, in ${Outer.name}`] = (layer, upgrade) =>
-      new Outer(QUIET).mount(
-        "/in",
-        new Inner(QUIET).use(layer).get("/ws", (c) => upgrade(c.req, c.info)),
-      ).fetch;
-  }
-}
+const PLACES = {
+  "App": (layer, upgrade) => routed(outer(layer), upgrade).fetch,
+  "App without the connection": (layer, upgrade) => {
+    const app = routed(outer(layer), upgrade);
+    return (request) => app.fetch(request);
+  },
+  "App with a replaced request": (layer, upgrade) =>
+    routed(
+      outer(layer).use((c, next) => {
+        c.req = new Request(c.req.url, { headers: c.req.headers });
+        return next();
+      }),
+      upgrade,
+    ).fetch,
+  "a handler in App": (layer, upgrade) => outer(layer).mount("/in", upgrade).fetch,
+  "App in App": (layer, upgrade) => outer(layer).mount("/in", inner(upgrade)).fetch,
+  "App with the middleware, in App": (layer, upgrade) =>
+    new App(QUIET).mount("/in", outer(layer).get("/ws", (c) => upgrade(c.req, c.info))).fetch,
+};
 PLACES["App behind a proxy"] = (layer, upgrade) =>
   routed(new App({ ...QUIET, trustedProxies: ["loopback"] }).use(layer), upgrade).fetch;
 
@@ -132,7 +122,7 @@ for (const [name, layer] of Object.entries(REFUSING)) {
 }
 
 ifAllowed.test("A WebSocket of `Deno.serve` opens behind every built-in middleware", async () => {
-  const places = { App: PLACES.App, CoreApp: PLACES.CoreApp, mounted: PLACES["a handler in App"] };
+  const places = { App: PLACES.App, mounted: PLACES["a handler in App"] };
   for (const [name, layerOf] of Object.entries(MIDDLEWARE)) {
     const authorization = name === "basicAuth" ? CREDENTIALS.basic : CREDENTIALS.bearer;
     assertEquals(await failuresOf(layerOf, true, { authorization }, places), [], name);
@@ -140,7 +130,7 @@ ifAllowed.test("A WebSocket of `Deno.serve` opens behind every built-in middlewa
 });
 
 ifAllowed.test("`Deno.serve` goes on if a handler upgrades and then fails", async () => {
-  const app = new CoreApp(QUIET).get("/up", (c) => c.text("up")).get("/", (c) => {
+  const app = new App(QUIET).get("/up", (c) => c.text("up")).get("/", (c) => {
     Deno.upgradeWebSocket(c.req);
     throw new Error("Too late");
   });

@@ -1,6 +1,7 @@
 import type { ConnectionInfo } from "../handler.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 import { WebSocketAcceptor } from "./accept.ts";
+import { serverSettingsOf } from "./_server_settings.ts";
 import type { WebSocketServerOptions } from "./types.ts";
 
 /**
@@ -33,5 +34,5 @@ export function upgradeWebSocket(
   onOpen: (socket: WebSocketConnection) => unknown,
   options: WebSocketServerOptions = {},
 ): Response {
-  return new WebSocketAcceptor(options).accept(request, info, onOpen);
+  return new WebSocketAcceptor(serverSettingsOf(options)).accept(request, info, onOpen);
 }

@@ -1,32 +1,30 @@
 /** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
 import { warnOnce } from "../../_internal/warn_once.ts";
-import {
-  type RouteTable,
-  type Scope,
-  scopes,
-  type UsedMiddleware,
-} from "../routing/route_table.ts";
-import { readsRest } from "../routing/wildcard_path.ts";
+import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "./route_table.ts";
+import { readsRest } from "./wildcard_path.ts";
 import { effectsOf } from "../middleware/effects.ts";
-import type { GuardWatch } from "./features.ts";
+import type { Middleware, RouteHandler } from "../context.ts";
 
 type Route = RouteTable["router"]["routes"][number];
 
 /** Parameters that `length` does not count: a rest parameter, or a default for the second. */
 const HIDDEN_PARAMETER = /^[\w\s$]*\(\s*(?:(?:[\w$]+\s*,\s*)?\.\.\.|[\w$]+\s*,\s*[\w$]+\s*=)/;
 
-export const GUARD_WATCH: GuardWatch = {
-  noteUse({ unchecked }, entry, prefix) {
-    const { method = "*", pattern = `${prefix}/*`, inner = entry } = scopes.get(entry) ?? {};
-    unchecked.push({ method, pattern, given: inner, entry });
-  },
-  noteRoute({ unchecked }, method, pattern, handler) {
-    if (pattern.includes("*")) unchecked.push({ method, pattern, given: handler });
-  },
-  check(table) {
-    if (table.unchecked.length > 0) warnOfIdleGuards(table.unchecked.splice(0), table);
-  },
-};
+/** Notes a middleware that was added below a prefix. */
+export function noteUse({ unchecked }: RouteTable, entry: Middleware, prefix: string): void {
+  const { method = "*", pattern = `${prefix}/*`, inner = entry } = scopes.get(entry) ?? {};
+  unchecked.push({ method, pattern, given: inner, entry });
+}
+
+/** Notes a route, whose handler may have been meant as middleware. */
+export function noteRoute({ unchecked }: RouteTable, route: Scope, handler: RouteHandler): void {
+  if (route.pattern.includes("*")) unchecked.push({ ...route, given: handler });
+}
+
+/** Judges what was noted since the last call. Called once the routes are complete. */
+export function checkGuards(table: RouteTable): void {
+  if (table.unchecked.length > 0) warnOfIdleGuards(table.unchecked.splice(0), table);
+}
 
 function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
   const { routes } = table.router;

@@ -1,15 +1,19 @@
-import { refuseMembers } from "../../_internal/refuse_members.ts";
-import { RequestMembers } from "../request/request_members.ts";
-import { Context } from "../context.ts";
-import { CoreApp } from "../core/core_app.ts";
-import { RouteGroup } from "../route_group.ts";
-import { SseStream } from "../sse.ts";
-import { BodyWriter } from "../response/body_writer.ts";
+import { refuseMembers } from "../_internal/refuse_members.ts";
+import { RequestMembers } from "./request/request_members.ts";
+import { Context } from "./context.ts";
+import { RouteGroup } from "./route_group.ts";
+import { SseStream } from "./sse.ts";
+import { BodyWriter } from "./response/body_writer.ts";
 
 const NO_RENDERER = "write c.html(templates.render(name, data)) with a TemplateSet";
 
+let isAdvised = false;
+
 /** Makes the members of Hono that we lack throw an error that says what to write. */
-export function adviseOnHonoMembers(): void {
+export function adviseOnHonoMembers(appPrototype: object): void {
+  if (isAdvised) return;
+  isAdvised = true;
+
   refuseMembers("app", RouteGroup.prototype, {
     basePath: 'write const api = app.group("/api"), add the routes to api, and serve app',
     query: 'write app.on("QUERY", pattern, handler)',
@@ -44,5 +48,5 @@ export function adviseOnHonoMembers(): void {
     pipe: "write c.stream(readable)",
   });
 
-  refuseMembers("app", CoreApp.prototype, { fire: "write serve({ port }, app)" });
+  refuseMembers("app", appPrototype, { fire: "write serve({ port }, app)" });
 }

@@ -1,21 +1,18 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
-import type { ParseBodyOptions, ParsedBody } from "../request/app_request.ts";
-import type { Middleware } from "../context.ts";
-import { isEmptyInput } from "../request/empty_input.ts";
-import { adding, type Features } from "./features.ts";
+import type { ParseBodyOptions, ParsedBody } from "./app_request.ts";
+import { isEmptyInput } from "./empty_input.ts";
 
 const FORM_TYPE = /^(?:multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
 const BODY_RULES = { all: "boolean", dot: "boolean", omitEmpty: "boolean" } as const;
 
-export const FORMS: Features = {
-  async parseBody(request, options) {
-    options = checkOptions("parseBody()", options, BODY_RULES);
-    if (!FORM_TYPE.test(request.headers.get("content-type") ?? "")) return {};
-    const fields = fieldsOf(await request.formData(), options);
-    return options.dot ? nested(fields) : fields;
-  },
-};
+/** Reads a form into an object, for `c.req.parseBody()`. Any other body gives an empty one. */
+export async function parseBody(request: Request, options: ParseBodyOptions): Promise<ParsedBody> {
+  options = checkOptions("parseBody()", options, BODY_RULES);
+  if (!FORM_TYPE.test(request.headers.get("content-type") ?? "")) return {};
+  const fields = fieldsOf(await request.formData(), options);
+  return options.dot ? nested(fields) : fields;
+}
 
 function fieldsOf(form: FormData, { all, omitEmpty }: ParseBodyOptions): ParsedBody {
   const lists = new Map<string, (string | File)[]>();
@@ -48,25 +45,4 @@ function nested(fields: ParsedBody): ParsedBody {
     parent[keys.at(-1)!] = value;
   }
   return root;
-}
-
-/**
- * Adds `c.req.parseBody()` to a `CoreApp`. An `App` needs no such middleware.
- *
- * @example
- * ```ts
- * import { CoreApp } from "@groundwork/std/web/core";
- * import { forms } from "@groundwork/std/web/middleware";
- * import { assertEquals } from "@std/assert";
- *
- * const app = new CoreApp().use(forms());
- * app.post("/", async (c) => c.json(await c.req.parseBody()));
- * const response = await app.request("/", { method: "POST", body: new URLSearchParams("a=1") });
- * assertEquals(await response.json(), { a: "1" });
- * ```
- *
- * @category Middleware
- */
-export function forms(): Middleware {
-  return adding(FORMS);
 }

@@ -1,0 +1,195 @@
+/** The response of one request, as it passes from the handler through the middleware. */
+import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.ts";
+import { identityOf } from "../cookies.ts";
+import { isSharedField } from "../request/headers.ts";
+import { copyResponse } from "./copy_response.ts";
+import { isForeign } from "./decoded_response.ts";
+import {
+  describesBody,
+  fitsError,
+  isCookie,
+  setEarly,
+  setLate,
+  type StagedHeader,
+  stagedOf,
+  withHeaders,
+} from "./staged_headers.ts";
+import { fieldsOf } from "./text_response.ts";
+import type { HeaderMode } from "./types.ts";
+
+/**
+ * The request whose cookies each response has. A middleware may keep what `next()` gave it, and
+ * return that to other users after an outer layer has added a session.
+ */
+const cookieOwners = new WeakMap<Response, object>();
+
+/**
+ * Holds the current response and the headers that were set for it. It changes only copies, so that
+ * one user's headers never reach a response that the program keeps.
+ */
+export class ResponseState {
+  /** The request that is answered. Middleware may replace it. */
+  request: Request;
+  /** This request's own copy of the response, unless it needed none and has been handed over. */
+  #response: Response | undefined;
+  /** The value of `c.res = …`, which its maker may change until the response is next needed. */
+  #assigned: Response | undefined;
+  #isHandedOver = false;
+  #draft: Response | undefined;
+  /** All headers that were set on the context, in order: each response in turn gets them. */
+  #staged: StagedHeader[] | undefined;
+  /** The response that `#response` is a copy of. */
+  #copied: Response | undefined;
+  /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
+  #identity: object | undefined;
+
+  constructor(request: Request) {
+    this.request = request;
+  }
+
+  /** Whether there is a response to read. */
+  get exists(): boolean {
+    return this.#response !== undefined || this.#assigned !== undefined;
+  }
+
+  /** Returns the response, or else a placeholder whose headers count as set. */
+  current(): Response {
+    this.#takeAssigned();
+    return this.#response ?? (this.#draft ??= new Response());
+  }
+
+  /** Replaces the response, or removes it. */
+  assign(response: Response | undefined): void {
+    this.#takeAssigned();
+    if (response === undefined) {
+      this.#response = this.#copied = undefined;
+      return;
+    }
+    // A 304 has the fields of the response that it stands for: RFC 9110, section 15.4.5.
+    if (response.status === 304 && this.#response !== undefined && response !== this.#response) {
+      const fields = stagedOf(this.#response).filter(({ name }) =>
+        name === "content-location" || !describesBody(name)
+      );
+      response = withHeaders(copyResponse(response), fields, setEarly);
+    }
+    this.#takeDraft();
+    this.#assigned = response;
+  }
+
+  #takeAssigned(): void {
+    if (this.#assigned !== undefined) this.accept(this.#assigned);
+  }
+
+  /** Treats the headers of the draft as set on the context. */
+  #takeDraft(): void {
+    if (this.#draft === undefined) return;
+    const fields = stagedOf(this.#draft);
+    this.#draft = undefined;
+    for (const { name, value } of fields) this.setHeader(name, value, "set");
+  }
+
+  /** Adds a `Set-Cookie` header, in place of those for the same cookie. */
+  setCookie(cookie: string): void {
+    this.#takeAssigned();
+    const identity = identityOf(cookie);
+    const stays = ({ name, value }: StagedHeader) =>
+      name !== "set-cookie" || identityOf(value) !== identity;
+    this.#staged = this.#staged?.filter(stays);
+
+    const values = this.#response === undefined ? [] : fieldsOf(this.#response).getSetCookie();
+    const present = values.map((value) => ({ name: "set-cookie", value, mode: "append" } as const));
+    this.#change(present.filter(stays), "set-cookie");
+    this.setHeader("set-cookie", cookie, "append");
+  }
+
+  /** Sets a header on the current response and on later ones. `undefined` removes it. */
+  setHeader(name: string, value: string | undefined, mode: HeaderMode): void {
+    this.#takeDraft();
+    this.#takeAssigned();
+    if (value === undefined) {
+      this.unstage(name);
+      return this.#change([], name);
+    }
+    if (mode === "set" && this.#staged !== undefined && !isSharedField(name)) this.unstage(name);
+
+    const header = { name, value, mode };
+    (this.#staged ??= []).push(header);
+    this.#change([header]);
+  }
+
+  /** Removes a header from the response, if there is one yet, and then puts others on it. */
+  #change(added: readonly StagedHeader[], removed?: string): void {
+    const response = this.#response;
+    if (response === undefined || this.#isHandedOver) return;
+    this.#response = withHeaders(response, added, setLate, removed);
+    if (this.#response !== response) this.#copied = response;
+    this.#noteCookies(added);
+  }
+
+  #noteCookies(added: readonly StagedHeader[]): void {
+    if (added.some(isCookie)) cookieOwners.set(this.#response!, this.#identity ??= {});
+  }
+
+  /** Forgets the values that were set for a header. */
+  unstage(name: string): void {
+    const isSame = (header: StagedHeader) =>
+      header.name.length === name.length && header.name.toLowerCase() === name.toLowerCase();
+    if (this.#staged?.some(isSame)) this.#staged = this.#staged.filter((header) => !isSame(header));
+  }
+
+  /** Makes a copy of a response the current one, with the headers that were set on the context. */
+  accept(response: Response): Response {
+    this.#assigned = undefined;
+    this.#takeDraft();
+    const before = this.#response;
+    if (response === before) return response;
+    (this.request as Guarded)[UPGRADE_GUARD]?.note(response);
+    // A layer that kept the original: the copy has all that was set since.
+    if (before !== undefined && response === this.#copied) return before;
+
+    const copy = copyResponse(response);
+    const owner = cookieOwners.get(response);
+    if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
+    this.#copied = response;
+    if (this.#staged === undefined) return this.#response = copy;
+
+    // One that takes another's place describes its own body.
+    const staged = before === undefined
+      ? this.#staged
+      : this.#staged.filter(({ name }) => !describesBody(name));
+    this.#response = withHeaders(copy, staged, setEarly);
+    this.#noteCookies(staged);
+    return this.#response;
+  }
+
+  /** The value that was set for a header, which overrides a helper's default. */
+  chosen(name: string): string | undefined {
+    return this.#staged?.findLast((header) =>
+      header.mode === "set" && header.name.toLowerCase() === name
+    )?.value;
+  }
+
+  /** Drops the response after an error, with the headers that do not fit an error. */
+  discard(): void {
+    this.#takeDraft();
+    // The response that an outer layer may have had is void, but not what the layers had set.
+    this.#response = this.#copied = this.#assigned = undefined;
+    this.#staged = this.#staged?.filter(fitsError);
+  }
+
+  /** Returns the final response, which later headers no longer change. */
+  handOver(response: Response): Response {
+    const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.exists ||
+      this.request.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
+    let final = needsCopy ? this.accept(response) : response;
+    // Another application may pass this one on, cookies included.
+    if (this.#identity !== undefined) {
+      final = copyResponse(final);
+      cookieOwners.delete(final);
+    }
+
+    this.#response = final;
+    this.#isHandedOver = true;
+    return final;
+  }
+}
