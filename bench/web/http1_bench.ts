@@ -6,7 +6,8 @@ import "../_optional_variables.ts";
 import { Buffer } from "node:buffer";
 import { HTTPParser } from "npm:http-parser-js@0.5.10";
 import { DEFAULT_HTTP1_LIMITS } from "../../web/server/http1_limits.ts";
-import { type ByteBuffer, HeadParser } from "../../web/server/http1_parser.ts";
+import type { ByteBuffer } from "../../web/server/http1_input.ts";
+import { HeadParser } from "../../web/server/http1_parser.ts";
 import { readPublic, readResponse } from "../../web/server/http1_response.ts";
 
 const HEADS: Record<string, string> = {
