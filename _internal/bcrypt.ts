@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { randomBytes } from "node:crypto";
+import { requireBuiltIn } from "./built_in.ts";
 import { immediate } from "./time.ts";
 
 /** Blowfish's state: the subkeys, then four S-boxes of 256 words. */
@@ -101,6 +101,7 @@ function encode(bytes: Uint8Array): string {
 
 /** A random salt for 2^cost rounds. */
 export function bcryptSalt(cost: number): string {
+  const { randomBytes } = requireBuiltIn("node:crypto", "make a salt");
   return `$2a$${String(cost).padStart(2, "0")}$${encode(randomBytes(16))}`;
 }
 

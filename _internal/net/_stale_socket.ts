@@ -1,7 +1,7 @@
 /** The file of a Unix socket outlives a server that was killed, and keeps the next from starting. */
 import { lstatSync, rmSync } from "node:fs";
 import { connect } from "node:net";
-import { Worker } from "node:worker_threads";
+import { requireBuiltIn } from "../built_in.ts";
 
 const PROBE_TIMEOUT_MS = 10_000;
 const REFUSED = 2;
@@ -40,6 +40,7 @@ export async function removeStaleSocket(path: string): Promise<void> {
 export function removeStaleSocketSync(path: string): void {
   if (!isSocket(path)) return;
   const result = new Int32Array(new SharedArrayBuffer(4));
+  const { Worker } = requireBuiltIn("node:worker_threads", "probe a socket");
   const worker = new Worker(PROBE, { eval: true, execArgv: [], workerData: { path, result } });
   // Without an answer the socket counts as in use.
   worker.on("error", () => {});

@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import { requireBuiltIn } from "../built_in.ts";
 import { messageOf } from "../message_of.ts";
 import { systemClock, type Timer } from "../time.ts";
 import { loadCertificates, type TlsFiles } from "./server_tls.ts";
@@ -29,7 +29,7 @@ export class CertificateWatch {
     const { certFile, keyFile } = this.#files;
     try {
       // By contents: size and time miss a file that is overwritten within one step of the clock.
-      const hash = createHash("sha256");
+      const hash = requireBuiltIn("node:crypto", "watch a certificate").createHash("sha256");
       for (const file of [certFile, keyFile]) hash.update(Deno.readFileSync(file));
       const version = hash.digest("hex");
       if (version === this.#version) return false;

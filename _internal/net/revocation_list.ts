@@ -5,7 +5,8 @@
  * version, the algorithm, the issuer, this update, the next one, and serial numbers with dates.
  */
 import { Buffer } from "node:buffer";
-import { verify, type X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
+import { requireBuiltIn } from "../built_in.ts";
 import { DER, type DerElement, derElements } from "../der.ts";
 import { readPem } from "../pem.ts";
 
@@ -67,7 +68,12 @@ export class RevocationList {
     const bytes = signature.content.subarray(1);
     this.#signers = authorities.filter(({ publicKey }) => {
       try {
-        return verify(digest, signed!.whole, publicKey, bytes);
+        return requireBuiltIn("node:crypto", "serve TLS").verify(
+          digest,
+          signed!.whole,
+          publicKey,
+          bytes,
+        );
       } catch {
         return false; // a key of another kind
       }

@@ -1,5 +1,5 @@
 /** The `tls` option of every server: its shape, its check, and the reading of its certificates. */
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { requireBuiltIn } from "../built_in.ts";
 import { messageOf } from "../message_of.ts";
 import { checkOptions, type CustomRule, either, type OptionPolicy } from "../options.ts";
 import { pemCertificates, pemPrivateKey } from "../pem.ts";
@@ -188,6 +188,7 @@ function load(texts: TlsCertificate, names: TlsCertificate, refuse: Refuse): Loa
   let fits: boolean;
   try {
     const chain = pemCertificates(texts.cert);
+    const { createPrivateKey, X509Certificate } = requireBuiltIn("node:crypto", "serve TLS");
     const leaf = new X509Certificate(chain[0] ?? "");
     expected = `${names.key}: it is not a private key`;
     loaded = { cert: chain.join(""), key: pemPrivateKey(texts.key) ?? "", leaf };

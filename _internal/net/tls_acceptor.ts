@@ -1,11 +1,15 @@
-import { constants, X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
-import { createSecureContext, createServer, type Server, type TLSSocket } from "node:tls";
+import type { Server, TLSSocket } from "node:tls";
+import { requireBuiltIn } from "../built_in.ts";
 import { pemCertificates } from "../pem.ts";
 import { systemClock } from "../time.ts";
 import { hasUnrevokedPath, RevocationList } from "./revocation_list.ts";
 import { PortGate } from "./port_gate.ts";
 import { type ListenerTls, loadCertificates } from "./server_tls.ts";
+
+const nodeCrypto = () => requireBuiltIn("node:crypto", "serve TLS");
+const nodeTls = () => requireBuiltIn("node:tls", "serve TLS");
 
 const MAX_CHAIN_LENGTH = 10;
 
@@ -22,7 +26,7 @@ function keyOf(socket: Socket): string {
 /** Returns the certificate of a client, if it has shown one that an authority has signed. */
 export function verifiedCertificate(socket: TLSSocket): X509Certificate | undefined {
   const raw = socket.authorized ? socket.getPeerCertificate()?.raw : undefined;
-  return raw && new X509Certificate(raw);
+  return raw && new (nodeCrypto().X509Certificate)(raw);
 }
 
 /** Returns the client's certificate and its issuers, as the runtime links them. */
@@ -30,7 +34,7 @@ function presentedChain(socket: TLSSocket): X509Certificate[] {
   const chain: X509Certificate[] = [];
   let link = socket.getPeerCertificate(true);
   while (link?.raw !== undefined && chain.length < MAX_CHAIN_LENGTH) {
-    chain.push(new X509Certificate(link.raw));
+    chain.push(new (nodeCrypto().X509Certificate)(link.raw));
     if (link.issuerCertificate === link) break;
     link = link.issuerCertificate;
   }
@@ -60,7 +64,7 @@ export class TlsAcceptor {
       throw new TypeError("Cannot use an authority: it is not a certificate in PEM form");
     });
     const authorities = this.#authorities = tls.revocationLists?.length
-      ? ca.map((pem) => new X509Certificate(pem))
+      ? ca.map((pem) => new (nodeCrypto().X509Certificate)(pem))
       : [];
     this.#revoked = tls.revocationLists?.flatMap((pem) => RevocationList.read(pem, authorities)) ??
       [];
@@ -71,17 +75,17 @@ export class TlsAcceptor {
     const versions = { ...minVersion && { minVersion }, ...maxVersion && { maxVersion } };
     const contexts = certificates.map(({ cert, key, leaf }) => ({
       names: namesOf(leaf),
-      context: createSecureContext({ cert, key, ca, ...versions }),
+      context: nodeTls().createSecureContext({ cert, key, ca, ...versions }),
     }));
     const find = (name: string) => contexts.find(({ names }) => names.has(name));
-    this.#server = createServer({
+    this.#server = nodeTls().createServer({
       cert,
       key,
       ca,
       ...versions,
       ...alpnProtocols && { ALPNProtocols: [...alpnProtocols] },
       // A session ticket does not hold the client's intermediates, which the lists have to see.
-      ...this.#revoked.length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET },
+      ...this.#revoked.length > 0 && { secureOptions: nodeCrypto().constants.SSL_OP_NO_TICKET },
       requestCert: ca.length > 0,
       rejectUnauthorized: tls.authorities !== undefined,
       SNICallback(name, give) {
