@@ -1,7 +1,5 @@
 /** The parts of `web` that other units of the package use. Users cannot import this file. */
 export { unawaited } from "./failures/callbacks.ts";
-export { DEFAULT_PORT, listen, passwordGuard } from "./commands/command_listen.ts";
-export { asUsage } from "./commands/command_options.ts";
 export { compose } from "./routing/compose.ts";
 export { ownResponse } from "./response/decoded_response.ts";
 export { listOf, markStreaming, trimBlanks } from "./request/headers.ts";
@@ -11,7 +9,7 @@ export { mountPrefixOf } from "./routing/mount.ts";
 export { HEADERS, LIMITS, whole } from "./_options.ts";
 export { encodeLocation, normalizePath, pathOf } from "./routing/path.ts";
 export { ACCEPT } from "./request/request_link.ts";
-export { methodLabel } from "./request/request_labels.ts";
+export { methodLabel } from "./request/method_label.ts";
 export { retryDelayMs } from "./http_client/retry_delay.ts";
 export { TrustedProxies } from "./request/trusted_proxies.ts";
 export { Context, type ContextHost, type Middleware } from "./context.ts";

@@ -1,7 +1,7 @@
 import { checkValue } from "../_internal/options.ts";
 import { type Client, client as untraced, type ClientOptions, type RoutesOf } from "./client.ts";
 import { sendFromClient } from "./request/connection_of.ts";
-import { fetchInTrace, traceRequest } from "./telemetry/trace.ts";
+import { fetchInTrace, traceRequest } from "./telemetry/trace_request.ts";
 
 /**
  * Makes a client of an application's type: paths, parameters, validated input and JSON output are

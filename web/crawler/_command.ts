@@ -9,7 +9,7 @@ import {
 } from "../../_internal/cli/command_line.ts";
 import type { Given, LazyCommand } from "../../_internal/cli/commands.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
-import { asUsage } from "../internal.ts";
+import { asUsage } from "../commands/internal.ts";
 import { formatEvent, formatProgress, formatSummary } from "./_report.ts";
 import { type CrawlOptions, type CrawlResult, DEFAULT_CRAWL_LIMITS } from "./crawl_types.ts";
 import { Crawler } from "./crawler.ts";

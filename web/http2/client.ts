@@ -3,7 +3,7 @@ import { outsideTrace } from "../../_internal/trace/tracer.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { streamOf } from "../server/body_source.ts";
-import { traceRequest } from "../telemetry/trace.ts";
+import { traceRequest } from "../telemetry/trace_request.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import type { ByteStream, Connection as Socket } from "../../_internal/net/byte_stream.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";

@@ -8,7 +8,7 @@ import { HTTP1_FIELDS } from "../http2/fetch_fields.ts";
 import { makeHeaders, splitUrl } from "../http2/fetch_request.ts";
 import { checkOutgoing } from "../http2/message.ts";
 import type { HeaderField } from "../http2/hpack.ts";
-import { traceRequest } from "../telemetry/trace.ts";
+import { traceRequest } from "../telemetry/trace_request.ts";
 import { ClientConnection, type ClientStream, type Target } from "./_client_connection.ts";
 import { requireQuic } from "./_quic.ts";
 import { Http3Error } from "./http3_error.ts";

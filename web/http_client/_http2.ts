@@ -1,9 +1,10 @@
 /** The HTTP/2 connections to one origin: another is opened when all streams of the others are taken. */
 import { abortable } from "@std/async";
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
-import { Http2Client } from "../http2/client.ts";
+import type { Http2Client } from "../http2/client.ts";
 import type { Connector } from "./dial.ts";
 import { nativeSignal } from "../server/lazy_signal.ts";
 import { HttpClientError } from "./error.ts";
@@ -14,6 +15,9 @@ import { Http2Exchange } from "./_stream.ts";
 
 /** Only the streams' windows bind, so a response that nobody reads holds up no other. */
 const CONNECTION_WINDOW_BYTES = 2 ** 30;
+
+/** Loaded with the first connection, since most clients speak only HTTP/1.1. */
+let http2: typeof import("../http2/client.ts") | undefined;
 
 export class Http2Pool implements Transport {
   readonly #connector: Connector;
@@ -71,9 +75,10 @@ export class Http2Pool implements Transport {
   async #connect(): Promise<void> {
     const { connectTimeoutMs, headerBytes } = this.#limits;
     const { signal } = this.#closing;
+    http2 ??= await importOutsideContext(() => import("../http2/client.ts"));
     const bytes = await this.#connector.connect(connectTimeoutMs, signal);
     const limits = { headerBytes, connectionWindowBytes: CONNECTION_WINDOW_BYTES };
-    const client = new Http2Client(bytes, this.#connector.origin, { limits });
+    const client = new http2.Http2Client(bytes, this.#connector.origin, { limits });
     const timer = systemClock.after(connectTimeoutMs, () => client.close());
     try {
       // The server's SETTINGS come before the reply: how many streams it takes, and whether tunnels.

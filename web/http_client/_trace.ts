@@ -1,5 +1,5 @@
 import { activeSpan } from "../../_internal/trace/tracer.ts";
-import { traceRequest } from "../telemetry/trace.ts";
+import { traceRequest } from "../telemetry/trace_request.ts";
 import type { IncomingResponse, OutgoingRequest } from "./message.ts";
 import type { Transport } from "./_pool.ts";
 import { headersOf } from "./response.ts";

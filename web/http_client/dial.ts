@@ -1,7 +1,7 @@
 /** From a host name to a connection: resolve, check the addresses, dial one that was checked. */
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { abortable } from "@std/async";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
@@ -110,6 +110,7 @@ const ATTEMPT_DELAY_MS = 250;
 const MAX_ADDRESSES = 16;
 
 export async function resolveBySystem(hostname: string): Promise<string[]> {
+  const { lookup } = requireBuiltIn("node:dns/promises", "look up a host name");
   return (await lookup(hostname, { all: true })).map(({ address }) => address);
 }
 

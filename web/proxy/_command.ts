@@ -15,7 +15,8 @@ import {
   type ServerSettings,
 } from "../../_internal/cli/server_options.ts";
 import { absolutePath, onStopSignal } from "../../_internal/platform.ts";
-import { DEFAULT_PORT, type Handler, pathOf } from "../internal.ts";
+import { DEFAULT_PORT } from "../commands/internal.ts";
+import { type Handler, pathOf } from "../internal.ts";
 import { DEFAULT_HTTP1_LIMITS, type ServeConnectionOptions } from "../server/internal.ts";
 import { http2 } from "../http2/mod.ts";
 import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client/internal.ts";

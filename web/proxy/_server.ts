@@ -1,13 +1,8 @@
 /** The proxy as the command runs it: with its ports, its certificates and reloads. */
 import type { Log } from "../../_internal/log.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import {
-  DEFAULT_PORT,
-  type Handler,
-  listen,
-  passwordGuard,
-  type QuicProtocol,
-} from "../internal.ts";
+import { DEFAULT_PORT, listen, passwordGuard } from "../commands/internal.ts";
+import { type Handler, type QuicProtocol } from "../internal.ts";
 import { serveTls } from "../http2/mod.ts";
 import type { TlsServer } from "../http2/internal.ts";
 import { redirectToHttps } from "../middleware/internal.ts";

@@ -1,6 +1,6 @@
 /** Options, checked and with their defaults: a mistake shows at the start or at a reload, never later. */
 import { resolve } from "@std/path";
-import { domainToASCII } from "node:url";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { defined } from "../../_internal/defined.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
 import { LIMITS, whole } from "../internal.ts";
@@ -181,7 +181,10 @@ export function normalHost(host: string): string {
   return host.toLowerCase().replace(/(?<=[^.])\.$/, "")
     .replace(
       /[\p{L}\p{M}\p{N}-]+/gu,
-      (label) => /^[a-z\d-]+$/.test(label) ? label : domainToASCII(label) || label,
+      (label) =>
+        /^[a-z\d-]+$/.test(label)
+          ? label
+          : requireBuiltIn("node:url", "read a host name").domainToASCII(label) || label,
     );
 }
 

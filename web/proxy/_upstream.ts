@@ -1,5 +1,5 @@
 /** One server behind the proxy: its connections, its load and its health. */
-import { createHash } from "node:crypto";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
@@ -64,6 +64,7 @@ export class Upstream implements Candidate {
   ) {
     const { url, origin, socketPath, isHttp2 } = target;
     this.name = address === undefined ? url : `${url} (${address})`;
+    const { createHash } = requireBuiltIn("node:crypto", "run a proxy");
     this.id = createHash("sha256").update(this.name).digest("hex").slice(0, 16);
     this.weight = target.weight;
     this.health = new Health(() => environment.clock.monotonic());

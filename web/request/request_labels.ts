@@ -2,13 +2,6 @@
 import type { Context, Next } from "../context.ts";
 import type { LogEntry } from "../../_internal/log.ts";
 
-const METHODS = new Set("GET HEAD POST PUT PATCH DELETE OPTIONS CONNECT TRACE QUERY".split(" "));
-
-/** A method as a label: clients can make up any number of them. */
-export function methodLabel(method: string): string {
-  return METHODS.has(method) ? method : "_OTHER";
-}
-
 /** The ids that tie a log entry to its request and its trace. */
 export function requestIds(c: Context): Pick<LogEntry, "requestId" | "traceId" | "spanId"> {
   const span = c.get("span");

@@ -2,7 +2,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import type { OtelMeter } from "../../_internal/trace/open_telemetry.ts";
 import type { Handler } from "../handler.ts";
-import { methodLabel } from "../request/request_labels.ts";
+import { methodLabel } from "../request/method_label.ts";
 import { isUpgrade } from "../response/copy_response.ts";
 import { utf8Length } from "./http1_output.ts";
 import { readResponse, statedLength } from "./http1_response.ts";

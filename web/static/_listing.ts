@@ -1,8 +1,8 @@
 /** The page that lists a directory. */
-import { createHash } from "node:crypto";
 import { format as formatBytes } from "@std/fmt/bytes";
 import { join } from "@std/path";
 import { escape } from "@std/html";
+import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { type DotfileRule, isVisible } from "./_lookup.ts";
 import type { ListingEntry } from "./types.ts";
 
@@ -84,6 +84,7 @@ const STYLE =
 
 /** Returns a `Content-Security-Policy` that allows this page's own style sheet and nothing else. */
 export function listingPolicy(): string {
+  const { createHash } = requireBuiltIn("node:crypto", "list a directory");
   const hash = createHash("sha256").update(STYLE).digest("base64");
   return `default-src 'none'; style-src 'sha256-${hash}'; ` +
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

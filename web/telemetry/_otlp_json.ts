@@ -3,7 +3,7 @@
  * numbers and 64-bit integers as text.
  */
 import { systemClock } from "../../_internal/time.ts";
-import { VERSION } from "../../_internal/cli/command_line.ts";
+import { VERSION } from "../../_internal/version.ts";
 import type { BucketRange, Exemplar, Labels, MetricSnapshot } from "./metric_types.ts";
 import type { Attributes, FinishedSpan } from "../../_internal/trace/span.ts";
 

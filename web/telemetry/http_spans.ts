@@ -1,6 +1,6 @@
 /** The names and attributes of spans, by OpenTelemetry's semantic conventions for HTTP. */
 import type { Attributes, Span } from "../../_internal/trace/span.ts";
-import { methodLabel } from "../request/request_labels.ts";
+import { methodLabel } from "../request/method_label.ts";
 
 /** The name of a request's span. */
 export function spanNameOf(method: string, route?: string): string {

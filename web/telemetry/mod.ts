@@ -29,7 +29,8 @@ export {
   Tracer,
   type TracerOptions,
 } from "../../_internal/trace/tracer.ts";
-export { trace, tracedFetch, traceRequest } from "./trace.ts";
+export { trace } from "./trace.ts";
+export { tracedFetch, traceRequest } from "./trace_request.ts";
 export {
   type Attributes,
   type FinishedSpan,
