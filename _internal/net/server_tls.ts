@@ -1,4 +1,5 @@
 /** The `tls` option of every server: its shape, its check, and the reading of its certificates. */
+import type { X509Certificate } from "node:crypto";
 import { requireBuiltIn } from "../built_in.ts";
 import { messageOf } from "../message_of.ts";
 import { checkOptions, type CustomRule, either, type OptionPolicy } from "../options.ts";
