@@ -5,12 +5,8 @@ import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
-import {
-  RATE_LIMITERS,
-  RedisRateLimitStore,
-  SharedRateLimiter,
-  SlidingLog,
-} from "../../web/rate_limit/mod.ts";
+import { RedisRateLimitStore, SharedRateLimiter, SlidingLog } from "../../web/rate_limit/mod.ts";
+import { RATE_LIMITERS } from "../../web/rate_limit/internal.ts";
 import { LruCache, TieredCache } from "../mod.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { keysIn, onEachDenoKv } from "./_test_deno_kv.ts";

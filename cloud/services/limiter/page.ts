@@ -1,5 +1,9 @@
 /** The console's page that sends the same simulated traffic through each rate limiter. */
-import { RATE_LIMITERS, type RateLimiterFactory, type RateSetting } from "../../../web/mod.ts";
+import {
+  RATE_LIMITERS,
+  type RateLimiterFactory,
+  type RateSetting,
+} from "../../../web/rate_limit/internal.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { FIELDS_STYLE, NUMBER_INPUTS, readNumbers } from "../../console/number_fields.ts";
 import { LIMITER } from "./definition.ts";
