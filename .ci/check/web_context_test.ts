@@ -1,11 +1,11 @@
 /** Runs every member of `Context` on the application, from each path that exports it. */
 import { assertEquals, assertStrictEquals } from "@std/assert";
-import { ifAllowed } from "../_internal/testing/permissions.ts";
-import * as root from "../mod.ts";
-import * as app from "./app.ts";
-import type { Context } from "./context.ts";
-import * as core from "./core/mod.ts";
-import * as web from "./mod.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import * as root from "../../mod.ts";
+import * as app from "../../web/app.ts";
+import type { Context } from "../../web/context.ts";
+import * as core from "../../web/core/mod.ts";
+import * as web from "../../web/mod.ts";
 
 const ENTRIES = { "the root": root, "web": web, "web/app": app, "web/core": core };
 
