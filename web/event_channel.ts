@@ -163,7 +163,8 @@ export class EventChannel {
   /**
    * Sends an event to all subscribers, without waiting for them. Its data is serialized at once.
    *
-   * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
+   * @throws {TypeError} If its type or id has a line break or a NUL, its data has no JSON form, or
+   * its retry time is not a whole number.
    *
    * @example
    * ```ts

@@ -22,27 +22,103 @@
  *
  * @module
  */
-export * from "./handler.ts";
-export * from "./app.ts";
+export type {
+  Bindings,
+  ConnectionInfo,
+  ExecutionContext,
+  Handler,
+  ProtocolHandler,
+  ProtocolHost,
+  QuicHost,
+  QuicListener,
+  QuicProtocol,
+  UpgradedConnection,
+  UpgradedRequest,
+} from "./handler.ts";
+export { App, type AppOptions, CoreApp, type ErrorHandler, type ForwardedHeader } from "./app.ts";
 export type { AppOptions as CoreAppOptions } from "./app_options.ts";
-export type * from "./request/app_request.ts";
-export type * from "./response/types.ts";
-export * from "./context.ts";
+export type { AppRequest, ParseBodyOptions, ParsedBody } from "./request/app_request.ts";
+export type { HeaderMode, JsonResponse } from "./response/types.ts";
+export {
+  Context,
+  type ContextHost,
+  type HeaderRecord,
+  type Middleware,
+  type MiddlewareResult,
+  type MiddlewareWith,
+  type Next,
+  type PlainResponse,
+  type ResponseHeaders,
+  type RouteHandler,
+  type StatusOrInit,
+  type StatusResponse,
+} from "./context.ts";
 export { BodyWriter, type StreamSource } from "./response/body_writer.ts";
 export { type ByteStream, fromNodeSocket, streamPair } from "../_internal/net/byte_stream.ts";
-export * from "./http_error.ts";
+export { HttpError, type HttpErrorInit, type HttpErrorOptions } from "./http_error.ts";
 export { statusText } from "./response/status_text.ts";
-export * from "./multipart.ts";
-export * from "./routing/path_params.ts";
-export * from "./route_group.ts";
-export * from "./routing/route_types.ts";
-export * from "./router.ts";
-export * from "./event_channel.ts";
+export {
+  DEFAULT_MULTIPART_LIMITS,
+  type MultipartLimits,
+  MultipartPart,
+  type MultipartSource,
+  readForm,
+  readMultipart,
+} from "./multipart.ts";
+export type {
+  Flat,
+  JoinedPathParams,
+  NamedParam,
+  PathParams,
+  SegmentParams,
+  SegmentsParams,
+  WithoutConstraints,
+} from "./routing/path_params.ts";
+export { RouteGroup } from "./route_group.ts";
+export type {
+  AllVariables,
+  EitherMiddleware,
+  Joinable,
+  JoinedPattern,
+  JoinedRoutes,
+  MiddlewareList,
+  ProvidedBy,
+  RouteMethod,
+  RouteRecord,
+  TypedHandler,
+  UnlessGeneric,
+  VariablesBehind,
+  WithRoute,
+} from "./routing/route_types.ts";
+export {
+  MalformedPathError,
+  type Params,
+  type Route,
+  type RouteMatch,
+  RoutePatternError,
+  Router,
+  type RouterOptions,
+} from "./router.ts";
+export { EventChannel, type EventChannelOptions } from "./event_channel.ts";
 export { MemoryChannelBackend } from "./memory_channel_backend.ts";
 export type { LogChannelBackend } from "../_internal/channels/log_backend.ts";
 export type { ChannelBackendOptions } from "../_internal/channels/types.ts";
-export { formatSseEvent, type SseEvent, type SseOptions, SseStream } from "./sse.ts";
-export type * from "./client.ts";
+export { type SseEvent, type SseOptions, SseStream } from "./sse.ts";
+export type {
+  Client,
+  ClientMethod,
+  ClientOptions,
+  ClientRequest,
+  ClientResponse,
+  Delivered,
+  ExactJson,
+  Jsonified,
+  Optional,
+  OutputOf,
+  ParamValues,
+  PatternsOf,
+  RoutesOf,
+} from "./client.ts";
 export { client } from "./traced_client.ts";
 export { contentDisposition } from "./response/content_disposition.ts";
 export { type CookieOptions, formatCookie, parseCookies } from "./cookies.ts";
@@ -54,17 +130,271 @@ export {
   type LogEntry,
   type NativeLogEntry,
 } from "../_internal/log.ts";
-export * from "./failures/unhandled.ts";
-export * from "./server/mod.ts";
-export * from "./http_client/mod.ts";
-export * from "./websocket/mod.ts";
-export * from "./middleware/mod.ts";
-export * from "./static/mod.ts";
-export * from "./template/mod.ts";
-export * from "./rate_limit/mod.ts";
-export * from "./telemetry/mod.ts";
-export * from "./proxy/mod.ts";
-
-// Some of the entries above export only the types of these classes.
-export { Context } from "./context.ts";
-export { Span, Tracer } from "./telemetry/mod.ts";
+export { drainOnUnhandled } from "./failures/unhandled.ts";
+export {
+  type Attributes,
+  CertificateError,
+  type Clock,
+  CodedError,
+  DEFAULT_HTTP1_LIMITS,
+  type ErrorKind,
+  type Http1Limits,
+  HttpServer,
+  type HttpServerStats,
+  HttpWorkers,
+  ListenError,
+  serve,
+  serveConnection,
+  type ServeConnectionOptions,
+  type ServeOptions,
+  type ServeUnixOptions,
+  type ServeWorkersOptions,
+  type SpanIds,
+  type SpanKind,
+  type SpanOptions,
+  type Timer,
+  type TlsFiles,
+  type TlsOptions,
+  type TraceContext,
+  workerData,
+} from "./server/mod.ts";
+export {
+  type ClientTlsOptions,
+  DEFAULT_HTTP_CLIENT_LIMITS,
+  type Dialer,
+  type DialOptions,
+  type DialTarget,
+  HttpClient,
+  HttpClientError,
+  type HttpClientErrorCode,
+  type HttpClientLimits,
+  type HttpClientOptions,
+  type HttpClientRequestInit,
+  type HttpClientResponse,
+  type HttpClientStats,
+  type Resolver,
+} from "./http_client/mod.ts";
+export {
+  type ChannelBackend,
+  type ChannelEntry,
+  type ChannelSubscriber,
+  connectWebSocket,
+  DEFAULT_WEBSOCKET_LIMITS,
+  ReconnectingWebSocket,
+  type ReconnectingWebSocketOptions,
+  type RoomFrame,
+  upgradeWebSocket,
+  type WebSocketClientOptions,
+  type WebSocketClosed,
+  type WebSocketCompression,
+  type WebSocketConnection,
+  WebSocketError,
+  type WebSocketLimits,
+  type WebSocketMessage,
+  WebSocketRooms,
+  type WebSocketRoomsOptions,
+  type WebSocketServerOptions,
+} from "./websocket/mod.ts";
+export {
+  type AccessLogEntry,
+  basicAuth,
+  type BasicAuthOptions,
+  bearerAuth,
+  type BearerAuthOptions,
+  bodyLimit,
+  type BodyLimitOptions,
+  type ClientInput,
+  compress,
+  type CompressEncoding,
+  type CompressOptions,
+  cookies,
+  type CookiesOptions,
+  cors,
+  type CorsOptions,
+  csrf,
+  type CsrfOptions,
+  DEFAULT_SECURE_HEADERS,
+  type DenoKv,
+  etag,
+  type EtagOptions,
+  every,
+  except,
+  formatAccessLog,
+  forms,
+  ipRules,
+  type IpRulesOptions,
+  type JwtAlgorithm,
+  jwtAuth,
+  type JwtAuthOptions,
+  type JwtClaims,
+  JwtError,
+  type JwtErrorCode,
+  type JwtKey,
+  type JwtKeySet,
+  language,
+  type LanguageOptions,
+  logger,
+  type LoggerOptions,
+  MemorySessionStore,
+  methodOverride,
+  type MethodOverrideOptions,
+  type MiddlewareOrCondition,
+  recovery,
+  redirectToHttps,
+  type RedirectToHttpsOptions,
+  remoteKeySet,
+  type RemoteKeySetOptions,
+  type RequestCondition,
+  requestId,
+  type RequestIdOptions,
+  type RequestValidators,
+  type RouteDescription,
+  type SchemaIssue,
+  type SchemaResult,
+  secureHeaders,
+  Session,
+  session,
+  type SessionCache,
+  type SessionDatabase,
+  type SessionOptions,
+  type SessionRedisClient,
+  type SessionStore,
+  signJwt,
+  some,
+  type StandardSchema,
+  streaming,
+  timeout,
+  type TimeoutOptions,
+  Timing,
+  timing,
+  validate,
+  type ValidatedHandler,
+  ValidationError,
+  type ValidationIssue,
+  type ValidationProblem,
+  type Validator,
+  type ValidatorInput,
+  type ValidatorOutput,
+  type ValidInput,
+  verifyJwt,
+  type VerifyJwtOptions,
+} from "./middleware/mod.ts";
+export {
+  type CacheRule,
+  type CacheRuleFile,
+  defaultCacheRule,
+  FileChangedError,
+  type Listing,
+  type ListingEntry,
+  serveFile,
+  type ServeFileOptions,
+  staticFiles,
+  type StaticFilesOptions,
+  type StaticHandler,
+} from "./static/mod.ts";
+export {
+  loadTemplates,
+  type LoadTemplatesOptions,
+  safeAttribute,
+  SafeContent,
+  safeCss,
+  safeHtml,
+  safeJs,
+  type SafeKind,
+  safeSrcset,
+  safeUrl,
+  TemplateError,
+  type TemplateErrorCode,
+  type TemplateFunction,
+  type TemplateOptions,
+  TemplateSet,
+} from "./template/mod.ts";
+export {
+  Bulkhead,
+  type BulkheadOptions,
+  FixedWindow,
+  Gcra,
+  LeakyBucket,
+  LoadShedder,
+  type LoadShedderOptions,
+  MemoryRateLimiter,
+  OverloadError,
+  type OverloadErrorCode,
+  type Priority,
+  type RateAlgorithm,
+  rateLimit,
+  type RateLimitDecision,
+  type RateLimiter,
+  type RateLimiterOptions,
+  type RateLimitOptions,
+  type RateLimitStatus,
+  type RateLimitStore,
+  type RateLimitWaitOptions,
+  type RateStateChange,
+  type RedisLike,
+  RedisRateLimitStore,
+  SharedMemoryRateLimitStore,
+  SharedRateLimiter,
+  type SharedRateLimiterOptions,
+  SlidingLog,
+  SlidingWindow,
+  type SteadyRateOptions,
+  TokenBucket,
+} from "./rate_limit/mod.ts";
+export {
+  activeSpan,
+  type BucketRange,
+  type Collector,
+  Counter,
+  type Exemplar,
+  ExponentialHistogram,
+  type ExponentialPoint,
+  type FinishedSpan,
+  Gauge,
+  Histogram,
+  type HistogramPoint,
+  httpMetrics,
+  type Labels,
+  type Metric,
+  MetricFamily,
+  type MetricOf,
+  type MetricOptions,
+  Metrics,
+  type MetricSnapshot,
+  type NumberPoint,
+  OtlpExporter,
+  type OtlpExporterOptions,
+  type OtlpExporterStats,
+  processMetrics,
+  readTraceContext,
+  Span,
+  type SpanEvent,
+  type SpanExporter,
+  type SpanStart,
+  trace,
+  tracedFetch,
+  Tracer,
+  traceRequest,
+  type TracerOptions,
+  writeTraceContext,
+} from "./telemetry/mod.ts";
+export {
+  type BalanceStrategy,
+  type CircuitBreakerOptions,
+  type ForwardOptions,
+  type HealthCheckOptions,
+  proxy,
+  type ProxyBasicAuth,
+  type ProxyCacheOptions,
+  type ProxyCacheRules,
+  type ProxyCacheStats,
+  type ProxyOptions,
+  type ProxyRateLimit,
+  type ProxyRoute,
+  type ProxyRouteStats,
+  ReverseProxy,
+  type ReverseProxyOptions,
+  type ReverseProxyStats,
+  type UpstreamOptions,
+  type UpstreamStats,
+} from "./proxy/mod.ts";

@@ -50,16 +50,6 @@ const LINE_BREAK = /\r\n|\r|\n/;
  *
  * @throws {TypeError} If the type or the id has a line break or a NUL in it, the payload has no JSON
  * form, or the retry time is not a whole number of milliseconds.
- *
- * @example
- * ```ts
- * import { formatSseEvent } from "@groundwork/std/web";
- * import { assertEquals } from "@std/assert";
- *
- * assertEquals(formatSseEvent({ event: "tick", data: "1" }), "event: tick\ndata: 1\n\n");
- * ```
- *
- * @category Streams and events
  */
 export function formatSseEvent(event: SseEvent): string {
   let text = "";
@@ -130,7 +120,8 @@ export class SseStream {
   /**
    * Sends an event; resolves when there is room for the next one.
    *
-   * @throws {TypeError} If the event cannot be written; see {@linkcode formatSseEvent}.
+   * @throws {TypeError} If its type or id has a line break or a NUL, its data has no JSON form, or
+   * its retry time is not a whole number.
    * @throws The reason of {@linkcode signal} if the client is gone. A producer need not catch it.
    *
    * @example

@@ -16,12 +16,27 @@
  *
  * @module
  */
-export * from "./crawler.ts";
-export * from "./crawl_types.ts";
-export * from "./format_crawl_result.ts";
-export * from "./html_tokenizer.ts";
+export { Crawler } from "./crawler.ts";
+export {
+  type CrawledPage,
+  type CrawlEvent,
+  type CrawlLimits,
+  type CrawlOptions,
+  type CrawlProblem,
+  type CrawlResult,
+  type CrawlStats,
+  DEFAULT_CRAWL_LIMITS,
+} from "./crawl_types.ts";
+export { formatCrawlResult } from "./format_crawl_result.ts";
+export {
+  type Doctype,
+  type HtmlHandler,
+  type HtmlTextState,
+  HtmlTokenizer,
+  type HtmlTokenizerOptions,
+} from "./html_tokenizer.ts";
 export { normalizeUrl } from "./normalize_url.ts";
-export * from "./robots_txt.ts";
+export { RobotsTxt } from "./robots_txt.ts";
 
 // Types that the signatures above name.
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";

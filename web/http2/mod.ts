@@ -24,14 +24,46 @@ export type {
   UpgradedConnection,
   UpgradedRequest,
 } from "../handler.ts";
-export * from "./acme.ts";
-export * from "./client.ts";
-export * from "./hpack.ts";
-export * from "./http2_error.ts";
+export { AcmeClient, AcmeError, type AcmeOptions, LETS_ENCRYPT } from "./acme.ts";
+export {
+  Http2Client,
+  type Http2ClientOptions,
+  type Http2ClientTls,
+  type Http2RequestInit,
+} from "./client.ts";
+export {
+  type HeaderField,
+  HpackDecoder,
+  type HpackDecoderOptions,
+  HpackEncoder,
+  secretField,
+} from "./hpack.ts";
+export {
+  ERROR_CODES,
+  errorCodeOf,
+  errorNumberOf,
+  Http2Error,
+  type Http2ErrorCode,
+  type Http2ErrorOptions,
+} from "./http2_error.ts";
 export { DEFAULT_HTTP2_LIMITS, type Http2Limits } from "./http2_limits.ts";
-export * from "./server.ts";
-export * from "./stream.ts";
-export * from "./tls_server.ts";
+export { http2, type Http2Options } from "./server.ts";
+export type {
+  Http2ClientStream,
+  Http2Request,
+  Http2Response,
+  Http2ServerStream,
+  Http2Stream,
+} from "./stream.ts";
+export {
+  type ClientCertificate,
+  clientCertificateOf,
+  type ClientCertificateOptions,
+  serveTls,
+  type ServeTlsOptions,
+  type TlsCertificate,
+  TlsServer,
+} from "./tls_server.ts";
 
 // Types that the signatures above name.
 export type { Log, LogEntry } from "../../_internal/log.ts";

@@ -2,7 +2,7 @@
 import type { Log } from "../../_internal/log.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { DEFAULT_PORT, listen, passwordGuard } from "../commands/internal.ts";
-import { type Handler, type QuicProtocol } from "../internal.ts";
+import type { Handler, QuicProtocol } from "../internal.ts";
 import { serveTls } from "../http2/mod.ts";
 import type { TlsServer } from "../http2/internal.ts";
 import { redirectToHttps } from "../middleware/internal.ts";

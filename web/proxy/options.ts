@@ -91,7 +91,12 @@ export interface ProxyRateLimit {
   windowMs?: number;
   /** Requests at once, for `token-bucket` and `gcra`. @default {rate} */
   burst?: number;
-  /** A name in `RATE_LIMITERS`. @default {"token-bucket"} */
+  /**
+   * One of `"token-bucket"`, `"gcra"`, `"leaky-bucket"`, `"fixed-window"`,
+   * `"sliding-window"` or `"sliding-log"`.
+   *
+   * @default {"token-bucket"}
+   */
   algorithm?: string;
   /** Whose quota a request uses. Requests without that key use their address's. @default {"address"} */
   key?: ForwardOptions["hashKey"];

@@ -7,14 +7,13 @@ import {
   FixedWindow,
   LeakyBucket,
   OverloadError,
-  RATE_LIMITERS,
   rateLimit,
-  type RateSetting,
   SharedRateLimiter,
   SlidingLog,
   SlidingWindow,
   TokenBucket,
 } from "../mod.ts";
+import { RATE_LIMITERS, type RateSetting } from "./rate_limit.ts";
 
 /** One key by the textbook definition, in BigInt microseconds. */
 interface Model {

@@ -1,12 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import {
-  FixedWindow,
-  RATE_LIMITERS,
-  SharedMemoryRateLimitStore,
-  SharedRateLimiter,
-  SlidingLog,
-} from "../mod.ts";
+import { FixedWindow, SharedMemoryRateLimitStore, SharedRateLimiter, SlidingLog } from "../mod.ts";
+import { RATE_LIMITERS } from "./rate_limit.ts";
 
 const { allocate } = SharedMemoryRateLimitStore;
 const DAY_MS = 86_400_000;

@@ -11,18 +11,6 @@ const DATE = /^\d{0,4}(?:dec|feb)\d{0,6}$/;
  * the extension of 8 to 64 characters in which digits and letters are mixed, hexadecimal or
  * base64url. A word with a year (`menu-Summer2025.pdf`) or a date is not a hash. A hash that
  * happens to look like one only costs a revalidation.
- *
- * @example
- * ```ts
- * import { isHashedName } from "@groundwork/std/web";
- * import { assert, assertFalse } from "@std/assert";
- *
- * assert(isHashedName("app.3f2a9c1b.js"));
- * assert(isHashedName("index-BxK2a9Qd.css"));
- * assertFalse(isHashedName("minutes-March2024.pdf"));
- * ```
- *
- * @category Files and uploads
  */
 export function isHashedName(name: string): boolean {
   const part = /[.-]([A-Za-z0-9_]{8,64})(?:\.[A-Za-z0-9]{1,8}){1,2}$/.exec(name)?.[1];
@@ -34,7 +22,7 @@ export function isHashedName(name: string): boolean {
 
 /**
  * The rule used unless another is given: a year and `immutable` for hashed names
- * ({@linkcode isHashedName}), `no-cache` (keep, but revalidate) for everything else. Neither lets a
+ * (such as `app.3f2a9c1b.js`), `no-cache` (keep, but revalidate) for everything else. Neither lets a
  * shared cache keep what was sent behind a password.
  *
  * @example

@@ -6,7 +6,7 @@
  * @module
  */
 export type { CacheRule, CacheRuleFile, ServeFileOptions } from "./types.ts";
-export { defaultCacheRule, isHashedName } from "./cache_rule.ts";
+export { defaultCacheRule } from "./cache_rule.ts";
 export { FileChangedError, serveFile } from "./serve_file.ts";
 export {
   type Listing,

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
-import { App, cors, formatSseEvent, type Middleware, validate } from "../mod.ts";
+import { App, cors, type Middleware, validate } from "../mod.ts";
+import { formatSseEvent } from "../sse.ts";
 
 const showTeam: Middleware = (c, next) => {
   c.header("team", `${c.param("team")},${c.req.param("team")},${c.params.team}`);
