@@ -28,7 +28,7 @@ import { requestIds } from "./request/request_labels.ts";
 import { CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
 import { trackConnections } from "./request/running_requests.ts";
 import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
-import { finishUpgrade } from "./request/waiting_upgrades.ts";
+import { finishUpgrade } from "./request/request_origin.ts";
 import { guardUpgrade, needsUpgradeGuard } from "./request/upgrade_guard.ts";
 import { headOf } from "./response/head.ts";
 import { RouteGroup } from "./route_group.ts";

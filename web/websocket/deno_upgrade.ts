@@ -6,8 +6,7 @@
  */
 import { defersUpgrades } from "../request/request_link.ts";
 import type { ConnectionInfo } from "../handler.ts";
-import { originOf } from "../request/request_origin.ts";
-import { deferUpgrade } from "../request/waiting_upgrades.ts";
+import { deferUpgrade, originOf } from "../request/request_origin.ts";
 import { DenoSocket } from "./_deno_socket.ts";
 import type { Terms } from "./_endpoint.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
