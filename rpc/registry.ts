@@ -1,21 +1,22 @@
+import { importOutsideContext } from "../_internal/async_context.ts";
 import { detach } from "../_internal/detach.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { heapGuard } from "../_internal/memory.ts";
 import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
-import { SiteGuard } from "../_internal/net/site_guard.ts";
+import { ownHandler } from "../_internal/net/request_stand_in.ts";
+import type { TlsCertificate, TlsFiles } from "../_internal/net/server_tls.ts";
 import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
-import { type Clock, systemClock, timeoutSignal } from "../_internal/time.ts";
-import { readTraceContext } from "../_internal/trace/trace_context.ts";
-import { activeSpan, inServerSpan, type Tracer } from "../_internal/trace/tracer.ts";
-import { App, type Context } from "../web/app.ts";
-import { bearerAuth, bodyLimit } from "../web/middleware/internal.ts";
-import { type HttpServer, serve, type ServeOptions } from "../web/server/mod.ts";
-import { hasWildcardHost, withSenderHost } from "./balancing/wildcard_host.ts";
+import { type Clock, systemClock } from "../_internal/time.ts";
+import type { Tracer } from "../_internal/trace/tracer.ts";
+import type { HttpServer } from "../web/server/mod.ts";
+import { type Leases, RegistryHandler, SERVICE_NAME } from "./balancing/registry_handler.ts";
+import { hasWildcardHost } from "./balancing/wildcard_host.ts";
 import { type Deadline, Deadlines } from "./calls/deadlines.ts";
 import { limitsOf, TRACER } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
+import type { RequestConnection } from "./request_connection.ts";
 
 /**
  * Bounds on what an {@linkcode RpcRegistry} holds.
@@ -70,7 +71,7 @@ export interface RpcRegistryOptions {
   /** Closes the registry when it aborts. @default {none} */
   signal?: AbortSignal;
   /** Serves HTTPS. @default {no TLS} */
-  tls?: NonNullable<ServeOptions["tls"]>;
+  tls?: TlsCertificate | TlsFiles;
   /**
    * Receives an entry for each endpoint that is added or removed, and the server's errors.
    *
@@ -116,7 +117,6 @@ export interface ServiceEndpoints {
 /** How long a lease lasts unless its owner says otherwise, in milliseconds. */
 const DEFAULT_TTL_MS = 15_000;
 const MIN_TTL_MS = 100;
-const SERVICE_NAME = /^[\w.$-]{1,255}$/;
 const RULES = {
   password: "secret",
   limits: "object",
@@ -183,7 +183,7 @@ export class RpcRegistry implements AsyncDisposable {
   /** Resolves when the registry is closed and its last connection has ended. */
   readonly finished: Promise<void>;
   /** Serves its HTTP requests: for a registry that is part of another server. */
-  readonly fetch: App["fetch"];
+  readonly fetch: (request: Request, info?: RequestConnection) => Promise<Response>;
   readonly #limits: RpcRegistryLimits;
   readonly #services = new Map<string, Service>();
   readonly #clock: Clock;
@@ -191,8 +191,6 @@ export class RpcRegistry implements AsyncDisposable {
   readonly #deadlines: Deadlines;
   readonly #finished = Promise.withResolvers<void>();
   readonly #closing = new AbortController();
-  /** Tells clients that the registry has restarted, and may not know all endpoints yet. */
-  readonly #instance = crypto.randomUUID();
   #count = 0;
   #revision: number;
   #server: HttpServer | undefined;
@@ -214,23 +212,32 @@ export class RpcRegistry implements AsyncDisposable {
     // The wall clock only sets where revisions begin.
     this.#revision = clock.now();
     this.finished = this.#finished.promise;
-    const app = new App(log === undefined ? {} : { log });
-    app.use((c, next) => {
-      // A server that the registry is mounted in may have started a span already.
-      const caller = activeSpan() ?? readTraceContext(c.lazyReq.headers);
-      if (tracer === undefined && caller === activeSpan()) return next();
-      const { method } = c.lazyReq;
-      return inServerSpan(tracer, caller, method, { "http.request.method": method }, () => next());
+
+    const handler = new RegistryHandler(this.#leases(), {
+      password,
+      limits: this.#limits,
+      clock,
+      tracer,
+      closing: this.#closing.signal,
     });
-    const guard = new SiteGuard({ browsers: "refused" });
-    app.use((c, next) => guard.refuse(c.lazyReq, c.info) ?? next());
-    if (password !== undefined) app.use(bearerAuth({ token: password }));
-    app.use(bodyLimit({ maxBytes: this.#limits.endpointBytes }));
-    app.get("/services", (c) => c.json(this.services()));
-    app.get("/services/:name", (c) => this.#get(c, c.param("name")));
-    app.put("/services/:name", (c) => this.#put(c, c.param("name")));
-    app.delete("/services/:name", (c) => this.#delete(c, c.param("name")));
-    this.fetch = app.fetch;
+    this.fetch = ownHandler<RpcRegistry["fetch"]>((request, info) =>
+      handler.respond(request, info)
+    );
+  }
+
+  #leases(): Leases {
+    return {
+      services: () => this.services(),
+      endpoints: (name) => this.endpoints(name),
+      changes: (name, after, signal) => this.changes(name, after, signal),
+      remove: (name, url) => this.#removeLease(name, url),
+      register: (name, endpoint, ttlMs, sentUrl) => {
+        const lastsMs = this.register(name, endpoint, ttlMs);
+        const lease = this.#services.get(name)?.leases.get(endpoint.url);
+        if (lease !== undefined && endpoint.url !== sentUrl) lease.wildcardUrl = sentUrl;
+        return lastsMs;
+      },
+    };
   }
 
   /**
@@ -247,10 +254,11 @@ export class RpcRegistry implements AsyncDisposable {
    * assertStringIncludes(registry.url, "http://127.0.0.1:");
    * ```
    */
-  // deno-lint-ignore require-await -- so that errors reject
   static async start(options: RpcRegistryOptions = {}): Promise<RpcRegistry> {
     options = checkOptions("RpcRegistry.start()", options, START_RULES, POLICY);
+    const { serve } = await importOutsideContext(() => import("../web/server/mod.ts"));
     options.signal?.throwIfAborted();
+
     const registry = new RpcRegistry(pickOptions(options, RULES));
     const { port = 9_999, hostname = "127.0.0.1", tls } = options;
     const shared = pickOptions(options, { log: "log", clock: "clock" });
@@ -379,66 +387,6 @@ export class RpcRegistry implements AsyncDisposable {
       if (left?.leases.size === 0 && left.waiting.size === 0) this.#services.delete(name);
     }
     return this.endpoints(name);
-  }
-
-  #get(c: Context, name: string): Response | Promise<Response> {
-    if (!SERVICE_NAME.test(name)) return c.text("This is not the name of a service\n", 400);
-    if (c.lazyReq.headers.get("accept")?.includes("text/event-stream")) {
-      return c.sse(async (stream) => {
-        const signal = AbortSignal.any([stream.signal, this.#closing.signal]);
-        for (let revision = -1; !signal.aborted;) {
-          const now = await this.changes(name, revision, signal);
-          if (now.revision === revision) continue;
-          revision = now.revision;
-          await stream.send({ event: "endpoints", id: String(revision), data: now });
-        }
-      });
-    }
-    c.header("registry-instance", this.#instance);
-    const after = c.query("after");
-    if (after === undefined) return c.json(this.endpoints(name));
-    const waitMs = Math.min(Number(c.query("waitMs") ?? 30_000), this.#limits.waitMs);
-    if (!/^\d{1,16}$/.test(after) || !(waitMs >= 0)) {
-      return c.text("after and waitMs are whole numbers\n", 400);
-    }
-    return this.#wait(c, name, Number(after), waitMs);
-  }
-
-  async #wait(c: Context, name: string, after: number, waitMs: number): Promise<Response> {
-    using timeout = timeoutSignal(waitMs, this.#clock);
-    const signal = AbortSignal.any([c.signal, this.#closing.signal, timeout.signal]);
-    return c.json(await this.changes(name, after, signal));
-  }
-
-  async #put(c: Context, name: string): Promise<Response> {
-    try {
-      const { ttlMs, ...endpoint } = await c.lazyReq.json();
-      const { url } = endpoint;
-      if (typeof url === "string") endpoint.url = withSenderHost(url, c.info?.remoteAddr);
-      const lastsMs = this.register(name, endpoint, ttlMs);
-      const lease = this.#services.get(name)?.leases.get(endpoint.url);
-      if (lease !== undefined && endpoint.url !== url) lease.wildcardUrl = url;
-      return c.json({ ttlMs: lastsMs, revision: this.endpoints(name).revision });
-    } catch (error) {
-      if (error instanceof RangeError) return c.text(`${error.message}\n`, 507);
-      if (error instanceof TypeError || error instanceof SyntaxError) {
-        return c.text(`${error.message}\n`, 400);
-      }
-      throw error;
-    }
-  }
-
-  #delete(c: Context, name: string): Response {
-    const url = c.query("url", "");
-    try {
-      // Other machines may have registered the same URL, and a server that leaves must not remove them.
-      const removed = this.#removeLease(name, url) ||
-        this.#removeLease(name, withSenderHost(url, c.info?.remoteAddr));
-      return removed ? c.body(null, 204) : c.text("There is no such endpoint\n", 404);
-    } catch (error) {
-      if (error instanceof TypeError) return c.text(`${error.message}\n`, 400);
-      throw error;
-    }
   }
 
   /** Returns the current counts. */

@@ -158,6 +158,57 @@ ifAllowed.test("the registry refuses what is malformed, too much, without the to
   assertThrows(() => new RpcRegistry({ limits: { endpoints: 0 } }), RangeError);
 });
 
+Deno.test("`RpcRegistry.fetch` answers other paths, methods and credentials", async () => {
+  await using registry = new RpcRegistry({ password: "secret" });
+  const challenge = 'Bearer realm="Restricted"';
+  const cases = [
+    ["GET", "/nowhere", "", 401, challenge],
+    ["GET", "/services", "Basic c2VjcmV0", 401, challenge],
+    ["GET", "/services", "Bearer a b", 400, `${challenge}, error="invalid_request"`],
+    ["GET", "/services", "Bearer no", 401, `${challenge}, error="invalid_token"`],
+    ["GET", "/services", "bearer secret", 200, null],
+    ["HEAD", "/services/a%24b", "Bearer secret", 200, null],
+    ["GET", "/services/%zz", "Bearer secret", 400, null],
+    ["GET", "/services/", "Bearer secret", 404, null],
+    ["GET", "/services/A/b", "Bearer secret", 404, null],
+    ["POST", "/services", "Bearer secret", 405, "GET, HEAD, OPTIONS"],
+    ["OPTIONS", "/services/A", "Bearer secret", 204, "GET, HEAD, PUT, DELETE, OPTIONS"],
+  ] as const;
+  for (const [method, path, authorization, ...expected] of cases) {
+    const request = new Request(`http://127.0.0.1${path}`, { method, headers: { authorization } });
+    const { status, headers } = await registry.fetch(request);
+    const field = headers.get("www-authenticate") ?? headers.get("allow");
+    assertEquals([status, field], expected, `${method} ${path} with "${authorization}"`);
+  }
+});
+
+Deno.test("`RpcRegistry.fetch` limits a body of unknown length, also after unpacking it", async () => {
+  await using registry = new RpcRegistry({ limits: { endpointBytes: 100 } });
+  const put = async (body: ReadableStream, encoding: string) => {
+    const init = { method: "PUT", body, headers: { "content-encoding": encoding }, duplex: "half" };
+    return (await registry.fetch(new Request("http://127.0.0.1/services/A", init))).status;
+  };
+  const plain = (length: number) => new Response('{"url":"tcp://a:1"}'.padEnd(length)).body!;
+  const packed = (length: number) => plain(length).pipeThrough(new CompressionStream("gzip"));
+
+  assertEquals([await put(plain(100), "identity"), await put(plain(101), "identity")], [200, 413]);
+  assertEquals([await put(packed(100), "gzip"), await put(packed(101), "gzip")], [200, 413]);
+  assertEquals(await put(plain(100), "gzip"), 400);
+});
+
+ifAllowed.test("a mounted registry finds the sender's address, and its events end with the server", async () => {
+  await using registry = new RpcRegistry();
+  await using wrapped = serve({ port: 0 }, (request) => registry.fetch(request));
+  await using _lease = await registerEndpoint(wrapped.url, "A", "tcp://0.0.0.0:1");
+  assertEquals(registry.services(), { A: [{ url: "tcp://127.0.0.1:1" }] });
+
+  const server = serve({ port: 0 }, registry.fetch);
+  const headers = { accept: "text/event-stream" };
+  const events = (await fetch(`${server.url}/services/B`, { headers })).text();
+  await server.close();
+  assertEquals(await events, 'event: endpoints\nid: 0\ndata: {"revision":0,"endpoints":[]}\n\n');
+});
+
 ifAllowed.test("fileResolver() reads lists and JSON, and follows changes", async () => {
   const path = await Deno.makeTempFile();
   const resolver = fileResolver(path, { pollMs: 10 });

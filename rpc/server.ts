@@ -1,10 +1,14 @@
-import { type AsyncContext, captureContext } from "../_internal/async_context.ts";
+import {
+  type AsyncContext,
+  captureContext,
+  importOutsideContext,
+} from "../_internal/async_context.ts";
 import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
-import { listen, type Listener } from "../_internal/net/listen.ts";
+import type { Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
 import { passwordRefusal } from "../_internal/net/secret.ts";
-import { checkServerTls, type ServerTls } from "../_internal/net/server_tls.ts";
+import type { ServerTls } from "../_internal/net/server_tls.ts";
 import { checkOptions, pickOptions } from "../_internal/options.ts";
 import { deadline } from "../_internal/time.ts";
 import { outsideTrace } from "../_internal/trace/active_trace.ts";
@@ -31,6 +35,7 @@ import {
 import { ServiceHost } from "./core/service_host.ts";
 import { isCallRequest } from "./http/message.ts";
 import { ServedRequests } from "./http/served_requests.ts";
+import type { RequestConnection } from "./request_connection.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 
@@ -218,6 +223,13 @@ export class RpcServer implements AsyncDisposable {
   async listen(options: RpcListenOptions = {}): Promise<void> {
     const { signal, tls, ...address } = checkOptions("listen()", options, LISTEN_RULES);
     const { clock, limits } = this.#host;
+
+    // These load the socket and TLS modules of Node.js, which a server without a port does not need.
+    const { listen } = await importOutsideContext(() => import("../_internal/net/listen.ts"));
+    const { checkServerTls } = await importOutsideContext(() =>
+      import("../_internal/net/server_tls.ts")
+    );
+
     let listener: Listener | undefined;
     try {
       if (this.#closing === undefined) {
@@ -310,7 +322,7 @@ export class RpcServer implements AsyncDisposable {
    *
    * Under `Deno.serve`, an `http://` connection uses a WebSocket.
    */
-  readonly fetch = (request: Request, info?: ConnectionInfo): Response => {
+  readonly fetch = (request: Request, info?: RequestConnection): Response => {
     const upgrade = request.headers.get("upgrade")?.toLowerCase();
     const context = outsideTrace(captureContext);
     const isTunnel = request.method === "CONNECT" || upgrade === UPGRADE_NAME;
@@ -322,7 +334,8 @@ export class RpcServer implements AsyncDisposable {
     if (upgrade === "websocket" && info?.upgrade !== undefined) {
       return upgradeWebSocket(
         request,
-        info,
+        // Only the servers of `web` have `upgrade()`.
+        info as ConnectionInfo,
         (socket) => this.#accept(context, fromWebSocket(socket), info.remoteAddr, { request }),
       );
     }
@@ -367,7 +380,7 @@ export class RpcServer implements AsyncDisposable {
    */
   readonly post = (
     request: Request,
-    info?: Pick<ConnectionInfo, "remoteAddr">,
+    info?: Pick<RequestConnection, "remoteAddr">,
   ): Promise<Response> => {
     if (isCallRequest(request)) return this.#requests.respond(request, info?.remoteAddr);
     return this.#fetchStreams.respond(request, (stream, origin) => {

@@ -1,5 +1,4 @@
 import { sleep } from "../_internal/time.ts";
-import type { WebSocketConnection } from "../web/websocket/internal.ts";
 import type { RpcStream } from "./connection/channel.ts";
 
 /** Bytes that a WebSocket may hold before writing waits. */
@@ -8,6 +7,23 @@ const BUFFER_BYTES = 1_048_576;
 const MESSAGE_BYTES = 1_048_576;
 /** Unread input at which a platform WebSocket is closed: it has no way to slow its peer down. */
 const MAX_UNREAD_BYTES = 268_435_456;
+
+/**
+ * A WebSocket whose messages are read one at a time, as that of `connectWebSocket()` and
+ * `upgradeWebSocket()` in `web`.
+ *
+ * @category Clients
+ */
+export interface MessageSocket {
+  /** Returns the next message, or `null` at the end. */
+  receive(): Promise<string | Uint8Array | null>;
+  /** Sends a copy of the bytes. Returns `false` if the socket is closed. */
+  send(message: Uint8Array): boolean;
+  /** Resolves when more may be sent. */
+  drain(): Promise<void>;
+  /** Closes the connection. */
+  close(): unknown;
+}
 
 /** The error that a socket would throw; only Deno has such classes. */
 function streamError(name: "BrokenPipe" | "ConnectionRefused", message: string): Error {
@@ -143,7 +159,7 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
  *
  * @category Clients
  */
-export function fromWebSocket(socket: WebSocketConnection | WebSocket): RpcStream {
+export function fromWebSocket(socket: MessageSocket | WebSocket): RpcStream {
   if (!isConnection(socket)) return fromPlatformWebSocket(socket);
   let rest: Uint8Array = new Uint8Array(0);
   return {
@@ -196,6 +212,6 @@ function fromPlatformWebSocket(socket: WebSocket): RpcStream {
 }
 
 /** A subclass of the platform's `WebSocket` may have a `receive()` of its own. */
-function isConnection(socket: WebSocketConnection | WebSocket): socket is WebSocketConnection {
+function isConnection(socket: MessageSocket | WebSocket): socket is MessageSocket {
   return "receive" in socket && "drain" in socket && !("binaryType" in socket);
 }

@@ -1,8 +1,7 @@
+import { importOutsideContext } from "../../_internal/async_context.ts";
 import { hostnameOf } from "../../_internal/net/address.ts";
-import { dial } from "../../_internal/net/dial.ts";
-import { PEM_TEXTS } from "../../_internal/net/server_tls.ts";
+import { PEM_TEXTS } from "../../_internal/net/pem_rules.ts";
 import { either } from "../../_internal/options.ts";
-import { connectWebSocket } from "../../web/websocket/mod.ts";
 import type { RpcStream } from "./channel.ts";
 import { leaveHttp } from "./http_stream.ts";
 import { BASE_CLIENT_RULES } from "../_options.ts";
@@ -69,6 +68,8 @@ export async function openStream(
   options: DialOptions,
   signal: AbortSignal,
 ): Promise<RpcStream> {
+  // It loads the socket and TLS modules of Node.js, which calls by `fetch()` do not need.
+  const { dial } = await importOutsideContext(() => import("../../_internal/net/dial.ts"));
   if (address.startsWith("unix:")) {
     const path = address.slice(5).replace(/^\/\/(?=\/)/, "");
     return await dial({ path }, { signal });
@@ -76,8 +77,12 @@ export async function openStream(
   const url = URL.parse(/^[a-z]+:\/\//i.test(address) ? address : `tcp://${address}`);
   const tls = options.caCerts === undefined ? {} : { caCerts: options.caCerts };
   const headers = new Headers(options.headers);
-  const openWebSocket = async (target: string | URL) =>
-    fromWebSocket(await connectWebSocket(target, { tls, headers, compression: false }));
+  const openWebSocket = async (target: string | URL) => {
+    const { connectWebSocket } = await importOutsideContext(() =>
+      import("../../web/websocket/client/internal.ts")
+    );
+    return fromWebSocket(await connectWebSocket(target, { tls, headers, compression: false }));
+  };
   if (url?.protocol === "ws:" || url?.protocol === "wss:") return await openWebSocket(url);
 
   const shown = withoutSecrets(address);
