@@ -1,16 +1,15 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { randomFractions } from "../_internal/testing/random.ts";
+import { CircuitBreaker } from "./circuit_breaker.ts";
+import { OutlierEjection } from "./outlier_ejection.ts";
+import { backoffMs, RetryBudget } from "./retry.ts";
 import {
-  backoffMs,
   type BalancePolicy,
   type Candidate,
-  CircuitBreaker,
   consistentHash,
   leastLoaded,
-  OutlierEjection,
   powerOfTwo,
   random,
-  RetryBudget,
   roundRobin,
   weighted,
   zoneAware,

@@ -29,11 +29,11 @@ const JSON_TAG = 262;
  *
  * @example
  * ```ts
- * import { CborSimple, CborTag, decodeCbor, encodeCbor } from "@groundwork/std/rpc";
+ * import { cborCodec, CborSimple, CborTag } from "@groundwork/std/rpc";
  * import { assertEquals } from "@std/assert";
  *
  * const value = new CborTag(1234, new CborSimple(16));
- * assertEquals(decodeCbor(encodeCbor(value)), value);
+ * assertEquals(cborCodec.decode(cborCodec.encode(value)), value);
  * ```
  *
  * @category Codecs
@@ -79,18 +79,6 @@ export class CborSimple {
  *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
- *
- * @example
- * ```ts
- * import { decodeCbor, encodeCbor } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * const bytes = encodeCbor({ a: [1, 1.5] });
- * assertEquals(bytes, new Uint8Array([0xa1, 0x61, 0x61, 0x82, 1, 0xf9, 0x3e, 0]));
- * assertEquals(decodeCbor(bytes), { a: [1, 1.5] });
- * ```
- *
- * @category Codecs
  */
 export function encodeCbor(
   value: unknown,
@@ -338,10 +326,6 @@ function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
  * `CborTag`. A map whose keys are all strings is a plain object, another one a `Map`.
  *
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
- *
- * @see {@linkcode encodeCbor} for an example.
- *
- * @category Codecs
  */
 export function decodeCbor(bytes: Uint8Array, options: PreserveOptions): unknown;
 /** Reads a value in CBOR with the default options. */

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import { CborSimple, CborTag, CodecError, decodeCbor, encodeCbor } from "./mod.ts";
+import { decodeCbor, encodeCbor } from "./cbor.ts";
+import { CborSimple, CborTag, CodecError } from "./mod.ts";
 
 /** The examples of RFC 8949, Appendix A; `false` where the form is not the preferred one. */
 const EXAMPLES: [hex: string, value: unknown, preferred?: false][] = [

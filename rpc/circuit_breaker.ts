@@ -3,7 +3,7 @@ import { callerClock } from "../_internal/time.ts";
 import { BREAKER_POLICY, BREAKER_RULES } from "./balancing/balance_options.ts";
 
 /**
- * Options of a {@linkcode CircuitBreaker}.
+ * Options of the circuit breaker, which stops calls to an endpoint that keeps failing.
  *
  * @category Balancing and discovery
  */
@@ -21,24 +21,6 @@ export interface CircuitBreakerOptions {
 /**
  * Stops calls to an endpoint that keeps failing. After a while it admits a few trial calls, and
  * closes again if one succeeds.
- *
- * @example
- * ```ts
- * import { CircuitBreaker } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * let nowMs = 0;
- * const breaker = new CircuitBreaker({ failures: 2, openMs: 1_000, now: () => nowMs });
- * breaker.failed();
- * breaker.failed();
- * assertEquals([breaker.state, breaker.begin()], ["open", false]);
- * nowMs = 1_000;
- * assertEquals([breaker.begin(), breaker.begin()], [true, false]);
- * breaker.succeeded();
- * assertEquals(breaker.state, "closed");
- * ```
- *
- * @category Balancing and discovery
  */
 export class CircuitBreaker {
   readonly #failures: number;

@@ -2,11 +2,11 @@
 // Needs Deno: Node.js lacks Temporal.
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { HttpRpcClient, RpcHandler } from "./http/mod.ts";
+import { encodeMessagePack } from "./message_pack.ts";
 import {
   cborCodec,
   classCodec,
   CodecError,
-  encodeMessagePack,
   jsonCodec,
   messagePackCodec,
   MessagePackExtension,

@@ -24,9 +24,8 @@ export interface CodecMessage {
 /**
  * How values become bytes. Both ends need one of the same name.
  *
- * `encodeMessagePack()`, `encodeCbor()` and their decoders preserve all the types that the built-in
- * codecs do only with `preserveTypes: true`. A codec of your own needs these functions to preserve
- * them on a connection.
+ * To preserve the types that the built-in codecs do, build a codec of your own on the `encode()` and
+ * `decode()` of {@linkcode messagePackCodec} or {@linkcode cborCodec}.
  *
  * @category Codecs
  */

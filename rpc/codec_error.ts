@@ -3,11 +3,11 @@
  *
  * @example
  * ```ts
- * import { CodecError, decodeCbor } from "@groundwork/std/rpc";
+ * import { cborCodec, CodecError } from "@groundwork/std/rpc";
  * import { assertEquals, assertThrows } from "@std/assert";
  *
  * assertEquals(
- *   assertThrows(() => decodeCbor(Uint8Array.of(0x82, 1)), CodecError).code,
+ *   assertThrows(() => cborCodec.decode(Uint8Array.of(0x82, 1)), CodecError).code,
  *   "truncated",
  * );
  * ```

@@ -34,11 +34,11 @@ const UINT64_MAX = 2n ** 64n - 1n;
  *
  * @example
  * ```ts
- * import { decodeMessagePack, encodeMessagePack, MessagePackExtension } from "@groundwork/std/rpc";
+ * import { messagePackCodec, MessagePackExtension } from "@groundwork/std/rpc";
  * import { assertEquals } from "@std/assert";
  *
  * const point = new MessagePackExtension(42, Uint8Array.of(3, 4));
- * assertEquals(decodeMessagePack(encodeMessagePack(point)), point);
+ * assertEquals(messagePackCodec.decode(messagePackCodec.encode(point)), point);
  * ```
  *
  * @category Codecs
@@ -58,8 +58,6 @@ export class MessagePackExtension {
 
 /**
  * Options of {@linkcode decodeMessagePack}.
- *
- * @category Codecs
  */
 export interface MessagePackDecodeOptions extends PreserveOptions {
   /** Converts an extension to a value. @default {each becomes a `MessagePackExtension`} */
@@ -91,18 +89,6 @@ const DECODE_RULES = {
  *
  * @throws {CodecError} With the code `unsupported` for functions, symbols and objects such as a `Promise` or `Blob`, `too_deep` for what nests deeper than 512 levels or
  * contains itself.
- *
- * @example
- * ```ts
- * import { decodeMessagePack, encodeMessagePack } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * const bytes = encodeMessagePack({ a: [1, "x", true] });
- * assertEquals(bytes, new Uint8Array([0x81, 0xa1, 0x61, 0x93, 1, 0xa1, 0x78, 0xc3]));
- * assertEquals(decodeMessagePack(bytes), { a: [1, "x", true] });
- * ```
- *
- * @category Codecs
  */
 export function encodeMessagePack(
   value: unknown,
@@ -388,10 +374,6 @@ function timestampBytes(date: Date): Uint8Array {
  * exact. A map whose keys are all strings is a plain object, another one a `Map`.
  *
  * @throws {CodecError} If the bytes are malformed; its `code` and `offset` say why and where.
- *
- * @see {@linkcode encodeMessagePack} for an example.
- *
- * @category Codecs
  */
 export function decodeMessagePack(
   bytes: Uint8Array,

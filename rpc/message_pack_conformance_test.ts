@@ -2,7 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { conformanceTest } from "../_internal/testing/suites.ts";
-import { decodeMessagePack, encodeMessagePack, MessagePackExtension } from "./mod.ts";
+import { decodeMessagePack, encodeMessagePack } from "./message_pack.ts";
+import { MessagePackExtension } from "./mod.ts";
 
 interface MessagePackCase {
   msgpack: string[];

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import { CodecError, decodeMessagePack, encodeMessagePack, MessagePackExtension } from "./mod.ts";
+import { decodeMessagePack, encodeMessagePack } from "./message_pack.ts";
+import { CodecError, MessagePackExtension } from "./mod.ts";
 
 Deno.test("encodeMessagePack() takes the shortest form, and it comes back", () => {
   const list = (length: number) => Array.from({ length }, () => null);

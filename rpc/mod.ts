@@ -24,8 +24,16 @@
  *
  * @module
  */
-export { CborSimple, CborTag, decodeCbor, encodeCbor } from "./cbor.ts";
-export * from "./client.ts";
+export { CborSimple, CborTag } from "./cbor.ts";
+export {
+  type BaseRpcClient,
+  type BaseRpcClientOptions,
+  type CallOptions,
+  type DialOptions,
+  RpcClient,
+  type RpcClientOptions,
+  type RpcClientStats,
+} from "./client.ts";
 export {
   cborCodec,
   type CodecMessage,
@@ -36,40 +44,87 @@ export {
   strictCodec,
 } from "./codec.ts";
 export { classCodec } from "./class_codec.ts";
-export * from "./codec_error.ts";
+export { CodecError } from "./codec_error.ts";
 export { CallVariable } from "./call_variable.ts";
 export { callContext, type RpcContext } from "./context.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export { RpcHandler } from "./http/handler.ts";
-export * from "./interceptors.ts";
-export { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 export {
-  decodeMessagePack,
-  encodeMessagePack,
-  type MessagePackDecodeOptions,
-  MessagePackExtension,
-} from "./message_pack.ts";
+  logCalls,
+  type RpcCallEntry,
+  type RpcClientInterceptor,
+  type RpcClientRequest,
+  type RpcServerInterceptor,
+} from "./interceptors.ts";
+export { DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
+export { MessagePackExtension } from "./message_pack.ts";
 export { EventFeed, type EventFeedOptions, type FeedEvent } from "./event_feed.ts";
 export { NotHereError } from "./not_here_error.ts";
 export { shutdownSignal } from "./shutdown_signal.ts";
 export { subscribe, type SubscribeOptions } from "./subscribe.ts";
-export * from "./remote.ts";
+export type { Remote, RemoteArgument, RemoteObject, RemoteResult } from "./remote.ts";
+export type { RequestConnection } from "./request_connection.ts";
 export { type CallOwner, RpcCall } from "./rpc_call.ts";
-export * from "./rpc_error.ts";
-export * from "./rpc_target.ts";
-export * from "./server.ts";
-export * from "./transports.ts";
-export * from "./balance.ts";
-export * from "./balanced_client.ts";
-export * from "./circuit_breaker.ts";
+export { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "./rpc_error.ts";
+export { RpcTarget } from "./rpc_target.ts";
+export {
+  type ArgumentsSchema,
+  type MethodStats,
+  type RegisterOptions,
+  type RpcListenOptions,
+  type RpcLogEntry,
+  RpcServer,
+  type RpcServerOptions,
+  type RpcServerStats,
+  type RpcStream,
+} from "./server.ts";
+export { fromMessagePort, fromWebSocket, type MessageSocket } from "./transports.ts";
+export {
+  type BalancePolicy,
+  type Candidate,
+  consistentHash,
+  leastLoaded,
+  type PickContext,
+  powerOfTwo,
+  type Random,
+  random,
+  roundRobin,
+  weighted,
+  zoneAware,
+} from "./balance.ts";
+export {
+  type BalancedCallOptions,
+  BalancedClient,
+  type BalancedClientOptions,
+  type HedgingOptions,
+} from "./balanced_client.ts";
+export type { CircuitBreakerOptions } from "./circuit_breaker.ts";
 export { type Endpoint, type Resolver } from "./endpoint.ts";
-export * from "./outlier_ejection.ts";
-export * from "./registry.ts";
-export * from "./registry_client.ts";
+export type { OutlierEjectionOptions } from "./outlier_ejection.ts";
+export {
+  DEFAULT_RPC_REGISTRY_LIMITS,
+  RpcRegistry,
+  type RpcRegistryLimits,
+  type RpcRegistryOptions,
+  type RpcRegistryStats,
+  type ServiceEndpoints,
+} from "./registry.ts";
+export {
+  registerEndpoint,
+  type RegisterEndpointOptions,
+  type Registration,
+  type RegistryClientOptions,
+  registryResolver,
+  type RegistryResolverOptions,
+} from "./registry_client.ts";
 export { dnsResolver, type DnsResolverOptions, fileResolver, staticResolver } from "./resolvers.ts";
-export * from "./retry.ts";
-export * from "./protobuf_codec.ts";
-export type { EncodeOptions, PreserveOptions } from "./codecs/shared_buffer.ts";
+export type { BackoffOptions, RetryBudgetOptions } from "./retry.ts";
+export {
+  protobufCodec,
+  type ProtobufMessageType,
+  type ProtobufMethodType,
+  type ProtobufServiceType,
+} from "./protobuf_codec.ts";
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
@@ -86,69 +141,3 @@ export type { Clock, Timer } from "../_internal/time.ts";
 export type { Attributes, Span, SpanKind } from "../_internal/trace/span.ts";
 export type { SpanIds, TraceContext } from "../_internal/trace/trace_context.ts";
 export type { SpanOptions, Tracer } from "../_internal/trace/tracer.ts";
-export type { App, Context, ErrorHandler } from "../web/app.ts";
-export type {
-  AppRequest,
-  BodyWriter,
-  CacheRule,
-  CacheRuleFile,
-  ContextHost,
-  CookieOptions,
-  CoreApp,
-  EitherMiddleware,
-  Flat,
-  HeaderMode,
-  HeaderRecord,
-  Joinable,
-  JoinedPathParams,
-  JoinedPattern,
-  JoinedRoutes,
-  JsonResponse,
-  Middleware,
-  MiddlewareResult,
-  NamedParam,
-  Next,
-  ParseBodyOptions,
-  ParsedBody,
-  PathParams,
-  PlainResponse,
-  ResponseHeaders,
-  RouteGroup,
-  RouteHandler,
-  RouteMethod,
-  RouteRecord,
-  SegmentParams,
-  SegmentsParams,
-  ServeFileOptions,
-  SseEvent,
-  SseOptions,
-  SseStream,
-  StatusOrInit,
-  StatusResponse,
-  StreamSource,
-  TypedHandler,
-  WebSocketClosed,
-  WebSocketCompression,
-  WebSocketLimits,
-  WebSocketMessage,
-  WebSocketServerOptions,
-  WithoutConstraints,
-  WithRoute,
-} from "../web/core/mod.ts";
-export type {
-  Bindings,
-  ExecutionContext,
-  ForwardedHeader,
-  Handler,
-  Http1Limits,
-  ProtocolHandler,
-  ProtocolHost,
-  QuicHost,
-  QuicListener,
-  QuicProtocol,
-  ServeOptions,
-  TlsOptions,
-  UpgradedConnection,
-  UpgradedRequest,
-} from "../web/server/mod.ts";
-export type { ConnectionInfo, WebSocketConnection } from "../web/websocket/internal.ts";

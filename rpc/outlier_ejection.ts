@@ -3,7 +3,7 @@ import { callerClock } from "../_internal/time.ts";
 import { OUTLIER_RULES } from "./balancing/balance_options.ts";
 
 /**
- * Options of an {@linkcode OutlierEjection}.
+ * Options of outlier ejection, which leaves out endpoints that fail more often than the others.
  *
  * @category Balancing and discovery
  */
@@ -37,21 +37,6 @@ interface Record {
 /**
  * Leaves out endpoints whose calls fail clearly more often than those of the others, for a while. Where all fail alike, the fault is
  * elsewhere, and none is left out.
- *
- * @example
- * ```ts
- * import { OutlierEjection } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * let nowMs = 0;
- * const outliers = new OutlierEjection({ intervalMs: 1_000, minCalls: 5, now: () => nowMs });
- * for (; nowMs <= 1_000; nowMs += 100) {
- *   for (const url of ["a", "b", "c"]) outliers.add(url, url === "c");
- * }
- * assertEquals([outliers.isEjected("a"), outliers.isEjected("c")], [false, true]);
- * ```
- *
- * @category Balancing and discovery
  */
 export class OutlierEjection {
   readonly #options: Required<OutlierEjectionOptions>;

@@ -5,7 +5,7 @@ import { BACKOFF_RULES, BUDGET_RULES } from "./balancing/balance_options.ts";
 import type { Random } from "./balance.ts";
 
 /**
- * Options of a {@linkcode RetryBudget}.
+ * Options of the retry budget, which limits retries and hedges to a fraction of the calls.
  *
  * @category Balancing and discovery
  */
@@ -23,21 +23,6 @@ export interface RetryBudgetOptions {
 /**
  * Limits retries and hedges to a small fraction of the calls, so that they do not overload a
  * failing service.
- *
- * @example
- * ```ts
- * import { RetryBudget } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * const budget = new RetryBudget({ ratio: 0.5, minPerSecond: 0 });
- * assertEquals(budget.withdraw(), false);
- *
- * budget.deposit();
- * budget.deposit();
- * assertEquals(budget.withdraw(), true);
- * ```
- *
- * @category Balancing and discovery
  */
 export class RetryBudget {
   readonly #ratio: number;
@@ -92,17 +77,6 @@ export interface BackoffOptions {
 /**
  * Returns the delay before a retry: exponential backoff with full jitter, so that clients do not
  * retry together.
- *
- * @example
- * ```ts
- * import { backoffMs } from "@groundwork/std/rpc";
- * import { assertEquals } from "@std/assert";
- *
- * const options = { baseMs: 100, random: () => 0.5 };
- * assertEquals(backoffMs(2, options), 2 * backoffMs(1, options));
- * ```
- *
- * @category Balancing and discovery
  */
 export function backoffMs(attempt: number, options: BackoffOptions = {}): number {
   const { baseMs = 50, maxMs = 2_000, random } = checkOptions(

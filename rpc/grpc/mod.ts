@@ -20,18 +20,53 @@
  *
  * @module
  */
-export * from "./balanced_channel.ts";
-export * from "./channel.ts";
-export * from "./client.ts";
-export * from "./client_call.ts";
-export * from "./health.ts";
+export { BalancedChannel, type BalancedChannelOptions } from "./balanced_channel.ts";
+export {
+  type ConnectivityState,
+  type Connector,
+  GrpcChannel,
+  type GrpcChannelOptions,
+  type ServerNameOptions,
+} from "./channel.ts";
+export {
+  type ClientMethod,
+  type GrpcClient,
+  grpcClient,
+  type GrpcClientOptions,
+  type Requests,
+  type ShapedMethod,
+} from "./client.ts";
+export type {
+  CallOptions,
+  ClientDuplexStream,
+  ClientInterceptor,
+  ClientReadableStream,
+  OutgoingCall,
+} from "./client_call.ts";
+export { HealthImplementation, healthService, type ServingStatus } from "./health.ts";
+export type { GrpcCorsOptions } from "./cors_options.ts";
 export { DEFAULT_GRPC_LIMITS, GRPC_HTTP2_LIMITS, type GrpcLimits } from "./limits.ts";
-export * from "./metadata.ts";
-export * from "./reflection.ts";
-export * from "./reflection_client.ts";
-export * from "./rich_status.ts";
-export * from "./server.ts";
-export * from "./server_call.ts";
+export { Metadata, type MetadataInit, type MetadataValue } from "./metadata.ts";
+export { ReflectionService, reflectionService, type ReflectionVersion } from "./reflection.ts";
+export { type ReflectedServer, reflectServer } from "./reflection_client.ts";
+export { type ErrorDetail, errorDetails, errorDetailType, richError } from "./rich_status.ts";
+export {
+  type Compression,
+  GrpcServer,
+  type GrpcServerOptions,
+  type GrpcStartOptions,
+  type ServiceHandlers,
+} from "./server.ts";
+export type {
+  AuthContext,
+  CallEvents,
+  HandlerResult,
+  MethodHandler,
+  PipeDestination,
+  SendUnaryData,
+  ServerCall,
+  ServerInterceptor,
+} from "./server_call.ts";
 export type { IsUntyped, MethodDefinition, Service, ServiceDefinition } from "./service.ts";
 export type {
   HedgingPolicy,
@@ -119,29 +154,8 @@ export type {
   UpgradedRequest,
 } from "../../web/http2/mod.ts";
 export type {
-  AppRequest,
   Bindings,
-  BodyWriter,
-  CacheRule,
-  CacheRuleFile,
   ConnectionInfo,
-  Context,
-  CookieOptions,
-  CorsOptions,
   ExecutionContext,
-  HeaderMode,
-  HeaderRecord,
-  JsonResponse,
-  ParseBodyOptions,
-  ParsedBody,
-  PlainResponse,
-  ResponseHeaders,
-  ServeFileOptions,
-  SseEvent,
-  SseOptions,
-  SseStream,
-  StatusOrInit,
-  StatusResponse,
-  StreamSource,
   UpgradedConnection,
-} from "../../web/middleware/mod.ts";
+} from "../../web/server/mod.ts";

@@ -8,7 +8,6 @@ import { onStopSignal } from "../../_internal/platform.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { activeSpan, type Tracer } from "../../_internal/trace/tracer.ts";
 import { App } from "../../web/app.ts";
-import type { CorsOptions } from "../../web/middleware/mod.ts";
 import {
   type ConnectionInfo,
   type Handler as FetchHandler,
@@ -40,6 +39,7 @@ import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";
 import { type CallHost, type ServedMethod, ServerCallCore } from "./_server_call.ts";
 import { formatOf, WebStream } from "./_web_stream.ts";
+import type { GrpcCorsOptions } from "./cors_options.ts";
 import { DEFAULT_GRPC_LIMITS, GRPC_HTTP2_LIMITS, type GrpcLimits } from "./limits.ts";
 import type { HandlerResult, MethodHandler, ServerInterceptor } from "./server_call.ts";
 import {
@@ -132,7 +132,7 @@ export interface GrpcStartOptions extends Omit<ServeOptions, "http2" | "onListen
    */
   clientCertificates?: ClientCertificateOptions;
   /** Lets pages of other origins call by gRPC-Web and Connect. @default {same origin only} */
-  cors?: CorsOptions;
+  cors?: GrpcCorsOptions;
   /** Bounds on connections of HTTP/2. */
   http2Limits?: Partial<Http2Limits>;
 }

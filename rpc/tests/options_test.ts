@@ -16,6 +16,8 @@ import {
 import { checkServiceConfig } from "../grpc/service_config.ts";
 import * as rpc from "../mod.ts";
 import { loadProto, parseProto } from "../protobuf/mod.ts";
+import { encodeCbor } from "../cbor.ts";
+import { decodeMessagePack, encodeMessagePack } from "../message_pack.ts";
 
 const services = { Echo: { same: (value: unknown) => value } };
 const NOWHERE = "127.0.0.1:1";
@@ -40,8 +42,8 @@ Deno.test("Options with a wrong name or type are refused, nested ones too", asyn
     [(options) => rpc.registryResolver(NOWHERE, "A", options), { tokn: "x" }, '"token"?'],
     [(options) => rpc.dnsResolver("a.test", options), { type: "srv" }, "type"],
     [(options) => rpc.fileResolver("a", options), { poll: 5 }, '"pollMs"?'],
-    [(options) => rpc.encodeCbor(1, options), { shared: 1 }, "shared"],
-    [(options) => rpc.decodeMessagePack(Uint8Array.of(1), options), { bigint: true }, "bigints"],
+    [(options) => encodeCbor(1, options), { shared: 1 }, "shared"],
+    [(options) => decodeMessagePack(Uint8Array.of(1), options), { bigint: true }, "bigints"],
     [(options) => new GrpcServer(options), { compression: "br" }, "compression"],
     [(options) => new GrpcChannel(NOWHERE, options), { ssl: true }, "ssl"],
     [(options) => new GrpcChannel(NOWHERE, options), { tls: "false" }, "tls"],
@@ -73,8 +75,8 @@ Deno.test("A service config may have numbers as strings, as JSON of Protocol Buf
 });
 
 Deno.test("Encoders and decoders can be the callback of `map()`", () => {
-  const encoded = [1, 2].map(rpc.encodeMessagePack as (value: number) => Uint8Array);
-  assertEquals(encoded.map(rpc.decodeMessagePack as (bytes: Uint8Array) => unknown), [1, 2]);
+  const encoded = [1, 2].map(encodeMessagePack as (value: number) => Uint8Array);
+  assertEquals(encoded.map(decodeMessagePack as (bytes: Uint8Array) => unknown), [1, 2]);
 });
 
 Deno.test("The options of a channel are refused beside a channel", async () => {

@@ -1,5 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { decodeCbor, encodeCbor } from "../cbor.ts";
+import { decodeMessagePack, encodeMessagePack } from "../message_pack.ts";
 import * as rpc from "../mod.ts";
 
 const { cborCodec, messagePackCodec, RpcClient, RpcServer, strictCodec } = rpc;
@@ -60,18 +62,18 @@ Deno.test("A peer with another version of the marks is refused", async () => {
 
 Deno.test("The encoders mark Map, Set and undefined with `preserveTypes` only", () => {
   const options = { preserveTypes: true };
-  assertEquals(rpc.decodeCbor(rpc.encodeCbor(VALUE, options), options), VALUE);
-  assertEquals(rpc.decodeMessagePack(rpc.encodeMessagePack(VALUE, options), options), VALUE);
-  assertEquals(rpc.encodeMessagePack(new Set([undefined])).toHex(), "91c0");
-  assertEquals(rpc.encodeCbor(new Set([1])).toHex(), "8101");
-  assertThrows(() => rpc.encodeCbor(1, { preserveTypes: "yes" } as never), TypeError);
+  assertEquals(decodeCbor(encodeCbor(VALUE, options), options), VALUE);
+  assertEquals(decodeMessagePack(encodeMessagePack(VALUE, options), options), VALUE);
+  assertEquals(encodeMessagePack(new Set([undefined])).toHex(), "91c0");
+  assertEquals(encodeCbor(new Set([1])).toHex(), "8101");
+  assertThrows(() => encodeCbor(1, { preserveTypes: "yes" } as never), TypeError);
 
-  const bytes = rpc.encodeMessagePack(
+  const bytes = encodeMessagePack(
     new Map([["a", new Set([new rpc.MessagePackExtension(7, Uint8Array.of(1))])]]),
     options,
   );
   assertEquals(
-    rpc.decodeMessagePack(bytes, { ...options, extension: (type) => type }),
+    decodeMessagePack(bytes, { ...options, extension: (type) => type }),
     new Map([["a", new Set([7])]]),
   );
 });

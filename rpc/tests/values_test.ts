@@ -1,9 +1,8 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { decodeMessagePack, encodeMessagePack } from "../message_pack.ts";
 import {
   cborCodec,
   CodecError,
-  decodeMessagePack,
-  encodeMessagePack,
   jsonCodec,
   messagePackCodec,
   RpcClient,
