@@ -4,8 +4,8 @@ import { unitOf } from "./_layers.ts";
 import { filesOf } from "./downloads.ts";
 
 const WEBSOCKET_SERVER = {
-  ...{ "web": 4, "web/request": 4, "web/response": 1, "web/failures": 1 },
-  ...{ "web/server": 6, "web/websocket": 17, "web/http2": 1 },
+  ...{ "web": 3, "web/request": 4, "web/response": 1, "web/failures": 1 },
+  ...{ "web/server": 4, "web/websocket": 16, "web/http2": 1 },
 };
 
 /**
@@ -18,14 +18,14 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   web: { "web/proxy": Infinity, "parser/go_template/syntax": 7 },
   kv: {},
   rpc: {
-    // The registry is an `App` on a server, and the client dials WebSockets through proxies.
-    ...{ "web": 12, "web/server": 29, "web/static": 10, "web/middleware": 9 },
-    ...{ "web/core": 2, "web/features": 8, "web/routing": 13 },
-    ...{ "web/request": 28, "web/response": 11, "web/failures": 2 },
-    ...{ "web/websocket": 25, "web/http_client": 20, "web/http2": 30, "web/telemetry": 2 },
+    // Loaded on first use: the registry's HTTP server, and the client that dials WebSockets through proxies.
+    ...{ "web": 7, "web/server": 29, "web/server/arrival": 1, "web/static": 1 },
+    ...{ "web/features": 2, "web/routing": 8, "web/telemetry": 2 },
+    ...{ "web/request": 24, "web/response": 9, "web/failures": 2 },
+    ...{ "web/websocket": 17, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
   },
   raft: {
-    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 10, "rpc/codecs": 6, "rpc/balancing": 1 },
+    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 9, "rpc/codecs": 6, "rpc/balancing": 1 },
     ...{ "rpc/http": 3, "rpc/core": 4 },
     ...WEBSOCKET_SERVER,
   },

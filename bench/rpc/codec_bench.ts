@@ -5,7 +5,8 @@
 import { decode as msgpackDecode, encode as msgpackEncode } from "npm:@msgpack/msgpack@3.1.3";
 import { decode as cborxDecode, encode as cborxEncode } from "npm:cbor-x@1.6.9";
 import { pack, unpack } from "npm:msgpackr@2.1.3";
-import { decodeCbor, decodeMessagePack, encodeCbor, encodeMessagePack } from "../../rpc/mod.ts";
+import { decodeCbor, encodeCbor } from "../../rpc/cbor.ts";
+import { decodeMessagePack, encodeMessagePack } from "../../rpc/message_pack.ts";
 import { bench, takeTurns } from "./_turns.ts";
 
 const VALUES: Record<string, unknown> = {
