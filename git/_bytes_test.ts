@@ -12,7 +12,7 @@ import { nativePath } from "./_files.ts";
 import { GitError } from "./errors.ts";
 import { Mailmap } from "./mailmap.ts";
 import { parseSignature } from "./objects/objects.ts";
-import { bodyOf, subjectOf } from "./history/pretty.ts";
+import { bodyOf, subjectOf } from "./history/message_parts.ts";
 
 Deno.test("`trimSpace()` takes space, tab, line feed and carriage return, and no part of a character", () => {
   const text = encodeText("à");

@@ -14,7 +14,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { type Commit, isLinkMode, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";

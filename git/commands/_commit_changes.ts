@@ -12,7 +12,7 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { FollowedFile } from "../history/followed_file.ts";
 import { runSteps } from "../history/steps.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";

@@ -10,7 +10,7 @@ import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { shortenRef } from "../refs/ref_filter.ts";
 import { currentBranch, spellOutBranch, trackingRef } from "../revision.ts";
 import { columnLayout } from "../verbs/column_layout.ts";

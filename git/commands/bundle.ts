@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { writePack } from "../objects/pack_writer.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { fullNames } from "../refs/refspec.ts";
 import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../rev_list.ts";
 import { bundleHeaderAt, formatBundleHeader, parseBundleHeader } from "../transport/bundle.ts";

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { patchId } from "../diff/patch_id.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { walkCommits } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";

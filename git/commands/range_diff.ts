@@ -9,7 +9,7 @@ import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";

@@ -9,7 +9,7 @@ import { type ByteString, joinLines } from "../_bytes.ts";
 import { independentOf, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { prettyRef } from "../refs/refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";

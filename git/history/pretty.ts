@@ -3,21 +3,22 @@
  *
  * @module
  */
-import { unicodeWidth } from "@std/cli/unicode-width";
-import {
-  type ByteString,
-  decodeText,
-  encodeText,
-  joinLines,
-  splitLines,
-  trimSpaceEnd,
-} from "../_bytes.ts";
+import { type ByteString, joinLines, trimSpaceEnd } from "../_bytes.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { currentTime, type DateStyle, formatDate } from "../text/date.ts";
 import type { Mailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import { splitTrailers } from "../text/trailers.ts";
+import {
+  bodyOf,
+  firstParagraph,
+  fromFirstText,
+  sanitizedSubject,
+  subjectOf,
+} from "./message_parts.ts";
+import { charsetFields, headerField, PHRASE, UNSTRUCTURED } from "./mail_headers.ts";
+import { type Cell, expandTabs, Page, type Wrapping } from "./_layout.ts";
 
 /** The inputs of a format other than the commit. */
 export interface PrettyContext {
@@ -85,57 +86,11 @@ export interface MailOptions {
   from?: Signature | undefined;
 }
 
-/** The subject: the first paragraph on one line. */
-export function subjectOf(message: ByteString): ByteString {
-  const lines: string[] = [];
-  for (const line of fromFirstText(message).split("\n")) {
-    const text = trimSpaceEnd(line);
-    if (text === "") break;
-    lines.push(text);
-  }
-  return lines.join(" ");
-}
-
-/** Returns the first line of a message, by which a pick or revert names its commit. */
-export function firstLineOf(message: ByteString): ByteString {
-  return fromFirstText(message).split("\n", 1)[0]!;
-}
-
-/** Returns the part of a message that follows the subject. */
-export function bodyOf(message: ByteString): ByteString {
-  const text = fromFirstText(message);
-  const lines = text.split("\n");
-  let i = 0;
-  while (i < lines.length && trimSpaceEnd(lines[i]!) !== "") i++;
-  while (i < lines.length && trimSpaceEnd(lines[i]!) === "") i++;
-  return lines.slice(i).join("\n");
-}
-
-function fromFirstText(message: ByteString): ByteString {
-  return message.replace(/^([\t\r ]*\n)+/, "");
-}
-
 function person(line: ByteString, mailmap: Mailmap | undefined): Signature {
   const who = parseSignature(line);
   return mailmap === undefined || mailmap.empty
     ? who
     : { ...who, ...mailmap.lookup(who.name, who.email) };
-}
-
-function expandTabs(line: ByteString, width: number): ByteString {
-  if (width === 0 || !line.includes("\t")) return line;
-  let out = "", column = 0;
-  for (const c of decodeText(line)) {
-    if (c === "\t") {
-      const n = width - (column % width);
-      out += " ".repeat(n);
-      column += n;
-    } else {
-      out += c;
-      column += unicodeWidth(c);
-    }
-  }
-  return encodeText(out);
 }
 
 function indented(message: ByteString, tabs: number): ByteString {
@@ -256,200 +211,8 @@ function mailMessage(commit: Commit, context: PrettyContext): ByteString {
   return credit + body === "" ? `${trimSpaceEnd(headers)}\n\n` : headers + credit + body;
 }
 
-/** A kind of text in a header of a mail (RFC 5322, section 3.2.5). */
-interface HeaderSyntax {
-  /** Matches a text that only RFC 2047's encoded words can carry. */
-  readonly foreign: RegExp;
-  /** The bytes that are escaped in those words (RFC 2047, section 5). */
-  readonly unsafe: RegExp;
-  /** Writes any other text. */
-  literal(text: ByteString): ByteString;
-}
-
-const UNSTRUCTURED: HeaderSyntax = {
-  foreign: /[^ -~\t]|=\?/,
-  unsafe: /[^!-~]|[=?_]/g,
-  literal: (text) => text,
-};
-const PHRASE: HeaderSyntax = {
-  foreign: /[^ -~]|=\?/,
-  unsafe: /[^A-Za-z0-9!*+/-]/g,
-  // For printable ASCII, JSON's strings are the quoted strings of mail.
-  literal: (text) => /^[\w !#$%&'*+/=?^`{|}~-]*$/.test(text) ? text : JSON.stringify(text),
-};
-const MAX_HEADER_LINE = 78;
-const MAX_ENCODED_LINE = 76;
-
-/** A word of a mail header in RFC 2047's Q encoding, folded at 76 columns. */
-function encodeHeader(
-  text: ByteString,
-  column: number,
-  unsafe: RegExp,
-  encoding: ByteString,
-): ByteString {
-  const escape = (byte: string) =>
-    `=${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`;
-  const wordOf = (content: string) => `=?${encoding}?q?${content}?=`;
-
-  // A word holds whole characters.
-  const characters = text.match(
-    /^utf-?8$/i.test(encoding) ? /[\xc0-\xff][\x80-\xbf]{0,3}|[^]/g : /[^]/g,
-  );
-  const contents = [""];
-  for (const character of characters ?? []) {
-    const encoded = character.replace(unsafe, escape);
-    const start = contents.length === 1 ? column : " ".length;
-    if (start + wordOf(contents.at(-1) + encoded).length > MAX_ENCODED_LINE) contents.push(encoded);
-    else contents[contents.length - 1] += encoded;
-  }
-  return contents.map(wordOf).join("\n ");
-}
-
-/** A folded header of a mail: its label, a text, and words that are never encoded. */
-function headerField(
-  label: ByteString,
-  text: ByteString,
-  syntax: HeaderSyntax,
-  encoding: ByteString,
-  ...verbatim: ByteString[]
-): ByteString {
-  if (!syntax.foreign.test(text)) {
-    return foldWords(label, [syntax.literal(text), ...verbatim].join(" "), MAX_HEADER_LINE, " ");
-  }
-
-  const encoded = label + encodeHeader(text, label.length, syntax.unsafe, encoding);
-  return encoded.replace(
-    /.*$/,
-    (last) => foldWords(last, ["", ...verbatim].join(" "), MAX_ENCODED_LINE, " "),
-  );
-}
-
-/** Folds words at a column, behind a prefix; further lines start with `indent`. */
-export function foldWords(
-  prefix: ByteString,
-  text: ByteString,
-  columns: number,
-  indent: ByteString,
-): ByteString {
-  const [first, ...words] = text.split(" ");
-  const lines = [prefix + first];
-  for (const word of words) {
-    if (lines.at(-1)!.length + 1 + word.length > columns) lines.push(indent + word);
-    else lines[lines.length - 1] += ` ${word}`;
-  }
-  return lines.join("\n");
-}
-
-function firstParagraph(message: ByteString): ByteString {
-  const lines = `${fromFirstText(message)}\n`.split("\n").map((line) => trimSpaceEnd(line));
-  return lines.slice(0, lines.indexOf("")).join("\n");
-}
-
-/** The headers that a mail needs for its text, which are none for ASCII (RFC 2045). */
-export function charsetFields(text: ByteString, encoding: ByteString): ByteString[] {
-  if (!/[\x80-\xff]/.test(text)) return [];
-  return [
-    "MIME-Version: 1.0",
-    `Content-Type: text/plain; charset=${encoding}`,
-    "Content-Transfer-Encoding: 8bit",
-  ];
-}
-
 /** Largest padding and indentation of a format (columns). */
 const MAX_PADDING = 16 * 1024;
-// deno-lint-ignore no-control-regex
-const ESCAPES = /\x1b\[[\d;]*m/g;
-// deno-lint-ignore no-control-regex
-const TRAILING_BLANKS = /(?: |\x1b\[[\d;]*m)*$/;
-/** A colour, a character of UTF-8, or a stray byte. */
-// deno-lint-ignore no-control-regex
-const GLYPHS = /\x1b\[[\d;]*m|[\xc2-\xf4][\x80-\xbf]+|[^]/g;
-const ELLIPSIS = "..";
-
-/** Columns of a byte string without its colours. */
-function columnsOf(text: ByteString): number {
-  return unicodeWidth(decodeText(text.replace(ESCAPES, "")));
-}
-
-/** Shortens a text to its first `head` and last `tail` columns around `..`; colours stay. */
-function elide(text: ByteString, head: number, tail: number): ByteString {
-  const tailStart = columnsOf(text) - tail;
-  const parts = { head: "", gap: "", tail: "" };
-  let part: keyof typeof parts = "head";
-  let column = 0;
-
-  for (const glyph of text.match(GLYPHS) ?? []) {
-    // An accent has no width, and shares the fate of its letter.
-    const width = columnsOf(glyph);
-    if (width > 0 && column + width > head) part = column < tailStart ? "gap" : "tail";
-    if (part !== "gap" || glyph.startsWith("\x1b")) parts[part] += glyph;
-    column += width;
-  }
-  return parts.head + ELLIPSIS + parts.gap + parts.tail;
-}
-
-/** The arguments of `%w()`: a width, or 0 for none, and the indentation of lines. */
-interface Wrapping {
-  readonly width: number;
-  readonly first: number;
-  readonly others: number;
-}
-
-/** Fills lines up to a width. A line that begins with a letter or digit continues the one above. */
-function wrapText(text: ByteString, { width, first, others }: Wrapping): ByteString {
-  const lines: ByteString[] = [];
-  const indentation = () => " ".repeat(lines.length === 0 ? first : others);
-  if (width === 0) {
-    for (const line of splitLines(text)) lines.push(indentation() + line);
-    return lines.join("");
-  }
-
-  for (const paragraph of text.replace(/(?<=[^\n])\n(?=[A-Za-z0-9])/g, " ").split("\n")) {
-    const [opening, ...words] = paragraph.match(/[ \t]+[^ \t]*|[^ \t]+/g) ?? [];
-    let line = opening === undefined ? "" : indentation() + opening;
-    let columns = columnsOf(line);
-    for (const word of words) {
-      columns += columnsOf(word.replaceAll("\t", " "));
-      if (columns <= width) {
-        line += word;
-        continue;
-      }
-      lines.push(line);
-      line = indentation() + word.replace(/^[ \t]+/, "");
-      columns = columnsOf(line);
-    }
-    lines.push(line);
-  }
-  return lines.join("\n");
-}
-
-/** The share of the blanks that goes to the left of a text, for each padding directive. */
-const BLANKS_ON_LEFT = { "<": 0, "><": 0.5, ">": 1, ">>": 1 };
-/** The share of the remaining columns that goes before the `..`, for each kind of truncation. */
-const KEPT_ON_LEFT = { trunc: 1, mtrunc: 0.5, ltrunc: 0 };
-
-/** The room that a padding directive gives to a placeholder. */
-interface Cell {
-  readonly alignment: keyof typeof BLANKS_ON_LEFT;
-  /** The cell's width, or with `isPosition` the column where it ends. */
-  readonly columns: number;
-  readonly isPosition: boolean;
-  readonly truncation: keyof typeof KEPT_ON_LEFT | undefined;
-}
-
-/** Pads a text to a width, or cuts it if the cell allows that. */
-function fit(text: ByteString, width: number, { alignment, truncation }: Cell): ByteString {
-  if (truncation !== undefined && columnsOf(text) > width) {
-    const kept = Math.max(0, width - ELLIPSIS.length);
-    const head = Math.floor(kept * KEPT_ON_LEFT[truncation]);
-    text = elide(text, head, kept - head);
-  }
-
-  const blanks = Math.max(0, width - columnsOf(text));
-  const left = Math.floor(blanks * BLANKS_ON_LEFT[alignment]);
-  return " ".repeat(left) + text + " ".repeat(blanks - left);
-}
-
 /** A placeholder or a colour: its name without the `%`, and the `+`, `-` or blank before that. */
 interface Placeholder {
   readonly kind: "field" | "color";
@@ -557,69 +320,6 @@ export function expandFormat(
     } else page.add(valueOf(piece), piece.modifier);
   }
   return page.finish();
-}
-
-/** The text of one expansion, and its layout. */
-class Page {
-  /** Columns to the left of every line. */
-  readonly #margin: number;
-  #text: ByteString = "";
-  /** The wrapping that is in force, and the offset in the text where it began. */
-  #section: { wrapping: Wrapping; start: number } | undefined;
-
-  constructor(margin: number) {
-    this.#margin = margin;
-  }
-
-  get isEmpty(): boolean {
-    return this.#text === "";
-  }
-
-  add(text: ByteString, modifier = ""): void {
-    if (text !== "") {
-      const lead = modifier === "+" ? "\n" : modifier === " " ? " " : "";
-      this.#text += lead + text;
-    } else if (modifier === "-") this.#trimTo(this.#text.replace(/\n+$/, ""));
-  }
-
-  /** Lays a text out in a cell that begins here. A `%>>` cell grows into the blanks before it. */
-  fitted(text: ByteString, cell: Cell): ByteString {
-    const width = cell.isPosition ? cell.columns - this.#column() : cell.columns;
-    const gained = cell.alignment === ">>" ? this.#removeBlanks(columnsOf(text) - width) : 0;
-    return fit(text, width + gained, cell);
-  }
-
-  wrapFromHere(wrapping: Wrapping): void {
-    this.#text = this.finish();
-    this.#section = { wrapping, start: this.#text.length };
-  }
-
-  finish(): ByteString {
-    if (this.#section === undefined) return this.#text;
-    const { wrapping, start } = this.#section;
-    return this.#text.slice(0, start) + wrapText(this.#text.slice(start), wrapping);
-  }
-
-  #column(): number {
-    return this.#margin + columnsOf(this.#text.slice(this.#text.lastIndexOf("\n") + 1));
-  }
-
-  /** Removes up to `wanted` blanks from the end, but no colours. Returns how many it removed. */
-  #removeBlanks(wanted: number): number {
-    const start = this.#text.search(TRAILING_BLANKS);
-    const betweenBlanks = this.#text.slice(start).split(" ");
-    const count = Math.max(0, Math.min(wanted, betweenBlanks.length - 1));
-    const closedUp = betweenBlanks.splice(-count - 1).join("");
-    this.#trimTo(this.#text.slice(0, start) + [...betweenBlanks, closedUp].join(" "));
-    return count;
-  }
-
-  #trimTo(text: ByteString): void {
-    this.#text = text;
-    if (this.#section !== undefined) {
-      this.#section.start = Math.min(this.#section.start, text.length);
-    }
-  }
 }
 
 /** The values of placeholders for one commit. Ask in the format's order, since colours last. */
@@ -768,12 +468,6 @@ class PlaceholderValues {
         return undefined;
     }
   }
-}
-
-/** The subject's first line as part of a file name. */
-export function sanitizedSubject(message: ByteString): ByteString {
-  return fromFirstText(message).split("\n", 1)[0]!.replace(/[^A-Za-z0-9._]+/g, "-")
-    .replace(/\.+/g, ".").replace(/^-+|[-.]+$/g, "");
 }
 
 /** The options of `%(describe:…)` as arguments; `undefined` when one is not known. */

@@ -44,7 +44,7 @@ import {
 import { MemorySource, PackFile } from "../objects/pack_file.ts";
 import { formatPackIndex, formatPackIndexV1 } from "../objects/pack_index.ts";
 import { writePack } from "../objects/pack_writer.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { FileRefStore } from "../refs/ref_store.ts";
 import { Repository } from "../repository.ts";
 import { discoverRepository } from "../repository/discovery.ts";

@@ -10,7 +10,7 @@ import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { bodyOf, subjectOf } from "../history/pretty.ts";
+import { bodyOf, subjectOf } from "../history/message_parts.ts";
 import type { MakeCommitOptions } from "./commit.ts";
 import type { StatusSettings } from "./status.ts";
 import type { CommitOrigin } from "./merging/merge_state.ts";

@@ -9,7 +9,7 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { DiffOutput } from "./diff_output.ts";
 import type { Context } from "./context.ts";
 

@@ -24,7 +24,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { firstLineOf, subjectOf } from "../history/pretty.ts";
+import { firstLineOf, subjectOf } from "../history/message_parts.ts";
 import { walkCommits } from "../rev_list.ts";
 import { renewStatData, writeIndexTree } from "../worktree/status.ts";
 import { splitTrailers } from "../text/trailers.ts";

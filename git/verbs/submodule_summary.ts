@@ -11,7 +11,7 @@ import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readCommit } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
 import { openSubmodule } from "../worktree/submodules.ts";

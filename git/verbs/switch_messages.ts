@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import type { SwitchError } from "../worktree.ts";
 import type { Context } from "./context.ts";
 import { readForReuse } from "./commit_encoding.ts";

@@ -14,7 +14,7 @@ import { formatDate } from "../text/date.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { formatTag, isObjectType, parseSignature, type Tag } from "../objects/objects.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { isShortName } from "../refs/ref_name.ts";
 
 /** The options of git-tag, by their long names. One that is left out follows the settings. */

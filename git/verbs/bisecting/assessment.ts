@@ -8,7 +8,7 @@ import { splitWords } from "../../system/program.ts";
 import { isAncestor, mergeBases } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { readCommit } from "../../objects/object_store.ts";
-import { subjectOf } from "../../history/pretty.ts";
+import { subjectOf } from "../../history/message_parts.ts";
 import { walkCommits, type WalkedCommit } from "../../rev_list.ts";
 import { bestTestable, bisectionOf, estimateSteps } from "../bisection.ts";
 import type { Context } from "../context.ts";

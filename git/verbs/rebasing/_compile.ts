@@ -10,7 +10,7 @@ import { GitError } from "../../errors.ts";
 import { commitLinks, isAncestor } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import type { Commit } from "../../objects/objects.ts";
-import { firstLineOf } from "../../history/pretty.ts";
+import { firstLineOf } from "../../history/message_parts.ts";
 import { diffTreeIndex } from "../../worktree/status.ts";
 import type { Context } from "../context.ts";
 import { formatAuthorScript } from "../merging/author_script.ts";

@@ -6,7 +6,7 @@
 import type { ByteString } from "../../_bytes.ts";
 import { commitLinks } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { subjectOf } from "../../history/pretty.ts";
+import { subjectOf } from "../../history/message_parts.ts";
 import type { Context } from "../context.ts";
 import type { Step } from "./todo.ts";
 import { readForReuse } from "../commit_encoding.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
-import { subjectOf } from "../../history/pretty.ts";
+import { subjectOf } from "../../history/message_parts.ts";
 import { checkedOutAt, listWorktrees } from "../../worktree/worktree_list.ts";
 import type { Context } from "../context.ts";
 import type { RebaseOptions } from "../rebase.ts";

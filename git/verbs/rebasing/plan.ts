@@ -7,7 +7,7 @@ import type { ByteString } from "../../_bytes.ts";
 import { patchId } from "../../diff/patch_id.ts";
 import { commitLinks, mergeBases } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
-import { subjectOf } from "../../history/pretty.ts";
+import { subjectOf } from "../../history/message_parts.ts";
 import { walkCommits } from "../../rev_list.ts";
 import { forkPoint } from "../merging/fork_point.ts";
 import { arrangeBranches } from "./_rebase_merges.ts";
