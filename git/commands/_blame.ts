@@ -18,7 +18,7 @@ import { subjectOf } from "../history/message_parts.ts";
 import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
-import type { Options } from "./_options.ts";
+import type { Options } from "../verbs/option_parser.ts";
 import type { Cli } from "./cli.ts";
 import { diffDrivers } from "../verbs/diff_drivers.ts";
 

@@ -16,7 +16,7 @@ import { configPaths, includeFacts, loadConfig } from "../repository/config_file
 import { readBlob } from "../objects/object_store.ts";
 import { die } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree/worktree_list.ts";
-import type { Options } from "./_options.ts";
+import type { Options } from "../verbs/option_parser.ts";
 import type { Cli } from "./cli.ts";
 
 /** A place that has settings. */

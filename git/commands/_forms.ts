@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
-import { optionName, type Options, usageError } from "./_options.ts";
+import { optionName, type Options, usageError } from "../verbs/option_parser.ts";
 import type { Cli } from "./cli.ts";
 
 /** One way to call a command. */

@@ -17,7 +17,8 @@ import type { Mailmap } from "../mailmap.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
 import { compilePattern, configuredPatternType, type PatternType } from "./_pattern.ts";
-import { timeArgument, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 
 /** Options of `log` and its kin. */
 export interface LogSettings {

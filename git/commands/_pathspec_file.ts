@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { unquotePath } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { optionName, type Options } from "./_options.ts";
+import { optionName, type Options } from "../verbs/option_parser.ts";
 
 function unquoted(line: ByteString): ByteString {
   if (!line.startsWith('"')) return line;

@@ -20,7 +20,7 @@ import {
   parseOptions,
   signingOption,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 
 const COMMON_OPTIONS: OptionSpecs = [
   { names: ["abort"], negatable: false },

@@ -19,7 +19,7 @@ import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import type { OptionSpecs, parseOptions } from "./_options.ts";
+import type { OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { compileRefTemplate, type RefTemplate } from "./_ref_template.ts";
 import { parseRefspec, unmapRef } from "../refs/refspec.ts";
 

@@ -8,7 +8,7 @@ import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
 import { restore, type RestoreRequest } from "../verbs/restore.ts";
 import type { Cli } from "./cli.ts";
-import type { Options } from "./_options.ts";
+import type { Options } from "../verbs/option_parser.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 
 /** The style that `--conflict` asks for. */

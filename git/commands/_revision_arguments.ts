@@ -4,16 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import {
-  approximateDate,
-  currentTime,
-  type DateStyle,
-  isApproximateDate,
-  parseDate,
-  parseDateStyle,
-} from "../text/date.ts";
+import { type DateStyle, parseDateStyle } from "../text/date.ts";
 import type { RevArguments } from "../verbs/revisions.ts";
-import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 
 /** Whether a command falls back on `HEAD`. */
@@ -63,19 +55,4 @@ export const VALUE_OPTIONS: ReadonlySet<string> = new Set([
 export function dateMode(cli: Cli, text: ByteString | undefined): DateStyle | undefined {
   const chosen = text ?? cli.config.get("log.date");
   return chosen === undefined ? undefined : parseDateStyle(chosen);
-}
-
-/** A time given as text. */
-export function timeArgument(cli: Cli, text: ByteString): number {
-  return approximateDate(text, currentTime(cli.env));
-}
-
-/** The time before which something expires, by a text such as `2.weeks.ago`, `now` or `never`. */
-export function expiryTime(cli: Cli, text: ByteString): number {
-  if (text === "now" || text === "all") return Infinity;
-  if (text === "never" || text === "false") return -Infinity;
-  if (parseDate(text) === undefined && !isApproximateDate(text)) {
-    die(`Cannot read '${text}' as a time`);
-  }
-  return timeArgument(cli, text);
 }

@@ -6,7 +6,13 @@
 import { type ByteString, joinLines, shellQuote, trimSpaceStart } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { optionName, type Options, type OptionSpec, parseOptions, usageError } from "./_options.ts";
+import {
+  optionName,
+  type Options,
+  type OptionSpec,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const USAGE = "git rev-parse --parseopt [options] -- [ARGUMENT...]";
 

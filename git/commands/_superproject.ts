@@ -30,7 +30,7 @@ import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/nes
 import { makePathspec, refuseUnmatched } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import type { Options } from "./_options.ts";
+import type { Options } from "../verbs/option_parser.ts";
 
 /** A submodule that the index records. */
 export interface Gitlink {

@@ -9,7 +9,7 @@ import { configuredTrack, TRACKING, type Tracking } from "../verbs/create_branch
 import { die, Exit } from "../verbs/context.ts";
 import type { SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, refuseTogether } from "./_options.ts";
+import { type Options, refuseTogether } from "../verbs/option_parser.ts";
 import { conflictOption } from "./_restore_options.ts";
 
 /** The request by the options that `checkout` and `switch` share; `create` is a new branch's name. */

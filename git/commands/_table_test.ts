@@ -1,5 +1,6 @@
 // Needs Deno: it reads the TypeScript source.
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { dirname, join } from "@std/path/posix";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { main } from "./main.ts";
 import { temporaryDirectory } from "../_files.ts";
@@ -9,6 +10,10 @@ import { COMMANDS } from "./_table.ts";
 
 const HERE = new URL("./", import.meta.url);
 
+function readSource(path: string): string {
+  return Deno.readTextFileSync(new URL(path, HERE));
+}
+
 function sources(folder: URL): Map<string, string> {
   const names = [...Deno.readDirSync(folder)].filter(({ isFile }) => isFile).map(({ name }) =>
     name
@@ -17,7 +22,16 @@ function sources(folder: URL): Map<string, string> {
 }
 
 /** The files that other folders import, and that are not commands. */
-const SHARED = ["cli.ts", "help.ts", "main.ts", "merge_options.ts"];
+const SHARED = ["cli.ts", "help.ts", "main.ts"];
+
+/** The files outside this folder that declare or read options of commands. */
+const OPTION_FILES = [
+  "../verbs/merging/merge_options.ts",
+  "../verbs/option_parser.ts",
+  "../verbs/patching/apply_options.ts",
+  "../verbs/patching/merge_patch.ts",
+  "../verbs/patching/read_patches.ts",
+];
 
 /** An entry of a table of options. `key` is its last name, with the quotes. */
 const OPTION_SPEC = /\{\s+names: \[[^\]]*(?<key>"[\w-]+")\](?<rest>[^}]*)\}/g;
@@ -44,14 +58,23 @@ ifAllowed.test("every command has a file of its name, and every such file is a c
 });
 
 ifAllowed.test("every option that a command takes is read, or is marked as not read", () => {
-  const unread = CODE.flatMap(([name, text]) => {
-    const imported = Array.from(
-      text.matchAll(/from "\.\/(\w+\.ts)"/g),
-      ([, file]) => FILES.get(file!)!,
+  const files = new Map([
+    ...FILES,
+    ...OPTION_FILES.map((path) => [path, readSource(path)] as const),
+  ]);
+  const importsOf = (name: string) =>
+    Array.from(
+      files.get(name)!.matchAll(/from "(\.[^"]+)"/g),
+      ([, path]) => join(dirname(name), path!),
     );
+  const names = [...files.keys()].filter((name) => !name.endsWith("_test.ts"));
+
+  const unread = names.flatMap((name) => {
+    const text = files.get(name)!;
+    const imported = importsOf(name).flatMap((path) => files.get(path) ?? []);
     // A table that is exported is also read by the commands that import it.
     const importers = /^export const \w+: OptionSpecs/m.test(text)
-      ? CODE.map(([, code]) => code).filter((code) => code.includes(`from "./${name}"`))
+      ? names.filter((other) => importsOf(other).includes(name)).map((other) => files.get(other)!)
       : [];
     const readers = [
       text,
@@ -111,15 +134,10 @@ ifAllowed.test("what is not there says so", async () => {
   );
 });
 
-ifAllowed.test("the verbs do not depend on the commands, but for a setting that holds options", () => {
-  const imports = [...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
-    Array.from(text.matchAll(/"\.\.\/commands\/(.*)"/g), ([, file]) => `${name}: ${file}`)
-  );
-  assertEquals(imports, ["merge.ts: merge_options.ts"]);
-});
-
 ifAllowed.test("no function of a command or verb has more than 150 lines", () => {
-  const long = [...CODE, ...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
+  const verbs = ["", "packing/", "patching/"]
+    .flatMap((folder) => [...sources(new URL(`../verbs/${folder}`, HERE))]);
+  const long = [...CODE, ...verbs].flatMap(([name, text]) =>
     [
       /^(?:export )?(?:async )?function[^]*?^\}$/gm,
       /^ {2}(?:static |async )*[#*]?\w+\(.*[({]$[^]*?^ {0,2}\}$/gm,

@@ -7,7 +7,7 @@ import { type ByteString, decodeText, shellQuote } from "../_bytes.ts";
 import { runChild, shellCommand } from "../system/program.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import type { Options } from "./_options.ts";
+import type { Options } from "../verbs/option_parser.ts";
 
 const VIM = [
   '-dfR "$LOCAL" "$REMOTE"',

@@ -12,7 +12,7 @@ import { die } from "../verbs/context.ts";
 import { addInteractively } from "./_add_interactive.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { applyText } from "./apply.ts";

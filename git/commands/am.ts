@@ -11,7 +11,6 @@ import { directoryName, exists, joinPath, lstat, readTextIfAny } from "../_files
 import { currentProcess } from "../_process.ts";
 import { splitWords } from "../system/program.ts";
 import { currentTime, formatZone, localZone } from "../text/date.ts";
-import { mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import type { IndexEntry } from "../index_file.ts";
 import { type MailedPatch, parseMail, splitMailbox } from "../text/mail.ts";
@@ -21,12 +20,11 @@ import { diffTreeIndex, writeIndexTree } from "../worktree/status.ts";
 import { applyMerge } from "../verbs/merging/apply_merge.ts";
 import { formatAuthorScript, parseAuthorScript } from "../verbs/merging/author_script.ts";
 import { headTree } from "../verbs/head_tree.ts";
-import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { forgetOperations, undoRecord, writeStateFiles } from "../verbs/merging/merge_state.ts";
 import { addSignoff, cleanupMessage } from "../verbs/message.ts";
 import { recordCommit, setOrigHead } from "../verbs/record_commit.ts";
 import { clearOpenConflicts, rerere } from "../verbs/merging/rerere.ts";
-import { type Context, die, Exit } from "../verbs/context.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 import type { Cli } from "./cli.ts";
@@ -36,8 +34,9 @@ import {
   parseOptions,
   refuseTogether,
   signingOption,
-} from "./_options.ts";
-import { applyText, treesOfPatch } from "./apply.ts";
+} from "../verbs/option_parser.ts";
+import { applyText } from "./apply.ts";
+import { mergeOfPatch, treesOfPatch } from "../verbs/patching/merge_patch.ts";
 import { readMailboxes } from "./mailsplit.ts";
 import { MailQueue } from "./patching/mail_queue.ts";
 import {
@@ -302,29 +301,6 @@ function stagePatch(job: Job): Outcome | void {
 
 /** The exit code of `apply` for a patch that fits, where a file or folder is in the way. */
 const PATCH_OBSTRUCTED = 128;
-
-/** In `am`, a file that one side renamed and the other deleted has no base in the index. */
-function withoutDeletedBases(merge: MergeTreesResult): MergeTreesResult {
-  const disputes = merge.messages.filter(({ kind }) => kind === "CONFLICT (rename/delete)");
-  const renamed = new Set(disputes.map(({ paths }) => paths[0]));
-  const conflicts = merge.conflicts.map(({ path, stages: [base, ours, theirs] }) => (
-    { path, stages: [renamed.has(path) ? undefined : base, ours, theirs] as const }
-  ));
-  return { ...merge, conflicts };
-}
-
-/** Merges the change between the two trees of a patch with `HEAD`, in memory. */
-export function mergeOfPatch(
-  context: Context,
-  { before, after }: { before: ObjectId; after: ObjectId },
-  title: ByteString,
-): MergeTreesResult {
-  const labels = { ours: "HEAD", base: "constructed merge base", theirs: title };
-  // The two trees have only the files of the patch, so they tell nothing of whole directories.
-  const settings = { ...mergeSettings(context), ...labels, directoryRenames: false };
-  const ours = context.treeOf(context.repo.head());
-  return withoutDeletedBases(mergeTrees(context.repo.objects, before, ours, after, settings));
-}
 
 /** Stages the change between two trees as a cherry-pick would. */
 function stageMerge(

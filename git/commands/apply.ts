@@ -3,46 +3,37 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, joinLines } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { temporaryDirectory } from "../_files.ts";
-import {
-  type FilePatch,
-  parsePatches,
-  type PatchHunk,
-  recountHunks,
-  reversePatch,
-} from "../diff/apply_patch.ts";
+import { type FilePatch, type PatchHunk, reversePatch } from "../diff/apply_patch.ts";
 import { type FileStat, formatNumStat, formatStat, formatSummary } from "../diff/diff_format.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
-import { fixWhitespace, whitespaceErrors, type WhitespaceRule } from "../diff/whitespace.ts";
-import { GitError } from "../errors.ts";
+import { whitespaceErrors } from "../diff/whitespace.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { MemoryObjectStore } from "../objects/object_store.ts";
-import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
+import { MODE_FILE } from "../objects/objects.ts";
 import { Repository } from "../repository.ts";
-import { findInTree } from "../revision.ts";
-import { ensureSafePath } from "../worktree/safe_path.ts";
-import { writeFilesTree, writeIndexTree } from "../worktree/status.ts";
+import { writeIndexTree } from "../worktree/status.ts";
 import { intendedEntry } from "../verbs/add_path.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
-import { ruleForPath } from "../verbs/whitespace.ts";
-import { mergeVersions } from "../verbs/merging/merge_settings.ts";
-import { type Context, die, Exit } from "../verbs/context.ts";
-import { matchesGlob } from "../text/glob.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
 import { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import { type Options, parseOptions, refuseTogether } from "../verbs/option_parser.ts";
+import { pathOf, Plan, type Verdict } from "../verbs/patching/plan.ts";
+import { Disk, Workspace } from "./patching/workspace.ts";
 import {
-  type Changes,
-  pathOf,
-  Plan,
-  plannedState,
-  type PlanOptions,
-  recordedBase,
-  type Verdict,
-  type Version,
-} from "./patching/plan.ts";
-import { Disk, storedVersion, storeVersion, Workspace } from "./patching/workspace.ts";
+  APPLY_OPTIONS,
+  APPLY_USAGE,
+  planOptions,
+  whitespaceAction,
+} from "../verbs/patching/apply_options.ts";
+import {
+  fixAddedLines,
+  readPatches,
+  refuseGarbage,
+  refuseUnsafePaths,
+  ruleOfPatch,
+} from "../verbs/patching/read_patches.ts";
 
 const MAX_SHOWN_FAULTS = 5;
 
@@ -106,14 +97,6 @@ function statsOf(cli: Cli, patches: readonly FilePatch[]): FileStat[] {
   });
 }
 
-/** A hunk without the blank lines that it adds at its end. */
-function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
-  if (hunk.newNoEnd) return hunk;
-  const end = hunk.lines.findLastIndex((line) => !/^\+[ \t\r]*$/.test(line)) + 1;
-  const dropped = hunk.lines.length - end;
-  return { ...hunk, lines: hunk.lines.slice(0, end), newCount: hunk.newCount - dropped };
-}
-
 /** The lines that a hunk adds, with their numbers in the input. */
 function addedLines(hunk: PatchHunk): { text: ByteString; number: number }[] {
   return formatHunk(hunk).split("\n").flatMap((line, i) =>
@@ -149,43 +132,9 @@ function warnWhitespace(
   }
 }
 
-const USAGE = "git apply [options] [PATCH...]";
-const OPTIONS: OptionSpecs = [
-  { names: ["3", "3way"] },
-  { names: ["allow-empty"] },
-  { names: ["allow-overlap"] },
-  { names: ["apply"] },
-  { names: ["build-fake-ancestor"], kind: "value", unread: "refused" },
-  { names: ["C"], kind: "value" },
-  { names: ["cached"] },
-  { names: ["check"] },
-  { names: ["directory"], kind: "value" },
-  { names: ["exclude"], kind: "list" },
-  { names: ["ignore-space-change"] },
-  { names: ["ignore-whitespace"] },
-  { names: ["inaccurate-eof"], unread: "refused" },
-  { names: ["include"], kind: "list" },
-  { names: ["index"] },
-  { names: ["N", "intent-to-add"] },
-  { names: ["no-add"], unread: "refused" },
-  { names: ["numstat"] },
-  { names: ["p"], kind: "value" },
-  { names: ["q", "quiet"] },
-  { names: ["recount"] },
-  { names: ["reject"] },
-  { names: ["R", "reverse"] },
-  { names: ["stat"] },
-  { names: ["summary"] },
-  { names: ["unidiff-zero"] },
-  { names: ["unsafe-paths"], unread: "ignored" },
-  { names: ["v", "verbose"], kind: "count" },
-  { names: ["whitespace"], kind: "value" },
-  { names: ["z"] },
-];
-
 /** `git apply` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, OPTIONS, USAGE);
+  const o = parseOptions(cli, args, APPLY_OPTIONS, APPLY_USAGE);
   cli.findRepository();
   const inputs = (o.rest.length === 0 ? ["-"] : o.rest).map((name) => ({
     name: name === "-" ? "<stdin>" : name,
@@ -202,38 +151,17 @@ export function applyText(
   name = "<stdin>",
 ): number {
   try {
-    return applyInputs(cli, parseOptions(cli, args, OPTIONS, USAGE), [{ name, text }], "");
+    return applyInputs(
+      cli,
+      parseOptions(cli, args, APPLY_OPTIONS, APPLY_USAGE),
+      [{ name, text }],
+      "",
+    );
   } catch (error) {
     if (!(error instanceof Exit)) throw error;
     cli.err(error.text);
     return error.code;
   }
-}
-
-function whitespaceAction(cli: Context, o: Options): string {
-  const action = o.text("whitespace") ?? cli.config.get("apply.whitespace") ?? "warn";
-  if (/^(error|error-all|fix|nowarn|strip|warn)$/.test(action)) {
-    return action.replace("strip", "fix");
-  }
-  throw new Exit(
-    o.given("whitespace") ? 129 : 128,
-    `error: Unknown action '${action}' for --whitespace; use nowarn, warn, fix, error or error-all\n`,
-  );
-}
-
-function planOptions(cli: Context, o: Options): PlanOptions {
-  return {
-    objects: cli.findRepository()?.objects ?? new MemoryObjectStore(),
-    matching: {
-      ...(o.text("C") !== undefined && { context: Number(o.text("C")) }),
-      ignoreSpace: o.flag("ignore-whitespace") || o.flag("ignore-space-change"),
-      unidiffZero: o.flag("unidiff-zero"),
-      anchored: true,
-    },
-    allowsOverlap: o.flag("allow-overlap"),
-    allowsRejects: o.flag("reject"),
-    merging: o.flag("3way") ? (versions) => mergeVersions(cli, versions) : undefined,
-  };
 }
 
 /** Each input is applied as a whole or not at all, and its files stay when a later one fails. */
@@ -279,97 +207,6 @@ function applyInputs(
 
 function usesIndex(o: Options): boolean {
   return o.flag("3way") || o.flag("cached") || o.flag("index");
-}
-
-function refuseUnsafePaths({ oldName, newName }: FilePatch): void {
-  for (const path of [oldName, newName]) {
-    try {
-      if (path !== undefined) ensureSafePath(path);
-    } catch {
-      throw new Exit(
-        128,
-        `error: Cannot patch '${path}': a repository may not contain this path\n`,
-      );
-    }
-  }
-}
-
-/** The patches of one input that the options choose, with the paths that they apply to. */
-function readPatches(o: Options, text: ByteString, prefix: ByteString): FilePatch[] {
-  const strip = o.text("p") === undefined ? undefined : Number(o.text("p"));
-  let parsed: FilePatch[];
-  try {
-    parsed = parsePatches(o.flag("recount") ? recountHunks(text) : text, { strip });
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    throw new Exit(128, `error: ${error.message}\n`);
-  }
-  if (parsed.length === 0 && !o.flag("allow-empty")) {
-    throw new Exit(128, "error: The input contains no patch; pass --allow-empty to accept that\n");
-  }
-
-  const rules = o.order.filter(([key, value]) =>
-    (key === "include" || key === "exclude") && typeof value === "string"
-  );
-  const isChosen = (path: ByteString): boolean => {
-    const rule = rules.find(([, pattern]) =>
-      matchesGlob(String(pattern), path, { pathname: false })
-    );
-    return rule === undefined ? !rules.some(([key]) => key === "include") : rule[0] === "include";
-  };
-  // In a subdirectory, Git's own patches name paths from the top, and others from there.
-  const fromTop = /^diff --git /m.test(text);
-  const root = (fromTop ? "" : prefix) + (o.text("directory") ?? "").replace(/(?<=[^/])\/*$/, "/");
-  return (o.flag("reverse") ? parsed.reverse().map(reversePatch) : parsed)
-    .map((patch) => ({
-      ...patch,
-      oldName: patch.oldName && root + patch.oldName,
-      newName: patch.newName && root + patch.newName,
-    }))
-    .filter((patch) => pathOf(patch).startsWith(prefix) && isChosen(pathOf(patch)));
-}
-
-/** Whether a header says something about a file, and is followed by no change. */
-function isGarbage(patch: FilePatch): boolean {
-  const { oldMode, newMode } = patch;
-  const changesMode = oldMode !== undefined && newMode !== undefined && oldMode !== newMode;
-  const changesName = patch.isNew || patch.isDelete || patch.isRename || patch.isCopy;
-  const changesContent = patch.hunks.length > 0 || patch.binary !== undefined;
-  const isBare = oldMode === undefined && newMode === undefined && patch.oldId === "";
-  return !(changesMode || changesName || changesContent || isBare);
-}
-
-function refuseGarbage(patch: FilePatch): void {
-  if (!isGarbage(patch)) return;
-  throw new Exit(128, `error: The patch at line ${patch.line} has a header but no changes\n`);
-}
-
-/** The rule of white space for the lines that a patch adds. */
-function ruleOfPatch(cli: Context, patch: FilePatch): WhitespaceRule {
-  const rule = ruleForPath(cli, patch.newName ?? patch.oldName!);
-  // A file that already has CRLF keeps it in its new lines.
-  rule.crAtEol ||= patch.hunks.some(({ lines }) =>
-    lines.some((line) => !line.startsWith("+") && line.endsWith("\r"))
-  );
-  return rule;
-}
-
-/** `--whitespace=fix` */
-function fixAddedLines(cli: Context, o: Options, patches: readonly FilePatch[]): void {
-  for (const patch of patches) {
-    const rule = ruleOfPatch(cli, patch);
-    patch.hunks = patch.hunks.map((hunk) => ({
-      ...hunk,
-      lines: hunk.lines.map((line) =>
-        line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
-      ),
-    }));
-    // Without context lines, nothing tells whether a hunk is at the end of its file.
-    const last = patch.hunks.at(-1);
-    if (last !== undefined && rule.blankAtEof && !o.flag("unidiff-zero")) {
-      patch.hunks = patch.hunks.with(-1, withoutBlankEnd(last));
-    }
-  }
 }
 
 /** `--stat`, `--numstat` and `--summary` */
@@ -456,67 +293,6 @@ function carryOut(
   const isComplete = !isRefused && partial.length === 0;
   if (isComplete && conflicted.length === 0) report(cli, o, verdicts.map(({ patch }) => patch));
   return isComplete;
-}
-
-/**
- * The files of a patch as its author had them before and after, as two trees; or the reason why they
- * are not known. A file without an `index` line is taken from the tree `fallback`.
- */
-export function treesOfPatch(
-  cli: Context,
-  text: ByteString,
-  args: readonly ByteString[],
-  fallback: ObjectId,
-): { before: ObjectId; after: ObjectId } | ByteString {
-  const { repo } = cli;
-  const o = parseOptions(cli, args, OPTIONS, USAGE);
-  const patches = readPatches(o, text, "");
-  patches.forEach(refuseUnsafePaths);
-  const garbage = patches.find(isGarbage);
-  if (garbage) return `Cannot merge ${pathOf(garbage)}: its patch is damaged`;
-  if (whitespaceAction(cli, o) === "fix") fixAddedLines(cli, o, patches);
-
-  const before: Changes = new Map(
-    patches.filter(({ oldName }) => oldName).reverse()
-      .map((patch) => [patch.oldName!, authorsVersion(repo, patch, fallback)]),
-  );
-  const files = {
-    stateOf: (path: ByteString) => plannedState(before.get(path)),
-    isLink: () => false,
-  };
-  const plan = new Plan(patches, files, { ...planOptions(cli, o), allowsRejects: false });
-
-  const failed = plan.verdicts.find(({ problem }) => problem !== undefined)?.patch;
-  if (failed !== undefined) {
-    return `Cannot merge ${pathOf(failed)}: ` +
-      (before.get(failed.oldName!)
-        ? "the patch does not fit the version that it names; it may have been edited"
-        : "the version that the patch was made for is unknown here");
-  }
-
-  const treeOf = (versions: Changes) => {
-    const entries = [...versions].flatMap(([path, version]) =>
-      version ? storeVersion(repo, path, version) : []
-    );
-    return writeFilesTree(repo, new Map(entries.map((entry) => [entry.path, entry])));
-  };
-  return { before: treeOf(before), after: treeOf(new Map([...before, ...plan.changes])) };
-}
-
-function authorsVersion(
-  repo: Repository,
-  patch: FilePatch,
-  fallback: ObjectId,
-): Version | undefined {
-  const { oldName, oldId, oldMode: mode = MODE_FILE, hunks } = patch;
-  const entry = oldId === "" ? findInTree(repo, fallback, oldName!) : undefined;
-  if (entry !== undefined) return storedVersion(repo, { id: entry.id, mode });
-
-  // The patch of a submodule has all of its one line.
-  const data = isGitlinkMode(mode)
-    ? fromByteString(`${hunks[0]?.lines[0]?.slice(1)}\n`)
-    : recordedBase(patch, repo.objects);
-  return data && { data, mode };
 }
 
 /** The tree that a patch makes of another; `undefined` when it does not apply. */

@@ -42,7 +42,12 @@ import {
 } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { Decorations, parseLogOptions } from "./_log_options.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { describeText } from "./describe.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];

@@ -10,7 +10,7 @@ import { Bisect } from "../verbs/bisect.ts";
 import { readLedger, termsOf, verdictsOf } from "../verbs/bisecting/ledger.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { subcommandError } from "./_options.ts";
+import { subcommandError } from "../verbs/option_parser.ts";
 
 const USAGE = "git bisect start [BAD [GOOD...]] [-- PATH...]\n" +
   "       git bisect (bad | new | good | old | skip) [COMMIT...]\n" +

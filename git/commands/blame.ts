@@ -11,7 +11,12 @@ import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree/worktree_content.ts";
 import { blameFile, formatBlame } from "./_blame.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import type { Cli } from "./cli.ts";
 
 const USAGE = "git blame [options] [REVISION] [--] FILE";

@@ -30,7 +30,12 @@ import { matchesGlob } from "../text/glob.ts";
 import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
 import { printColumns } from "./_columns.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import {
   expandRefFormat,
   FILTER_OPTIONS,

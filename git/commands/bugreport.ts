@@ -9,7 +9,7 @@ import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } fr
 import { currentTime, formatDate, parseDateStyle } from "../text/date.ts";
 import { outputOf } from "../verbs/nested.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git bugreport` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {

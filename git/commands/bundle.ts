@@ -22,8 +22,13 @@ import { missingPrerequisites, requirePrerequisites } from "../verbs/connect.ts"
 import { parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, subcommandError, usageError } from "./_options.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  subcommandError,
+  usageError,
+} from "../verbs/option_parser.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 
 const USAGE = "git bundle create [options] FILE REVISION...\n" +
   "       git bundle verify [-q] FILE\n" +

@@ -30,7 +30,7 @@ import {
   parseOptions,
   refuseSeveralModes,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 
 /** Writes an object the way `cat-file -p` does. */
 function prettyPrint(cli: Cli, type: ObjectType, data: Uint8Array): void {

@@ -7,7 +7,12 @@ import type { ByteString } from "../_bytes.ts";
 import { quotePath } from "../text/quote.ts";
 import { attributesFrom, attributesOf, stagedContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import type { AttributeValue } from "../worktree/attributes.ts";
 
 const OPTIONS: OptionSpecs = [

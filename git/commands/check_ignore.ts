@@ -10,7 +10,7 @@ import { ignoreRulesOf } from "../worktree/status.ts";
 import { refuseIndirectPath } from "../verbs/add_path.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import type { IgnoreMatch } from "../worktree/ignore.ts";
 
 /** The command lines that git-check-ignore rules out. */

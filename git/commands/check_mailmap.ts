@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { readMailmap } from "../mailmap.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 const USAGE = "git check-mailmap [--stdin] [CONTACT...]";
 const CONTACT = /^(?<name>.*?)\s*<(?<email>[^>]*)>\s*$/;

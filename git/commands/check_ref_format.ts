@@ -8,7 +8,12 @@ import { isRefName, isShortName } from "../refs/ref_name.ts";
 import { spellOutBranch } from "../revision.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { type Form, performForm } from "./_forms.ts";
 
 const USAGE = "git check-ref-format [options] REF\n       git check-ref-format --branch NAME";

@@ -9,7 +9,12 @@ import { mergeBaseOrRevision } from "../verbs/head_tree.ts";
 import { die, refuse } from "../verbs/context.ts";
 import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+} from "../verbs/option_parser.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
 import { switchRequest } from "./_switch_options.ts";

@@ -23,7 +23,7 @@ import { WorktreeComparer } from "../worktree/status.ts";
 import { die } from "../verbs/context.ts";
 import { checkoutBelowFolders, checkoutFile, writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */

@@ -11,7 +11,7 @@ import { subjectOf } from "../history/message_parts.ts";
 import { walkCommits } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** The commits without merges that one commit reaches and others do not, oldest first. */
 function commitsOnly(cli: Cli, tip: ObjectId, ...exclude: ObjectId[]): ObjectId[] {

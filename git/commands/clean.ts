@@ -17,7 +17,7 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import type { GitIndex } from "../index_file.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 

@@ -6,7 +6,12 @@
 import type { ByteString } from "../_bytes.ts";
 import { cloneAndCheckOut, type CloneRequest, leaveRepository } from "../verbs/clone.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const USAGE = "git clone [options] [--] REPOSITORY [FOLDER]";
 

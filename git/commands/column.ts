@@ -8,7 +8,7 @@ import { formatColumns } from "../text/columns.ts";
 import { columnLayout } from "../verbs/column_layout.ts";
 import { terminalColumns } from "../verbs/diff_output.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["command"], kind: "value" },

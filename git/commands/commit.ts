@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { makeCommit, type MakeCommitOptions } from "../verbs/commit.ts";
 import { addInteractively } from "./_add_interactive.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { run as addCommand } from "./add.ts";

@@ -17,9 +17,9 @@ import {
   parseOptions,
   refuseTogether,
   subcommandError,
-} from "./_options.ts";
-import { idsInPacks } from "./_pack_ids.ts";
-import { type Facts, factsOf, peeled, tipsOf, writeGraph } from "./_write_graph.ts";
+} from "../verbs/option_parser.ts";
+import { idsInPacks } from "../verbs/packing/pack_ids.ts";
+import { type Facts, factsOf, peeled, tipsOf, writeGraph } from "../verbs/packing/write_graph.ts";
 
 const GRAPH_USAGE = "git commit-graph write [options]\n       git commit-graph verify [options]";
 

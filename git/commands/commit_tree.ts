@@ -14,7 +14,7 @@ import {
   parseOptions,
   signingOption,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import { encodingHeader } from "../verbs/commit_encoding.ts";
 
 const OPTIONS: OptionSpecs = [

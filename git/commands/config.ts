@@ -34,7 +34,7 @@ import {
   type OptionSpecs,
   parseOptions,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import { localFile, placeOptions, type SettingsPlace, settingsPlace } from "./_config_source.ts";
 import { parseSignature } from "../objects/objects.ts";
 

@@ -6,7 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { stat } from "../_files.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 const BLOCK_BYTES = 512;
 

@@ -7,7 +7,7 @@ import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { CommandCredentials, percentDecoded } from "../verbs/credentials.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** The attributes of one credential, written as one `key=value` per line. */
 export type Attributes = Map<string, string>;

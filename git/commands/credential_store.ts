@@ -8,7 +8,7 @@ import { nativePath, readTextIfAny } from "../_files.ts";
 import { LockFile } from "../lock_file.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 import { type Attributes, readAttributes, readUrl } from "./credential.ts";
 
 /** Percent escapes for all but the unreserved characters of RFC 3986. */

@@ -15,7 +15,12 @@ import { die, Exit } from "../verbs/context.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { type Landmark, landmarksOf } from "./_commit_names.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { identify, namesFor, selectRefs } from "./name_rev.ts";
 
 const OPTIONS: OptionSpecs = [

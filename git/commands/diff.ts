@@ -31,7 +31,7 @@ import type { Cli } from "./cli.ts";
 import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { combinedDiff } from "./_combined_output.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import type { Pathspec } from "../pathspec.ts";

@@ -11,7 +11,7 @@ import { makePathspec } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 const USAGE = "git diff-files [options] [PATH...]";

@@ -15,7 +15,7 @@ import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import type { Pathspec } from "../pathspec.ts";
 import type { WalkedCommit } from "../rev_list.ts";

@@ -18,7 +18,7 @@ import { outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import { writeBlobTo } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { chooseTool, runTool } from "./_tools.ts";
 
 const OPTIONS: OptionSpecs = [

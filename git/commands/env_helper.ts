@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { notBoolean, parseBool, parseInt64 } from "../config.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** `git env--helper`, which Git's own scripts use to read switches. */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -24,7 +24,7 @@ import { makePathspec, parseRevs, requireFileName, type RevArguments } from "../
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.

@@ -30,7 +30,7 @@ import { quotePath, unquotePath } from "../text/quote.ts";
 import { isRefName } from "../refs/ref_name.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { writeCommit } from "../objects/write_commit.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */

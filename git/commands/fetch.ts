@@ -7,7 +7,7 @@ import { type ByteString, trimSpace } from "../_bytes.ts";
 import { anonymousUrl } from "../transport/remote.ts";
 import { type FetchOptions, fetchRefs } from "../verbs/fetch.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 const USAGE = "git fetch [options] [REMOTE [REFSPEC...]]\n" +
   "       git fetch [options] (GROUP | --all | --multiple REMOTE...)";

@@ -9,7 +9,7 @@ import { FetchSession } from "../transport/fetch_pack.ts";
 import { connect, protocolVersion, remoteMessages } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["all"] },

@@ -23,7 +23,7 @@ import { requireClean } from "../verbs/stash_commit.ts";
 import { die } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const OPTIONS: OptionSpecs = [

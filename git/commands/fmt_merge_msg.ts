@@ -13,7 +13,7 @@ import {
   tagMessages,
 } from "../verbs/merging/merge_message.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { independentOf } from "../merge_base.ts";
 
 const OPTIONS: OptionSpecs = [

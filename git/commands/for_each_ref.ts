@@ -8,7 +8,7 @@ import { currentProcess } from "../_process.ts";
 import { die } from "../verbs/context.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 import {
   expandRefFormat,
   FILTER_OPTIONS,

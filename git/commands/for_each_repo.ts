@@ -8,7 +8,7 @@ import { canonicalKey, expandHome } from "../config.ts";
 import { mustRun } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git for-each-repo` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {

@@ -30,7 +30,7 @@ import {
 } from "./_fsck_census.ts";
 import { type Examiner, looseFindings, packFindings } from "./_fsck_files.ts";
 import { indexRoots, reflogRoots, refRoots, type Root } from "./_fsck_roots.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { run as commitGraphCommand } from "./commit_graph.ts";
 import { run as multiPackIndexCommand } from "./multi_pack_index.ts";
 

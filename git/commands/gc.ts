@@ -9,15 +9,20 @@ import { listDirectory, readTextIfAny, removeFile, stat } from "../_files.ts";
 import { die } from "../verbs/context.ts";
 import { LockFile } from "../lock_file.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import { requireSoundRefs } from "./_reachable.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
+import { requireSoundRefs } from "../verbs/packing/reachable.ts";
 import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";
 import { run as reflog } from "./reflog.ts";
 import { run as repack } from "./repack.ts";
 import { run as rerereCommand } from "./rerere.ts";
 import { run as worktreeCommand } from "./worktree.ts";
-import { expiryTime } from "./_revision_arguments.ts";
+import { expiryTime } from "../verbs/time_arguments.ts";
 
 /** The load of the fuller of the limits `gc.auto` and `gc.autoPackLimit`; above 1, it is exceeded. */
 function clutter({ repo: { config, objects } }: Cli): number {

@@ -19,7 +19,7 @@ import { hasWildcard } from "../text/glob.ts";
 import { attributesOf } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
 import { type Candidate, indexFiles, type Scope, splitLines, treeFiles } from "./_grep_files.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import {
   compilePattern,
   configuredPatternType,

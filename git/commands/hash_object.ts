@@ -11,7 +11,12 @@ import { parseCommit, parseTag, parseTree } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 /** Files from this size on (bytes) are stored piece by piece. */
 const BIG_FILE = 16 * 1024 * 1024;

@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, subcommandError, usageError } from "./_options.ts";
+import { parseOptions, subcommandError, usageError } from "../verbs/option_parser.ts";
 
 /** `git hook` */
 export function run(cli: Cli, [word, ...args]: ByteString[]): number {

@@ -18,7 +18,7 @@ import type { Repository } from "../repository.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** A thin pack with the bases that it lacks. */
 function completed(repository: Repository, data: Uint8Array): Uint8Array {

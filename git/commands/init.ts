@@ -6,7 +6,12 @@
 import type { ByteString } from "../_bytes.ts";
 import { init, type InitRequest } from "../verbs/init.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["bare"] },

@@ -8,7 +8,12 @@ import { stat, writeFileAtomically } from "../_files.ts";
 import { CHOICES, interpretTrailers, type NewTrailer, type Policy } from "../verbs/add_trailers.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["if-exists"], kind: "value" },

@@ -28,7 +28,7 @@ import {
   transferLfs,
 } from "../verbs/lfs.ts";
 import { die } from "../verbs/context.ts";
-import { requireSoundRefs } from "./_reachable.ts";
+import { requireSoundRefs } from "../verbs/packing/reachable.ts";
 import type { Cli } from "./cli.ts";
 import {
   type Options,
@@ -36,7 +36,7 @@ import {
   parseOptions,
   subcommandError,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import { currentBranch, trackingRef } from "../revision.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { isOwnLfsPath } from "../worktree/worktree_content.ts";

@@ -30,7 +30,7 @@ import {
   type OptionSpecs,
   parseOptions,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import type { Pathspec } from "../pathspec.ts";
 
 /** The rules that the options `--exclude*` give. */

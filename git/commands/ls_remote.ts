@@ -12,7 +12,7 @@ import { connect, protocolVersion } from "../verbs/connect.ts";
 import { die } from "../verbs/context.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["exec"], kind: "value" },

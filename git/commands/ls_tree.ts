@@ -10,7 +10,12 @@ import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { quotePath, relativeToPrefix } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, refuseSeveralModes, usageError } from "./_options.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  refuseSeveralModes,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["abbrev"], kind: "optional" },

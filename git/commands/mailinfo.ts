@@ -7,7 +7,7 @@ import { type ByteString, joinLines } from "../_bytes.ts";
 import { writeFile } from "../_files.ts";
 import { parseMail } from "../text/mail.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["k"] },

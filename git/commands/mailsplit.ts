@@ -8,7 +8,7 @@ import { isDirectory, listDirectory, writeFile } from "../_files.ts";
 import { opensMessage, splitMailbox } from "../text/mail.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** The texts of files and Maildirs; of standard input for no names. */
 export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteString[] {

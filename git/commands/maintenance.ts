@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError } from "../verbs/option_parser.ts";
 import { run as commitGraph } from "./commit_graph.ts";
 import { run as gc } from "./gc.ts";
 import { run as packRefs } from "./pack_refs.ts";

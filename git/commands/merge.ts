@@ -6,8 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { endMerge, mergeRevisions } from "../verbs/merge.ts";
 import type { Cli } from "./cli.ts";
-import { MERGE_OPTIONS, MERGE_USAGE, mergeOptions } from "./merge_options.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { MERGE_OPTIONS, MERGE_USAGE, mergeOptions } from "../verbs/merging/merge_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** `git merge` */
 export function run(cli: Cli, args: ByteString[]): number {

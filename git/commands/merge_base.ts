@@ -9,7 +9,12 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { forkPoint } from "../verbs/merging/fork_point.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const USAGE = "git merge-base [options] COMMIT COMMIT...";
 

@@ -9,7 +9,12 @@ import { looksBinary } from "../diff/diff_format.ts";
 import { mergeWithByteLabels } from "../diff/merge_file.ts";
 import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["diff3"] },

@@ -9,7 +9,7 @@ import { unmergedPaths } from "../index_file.ts";
 import { succeeds } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** `git merge-index` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {

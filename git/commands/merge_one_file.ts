@@ -12,7 +12,7 @@ import { conflictStyle } from "../verbs/merging/merge_settings.ts";
 import { Exit } from "../verbs/context.ts";
 import { checkoutFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 
 /** `git merge-one-file` */

@@ -10,7 +10,7 @@ import { treeArgument } from "../verbs/head_tree.ts";
 import { refuseConflicts } from "../verbs/merging/merge_into.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 
 /** `git merge-recursive` */
 export function run(cli: Cli, args: ByteString[]): number {

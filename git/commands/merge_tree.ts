@@ -11,7 +11,12 @@ import { shownMessages, warnOfRenameLimit } from "../verbs/merging/apply_merge.t
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["allow-unrelated-histories"], negatable: false },

@@ -13,7 +13,7 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { checkoutFile, stageFile } from "../worktree.ts";
 import { smudgeContent } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions } from "../verbs/option_parser.ts";
 import { chooseTool, runTool } from "./_tools.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 

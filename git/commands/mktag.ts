@@ -9,7 +9,7 @@ import { checkObject } from "../objects/fsck.ts";
 import { parseTag } from "../objects/objects.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git mktag` */
 export function run(cli: Cli, args: ByteString[]): number {

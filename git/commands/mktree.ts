@@ -8,7 +8,7 @@ import { formatTree, isGitlinkMode, isTreeMode, type TreeEntry } from "../object
 import { unquotePath } from "../text/quote.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { isObjectId } from "../objects/hash_algorithm.ts";
 
 const OPTIONS: OptionSpecs = [{ names: ["batch"] }, { names: ["missing"] }, { names: ["z"] }];

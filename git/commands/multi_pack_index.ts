@@ -14,7 +14,7 @@ import {
   MultiPackIndex,
 } from "../objects/multi_pack_index.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, subcommandError } from "../verbs/option_parser.ts";
 
 const MIDX_USAGE = "git multi-pack-index [options] (write | verify | expire)";
 

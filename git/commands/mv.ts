@@ -14,7 +14,12 @@ import { reportOutsideSparse, sparseLimit } from "../verbs/stage.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { checkoutBelowFolders } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { type SparseFilter, sparseFilterOf } from "../worktree/sparse_checkout.ts";
 import { FORCE, linkAbove, WorktreeGate } from "../worktree/worktree_gate.ts";
 

@@ -12,7 +12,12 @@ import { die } from "../verbs/context.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { landmarksOf, nameCommits, type NamedRef } from "./_commit_names.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["all"] },

@@ -12,7 +12,12 @@ import { saveNotes } from "../verbs/commit_notes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
 import { chosenNotesRef } from "./_commit_printer.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { commentCharacter } from "../verbs/message.ts";
 
 const USAGE =

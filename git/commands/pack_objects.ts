@@ -18,8 +18,13 @@ import { parseFilter, walkObjects } from "../rev_list.ts";
 import { parseRevs } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import { idsInPacks } from "./_pack_ids.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
+import { idsInPacks } from "../verbs/packing/pack_ids.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {

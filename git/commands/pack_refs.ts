@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git pack-refs` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -6,7 +6,7 @@
 import { type ByteString, fromByteString, splitLines, toHex } from "../_bytes.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** The part of one file's patch that is hashed. */
 function essence(text: ByteString, verbatim: boolean): ByteString {

@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { removeFile } from "../_files.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
+import { prunePacked } from "../verbs/packing/prune.ts";
 
 /** `git prune-packed` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -16,13 +16,6 @@ export function run(cli: Cli, args: ByteString[]): number {
     [{ names: ["n", "dry-run"] }, { names: ["q", "quiet"], unread: "harmless" }],
     "git prune-packed [options]",
   );
-  const { objects } = cli.repo;
-  const packs = objects.holdPacks();
-  for (const id of [...objects.looseIds(true)]) {
-    if (!packs.some((pack) => pack.find(id) >= 0)) continue;
-    const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
-    if (o.flag("dry-run")) cli.out(`rm -f ${path}\n`);
-    else removeFile(path);
-  }
+  prunePacked(cli, { dryRun: o.flag("dry-run") });
   return 0;
 }

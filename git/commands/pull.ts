@@ -7,8 +7,8 @@ import type { ByteString } from "../_bytes.ts";
 import { anonymousUrl } from "../transport/remote.ts";
 import { pull } from "../verbs/pull.ts";
 import type { Cli } from "./cli.ts";
-import { mergeOptions } from "./merge_options.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { mergeOptions } from "../verbs/merging/merge_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { fetchOptions } from "./fetch.ts";
 
 const OPTIONS: OptionSpecs = [

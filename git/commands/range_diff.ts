@@ -15,7 +15,12 @@ import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type OptionSpecs, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const USAGE = "git range-diff [options] OLD_RANGE NEW_RANGE\n" +

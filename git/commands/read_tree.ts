@@ -18,7 +18,7 @@ import { obstacles } from "../verbs/reset.ts";
 import { checkoutFile, SwitchError, switchTree, type TreeFile } from "../worktree.ts";
 import { prepareCheckout } from "../worktree/worktree_content.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { FORCE, WorktreeGate } from "../worktree/worktree_gate.ts";
 

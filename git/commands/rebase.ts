@@ -17,7 +17,7 @@ import {
   refuseSeveralModes,
   refuseTogether,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 
 const USAGE = "git rebase [options] [--onto BASE] [(UPSTREAM | --root) [BRANCH]]\n" +
   "       git rebase (--continue | --skip | --abort | --quit | --edit-todo)";

@@ -9,7 +9,7 @@ import { pushOffers } from "../transport/service_settings.ts";
 import { advertise } from "../transport/upload_pack.ts";
 import { openServed, receiveOptions } from "../verbs/connect.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 import { askedVersion, served } from "./_serve_pack.ts";
 
 async function* stdinChunks(): AsyncGenerator<Uint8Array> {

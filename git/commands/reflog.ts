@@ -19,8 +19,13 @@ import { isConnected } from "../transport/fetch_pack.ts";
 import { matchesGlob } from "../text/glob.ts";
 import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
-import { expiryTime, timeArgument } from "./_revision_arguments.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
+import { expiryTime, timeArgument } from "../verbs/time_arguments.ts";
 import { run as logCommand } from "./log.ts";
 
 const SECONDS_PER_DAY = 86_400;

@@ -10,7 +10,12 @@ import { prettyRef } from "../refs/refspec.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { die, Exit, withExitCode } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { run as fetchCommand } from "./fetch.ts";
 import { appending, applyEdits } from "./remote/edits.ts";
 import { erasing, footprintOf, renaming } from "./remote/footprint.ts";

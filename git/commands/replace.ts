@@ -10,7 +10,7 @@ import { formatCommit } from "../objects/objects.ts";
 import { Exit } from "../verbs/context.ts";
 import { matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { type Form, performForm } from "./_forms.ts";
 
 const USAGE = "git replace [-f] OBJECT REPLACEMENT\n" +

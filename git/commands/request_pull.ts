@@ -12,7 +12,7 @@ import { readRemote } from "../transport/remote.ts";
 import { nested, outputOf } from "../verbs/nested.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 const USAGE = "git request-pull [-p] START URL [END]";
 const RULE = `${"-".repeat(64)}\n`;

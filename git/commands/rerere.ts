@@ -25,8 +25,8 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die } from "../verbs/context.ts";
 import { mergeStages } from "../verbs/restore.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
-import { expiryTime } from "./_revision_arguments.ts";
+import { type Options, parseOptions, usageError } from "../verbs/option_parser.ts";
+import { expiryTime } from "../verbs/time_arguments.ts";
 
 const USAGE =
   "git rerere [status | remaining | diff | clear | gc]\n       git rerere forget PATH...";

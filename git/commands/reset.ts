@@ -8,7 +8,12 @@ import { exists } from "../_files.ts";
 import { refuseFileName } from "../verbs/revisions.ts";
 import { reset } from "../verbs/reset.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+} from "../verbs/option_parser.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 

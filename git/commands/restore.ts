@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { restorePaths } from "./_restore_options.ts";
 

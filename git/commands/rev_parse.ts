@@ -27,7 +27,7 @@ import { die } from "../verbs/context.ts";
 import { hasWildcard } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
 import { optionTable } from "./_option_table.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 import { parseScriptOptions } from "./_script_options.ts";
 
 /** Where the Git directory is, as seen from where the command started. */

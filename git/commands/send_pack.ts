@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { pushRefs } from "../verbs/push.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 import { PUSH_OPTIONS, pushRequest } from "./push.ts";
 
 const USAGE = "git send-pack [options] REPOSITORY (--all | REF...)";

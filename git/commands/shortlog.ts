@@ -17,8 +17,9 @@ import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.t
 import { optionTable } from "./_option_table.ts";
 import { excludedCommits, leftSide, startingCommits } from "./_walk.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
-import { namesNothing, timeArgument } from "./_revision_arguments.ts";
+import { usageError } from "../verbs/option_parser.ts";
+import { namesNothing } from "./_revision_arguments.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 
 const USAGE =
   "git shortlog [options] [REVISION...] [-- PATH...]\n       git shortlog [options] < LOG";

@@ -15,7 +15,12 @@ import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+} from "../verbs/option_parser.ts";
 
 /** A column of the table. */
 interface Branch {

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { SHA1 } from "../objects/hash_algorithm.ts";
 import { PackIndex } from "../objects/pack_index.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git show-index` */
 export function run(cli: Cli, args: ByteString[]): number {

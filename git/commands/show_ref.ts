@@ -8,7 +8,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import type { RefEntry } from "../refs/ref_store.ts";
 
 const OPTIONS: OptionSpecs = [

@@ -13,7 +13,12 @@ import { groupByLeftOutFolder, sparseFilterOf } from "../worktree/sparse_checkou
 import { die } from "../verbs/context.ts";
 import { applySparsity } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, subcommandError } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  subcommandError,
+} from "../verbs/option_parser.ts";
 import type { GitIndex } from "../index_file.ts";
 import { Pathspec } from "../pathspec.ts";
 import { listUntracked } from "../worktree/status.ts";

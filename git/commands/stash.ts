@@ -22,7 +22,7 @@ import {
 } from "../verbs/stash.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { chooseHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { applyText, patchedTree } from "./apply.ts";

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { showStatus, type StatusReportOptions } from "../verbs/status.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["ahead-behind"] },

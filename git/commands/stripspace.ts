@@ -6,7 +6,7 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { cleanupMessage } from "../verbs/message.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, refuseSeveralModes } from "./_options.ts";
+import { parseOptions, refuseSeveralModes } from "../verbs/option_parser.ts";
 
 /** `git stripspace` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -40,7 +40,7 @@ import {
   parseOptions,
   refuseTogether,
   usageError,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import {
   bringUpToDate,
   type Gitlink,

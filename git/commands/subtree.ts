@@ -22,7 +22,12 @@ import { requireClean } from "../verbs/stash_commit.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { resetTo } from "../verbs/reset.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+} from "../verbs/option_parser.ts";
 import { encodingHeader, readForReuse } from "../verbs/commit_encoding.ts";
 
 const USAGE =

@@ -9,7 +9,7 @@ import { spellOutBranch } from "../revision.ts";
 import { die } from "../verbs/context.ts";
 import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { switchRequest } from "./_switch_options.ts";
 
 const OPTIONS: OptionSpecs = [

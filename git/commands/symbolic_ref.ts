@@ -8,7 +8,7 @@ import { shortenRef } from "../refs/ref_filter.ts";
 import { isAddressable, isRefName } from "../refs/ref_name.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { type Form, performForm, reflogReason } from "./_forms.ts";
 import { targetOf } from "../refs/ref_trail.ts";
 

@@ -18,7 +18,7 @@ import {
   parseOptions,
   refuseSeveralModes,
   refuseTogether,
-} from "./_options.ts";
+} from "../verbs/option_parser.ts";
 import {
   expandRefFormat,
   FILTER_OPTIONS,

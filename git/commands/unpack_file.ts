@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { temporaryName, writeFile } from "../_files.ts";
 import { readBlob } from "../objects/object_store.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 
 /** `git unpack-file` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -9,7 +9,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import { MemorySource, PackFile } from "../objects/pack_file.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions } from "./_options.ts";
+import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["n"] },

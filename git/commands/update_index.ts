@@ -23,7 +23,7 @@ import { makePathspec } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { stageFile } from "../worktree.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 import { linkAbove } from "../worktree/worktree_gate.ts";
 
 /** Options that hold for the paths after them. */

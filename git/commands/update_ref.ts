@@ -9,7 +9,7 @@ import type { RefUpdate } from "../refs/ref_store.ts";
 import { RefTransaction } from "../refs/ref_transaction.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { type Form, performForm, reflogReason } from "./_forms.ts";
 import { type Control, idOfValue, readRefScript } from "./_ref_script.ts";
 

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { writeServerInfo } from "../transport/server_info.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git update-server-info` */
 export function run(cli: Cli, args: ByteString[]): number {

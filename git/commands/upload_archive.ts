@@ -12,7 +12,7 @@ import { openServed } from "../verbs/connect.ts";
 import { mustRun } from "../verbs/nested.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 import { served, StdinPackets } from "./_serve_pack.ts";
 
 /** Bounds both the memory of a request and the number of pathspecs that it can have matched. */

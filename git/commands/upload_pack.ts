@@ -10,7 +10,7 @@ import { uploadSettings } from "../transport/service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2 } from "../transport/upload_pack.ts";
 import { openServed } from "../verbs/connect.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, usageError } from "./_options.ts";
+import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 import { askedVersion, served, StdinPackets } from "./_serve_pack.ts";
 
 const OPTIONS: OptionSpecs = [

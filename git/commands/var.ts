@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
+import { usageError } from "../verbs/option_parser.ts";
 
 /** The editor. Having none is fatal here, and only an error where a text is edited. */
 function editor(cli: Cli): ByteString {

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 
 /** `git verify-commit` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -10,7 +10,7 @@ import { indexPack } from "../objects/index_pack.ts";
 import { PACK_TYPES, PackFile, WindowedFile } from "../objects/pack_file.ts";
 import { PackIndex } from "../objects/pack_index.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git verify-pack` */
 export function run(cli: Cli, args: ByteString[]): number {

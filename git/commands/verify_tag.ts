@@ -6,7 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { reportSignature } from "../verbs/signing.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { parseOptions, usageError } from "../verbs/option_parser.ts";
 import { expandRefFormat } from "./_ref_format.ts";
 
 /** `git verify-tag` */

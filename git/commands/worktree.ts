@@ -38,8 +38,8 @@ import {
   refuseTogether,
   subcommandError,
   usageError,
-} from "./_options.ts";
-import { expiryTime } from "./_revision_arguments.ts";
+} from "../verbs/option_parser.ts";
+import { expiryTime } from "../verbs/time_arguments.ts";
 import { trackOption } from "./_switch_options.ts";
 import { refuseObstacles } from "./_worktree_state.ts";
 import {

@@ -9,7 +9,7 @@ import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../worktree/status.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseOptions } from "./_options.ts";
+import { parseOptions } from "../verbs/option_parser.ts";
 
 /** `git write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {

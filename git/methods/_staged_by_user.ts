@@ -9,7 +9,6 @@
  *
  * @module
  */
-import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { ByteString } from "../_bytes.ts";
 import { exists, readTextIfAny } from "../_files.ts";
 import { splitWords } from "../system/program.ts";
@@ -30,6 +29,7 @@ import { type Context, Exit } from "../verbs/context.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { readChange } from "../verbs/merging/merge_state.ts";
 import { mayBeStaged } from "./_staged_change.ts";
+import { mergeOfPatch, treesOfPatch } from "../verbs/patching/merge_patch.ts";
 
 /** A tree that the operation may have staged, and the conflicts that it would have had. */
 type Guess = Pick<MergeTreesResult, "tree" | "conflicts">;
@@ -175,7 +175,7 @@ function incomingPaths(context: Context): Set<ByteString> {
 }
 
 /** Returns what `am` has staged. That is nothing if it has refused the patch. */
-async function guessesOfPatch(context: Context, index: GitIndex): Promise<Guess[]> {
+function guessesOfPatch(context: Context, index: GitIndex): Guess[] {
   const { objects } = context.repo;
   const read = (name: string) => readTextIfAny(context.gitPath(`rebase-apply/${name}`)) ?? "";
   const ours = context.treeOf(context.repo.head());
@@ -187,8 +187,6 @@ async function guessesOfPatch(context: Context, index: GitIndex): Promise<Guess[
   const mayHaveResolved = index.resolveUndo.size > 0 && read("threeway").trim() === "t";
   if (!index.unmerged && !mayHaveResolved) return [];
 
-  const { treesOfPatch } = await importOutsideContext(() => import("../commands/apply.ts"));
-  const { mergeOfPatch } = await importOutsideContext(() => import("../commands/am.ts"));
   let trees: ReturnType<typeof treesOfPatch>;
   try {
     trees = treesOfPatch(context, read("patch"), splitWords(read("apply-opt")), ours);
@@ -221,7 +219,7 @@ function changedPaths(
 }
 
 /** Finds the user's staged changes. */
-export async function stagedByUser(context: Context, index: GitIndex): Promise<StagedByUser> {
+export function stagedByUser(context: Context, index: GitIndex): StagedByUser {
   const differencesFrom = (tree: ObjectId) =>
     new Set(
       diffTreeIndex(context.repo, tree, index, { cached: true }).map((pair) => pair.new.path),
@@ -231,7 +229,7 @@ export async function stagedByUser(context: Context, index: GitIndex): Promise<S
   for (const path of [...unmergedPaths(index), ...notedConflicts(context)]) paths.delete(path);
 
   const guesses = exists(context.gitPath("rebase-apply/applying"))
-    ? await guessesOfPatch(context, index)
+    ? guessesOfPatch(context, index)
     : guessesOfMerge(context, index, paths);
   const tried: Guess[] = [];
   for (const guess of paths.size > 0 ? guesses : []) {

@@ -74,7 +74,7 @@ function obstaclesOfRebase(context: Context, error: unknown): ByteString[] {
  * edits of its files are saved under a ref, and discarded. Returns the exit code.
  */
 export async function keepingStagedWork(context: Context, abort: Abort): Promise<number> {
-  const staged = await stagedByUser(context, context.repo.readIndex());
+  const staged = stagedByUser(context, context.repo.readIndex());
   try {
     return await abortSaving(context, staged, abort);
   } catch (error) {

@@ -1,7 +1,7 @@
 /** Maintenance after a push: packs loose objects and removes what killed pushes left. */
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { type ByteString, decodeText } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
 import { configuredSharing } from "../repository/init.ts";
 import { isBundled } from "../_process.ts";
@@ -22,7 +22,7 @@ export interface HousekeeperOptions {
   readonly report: ((name: string, error?: Error) => void) | undefined;
 }
 
-/** The message to `_housekeeper_worker.ts`, which replies with an exit code. */
+/** The message to `_housekeeper_worker.ts`, which posts `"started"`, and `"packed"` at the end. */
 export interface PackRequest {
   readonly gitDirectory: ByteString;
   /** `gc.pruneExpire`. */
@@ -133,26 +133,21 @@ function removeLeftovers(directory: ByteString, beforeMs: number): void {
 async function pack(request: PackRequest, signal: AbortSignal | undefined): Promise<void> {
   signal?.throwIfAborted();
   // A bundle has no file to start a worker from.
-  const code = isBundled()
-    ? (await importOutsideContext(() => import("./_pack_repository.ts"))).packRepository(request)
-    : await packInThread(request, signal);
-  if (code !== 0) {
-    throw new Error(`Cannot pack ${decodeText(request.gitDirectory)}: exit code ${code}`);
-  }
+  if (!isBundled()) return await packInThread(request, signal);
+
+  const { packRepository } = await importOutsideContext(() => import("./_pack_repository.ts"));
+  packRepository(request);
 }
 
-async function packInThread(
-  request: PackRequest,
-  signal: AbortSignal | undefined,
-): Promise<number> {
-  const { promise, resolve, reject } = Promise.withResolvers<number>();
+async function packInThread(request: PackRequest, signal: AbortSignal | undefined): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
   const worker = new Worker(new URL("./_housekeeper_worker.ts", import.meta.url), {
     type: "module",
   });
   const starting = systemClock.after(START_TIMEOUT_MS, () => {
     reject(new Error("Cannot pack a repository: the thread for that has not started"));
   });
-  worker.onmessage = ({ data }) => data === null ? starting.cancel() : resolve(data);
+  worker.onmessage = ({ data }) => data === "started" ? starting.cancel() : resolve();
   worker.onerror = (event) => {
     event.preventDefault();
     reject(new Error(event.message));
@@ -160,7 +155,7 @@ async function packInThread(
   signal?.addEventListener("abort", reject);
   try {
     worker.postMessage(request);
-    return await promise;
+    await promise;
   } finally {
     signal?.removeEventListener("abort", reject);
     starting.cancel();

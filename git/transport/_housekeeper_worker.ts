@@ -5,7 +5,7 @@ import { packRepository } from "./_pack_repository.ts";
 const thread = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
 
 thread.onmessage = ({ data }: MessageEvent<PackRequest>) => {
-  thread.postMessage(packRepository(data));
+  packRepository(data);
+  thread.postMessage("packed");
 };
-// The first message says that the thread has started.
-thread.postMessage(null);
+thread.postMessage("started");

@@ -4,35 +4,43 @@
  * @module
  */
 import { decodeText } from "../_bytes.ts";
-import { Cli } from "../commands/cli.ts";
-import { run as commitGraph } from "../commands/commit_graph.ts";
-import { run as prune } from "../commands/prune.ts";
-import { run as repack } from "../commands/repack.ts";
+import { shallowCommits } from "../merge_base.ts";
 import { Repository } from "../repository.ts";
+import { Context } from "../verbs/context.ts";
+import { prune } from "../verbs/packing/prune.ts";
+import { announcePacks, repack } from "../verbs/packing/repack.ts";
+import { tipsOf, writeGraph } from "../verbs/packing/write_graph.ts";
 import { promisorRemotes } from "../verbs/promisor.ts";
 import type { PackRequest } from "./_housekeeper.ts";
 
 /** Writes the commit-graph with changed-path filters, unless the settings turn it off. */
-function writeFilters(cli: Cli): number {
-  const isWanted = cli.config.bool("core.commitgraph", true) &&
-    cli.config.bool("gc.writecommitgraph", true);
+function writeFilters(context: Context): void {
+  const { config, repo } = context;
+  const isWanted = config.bool("core.commitgraph", true) &&
+    config.bool("gc.writecommitgraph", true);
   // A partial clone would have to fetch every tree.
-  if (!isWanted || promisorRemotes(cli).length > 0) return 0;
-  return commitGraph(cli, ["write", "--reachable", "--changed-paths"]);
+  if (!isWanted || promisorRemotes(context).length > 0) return;
+  if (shallowCommits(repo.objects).size > 0) return;
+
+  repo.objects.setReplacements(undefined);
+  writeGraph(repo, tipsOf(repo), { directory: repo.objects.directory, changedPaths: true });
 }
 
-/** Packs a repository, prunes what is older than `expiry` and writes filters; returns the exit code. */
-export function packRepository({ gitDirectory, expiry, sharing }: PackRequest): number {
+/** Packs a repository, prunes what is older than `expiry` and writes filters. */
+export function packRepository({ gitDirectory, expiry, sharing }: PackRequest): void {
   const overrides: [string, string][] = sharing ? [["core.sharedrepository", sharing]] : [];
 
-  // Not through `main()`: it sets variables and the working directory, which all threads share.
-  const cli = new Cli({ overrides, noPager: true, paginate: false });
-  cli.adopt(Repository.open(decodeText(gitDirectory), { overrides }));
+  // Adopted, since looking for it would change the working directory, which all threads share.
+  const context = new Context({ overrides, noPager: true, paginate: false });
+  context.adopt(Repository.open(decodeText(gitDirectory), { overrides }));
   try {
-    const code = repack(cli, ["-A", "-d", "-l", "-q"]);
-    cli.reopen();
-    return code || prune(cli, ["--expire", expiry]) || writeFilters(cli);
+    repack(context, { all: true, loosenUnreachable: true, deleteRedundant: true, local: true });
+    announcePacks(context);
+
+    context.reopen();
+    prune(context, { expire: expiry });
+    writeFilters(context);
   } finally {
-    cli.close();
+    context.close();
   }
 }

@@ -25,7 +25,7 @@ import {
   type MergeHead,
   mergeMessage,
 } from "./merging/merge_message.ts";
-import { parseMergeOptions } from "../commands/merge_options.ts";
+import { parseMergeOptions } from "./merging/merge_options.ts";
 import { resetTo } from "./reset.ts";
 import { verifyObject } from "./signing.ts";
 import { diffStats, formatStat, formatSummary } from "../diff/diff_format.ts";

@@ -22,47 +22,24 @@ import {
   writeAll,
   writeFile,
 } from "../../_files.ts";
-import { type GitIndex, type IndexEntry, makeEntry, statDataOf } from "../../index_file.ts";
+import { type GitIndex, type IndexEntry, statDataOf } from "../../index_file.ts";
 import type { LockFile } from "../../lock_file.ts";
-import { readBlob } from "../../objects/object_store.ts";
 import { isGitlinkMode, MODE_SYMLINK, recordedMode } from "../../objects/objects.ts";
 import type { Repository } from "../../repository.ts";
 import { ensureSafePath } from "../../worktree/safe_path.ts";
 import { readWorktreeFile, WorktreeComparer } from "../../worktree/status.ts";
-import { die, Exit } from "../../verbs/context.ts";
+import { Exit } from "../../verbs/context.ts";
 import { smudgeContent } from "../../worktree/worktree_content.ts";
 import type { Cli } from "../cli.ts";
-import { type Changes, type Files, type PathState, plannedState, type Version } from "./plan.ts";
+import {
+  type Changes,
+  type Files,
+  type PathState,
+  plannedState,
+  type Version,
+} from "../../verbs/patching/plan.ts";
 import { FORCE, WorktreeGate } from "../../worktree/worktree_gate.ts";
-
-/** The version that an entry of a tree or of the index stands for in a patch. */
-export function storedVersion(
-  repo: Repository,
-  { id, mode }: Pick<IndexEntry, "id" | "mode">,
-): Version {
-  return {
-    mode,
-    get data() {
-      return isGitlinkMode(mode)
-        ? fromByteString(`Subproject commit ${id}\n`)
-        : readBlob(repo.objects, id);
-    },
-  };
-}
-
-/** The inverse of {@linkcode storedVersion}. */
-export function storeVersion(
-  repo: Repository,
-  path: ByteString,
-  { data, mode }: Version,
-  stage = 0,
-): IndexEntry {
-  const id = isGitlinkMode(mode)
-    ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
-      die(`Cannot patch the submodule ${path}: the patch names no commit`)
-    : repo.objects.write("blob", data);
-  return makeEntry(path, mode, id, stage);
-}
+import { storedVersion, storeVersion } from "../../verbs/patching/stored_version.ts";
 
 /** The working tree, or the current directory if there is none. */
 export class Disk implements Files {

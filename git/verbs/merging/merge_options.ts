@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { splitWords } from "../system/program.ts";
-import type { Context } from "../verbs/context.ts";
-import type { MergeRevisionsOptions } from "../verbs/merge.ts";
-import { type Options, type OptionSpecs, parseOptions } from "./_options.ts";
+import type { ByteString } from "../../_bytes.ts";
+import { splitWords } from "../../system/program.ts";
+import type { Context } from "../context.ts";
+import type { MergeRevisionsOptions } from "../merge.ts";
+import { type Options, type OptionSpecs, parseOptions } from "../option_parser.ts";
 
 /** The usage of `git merge`. */
 export const MERGE_USAGE =

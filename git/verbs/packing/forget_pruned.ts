@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { removeFile, removeTree } from "../_files.ts";
-import { GitError } from "../errors.ts";
-import { CommitGraph } from "../objects/commit_graph.ts";
-import type { Repository } from "../repository.ts";
-import { filterShallow } from "../history/shallow.ts";
-import { realHistory, shallowCommits } from "../merge_base.ts";
-import { tipsOf, writeGraph } from "./_write_graph.ts";
+import { removeFile, removeTree } from "../../_files.ts";
+import { GitError } from "../../errors.ts";
+import { CommitGraph } from "../../objects/commit_graph.ts";
+import type { Repository } from "../../repository.ts";
+import { filterShallow } from "../../history/shallow.ts";
+import { realHistory, shallowCommits } from "../../merge_base.ts";
+import { tipsOf, writeGraph } from "./write_graph.ts";
 
 /** Decides what becomes of the graph. A stale one with filters is rewritten, since they are costly. */
 function fateOfGraph({ objects, algorithm }: Repository): "keep" | "rewrite" | "remove" {

@@ -3,21 +3,21 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny, stat } from "../_files.ts";
-import { corrupt, GitError } from "../errors.ts";
-import { type GitIndex, readIndex } from "../index_file.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isGitlinkMode } from "../objects/objects.ts";
-import type { FileRefStore } from "../refs/ref_store.ts";
-import { openRefStore } from "../refs/reftable_store.ts";
-import type { Repository } from "../repository.ts";
-import { walkObjects } from "../rev_list.ts";
-import { listWorktrees } from "../worktree/worktree_list.ts";
-import { commitLinks } from "../merge_base.ts";
-import { type ObjectStore, readTag, readTree } from "../objects/object_store.ts";
-import { idsInPacks } from "./_pack_ids.ts";
-import { hasPromisor } from "../repository/config_files.ts";
+import type { ByteString } from "../../_bytes.ts";
+import { readTextIfAny, stat } from "../../_files.ts";
+import { corrupt, GitError } from "../../errors.ts";
+import { type GitIndex, readIndex } from "../../index_file.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { isGitlinkMode } from "../../objects/objects.ts";
+import type { FileRefStore } from "../../refs/ref_store.ts";
+import { openRefStore } from "../../refs/reftable_store.ts";
+import type { Repository } from "../../repository.ts";
+import { walkObjects } from "../../rev_list.ts";
+import { listWorktrees } from "../../worktree/worktree_list.ts";
+import { commitLinks } from "../../merge_base.ts";
+import { type ObjectStore, readTag, readTree } from "../../objects/object_store.ts";
+import { idsInPacks } from "./pack_ids.ts";
+import { hasPromisor } from "../../repository/config_files.ts";
 
 /**
  * The objects that a worktree's refs and `HEAD` name. Throws `GitError` ("corrupt") for a damaged

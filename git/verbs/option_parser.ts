@@ -6,8 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { parseInt64 } from "../config.ts";
-import type { Signing } from "../verbs/signing.ts";
-import { type Context, die, Exit } from "../verbs/context.ts";
+import type { Signing } from "./signing.ts";
+import { type Context, die, Exit } from "./context.ts";
 
 /** The parsed options: flags as booleans, counts as numbers, values as text. */
 export class Options {

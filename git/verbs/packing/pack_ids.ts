@@ -1,6 +1,6 @@
 /** The contents of packs, for commands that treat them as sets. */
-import type { Pack } from "../objects/file_object_store.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { Pack } from "../../objects/file_object_store.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
 
 /** Yields the IDs of each pack in turn, so an object may come more than once. */
 export function* idsInPacks(packs: Iterable<Pack>): Generator<ObjectId> {

@@ -3,22 +3,22 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { listDirectory, makeDirectories, removeFile, writeFileAtomically } from "../_files.ts";
-import { diffTrees } from "../diff/tree_diff.ts";
-import { GitError } from "../errors.ts";
-import { runSteps } from "../history/steps.ts";
-import { buildFilter, type FilterVersion, MAX_CHANGED_PATHS } from "../objects/changed_paths.ts";
+import type { ByteString } from "../../_bytes.ts";
+import { listDirectory, makeDirectories, removeFile, writeFileAtomically } from "../../_files.ts";
+import { diffTrees } from "../../diff/tree_diff.ts";
+import { GitError } from "../../errors.ts";
+import { runSteps } from "../../history/steps.ts";
+import { buildFilter, type FilterVersion, MAX_CHANGED_PATHS } from "../../objects/changed_paths.ts";
 import {
   CommitGraph,
   formatCommitGraph,
   type GraphEntry,
   type GraphFilters,
-} from "../objects/commit_graph.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
-import type { Repository } from "../repository.ts";
+} from "../../objects/commit_graph.ts";
+import type { ObjectId } from "../../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../../objects/object_store.ts";
+import { parseSignature } from "../../objects/objects.ts";
+import type { Repository } from "../../repository.ts";
 
 /** The fields of a commit that a graph records. */
 export type Facts = Omit<GraphEntry, "generation">;
