@@ -23,14 +23,6 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "file": POINTER,
   },
   "system/raw_names.ts": { "file": SCRATCH, "path": "a folder that is only listed" },
-  "commands/_forget_pruned.ts": {
-    "`${objects.directory}/info/commit-graph`": OURS,
-    "`${objects.directory}/info/commit-graphs`": OURS,
-  },
-  "commands/_write_graph.ts": {
-    "`${directory}/info/commit-graph`": OURS,
-    "`${chain}/${name}`": OURS,
-  },
   "commands/_pager.ts": { "directory": SCRATCH, "fifo": SCRATCH },
   "commands/_patch_mode.ts": { "file": OURS },
   "commands/_worktree_links.ts": { "file": POINTER },
@@ -73,11 +65,8 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "commands/patching/workspace.ts": {
     "`${this.#root}/${path}`": "a patched file outside any repository",
   },
-  "commands/prune.ts": { "path": OURS },
-  "commands/prune_packed.ts": { "path": OURS },
   "commands/read_tree.ts": { 'o.text("index-output") ?? repo.indexPath': OUTPUT },
   "commands/remote/edits.ts": { "path": OURS },
-  "commands/repack.ts": { "file": OURS },
   "commands/unpack_file.ts": { "name": SCRATCH },
   "commands/worktree.ts": {
     "path": "a whole worktree that `refuseObstacles()` has let go, or its Git directory",
@@ -118,6 +107,16 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "imagePath(context, variant, image)": OURS,
   },
   "verbs/merging/review.ts": { "path": OURS },
+  "verbs/packing/forget_pruned.ts": {
+    "`${objects.directory}/info/commit-graph`": OURS,
+    "`${objects.directory}/info/commit-graphs`": OURS,
+  },
+  "verbs/packing/prune.ts": { "path": OURS },
+  "verbs/packing/repack.ts": { "file": OURS },
+  "verbs/packing/write_graph.ts": {
+    "`${directory}/info/commit-graph`": OURS,
+    "`${chain}/${name}`": OURS,
+  },
   "verbs/rebasing/folder.ts": { "this.path": OURS },
   "verbs/record_commit.ts": { "path": OURS },
   "verbs/tag.ts": { "this.#path": OURS },
