@@ -16,7 +16,6 @@ import {
 } from "./_files.ts";
 import { inRealProcess, type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./system/program.ts";
-import { runCommand } from "./commands/main.ts";
 import { canonicalKey } from "./config.ts";
 import { GitError, type GitErrorReason } from "./errors.ts";
 import { unmergedPaths } from "./index_file.ts";
@@ -34,7 +33,7 @@ import { dateOf, idOf, literal, nameOf, refNames, uncheckedIdOf } from "./method
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
 import { storeSetting, textEntries } from "./methods/settings.ts";
 import { checkCall, type ConfigValue, holdsOptions, misuse } from "./methods/signatures.ts";
-import { type GitTransferOptions, push, transferOf } from "./methods/transfer.ts";
+import { type GitTransferOptions, transferOf } from "./methods/transfer.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { readBlob } from "./objects/object_store.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
@@ -42,36 +41,22 @@ import { OTHER_REPOSITORY, Repository } from "./repository.ts";
 import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/lazy_fetch.ts";
-import { completeCheckout } from "./verbs/lfs.ts";
 import type { Outcome } from "./verbs/nested.ts";
 import { checkSettings, exportSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
-import { Bisect } from "./verbs/bisect.ts";
+import type { Bisect } from "./verbs/bisect.ts";
 import { deleteBranches } from "./verbs/branch.ts";
-import { commitsOf, type PickAction, type PickOptions, startPick } from "./verbs/cherry_pick.ts";
-import { cloneAndCheckOut, leaveRepository } from "./verbs/clone.ts";
+import type { PickAction, PickOptions } from "./verbs/cherry_pick.ts";
 import { makeCommit } from "./verbs/commit.ts";
 import { Context, Exit, type GlobalOptions } from "./verbs/context.ts";
-import { fetchRefs } from "./verbs/fetch.ts";
 import { init } from "./verbs/init.ts";
-import { mergeRevisions } from "./verbs/merge.ts";
 import { commitText } from "./verbs/commit_encoding.ts";
-import { pull } from "./verbs/pull.ts";
-import { rebase } from "./verbs/rebase.ts";
 import { remove } from "./verbs/remove.ts";
 import { reset } from "./verbs/reset.ts";
 import { restore } from "./verbs/restore.ts";
-import { findStash, popStash, pushStash } from "./verbs/stash.ts";
 import { switchBranch, switchTarget } from "./verbs/switch.ts";
 import { deleteTags, makeTag } from "./verbs/tag.ts";
-import {
-  isDirect,
-  mergeIntoBranch,
-  refuseShallowEnd,
-  revertOnBranch,
-  standInAuthor,
-} from "./methods/bare_merge.ts";
-import { commitEdit, type CommitEditOptions, type EditResult } from "./methods/commit_edit.ts";
+import type { CommitEditOptions, EditResult } from "./methods/commit_edit.ts";
 import { commitFiles, type CommitFilesOptions, type FileUpdate } from "./methods/commit_files.ts";
 import { blameDamage } from "./methods/damage.ts";
 import { copyChanges } from "./methods/file_changes.ts";
@@ -85,9 +70,24 @@ import {
   listTree,
   type ListTreeOptions,
 } from "./methods/trees.ts";
-import { abortOperation, abortWithWork, continueOperation } from "./methods/resume.ts";
-import { keepResolvedSquash } from "./methods/undo_merge.ts";
 import { SwitchError } from "./worktree.ts";
+import {
+  loadBareMerge,
+  loadBisect,
+  loadCherryPick,
+  loadClone,
+  loadCommitEdit,
+  loadFetch,
+  loadLfs,
+  loadMerge,
+  loadPull,
+  loadPush,
+  loadRebase,
+  loadResume,
+  loadStash,
+  loadUndoMerge,
+  runCommand,
+} from "./methods/on_demand.ts";
 
 /**
  * Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}.
@@ -141,17 +141,21 @@ function repeatable<T>(verb: Verb<T>): Verb<T> {
   return (context) => withLazyFetch(context, () => verb(context));
 }
 
-async function pick(
-  context: Context,
+async function loadPick(
   action: PickAction,
   revision: string,
   options: PickOptions,
-): Promise<number> {
-  const range = { names: [nameOf(revision)] };
-  const { ids } = commitsOf(context, action, range);
-  refuseShallowEnd(context, action, ids);
-  await prefetchChanges(context, [], ids);
-  return startPick(context, action, range, options);
+): Promise<Verb<number>> {
+  const { commitsOf, startPick } = await loadCherryPick();
+  const { refuseShallowEnd } = await loadBareMerge();
+
+  return async (context) => {
+    const range = { names: [nameOf(revision)] };
+    const { ids } = commitsOf(context, action, range);
+    refuseShallowEnd(context, action, ids);
+    await prefetchChanges(context, [], ids);
+    return startPick(context, action, range, options);
+  };
 }
 
 /** An option that is false lifts the setting that says the opposite. */
@@ -372,6 +376,7 @@ export class Git {
       quiet: true,
     };
     await git.#call(async (context) => {
+      const { cloneAndCheckOut, leaveRepository } = await loadClone();
       leaveRepository();
       expectSuccess(
         await cloneAndCheckOut(context, nameOf(url), encodeText(git.directory), {
@@ -414,7 +419,10 @@ export class Git {
           return await verb(context);
         } finally {
           context.flush();
-          if (context.missingLfsBlobs.length > 0) await completeCheckout(context);
+          if (context.missingLfsBlobs.length > 0) {
+            const { completeCheckout } = await loadLfs();
+            await completeCheckout(context);
+          }
         }
       } catch (error) {
         context.http.signal?.throwIfAborted();
@@ -832,7 +840,8 @@ export class Git {
     if (request?.base === undefined) throw misuse("commitEdit", 'it needs a "base"');
 
     const changes = copyChanges(files);
-    return await this.#call((context) => {
+    return await this.#call(async (context) => {
+      const { commitEdit } = await loadCommitEdit();
       checkSettings(context, "commit");
       return commitEdit(context, message, changes, request, this.#sleep);
     });
@@ -1369,7 +1378,7 @@ export class Git {
    */
   #integrate(
     command: string,
-    verb: Verb<number>,
+    loadVerb: () => Promise<Verb<number>>,
     direct?: Verb<Integration | undefined>,
   ): Promise<Integration> {
     return this.#call(async (context) => {
@@ -1377,6 +1386,8 @@ export class Git {
       const done = await direct?.(context);
       if (done !== undefined) return done;
 
+      // Loaded before the wait, so that nothing comes between finding the refs free and the verb.
+      const verb = await loadVerb();
       await waitForRefs(context, headRefs(context), this.#sleep);
       const conflicts = () => unmergedPaths(context.repo.readIndex()).map(decodeText);
       const hadConflicts = conflicts().length > 0;
@@ -1389,6 +1400,7 @@ export class Git {
           // A refused merge drops the message, which `continue()` and `abort()` still need.
           const isRefused = error instanceof Exit && error.cause instanceof SwitchError;
           if (isRefused) writeFile(draft, squashMessage);
+          const { keepResolvedSquash } = await loadUndoMerge();
           keepResolvedSquash(context);
         }
         if (!(error instanceof Exit)) throw error;
@@ -1451,22 +1463,27 @@ export class Git {
     const request = checkCall("merge", arguments, options);
     return await this.#integrate(
       "merge",
-      repeatable(async (context) => {
-        const { message, squash } = request;
-        standInAuthor(context, "merge", request);
-        const code = await mergeRevisions(context, [nameOf(revision)], {
-          squash,
-          message: message === undefined ? [] : [commitText(context, message)],
-          fastForward: fastForwardOf(request, context.config.entry("merge.ff")?.value),
-        });
+      async () => {
+        const { mergeRevisions } = await loadMerge();
+        const { standInAuthor } = await loadBareMerge();
+        return repeatable(async (context) => {
+          const { message, squash } = request;
+          standInAuthor(context, "merge", request);
+          const code = await mergeRevisions(context, [nameOf(revision)], {
+            squash,
+            message: message === undefined ? [] : [commitText(context, message)],
+            fastForward: fastForwardOf(request, context.config.entry("merge.ff")?.value),
+          });
 
-        const draft = context.gitPath("SQUASH_MSG");
-        if (squash && message && exists(draft)) {
-          writeFile(draft, `${commitText(context, message)}\n`);
-        }
-        return code;
-      }),
-      (context) => {
+          const draft = context.gitPath("SQUASH_MSG");
+          if (squash && message && exists(draft)) {
+            writeFile(draft, `${commitText(context, message)}\n`);
+          }
+          return code;
+        });
+      },
+      async (context) => {
+        const { isDirect, mergeIntoBranch } = await loadBareMerge();
         if (!isDirect(context, request)) return undefined;
         const fastForward = fastForwardOf(request, context.config.entry("merge.ff")?.value);
         return mergeIntoBranch(context, revision, { ...request, fastForward }, this.#sleep);
@@ -1511,11 +1528,14 @@ export class Git {
     const request = checkCall("rebase", arguments, options);
     return await this.#integrate(
       "rebase",
-      async (context) => {
-        const onto = request.onto && encodeText(request.onto);
-        const names = [nameOf(upstream), onto ?? "HEAD"];
-        await prefetchChanges(context, names.flatMap((name) => context.tryCommit(name) ?? []));
-        return rebase(context, [nameOf(upstream)], { ...request, onto });
+      async () => {
+        const { rebase } = await loadRebase();
+        return async (context) => {
+          const onto = request.onto && encodeText(request.onto);
+          const names = [nameOf(upstream), onto ?? "HEAD"];
+          await prefetchChanges(context, names.flatMap((name) => context.tryCommit(name) ?? []));
+          return rebase(context, [nameOf(upstream)], { ...request, onto });
+        };
       },
     );
   }
@@ -1549,7 +1569,7 @@ export class Git {
     const request = checkCall("cherryPick", arguments, options);
     return await this.#integrate(
       "cherry-pick",
-      (context) => pick(context, "cherry-pick", revision, request),
+      () => loadPick("cherry-pick", revision, request),
     );
   }
 
@@ -1584,14 +1604,19 @@ export class Git {
     const request = checkCall("revert", arguments, options);
     return await this.#integrate(
       "revert",
-      (context) => {
-        standInAuthor(context, "revert", request);
-        return pick(context, "revert", revision, request);
+      async () => {
+        const { standInAuthor } = await loadBareMerge();
+        const pick = await loadPick("revert", revision, request);
+        return (context) => {
+          standInAuthor(context, "revert", request);
+          return pick(context);
+        };
       },
-      (context) =>
-        isDirect(context, request)
-          ? revertOnBranch(context, revision, request, this.#sleep)
-          : undefined,
+      async (context) => {
+        const { isDirect, revertOnBranch } = await loadBareMerge();
+        if (!isDirect(context, request)) return undefined;
+        return revertOnBranch(context, revision, request, this.#sleep);
+      },
     );
   }
 
@@ -1624,7 +1649,7 @@ export class Git {
    */
   async continue(): Promise<Integration> {
     checkCall("continue", arguments);
-    return await this.#integrate("commit", continueOperation);
+    return await this.#integrate("commit", async () => (await loadResume()).continueOperation);
   }
 
   /**
@@ -1654,8 +1679,10 @@ export class Git {
   async abort(options?: { keepWork?: boolean }): Promise<void> {
     const hasOptions = holdsOptions("abort", options);
     const { keepWork } = hasOptions ? checkCall("abort", arguments, options) : {};
-    const abort = keepWork === false ? abortWithWork : abortOperation;
-    return await this.#perform("reset", abort);
+    return await this.#perform("reset", async (context) => {
+      const { abortOperation, abortWithWork } = await loadResume();
+      return keepWork === false ? abortWithWork(context) : abortOperation(context);
+    });
   }
 
   /**
@@ -1685,12 +1712,13 @@ export class Git {
   } = {}): Promise<boolean> {
     const request = checkCall("stash", arguments, options);
     const { message, untracked } = request;
-    return await this.#call((context) =>
-      pushStash(context, [], {
+    return await this.#call(async (context) => {
+      const { pushStash } = await loadStash();
+      return pushStash(context, [], {
         message: message && commitText(context, message),
         includeUntracked: untracked,
-      })
-    );
+      });
+    });
   }
 
   /**
@@ -1717,7 +1745,12 @@ export class Git {
     checkCall("stashPop", arguments);
     return await this.#integrate(
       "stash",
-      repeatable((context) => popStash(context, findStash(context, undefined), { quiet: true })),
+      async () => {
+        const { findStash, popStash } = await loadStash();
+        return repeatable((context) =>
+          popStash(context, findStash(context, undefined), { quiet: true })
+        );
+      },
     );
   }
 
@@ -1745,7 +1778,10 @@ export class Git {
   ): Promise<ObjectId> {
     checkCall("bisect", arguments);
     const step = <T>(act: (bisect: Bisect) => Promise<T>) =>
-      this.#call((context) => act(new Bisect(context)));
+      this.#call(async (context) => {
+        const { Bisect } = await loadBisect();
+        return act(new Bisect(context));
+      });
     await this.#call((context) => {
       const ends = [good, bad].flatMap((name) => context.tryCommit(nameOf(name)) ?? []);
       return prefetchChanges(context, ends);
@@ -1800,7 +1836,8 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("fetch", arguments, options);
-    return await this.#perform("fetch", (context) => {
+    return await this.#perform("fetch", async (context) => {
+      const { fetchRefs } = await loadFetch();
       const { prune, tags, depth } = request;
       // With a name, a missing default remote is an error.
       const name = remote == null ? defaultRemoteName(context.repo) : nameOf(remote);
@@ -1848,14 +1885,17 @@ export class Git {
     } = {},
   ): Promise<Integration> {
     const request = checkCall("pull", arguments, options);
-    return await this.#integrate("pull", (context) => {
-      const setting = context.config.entry("pull.ff") ?? context.config.entry("merge.ff");
-      return pull(context, [], {
-        rebase: request.rebase,
-        mergeByDefault: true,
-        fetch: { transfer: transferOf(context, request) },
-        merge: { fastForward: fastForwardOf(request, setting?.value) },
-      });
+    return await this.#integrate("pull", async () => {
+      const { pull } = await loadPull();
+      return (context) => {
+        const setting = context.config.entry("pull.ff") ?? context.config.entry("merge.ff");
+        return pull(context, [], {
+          rebase: request.rebase,
+          mergeByDefault: true,
+          fetch: { transfer: transferOf(context, request) },
+          merge: { fastForward: fastForwardOf(request, setting?.value) },
+        });
+      };
     });
   }
 
@@ -1892,7 +1932,10 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("push", arguments, options);
-    return await this.#perform("push", (context) => push(context, remote, refspecs, request));
+    return await this.#perform("push", async (context) => {
+      const { push } = await loadPush();
+      return push(context, remote, refspecs, request);
+    });
   }
 
   /**
