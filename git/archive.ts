@@ -8,11 +8,7 @@ import { type ByteString, decodeText, fromByteString } from "./_bytes.ts";
 import { zlib } from "./system/builtins.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 
-/**
- * One file, directory or link of an archive.
- *
- * @category Working tree
- */
+/** One file, directory or link of an archive. */
 export interface ArchiveEntry {
   /** Path; directories end with a slash. */
   readonly path: ByteString;
@@ -26,11 +22,7 @@ export interface ArchiveEntry {
   readonly id?: ObjectId;
 }
 
-/**
- * The settings of a whole archive.
- *
- * @category Working tree
- */
+/** The settings of a whole archive. */
 export interface ArchiveOptions {
   /** Time of every entry (seconds). */
   readonly time: number;
@@ -157,13 +149,8 @@ function membersOf(entry: ArchiveEntry, umask: number): TarMember[] {
  *
  * @example
  * ```ts
- * import {
- *   fromByteString,
- *   MODE_FILE,
- *   toByteString,
- *   writeTar,
- *   writeZip,
- * } from "@groundwork/std/git";
+ * import { fromByteString, MODE_FILE, toByteString } from "@groundwork/std/git/plumbing";
+ * import { writeTar, writeZip } from "./archive.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const entries = [{ path: "a.txt", mode: MODE_FILE, data: fromByteString("hello\n") }];
@@ -171,8 +158,6 @@ function membersOf(entry: ArchiveEntry, umask: number): TarMember[] {
  * const [zip] = writeZip(entries, { time: 1_700_000_000 });
  * assertEquals([toByteString(tar!, 0, 5), toByteString(zip!, 0, 2)], ["a.txt", "PK"]);
  * ```
- *
- * @category Working tree
  */
 export function* writeTar(
   entries: Iterable<ArchiveEntry>,
@@ -288,13 +273,7 @@ function zipMember(entry: ArchiveEntry, { time, level = -1 }: ArchiveOptions): Z
   };
 }
 
-/**
- * Writes a zip archive piece by piece. Entries of 4 GiB or more are not supported.
- *
- * @see {@linkcode writeTar} for an example.
- *
- * @category Working tree
- */
+/** Writes a zip archive piece by piece. Entries of 4 GiB or more are not supported. */
 export function* writeZip(
   entries: Iterable<ArchiveEntry>,
   options: ArchiveOptions,

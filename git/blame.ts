@@ -148,7 +148,8 @@ const ABSENT = -1;
  *
  * @example
  * ```ts
- * import { blame, formatCommit, formatTree, MemoryObjectStore } from "@groundwork/std/git";
+ * import { blame } from "@groundwork/std/git";
+ * import { formatCommit, formatTree, MemoryObjectStore } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();

@@ -57,13 +57,11 @@ function colorParameters(word: string): number[] | undefined {
  *
  * @example
  * ```ts
- * import { colorSequence } from "@groundwork/std/git";
+ * import { colorSequence } from "./color.ts";
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals(colorSequence("bold red"), "\x1b[1;31m");
  * ```
- *
- * @internal
  */
 export function colorSequence(text: string): string {
   const words = text.match(/\S+/g) ?? [];

@@ -397,7 +397,7 @@ export function readOverrides(
  *
  * @example
  * ```ts
- * import { Config } from "@groundwork/std/git";
+ * import { Config } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const config = Config.parse("[core]\n\tbare = yes\n[user]\n\tname = Ada\n");

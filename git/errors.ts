@@ -66,7 +66,7 @@ export type GitErrorReason =
  *
  * @example
  * ```ts
- * import { GitError, parseCommit, SHA1 } from "@groundwork/std/git";
+ * import { GitError, parseCommit, SHA1 } from "@groundwork/std/git/plumbing";
  * import { assertEquals, assertThrows } from "@std/assert";
  *
  * assertEquals(assertThrows(() => parseCommit(new Uint8Array(), SHA1), GitError).code, "corrupt");

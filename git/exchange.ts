@@ -90,14 +90,8 @@ export async function fetchRemote(
  *
  * @example
  * ```ts
- * import {
- *   cloneRepository,
- *   commit,
- *   fetchRemote,
- *   pushBranches,
- *   Repository,
- *   stage,
- * } from "@groundwork/std/git";
+ * import { cloneRepository, fetchRemote, pushBranches } from "@groundwork/std/git/plumbing";
+ * import { commit, Repository, stage } from "@groundwork/std/git";
  * import { assertEquals } from "@std/assert";
  *
  * const root = await Deno.makeTempDir();
@@ -201,7 +195,7 @@ export interface CloneOptions extends TransportOptions {
  *
  * @example
  * ```ts
- * import { cloneRepository, Repository } from "@groundwork/std/git";
+ * import { cloneRepository, Repository } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const root = await Deno.makeTempDir();

@@ -234,8 +234,8 @@ const QUERIES = new Set([
  * child `deno`. That fails in a bundled or compiled application, and when the HTTP host runs in the
  * same thread.
  *
- * The lower-level API has `Repository`, `MemoryRepository` and functions such as `diffTrees()` and
- * `blame()`. They run no hooks, ignore the user's settings and return byte strings.
+ * The lower-level API has `Repository`, `MemoryRepository`, functions such as `blame()`, and all of
+ * `git/plumbing`. They run no hooks, ignore the user's settings and return byte strings.
  *
  * @example
  * ```ts

@@ -18,11 +18,7 @@
  * @module
  */
 
-/**
- * A commit to draw, with only those of its parents that are drawn too.
- *
- * @category History
- */
+/** A commit to draw, with only those of its parents that are drawn too. */
 export interface GraphCommit {
   /** The commit's id. */
   readonly id: string;
@@ -55,7 +51,7 @@ const CLOSING = { slope: "/", corner: "'" };
  *
  * @example The drawing of two commits
  * ```ts
- * import { HistoryGraph } from "@groundwork/std/git";
+ * import { HistoryGraph } from "./graph.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const graph = new HistoryGraph();
@@ -64,8 +60,6 @@ const CLOSING = { slope: "/", corner: "'" };
  * graph.addCommit({ id: "a", parents: [] });
  * assertEquals(graph.drawRow().text, "* ");
  * ```
- *
- * @internal
  */
 export class HistoryGraph {
   readonly #colors: readonly string[];

@@ -132,7 +132,8 @@ export function cachedTreesAlong(root: CacheTree, names: readonly ByteString[]):
  *
  * @example
  * ```ts
- * import { formatIndex, GitIndex, parseIndex, Repository, SHA1, stage } from "@groundwork/std/git";
+ * import { formatIndex, GitIndex, parseIndex, SHA1 } from "@groundwork/std/git/plumbing";
+ * import { Repository, stage } from "@groundwork/std/git";
  * import { assertEquals } from "@std/assert";
  *
  * const root = await Deno.makeTempDir();

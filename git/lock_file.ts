@@ -22,7 +22,8 @@ import { share } from "./repository/sharing.ts";
  *
  * @example
  * ```ts
- * import { encodeText, LockFile } from "@groundwork/std/git";
+ * import { encodeText } from "@groundwork/std/git";
+ * import { LockFile } from "./lock_file.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const folder = await Deno.makeTempDir();

@@ -27,7 +27,7 @@ const RULE =
  *
  * @example
  * ```ts
- * import { Mailmap } from "@groundwork/std/git";
+ * import { Mailmap } from "./mailmap.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const mailmap = new Mailmap();
@@ -37,8 +37,6 @@ const RULE =
  *   email: "ada@example.com",
  * });
  * ```
- *
- * @category History
  */
 export class Mailmap {
   /** The rules in the order of their lines, by the lower-case address that they apply to. */

@@ -12,11 +12,7 @@ import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
 import { isHex } from "./objects/objects.ts";
 
-/**
- * The fields of a commit that history walks need.
- *
- * @category History
- */
+/** The fields of a commit that history walks need. */
 export interface CommitLinks {
   /** Parents, in order. */
   readonly parents: readonly ObjectId[];
@@ -312,7 +308,7 @@ const BOTH_GROUPS = 0b11n;
  *
  * @example
  * ```ts
- * import { isAncestor, MemoryRepository, mergeBases } from "@groundwork/std/git";
+ * import { isAncestor, MemoryRepository, mergeBases } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const repository = MemoryRepository.init();

@@ -14,13 +14,7 @@ import { type ObjectStore, readTree } from "./objects/object_store.ts";
 /** Notes in one directory before it is cut up. */
 const FLAT_LIMIT = 256;
 
-/**
- * The blob with the note of an object in a notes tree, or `undefined`.
- *
- * @see {@linkcode writeNotes} for an example.
- *
- * @category History
- */
+/** The blob with the note of an object in a notes tree, or `undefined`. */
 export function findNote(
   store: ObjectStore,
   tree: ObjectId | undefined,
@@ -41,13 +35,7 @@ export function findNote(
   return undefined;
 }
 
-/**
- * All notes of a tree: object to blob. Entries that are not notes are left out.
- *
- * @see {@linkcode writeNotes} for an example.
- *
- * @category History
- */
+/** All notes of a tree: object to blob. Entries that are not notes are left out. */
 export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<ObjectId, ObjectId> {
   const out = new Map<ObjectId, ObjectId>();
   const { hexSize } = store.algorithm;
@@ -70,13 +58,8 @@ export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<O
  *
  * @example
  * ```ts
- * import {
- *   findNote,
- *   fromByteString,
- *   listNotes,
- *   MemoryObjectStore,
- *   writeNotes,
- * } from "@groundwork/std/git";
+ * import { findNote, listNotes, writeNotes } from "./notes.ts";
+ * import { fromByteString, MemoryObjectStore } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();
@@ -87,8 +70,6 @@ export function listNotes(store: ObjectStore, tree: ObjectId | undefined): Map<O
  * assertEquals(findNote(store, tree, object), note);
  * assertEquals(listNotes(store, tree).size, 1);
  * ```
- *
- * @category History
  */
 export function writeNotes(store: ObjectStore, notes: ReadonlyMap<ObjectId, ObjectId>): ObjectId {
   const build = (list: [ByteString, ObjectId][]): ObjectId => {

@@ -11,11 +11,7 @@ import { ASSERTIONS, Automaton, literal, type RegexpNode } from "../parser/regex
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
 
-/**
- * Options of a POSIX regular expression.
- *
- * @category Text and patterns
- */
+/** Options of a POSIX regular expression. */
 export interface PosixRegexOptions {
   /** Extended syntax (`+ ? | ( ) { }` without backslashes). Default basic. */
   extended?: boolean;
@@ -29,11 +25,7 @@ export interface PosixRegexOptions {
   multiline?: boolean;
 }
 
-/**
- * Where an expression matched: `[start, end)`.
- *
- * @category Text and patterns
- */
+/** Where an expression matched: `[start, end)`. */
 export interface RegexMatch {
   /** First byte. */
   readonly start: number;
@@ -366,7 +358,7 @@ export function textAutomaton(source: string, options: PosixRegexOptions): Autom
  *
  * @example
  * ```ts
- * import { PosixRegex } from "@groundwork/std/git";
+ * import { PosixRegex } from "./posix_regex.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const words = new PosixRegex("(foo|ba[rz])+", { extended: true });
@@ -375,8 +367,6 @@ export function textAutomaton(source: string, options: PosixRegexOptions): Autom
  * // No expression can make it slow.
  * assertEquals(new PosixRegex("(a*)*b", { extended: true }).test("a".repeat(100_000)), false);
  * ```
- *
- * @internal
  */
 export class PosixRegex {
   readonly #automaton: Automaton;

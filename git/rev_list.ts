@@ -295,13 +295,8 @@ function inOrder(
  *
  * @example
  * ```ts
- * import {
- *   fromByteString,
- *   log,
- *   MemoryRepository,
- *   walkCommits,
- *   walkObjects,
- * } from "@groundwork/std/git";
+ * import { fromByteString, log, MemoryRepository, walkCommits } from "@groundwork/std/git";
+ * import { walkObjects } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const repository = MemoryRepository.init();

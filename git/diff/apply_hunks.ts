@@ -82,7 +82,7 @@ interface Attempt {
  *   parsePatches,
  *   PatchConflict,
  *   toByteString,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals, assertThrows } from "@std/assert";
  *
  * const [patch] = parsePatches("--- a/a.txt\n+++ b/a.txt\n@@ -1 +1 @@\n-one\n+two\n");

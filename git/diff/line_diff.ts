@@ -102,7 +102,7 @@ const LANDMARK_OCCURRENCES = { myers: 0, patience: 1, histogram: 4 };
  *
  * @example
  * ```ts
- * import { diffLines, fromByteString, Lines } from "@groundwork/std/git";
+ * import { diffLines, fromByteString, Lines } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const after = fromByteString("one\n2\nthree\n");

@@ -10,7 +10,13 @@ const LINE_FEED = 10;
 /**
  * A text cut into lines.
  *
- * @see {@linkcode diffLines} for an example.
+ * @example
+ * ```ts
+ * import { fromByteString, Lines } from "@groundwork/std/git/plumbing";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(new Lines(fromByteString("one\ntwo\n")).count, 2);
+ * ```
  *
  * @category Diffs and merges
  */

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
-import { diffLines, GitError, mergeFile, toByteString } from "../mod.ts";
+import { diffLines } from "../plumbing.ts";
+import { GitError, mergeFile, toByteString } from "../mod.ts";
 
 const bytes = (text) => new TextEncoder().encode(text);
 const VERSIONS = ["1\n", "2\n", "3\n"].map(bytes);

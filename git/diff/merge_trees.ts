@@ -35,7 +35,12 @@ export type {
  *
  * @example
  * ```ts
- * import { fromByteString, MemoryRepository, mergeTrees, readTree } from "@groundwork/std/git";
+ * import {
+ *   fromByteString,
+ *   MemoryRepository,
+ *   mergeTrees,
+ *   readTree,
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const [ours, theirs] = ["a.txt", "b.txt"];
@@ -71,7 +76,7 @@ export function mergeTrees(
  *
  * @example
  * ```ts
- * import { MemoryRepository, mergeCommits } from "@groundwork/std/git";
+ * import { MemoryRepository, mergeCommits } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const bytes = (text: string) => new TextEncoder().encode(text);

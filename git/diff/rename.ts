@@ -69,7 +69,12 @@ const MAX_PROPOSALS = 10;
  *
  * @example
  * ```ts
- * import { detectRenames, diffTrees, fromByteString, MemoryRepository } from "@groundwork/std/git";
+ * import {
+ *   detectRenames,
+ *   diffTrees,
+ *   fromByteString,
+ *   MemoryRepository,
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const repository = MemoryRepository.init();

@@ -166,7 +166,7 @@ function sameEntriesSize(
  *   formatPatch,
  *   fromByteString,
  *   MemoryRepository,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals, assertStringIncludes } from "@std/assert";
  *
  * const repository = MemoryRepository.init();

@@ -28,11 +28,7 @@ export interface WhitespaceRule {
   tabWidth: number;
 }
 
-/**
- * Reads `core.whitespace`; what it does not mention is as Git has it without a setting.
- *
- * @internal
- */
+/** Reads `core.whitespace`; what it does not mention is as Git has it without a setting. */
 export function parseWhitespaceRule(text: ByteString): WhitespaceRule {
   const rule: WhitespaceRule = {
     blankAtEol: true,

@@ -3,16 +3,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { immediate } from "../../_internal/time.ts";
-import {
-  Git,
-  GitError,
-  log,
-  MemoryRepository,
-  Pathspec,
-  Repository,
-  revList,
-  walkObjects,
-} from "../mod.ts";
+import { Git, GitError, log, MemoryRepository, Pathspec, Repository, revList } from "../mod.ts";
+import { walkObjects } from "../plumbing.ts";
 import { env } from "./_test_repositories.ts";
 
 /** More commits than a walk takes without a pause, however fast the machine is. */

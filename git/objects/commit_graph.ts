@@ -32,11 +32,7 @@ import type { Steps } from "../history/steps.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, MemorySource, WindowedFile } from "./pack_file.ts";
 
-/**
- * A commit as the commit-graph records it.
- *
- * @category Objects and packs
- */
+/** A commit as the commit-graph records it. */
 export interface GraphEntry {
   /** Its tree. */
   readonly tree: ObjectId;
@@ -177,7 +173,8 @@ class Layer {
  *
  * @example
  * ```ts
- * import { CommitGraph, formatCommitGraph, MemorySource, SHA1 } from "@groundwork/std/git";
+ * import { CommitGraph, formatCommitGraph } from "./commit_graph.ts";
+ * import { MemorySource, SHA1 } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const id = "1".repeat(40), tree = "2".repeat(40);
@@ -363,10 +360,6 @@ export class CommitGraph {
 /**
  * Serialises a graph. `commits` must hold the parents of its commits too; throws `GitError`
  * ("corrupt") otherwise, and for histories that go in circles.
- *
- * @see {@linkcode CommitGraph} for an example.
- *
- * @internal
  */
 export function formatCommitGraph(
   commits: ReadonlyMap<ObjectId, Omit<GraphEntry, "generation">>,
@@ -462,7 +455,8 @@ export function formatCommitGraph(
  *
  * @example
  * ```ts
- * import { formatCommitGraph, parseCommitGraph, SHA1 } from "@groundwork/std/git";
+ * import { formatCommitGraph, parseCommitGraph } from "./commit_graph.ts";
+ * import { SHA1 } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const id = "1".repeat(40);
@@ -472,8 +466,6 @@ export function formatCommitGraph(
  * );
  * assertEquals(parseCommitGraph(file, SHA1).find(id)?.time, 5);
  * ```
- *
- * @internal
  */
 export function parseCommitGraph(data: Uint8Array, algorithm: HashAlgorithm): CommitGraph {
   return new CommitGraph([new MemorySource(data)], algorithm);

@@ -32,7 +32,7 @@ export function deltaResultSize(delta: Uint8Array): number {
  *
  * @see {@linkcode DeltaIndex} for an example.
  *
- * @internal
+ * @category Objects and packs
  */
 export function applyDelta(
   base: Uint8Array,
@@ -211,7 +211,7 @@ function writeCopy(out: ByteWriter, start: number, end: number): void {
  *
  * @example
  * ```ts
- * import { applyDelta, DeltaIndex, fromByteString } from "@groundwork/std/git";
+ * import { applyDelta, DeltaIndex, fromByteString } from "@groundwork/std/git/plumbing";
  * import { assert, assertEquals } from "@std/assert";
  *
  * const base = fromByteString("A line that stays the same.\n".repeat(10));
@@ -222,7 +222,7 @@ function writeCopy(out: ByteWriter, start: number, end: number): void {
  * assertEquals(applyDelta(base, delta), target);
  * ```
  *
- * @internal
+ * @category Objects and packs
  */
 export class DeltaIndex {
   /** The bytes that deltas copy from. */

@@ -103,7 +103,7 @@ export const SHA256: HashAlgorithm = {
  *
  * @example
  * ```ts
- * import { hashAlgorithm, isObjectId } from "@groundwork/std/git";
+ * import { hashAlgorithm, isObjectId } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const sha256 = hashAlgorithm("sha256")!;
@@ -123,7 +123,7 @@ export function hashAlgorithm(name: string): HashAlgorithm | undefined {
  *
  * @example
  * ```ts
- * import { hashObject, SHA1 } from "@groundwork/std/git";
+ * import { hashObject, SHA1 } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const id = hashObject(SHA1, "blob", new TextEncoder().encode("Hello, World!\n"));

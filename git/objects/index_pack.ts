@@ -538,7 +538,7 @@ class PackIndexer {
  *   packStream,
  *   SHA1,
  *   toByteString,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();
@@ -565,11 +565,7 @@ export function indexPack(
   }
 }
 
-/**
- * {@linkcode indexPack} in steps of about 20 ms, so that others can work in between.
- *
- * @internal
- */
+/** {@linkcode indexPack} in steps of about 20 ms, so that others can work in between. */
 export function indexPackSteps(
   source: ByteSource,
   algorithm: HashAlgorithm,

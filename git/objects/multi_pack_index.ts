@@ -22,11 +22,7 @@ import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { type ByteSource, WindowedFile } from "./pack_file.ts";
 
-/**
- * An object of a multi-pack index.
- *
- * @category Objects and packs
- */
+/** An object of a multi-pack index. */
 export interface MultiPackEntry {
   /** Its id. */
   readonly id: ObjectId;
@@ -45,15 +41,14 @@ const MAX_NAMES = 16_777_216;
  *
  * @example
  * ```ts
- * import { formatMultiPackIndex, MemorySource, MultiPackIndex, SHA1 } from "@groundwork/std/git";
+ * import { formatMultiPackIndex, MultiPackIndex } from "./multi_pack_index.ts";
+ * import { MemorySource, SHA1 } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const id = "1".repeat(40);
  * const file = formatMultiPackIndex(["pack-a.idx"], [{ id, pack: 0, offset: 12 }], SHA1);
  * assertEquals(new MultiPackIndex(new MemorySource(file), SHA1).find(id), { pack: 0, offset: 12 });
  * ```
- *
- * @internal
  */
 export class MultiPackIndex {
   /** File names of the packs' indexes. */
@@ -154,13 +149,7 @@ export class MultiPackIndex {
   }
 }
 
-/**
- * Serialises a multi-pack-index; `names` are sorted, and each object is listed once.
- *
- * @see {@linkcode MultiPackIndex} for an example.
- *
- * @internal
- */
+/** Serialises a multi-pack-index; `names` are sorted, and each object is listed once. */
 export function formatMultiPackIndex(
   names: readonly ByteString[],
   entries: readonly MultiPackEntry[],

@@ -51,7 +51,7 @@ export interface ObjectStore {
  *
  * @example
  * ```ts
- * import { MemoryObjectStore } from "@groundwork/std/git";
+ * import { MemoryObjectStore } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();
@@ -139,7 +139,7 @@ export function readTyped(store: ObjectStore, id: ObjectId, type: ObjectType): U
  *   readCommit,
  *   readTree,
  *   toByteString,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const repository = MemoryRepository.init();
@@ -174,15 +174,11 @@ export function readTree(store: ObjectStore, id: ObjectId): TreeEntry[] {
 /**
  * The maximum depth of directories in a tree (Git's `core.maxTreeDepth`). It keeps recursive walks
  * within the stack.
- *
- * @category Objects and packs
  */
 export const MAX_TREE_DEPTH = 1024;
 /**
  * The maximum number of files in a tree. It stops a small tree that repeats its subtrees from
  * expanding without bound.
- *
- * @category Objects and packs
  */
 export const MAX_TREE_FILES = 5_000_000;
 

@@ -124,7 +124,7 @@ export function* verified(
  *
  * @example
  * ```ts
- * import { MemoryObjectStore, openObjectStream } from "@groundwork/std/git";
+ * import { MemoryObjectStore, openObjectStream } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();

@@ -137,7 +137,7 @@ export interface TreeEntry {
  *   MODE_EXECUTABLE,
  *   parseTree,
  *   SHA1,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const id = hashObject(SHA1, "blob", new Uint8Array());
@@ -310,7 +310,7 @@ export function parseHeaders(text: ByteString): { headers: [string, string][]; b
  *   parseCommit,
  *   parseSignature,
  *   SHA1,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const author = formatSignature({
@@ -421,7 +421,7 @@ export function isObjectType(word: string): word is ObjectType {
  *   peelTo,
  *   readTag,
  *   SHA1,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();

@@ -56,11 +56,7 @@ export interface ByteSource {
   close(): void;
 }
 
-/**
- * A file read through windows.
- *
- * @internal
- */
+/** A file read through windows. */
 export class WindowedFile implements ByteSource {
   readonly size: number;
   readonly #file: Deno.FsFile;
@@ -127,7 +123,7 @@ export class WindowedFile implements ByteSource {
  *
  * @see {@linkcode indexPack} for an example.
  *
- * @internal
+ * @category Objects and packs
  */
 export class MemorySource implements ByteSource {
   readonly size: number;
@@ -254,7 +250,25 @@ export type BaseResolver = (id: ObjectId) => number | GitObject | undefined;
 /**
  * An open pack.
  *
- * @see {@linkcode indexPack} for an example.
+ * @example
+ * ```ts
+ * import {
+ *   MemoryObjectStore,
+ *   MemorySource,
+ *   PackFile,
+ *   SHA1,
+ *   writePack,
+ * } from "@groundwork/std/git/plumbing";
+ * import { assertEquals } from "@std/assert";
+ * import { concat } from "@std/bytes";
+ *
+ * const store = new MemoryObjectStore();
+ * const id = store.write("blob", new TextEncoder().encode("hello\n"));
+ * const chunks: Uint8Array[] = [];
+ * writePack(store, [{ id }], (chunk) => chunks.push(chunk.slice()));
+ *
+ * assertEquals(new PackFile(new MemorySource(concat(chunks)), SHA1).count, 1);
+ * ```
  *
  * @category Objects and packs
  */

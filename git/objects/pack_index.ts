@@ -36,7 +36,7 @@ export interface PackIndexEntry {
  *
  * @see {@linkcode writePack} for an example.
  *
- * @internal
+ * @category Objects and packs
  */
 export function formatPackIndex(
   entries: readonly PackIndexEntry[],

@@ -895,7 +895,8 @@ function* packChunksWithEntries(
  *
  * @example
  * ```ts
- * import { MemoryObjectStore, packChunks } from "@groundwork/std/git";
+ * import { MemoryObjectStore } from "@groundwork/std/git/plumbing";
+ * import { packChunks } from "./pack_writer.ts";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();
@@ -904,8 +905,6 @@ function* packChunksWithEntries(
  * for (const chunk of packChunks(store, [{ id }])) size += chunk.length;
  * assertEquals(size, 12 + 1 + 22 + 20);
  * ```
- *
- * @internal
  */
 export function packChunks(
   store: ObjectStore,
@@ -962,7 +961,7 @@ export function packStream(
  *   PackIndex,
  *   SHA1,
  *   writePack,
- * } from "@groundwork/std/git";
+ * } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * const store = new MemoryObjectStore();

@@ -25,7 +25,7 @@ const FORBIDDEN = /[\x00-\x20\x7f~^:?[\\]|\.\.|@\{/;
  *
  * @example
  * ```ts
- * import { isRefName } from "@groundwork/std/git";
+ * import { isRefName } from "@groundwork/std/git/plumbing";
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals(isRefName("refs/heads/main"), true);

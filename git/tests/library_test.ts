@@ -4,32 +4,34 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import {
   checkout,
-  cloneRepository,
   commit,
   decodeText,
-  diffTrees,
-  fetchRemote,
-  flattenTree,
-  formatTree,
   GitError,
   log,
-  MemoryObjectStore,
   MemoryRepository,
   merge,
-  mergeCommits,
-  MODE_FILE,
   type ObjectStore,
-  pushBranches,
-  readBlob,
-  readCommit,
   Repository,
   resolveRevision,
   revList,
   stage,
   status,
   SwitchError,
-  walkObjects,
 } from "../mod.ts";
+import {
+  cloneRepository,
+  diffTrees,
+  fetchRemote,
+  flattenTree,
+  formatTree,
+  MemoryObjectStore,
+  mergeCommits,
+  MODE_FILE,
+  pushBranches,
+  readBlob,
+  readCommit,
+  walkObjects,
+} from "../plumbing.ts";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 

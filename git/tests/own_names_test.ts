@@ -4,7 +4,8 @@ import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { env } from "../methods/_test_repositories.ts";
-import { FileObjectStore, Git, Pathspec, revList, SHA1 } from "../mod.ts";
+import { FileObjectStore, SHA1 } from "../plumbing.ts";
+import { Git, Pathspec, revList } from "../mod.ts";
 
 function refuse() {
   throw new Error("The program's own member was called");

@@ -166,7 +166,7 @@ async function* paced(response: Response, pace: Pace): AsyncGenerator<Uint8Array
  *
  * @example
  * ```ts
- * import { FetchSession, HttpTransport, Repository } from "@groundwork/std/git";
+ * import { FetchSession, HttpTransport, Repository } from "@groundwork/std/git/plumbing";
  * import { createGitHost } from "@groundwork/std/git/host";
  * import { serve } from "@groundwork/std/web";
  * import { assertEquals } from "@std/assert";

@@ -30,7 +30,12 @@ export interface TransportOptions {
  *
  * @example
  * ```ts
- * import { FetchSession, openTransport, PushSession, Repository } from "@groundwork/std/git";
+ * import {
+ *   FetchSession,
+ *   openTransport,
+ *   PushSession,
+ *   Repository,
+ * } from "@groundwork/std/git/plumbing";
  * import { assert, assertEquals } from "@std/assert";
  *
  * const root = await Deno.makeTempDir();

@@ -187,7 +187,7 @@ ifAllowed.test("a host that is killed during a push is sound, and gc removes wha
   };
   try {
     const kept = makeRepository(`${root}/target.git`, { commits: 2, seed: 50 });
-    const { openTransport, PushSession } = await import("../mod.ts");
+    const { openTransport, PushSession } = await import("../plumbing.ts");
     const push = async (url: string, name: string): Promise<number> => {
       using source = Repository.open(`${root}/source.git`);
       const started = performance.now();
