@@ -47,7 +47,6 @@ const ONLY_IN_STD: ReadonlySet<string> = new Set(["./cloud/cli", "./cache/cli", 
 /** Helpers that an entry point exports in `@groundwork/std`, and not in its module's package. */
 export const HELPERS: Readonly<Record<string, readonly string[]>> = {
   "servers/redis/mod.ts": ["formatLogEntry", "splitArguments", "utf8ByteString"],
-  "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
   "kv/mod.ts": ["escapeBytes", "fromJsonLine", "toJsonLine", "unescapeBytes"],
   "orm/mod.ts": ["comparable", "drawTree", "fingerprint", "orderList", "orderOf", "rowsByName"],
   "parser/mod.ts": ["excerptOf", "indexOf", "treeLines", "typeName"],
