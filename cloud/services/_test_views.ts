@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Takes a browser through every view of the console: empty, with data, and after an error. */
-import { formatCommit, formatTree, Repository } from "../../git/mod.ts";
+import { formatCommit, formatTree, Repository } from "../../git/plumbing.ts";
 import { RICH_MESSAGE, sendMail } from "../../servers/mail/_test_client.ts";
 import { AmqpClient } from "../../servers/broker/_test_internal.ts";
 import { KafkaClient } from "../../servers/broker/client/mod.ts";

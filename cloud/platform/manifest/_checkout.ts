@@ -13,7 +13,7 @@ import {
   type ObjectStore,
   readBlob,
   readCommit,
-} from "../../../git/mod.ts";
+} from "../../../git/plumbing.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
 

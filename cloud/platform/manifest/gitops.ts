@@ -15,7 +15,7 @@ import {
   GitError,
   readCommit,
   Repository,
-} from "../../../git/mod.ts";
+} from "../../../git/plumbing.ts";
 import { createGitHost, type PushCommand, type PushContext } from "../../../git/transport/host.ts";
 import type { PlatformApi } from "../api.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";

@@ -3,21 +3,23 @@ import {
   blame,
   type ByteString,
   decodeText,
+  encodeText,
+  type ObjectId,
+  type Repository,
+  resolveRevision,
+  walkCommits,
+} from "../../../git/mod.ts";
+import {
   type DiffFormatOptions,
   diffTrees,
-  encodeText,
   formatPatch,
-  HistoryGraph,
-  type ObjectId,
   parseSignature,
   readBlob,
   readCommit,
   readTree,
-  type Repository,
-  resolveRevision,
   type TreeEntry,
-  walkCommits,
-} from "../../../git/mod.ts";
+} from "../../../git/plumbing.ts";
+import { HistoryGraph } from "../../../git/internal.ts";
 import { safeHtml } from "../../../web/mod.ts";
 import { formatSize } from "../../console/format.ts";
 import { renderMarkdown } from "../../console/markdown.ts";

@@ -1,5 +1,5 @@
 /** The console's page for the Git host: its repositories, and what is in them. */
-import { GitError, readCommit, Repository } from "../../../git/mod.ts";
+import { GitError, readCommit, Repository } from "../../../git/plumbing.ts";
 import type { Context } from "../../../web/mod.ts";
 import { GIT } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { formatCommit, formatTree, Repository } from "../../../git/mod.ts";
+import { formatCommit, formatTree, Repository } from "../../../git/plumbing.ts";
 import { gitService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { Chromium, findChromium } from "../../../_internal/testing/browser.ts";

@@ -6,7 +6,7 @@ import {
   formatTree,
   type ObjectId,
   Repository,
-} from "../../../git/mod.ts";
+} from "../../../git/plumbing.ts";
 import { gitService } from "./service.ts";
 import { Stack } from "../../stack/stack.ts";
 import { webConsole } from "../console/service.ts";
