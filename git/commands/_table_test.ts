@@ -24,13 +24,17 @@ function sources(folder: URL): Map<string, string> {
 /** The files that other folders import, and that are not commands. */
 const SHARED = ["cli.ts", "help.ts", "main.ts"];
 
+/** The options of `apply`, and the file that reads those which choose patches. */
+const APPLY_OPTIONS = "../verbs/patching/apply_options.ts";
+const READ_PATCHES = "../verbs/patching/read_patches.ts";
+
 /** The files outside this folder that declare or read options of commands. */
 const OPTION_FILES = [
   "../verbs/merging/merge_options.ts",
   "../verbs/option_parser.ts",
-  "../verbs/patching/apply_options.ts",
+  APPLY_OPTIONS,
   "../verbs/patching/merge_patch.ts",
-  "../verbs/patching/read_patches.ts",
+  READ_PATCHES,
 ];
 
 /** An entry of a table of options. `key` is its last name, with the quotes. */
@@ -78,6 +82,7 @@ ifAllowed.test("every option that a command takes is read, or is marked as not r
       : [];
     const readers = [
       text,
+      ...name === APPLY_OPTIONS ? [files.get(READ_PATCHES)!] : [],
       ...importers,
       ...imported.filter((code) => /: Options\b|typeof parseOptions/.test(code)),
     ].join().replaceAll(OPTION_SPEC, "");
