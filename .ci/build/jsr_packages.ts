@@ -44,11 +44,6 @@ const RENAMED: Readonly<Record<string, string>> = {
  */
 const ONLY_IN_STD: ReadonlySet<string> = new Set(["./cloud/cli", "./cache/cli", "./raft/cli"]);
 
-/** Helpers that an entry point exports in `@groundwork/std`, and not in its module's package. */
-export const HELPERS: Readonly<Record<string, readonly string[]>> = {
-  "git/mod.ts": ["colorSequence", "indexPackSteps", "parseWhitespaceRule", "WindowedFile"],
-};
-
 /**
  * For a library's file, the server that it imports only when a program asks for it. In the module's
  * package Deno downloads the server then; through `@groundwork/std`, together with `library`.

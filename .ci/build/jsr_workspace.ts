@@ -7,7 +7,6 @@ import { type Linker, rewriteModule } from "./_jsr_module.ts";
 import { parse } from "./_syntax.ts";
 import {
   folderOfPackage,
-  HELPERS,
   INTERNAL,
   MODULES,
   ON_DEMAND,
@@ -36,8 +35,6 @@ export interface Package {
 }
 
 const IN_EVERY_PACKAGE = ["LICENSE", "NOTICE"];
-/** The entry point of a module whose `mod.ts` also exports helpers. */
-const WITHOUT_HELPERS = "public.ts";
 /** A path of `@groundwork/std` that a comment names, in an example's import or as code. */
 const NAMED_PATH = /(?<=^ *\/?\*.*["`])@groundwork\/std(?<path>\/[\w/]+)(?=["`])/gm;
 /** Any path of `@groundwork/std`, as a README names it. */
@@ -123,7 +120,7 @@ class Workspace {
     if (owner === STD) throw new Error(`A module imports ${path}, which only ${STD} has`);
     const { name, version, exports } = this.#packages.get(owner)!;
 
-    let entry = Object.hasOwn(HELPERS, path) ? undefined : this.#publicEntriesOf(path)[0];
+    let entry = this.#publicEntriesOf(path)[0];
     if (entry === undefined) {
       entry = privateEntry(path);
       const file = `./${pathIn(owner, path)}`;
@@ -149,15 +146,10 @@ class Workspace {
       if (entries.length === 0) continue;
       const doc = this.#withOwnNames(moduleDocOf(this.#read(path)));
 
-      let file = pathIn(name, path)!;
-      if (Object.hasOwn(HELPERS, path)) {
-        file = join(dirname(file), WITHOUT_HELPERS);
-        files.set(file, doc + reExport(this.#exportsWithoutHelpers(path), "./mod.ts"));
-      }
       for (const entry of entries) {
         if (docs.has(entry)) throw new Error(`Two files of ${SCOPE}/${name} are ${entry}`);
         docs.set(entry, doc);
-        exports[entry] = `./${file}`;
+        exports[entry] = `./${pathIn(name, path)}`;
       }
     }
     const readme = name === INTERNAL
@@ -193,14 +185,6 @@ class Workspace {
       if (entry !== undefined) return `${home}/doc${entry.slice(1)}`;
       return `${home}/${this.#config.version}/${pathIn(owner, path)}`;
     });
-  }
-
-  #exportsWithoutHelpers(path: string): Map<string, boolean> {
-    const names = exportsOf(path, this.#read);
-    for (const helper of HELPERS[path]!) {
-      if (!names.delete(helper)) throw new Error(`${path} does not export ${helper}`);
-    }
-    return names;
   }
 
   #addEntriesOfStd(entries: readonly string[], path: string): void {

@@ -11,14 +11,15 @@ import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../history/pretty.ts";
+import { expandFormat, parseTrailerFormat } from "../history/pretty.ts";
+import { bodyOf, subjectOf } from "../history/message_parts.ts";
 import { shortenRef } from "../refs/ref_filter.ts";
 import { pushRemote, pushTarget, trackingRef } from "../revision.ts";
 import { aheadBehind } from "../verbs/status_text.ts";
 import { die, Exit } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree/worktree_list.ts";
 import type { Cli } from "./cli.ts";
-import type { OptionSpecs, parseOptions } from "./_options.ts";
+import type { OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 import { compileRefTemplate, type RefTemplate } from "./_ref_template.ts";
 import { parseRefspec, unmapRef } from "../refs/refspec.ts";
 

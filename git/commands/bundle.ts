@@ -12,7 +12,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { writePack } from "../objects/pack_writer.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { fullNames } from "../refs/refspec.ts";
 import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../rev_list.ts";
 import { bundleHeaderAt, formatBundleHeader, parseBundleHeader } from "../transport/bundle.ts";
@@ -22,8 +22,13 @@ import { missingPrerequisites, requirePrerequisites } from "../verbs/connect.ts"
 import { parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { type OptionSpecs, parseOptions, subcommandError, usageError } from "./_options.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  subcommandError,
+  usageError,
+} from "../verbs/option_parser.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 
 const USAGE = "git bundle create [options] FILE REVISION...\n" +
   "       git bundle verify [-q] FILE\n" +

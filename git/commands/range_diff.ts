@@ -9,13 +9,18 @@ import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
-import { type OptionSpecs, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import {
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+  usageError,
+} from "../verbs/option_parser.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const USAGE = "git range-diff [options] OLD_RANGE NEW_RANGE\n" +

@@ -10,14 +10,16 @@ import { readMailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";
-import { expandFormat, subjectOf } from "../history/pretty.ts";
+import { expandFormat } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { type RevListOptions, walkCommits } from "../rev_list.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { optionTable } from "./_option_table.ts";
 import { excludedCommits, leftSide, startingCommits } from "./_walk.ts";
 import type { Cli } from "./cli.ts";
-import { usageError } from "./_options.ts";
-import { namesNothing, timeArgument } from "./_revision_arguments.ts";
+import { usageError } from "../verbs/option_parser.ts";
+import { namesNothing } from "./_revision_arguments.ts";
+import { timeArgument } from "../verbs/time_arguments.ts";
 
 const USAGE =
   "git shortlog [options] [REVISION...] [-- PATH...]\n       git shortlog [options] < LOG";

@@ -9,13 +9,18 @@ import { type ByteString, joinLines } from "../_bytes.ts";
 import { independentOf, octopusBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../history/pretty.ts";
+import { subjectOf } from "../history/message_parts.ts";
 import { prettyRef } from "../refs/refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { die } from "../verbs/context.ts";
 import { hasWildcard, matchesGlob } from "../text/glob.ts";
 import type { Cli } from "./cli.ts";
-import { type Options, type OptionSpecs, parseOptions, refuseTogether } from "./_options.ts";
+import {
+  type Options,
+  type OptionSpecs,
+  parseOptions,
+  refuseTogether,
+} from "../verbs/option_parser.ts";
 
 /** A column of the table. */
 interface Branch {
