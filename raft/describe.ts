@@ -155,7 +155,7 @@ export function describeMessage(message: Message, format?: EntryFormatter, inden
  *   EMPTY_CONF_STATE,
  *   MemoryStorage,
  *   RaftCore,
- * } from "@groundwork/std/raft";
+ * } from "@groundwork/std/raft/core";
  * import { assertStringIncludes } from "@std/assert";
  *
  * const storage = new MemoryStorage();

@@ -227,18 +227,11 @@ export const NO_BYTES: Uint8Array = new Uint8Array(0);
  *
  * @example
  * ```ts
- * import {
- *   createMessage,
- *   isLocalMessage,
- *   isLocalTarget,
- *   isResponseMessage,
- * } from "@groundwork/std/raft";
+ * import { createMessage } from "@groundwork/std/raft/core";
  * import { assertEquals } from "@std/assert";
  *
- * const { type, to } = createMessage("MsgAppResp", 2n);
- * assertEquals(isResponseMessage(type), true);
- * assertEquals(isLocalMessage(type), false);
- * assertEquals(isLocalTarget(to), false);
+ * const { type, to, entries } = createMessage("MsgAppResp", 2n);
+ * assertEquals([type, to, entries], ["MsgAppResp", 2n, []]);
  * ```
  *
  * @category Protocol core

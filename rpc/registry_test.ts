@@ -230,3 +230,10 @@ ifAllowed.test("fileResolver() reads lists and JSON, and follows changes", async
   await changes.next();
   await Deno.remove(path);
 });
+
+ifAllowed.test("the registry takes a password with punctuation", async () => {
+  const password = "p@ss word!";
+  await using registry = await RpcRegistry.start({ port: 0, password });
+  await using _lease = await registerEndpoint(registry.url, "A", "tcp://a:1", { token: password });
+  assertEquals(registry.services(), { A: [{ url: "tcp://a:1" }] });
+});

@@ -926,7 +926,6 @@ export class Context<
 
   /**
    * Answers with a file; see {@linkcode serveFile}. `path` is a file system path, not a URL path.
-   * It knows the content types of common extensions, and `serveFile()` those of all registered ones.
    *
    * @example
    * ```ts

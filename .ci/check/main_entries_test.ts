@@ -5,7 +5,7 @@ import { filesOf } from "./downloads.ts";
 
 const WEBSOCKET_SERVER = {
   ...{ "web": 3, "web/request": 4, "web/response": 1, "web/failures": 1 },
-  ...{ "web/server": 4, "web/websocket": 16, "web/http2": 1 },
+  ...{ "web/server": 4, "web/websocket": 17, "web/http2": 1 },
 };
 
 /**
@@ -20,9 +20,9 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   rpc: {
     // Loaded on first use: the registry's HTTP server, and the client that dials WebSockets through proxies.
     ...{ "web": 7, "web/server": 29, "web/server/arrival": 1, "web/static": 1 },
-    ...{ "web/features": 2, "web/routing": 8, "web/telemetry": 2 },
+    ...{ "web/routing": 8, "web/telemetry": 2 },
     ...{ "web/request": 24, "web/response": 9, "web/failures": 2 },
-    ...{ "web/websocket": 17, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
+    ...{ "web/websocket": 18, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
   },
   raft: {
     ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 9, "rpc/codecs": 6, "rpc/balancing": 1 },

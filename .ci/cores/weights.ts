@@ -17,8 +17,8 @@ const MAX_GROWTH = 1.1;
 export const PROGRAMS = {
   "One route": {
     sizeBytes: 54_854,
-    code: `import { CoreApp } from "@groundwork/std/web/core";
-      export default new CoreApp().get("/", (c) => c.text("Hello"));`,
+    code: `import { App } from "@groundwork/std/web/app";
+      export default new App().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
     sizeBytes: 251_937,

@@ -34,7 +34,7 @@ export function chapterOf(name: string, exports: Export[]): Chapter {
   const sorted = [...topics].sort(([a], [b]) => rank(a).localeCompare(rank(b), "en"));
   const shared = exports.filter(({ declarations }) => declarations[0]!.kind === "reference")
     .map(({ name }) => name);
-  return { name, title: `\`${name}\``, topics: new Map(sorted), shared };
+  return { name, title: `\`${name.replace("_", "/")}\``, topics: new Map(sorted), shared };
 }
 
 function pathOf(chapter: Chapter, topic: string): string {

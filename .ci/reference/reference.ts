@@ -54,14 +54,20 @@ async function readExports(files: string[]): Promise<(file: string) => Export[]>
   return (file) => nodes[ROOT_URL + file].symbols;
 }
 
-const entries = LIBRARIES.map((name) => `${name}/mod.ts`);
-const exportsOf = await readExports([...entries, ...Object.values(LIMITS).flat()]);
+/** The entry point of each chapter. */
+const ENTRIES = new Map([
+  ...LIBRARIES.map((name) => [name, `${name}/mod.ts`] as const),
+  ["git_plumbing", "git/plumbing.ts"],
+  ["raft_core", "raft/protocol/mod.ts"],
+]);
+
+const exportsOf = await readExports([...ENTRIES.values(), ...Object.values(LIMITS).flat()]);
 const limits = Object.entries(LIMITS).map(([topic, files]): [string, Export[]] => [
   topic,
   files.flatMap(exportsOf).filter(({ name }) => /^[A-Z]\w*Limits$/.test(name)),
 ]);
 const chapters = [
-  ...LIBRARIES.map((name) => chapterOf(name, exportsOf(`${name}/mod.ts`))),
+  ...Array.from(ENTRIES, ([name, file]) => chapterOf(name, exportsOf(file))),
   { name: "limits", title: "Limits", topics: new Map(limits) },
 ];
 

@@ -5,7 +5,7 @@ import { readWithin } from "../http/message.ts";
 const MAX_CREDENTIALS_LENGTH = 8192;
 const BEARER_SCHEME = /^Bearer(?: |$)/i;
 /** RFC 6750, section 2.1. */
-const BEARER_TOKEN = /^Bearer +(?<token>[A-Za-z0-9\-._~+/]+=*)$/i;
+const BEARER_TOKEN = /^Bearer +(?<token>\S.*)$/i;
 /** The formats of `DecompressionStream`, by `Content-Encoding`. */
 const FORMATS: ReadonlyMap<string, string> = new Map([
   ["gzip", "gzip"],

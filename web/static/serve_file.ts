@@ -1,4 +1,3 @@
-import { registeredTypes } from "./_registry.ts";
 import { answerWithFile } from "./answer_with_file.ts";
 import type { ServeFileOptions } from "./types.ts";
 
@@ -38,5 +37,5 @@ export async function serveFile(
   path: string,
   options: ServeFileOptions = {},
 ): Promise<Response> {
-  return await answerWithFile(request, path, options, registeredTypes);
+  return await answerWithFile(request, path, options);
 }

@@ -1,12 +1,4 @@
-import {
-  decodeText,
-  JsonPath,
-  JsonSchema,
-  Lexer,
-  parse,
-  stringify,
-  TokenStream,
-} from "@groundwork/std/parser";
+import { JsonPath, JsonSchema, Lexer, parse, stringify, TokenStream } from "@groundwork/std/parser";
 
 const encode = (text) => new TextEncoder().encode(text);
 
@@ -54,10 +46,5 @@ export const PARSER_CASES = [
       return stream.diagnostics[0].message;
     },
     is: "expected 'word', found the end of the input",
-  },
-  {
-    name: "a file in UTF-16",
-    run: () => decodeText(Uint8Array.of(0xff, 0xfe, 0xe9, 0)).text,
-    is: "é",
   },
 ];
