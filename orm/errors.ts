@@ -116,6 +116,12 @@ export class DatabaseError extends CodedError {
 
   /** The failure in words that all systems share. It is `corrupt` if the database reports damage. */
   override get kind(): ErrorKind {
-    return this.code === "other" && DAMAGE.includes(this.sqlState!) ? "corrupt" : super.kind;
+    if (this.code === "unknown_outcome") return "outcome_unknown";
+    if (DAMAGE.includes(this.sqlState!)) return "corrupt";
+
+    // The SQL engine is opened by the first connection, and its folder may be damaged or taken.
+    const opening = this.code === "connection" && this.cause instanceof CodedError &&
+      this.cause.kind;
+    return opening === "corrupt" || opening === "in_use" ? opening : super.kind;
   }
 }

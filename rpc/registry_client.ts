@@ -1,3 +1,4 @@
+import { isRefused } from "../_internal/net/is_refused.ts";
 import { callSafely } from "../_internal/call_safely.ts";
 import { backoffMs } from "../_internal/backoff.ts";
 import { checkOptions } from "../_internal/options.ts";
@@ -87,12 +88,16 @@ function ask(
       response = await fetch(url, { ...init, headers, signal: either });
       text = await response.text();
     } catch (cause) {
-      throw new RpcError("unavailable", `The registry at ${url.host} can't be reached`, { cause });
+      throw new RpcError("unavailable", `The registry at ${url.host} can't be reached`, {
+        cause,
+        notStarted: method === "GET" || isRefused(cause),
+      });
     }
     if (response.ok) return { text, headers: response.headers };
     throw new RpcError(
       "unavailable",
       `The registry at ${url.host} responds ${response.status}: ${text.trim().slice(0, 200)}`,
+      { notStarted: method === "GET" || response.status < 500 },
     );
   });
 }

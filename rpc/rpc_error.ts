@@ -123,6 +123,8 @@ export class RemoteError extends Error {
   override readonly name: string;
   /** The `code` that the error had, if any. */
   declare readonly code?: string | number;
+  /** The `kind` that the error had, if it was a {@linkcode CodedError}. */
+  declare readonly kind?: ErrorKind;
 
   /** Makes an error as the server described it. */
   constructor(name: string, message: string, code?: string | number, cause?: unknown) {

@@ -38,7 +38,7 @@ const NEAR_THE_VERSION =
 /** Tests of sockets, TLS, files, threads and the classes of `fetch()`, which each runtime has its own of. */
 const NEAR_THE_RUNTIME: readonly RegExp[] = [
   NEAR_THE_VERSION,
-  /^(?:_internal|web|rpc\/concurrency|cache\/redis_client|orm\/sqlite)\//,
+  /^(?:_internal|servers\/common|web|rpc\/concurrency|cache\/redis_client|orm\/sqlite)\//,
   /^cloud\/(?!ml\/)/,
   // And the answers of the two servers that most users run.
   /^servers\/(?:postgres|redis)\/cases_test/,

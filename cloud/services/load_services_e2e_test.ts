@@ -206,7 +206,7 @@ ifAllowed.test("`start redis` loads no other service, and its backup has the who
     .map((url) => url.slice(root.length));
   assert(files.includes("cloud/services/redis/service.ts"));
   const other =
-    /^(?:orm|git|kv|rpc|raft)\/|^servers\/(?!redis\/)|^cloud\/ml\/|^web\/mod|^cloud\/services\/(?!redis\/)\w+\/(?!definition)/;
+    /^(?:orm|git|kv|rpc|raft)\/|^servers\/(?!redis\/|common\/)|^cloud\/ml\/|^web\/mod|^cloud\/services\/(?!redis\/)\w+\/(?!definition)/;
   assertEquals(files.filter((file) => other.test(file)), []);
   const restored = await run(["restore", archive, "--data", `${folder.path}/new`]);
   assertStringIncludes(restored.stderr, "Restored redis, kv to");

@@ -37,7 +37,8 @@ function toServerSocket(stream: Duplex): ServerSocket {
 }
 
 /** What a program does to have the engine where the ORM cannot load it. */
-const IMPORT_THE_ENGINE = 'add import "@groundwork/std/servers/postgres" to the program';
+const IMPORT_THE_ENGINE =
+  'add import "@groundwork/std/servers/postgres" to the program, as its first import';
 
 async function loadEngine(): Promise<EngineClass> {
   if (importedEngine.Engine !== undefined) return importedEngine.Engine;

@@ -127,6 +127,7 @@ export class SqliteDriver implements Driver {
     } catch (error) {
       throw new DatabaseError("connection", `Cannot open ${path}: ${messageOf(error)}`, {
         cause: error,
+        sqlState: translate(error, "").sqlState,
       });
     }
   }

@@ -16,6 +16,7 @@ const RESULT_CODES: readonly (readonly [start: string, code: number])[] = [
   ["disk I/O error", 10],
   ["database disk image is malformed", 11],
   ["database or disk is full", 13],
+  ["file is not a database", 26],
   ["CHECK constraint", 275],
   ["FOREIGN KEY constraint", 787],
   ["NOT NULL constraint", 1299],

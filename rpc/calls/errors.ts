@@ -1,3 +1,4 @@
+import { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
 import { defineMember } from "../../_internal/records.ts";
 import { encodeMessagePack } from "../message_pack.ts";
 import { RemoteError, RpcError, type RpcErrorCode, type RpcIssue } from "../rpc_error.ts";
@@ -8,6 +9,8 @@ export interface ErrorData {
   message: string;
   code?: string | number;
   cause?: ErrorData;
+  /** Set for an error of a store or its client. */
+  kind?: ErrorKind;
   /** Set for an {@linkcode RpcError}: whether the call had not started. */
   notStarted?: boolean;
   /** Set for an {@linkcode RpcError} that the method threw. */
@@ -43,6 +46,9 @@ export function describeError(
   const { code, cause } = error as { code?: unknown; cause?: unknown };
   if (typeof code === "string" || typeof code === "number") data.code = code;
   if (error instanceof RpcError) data.notStarted = error.notStarted;
+  else if (error instanceof CodedError || error instanceof RemoteError && error.kind) {
+    data.kind = error.kind!;
+  }
   if (error instanceof RpcError && error.issues) data.issues = error.issues;
   if (cause !== undefined && causes > 0) data.cause = describeError(cause, textOf, causes - 1);
   return data;
@@ -100,7 +106,7 @@ export function restoreError(data: unknown, depth = MAX_CAUSES): Error {
 }
 
 function createError(data: Partial<ErrorData>, depth: number): Error {
-  const { name, message, code, cause, notStarted, issues } = data;
+  const { name, message, code, cause, kind, notStarted, issues } = data;
   const inner = cause === undefined || depth <= 0 ? undefined : restoreError(cause, depth - 1);
   if (typeof notStarted === "boolean") {
     return new RpcError(code as RpcErrorCode, String(message), {
@@ -110,5 +116,6 @@ function createError(data: Partial<ErrorData>, depth: number): Error {
     });
   }
   const known = typeof code === "string" || typeof code === "number" ? code : undefined;
-  return new RemoteError(String(name ?? "Error"), String(message ?? ""), known, inner);
+  const error = new RemoteError(String(name ?? "Error"), String(message ?? ""), known, inner);
+  return typeof kind === "string" ? Object.assign(error, { kind }) : error;
 }

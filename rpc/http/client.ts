@@ -2,6 +2,7 @@ import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import { anySignal } from "../../_internal/any_signal.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { isRefused } from "../../_internal/net/is_refused.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { FIELD, isStream } from "../connection/call_frame.ts";
@@ -340,7 +341,11 @@ export class HttpRpcClient implements AsyncDisposable {
     } catch (cause) {
       const isDenied = (cause as Error | undefined)?.name === "NotCapable";
       if (cause instanceof RpcError || isDenied) throw cause;
-      throw new RpcError("unavailable", `Cannot call ${place}: ${messageOf(cause)}`, { cause });
+
+      // The program's own `fetch` may have sent the request elsewhere first.
+      const notStarted = own === undefined && isRefused(cause);
+      const message = `Cannot call ${place}: ${messageOf(cause)}`;
+      throw new RpcError("unavailable", message, { cause, notStarted });
     }
   }
 }

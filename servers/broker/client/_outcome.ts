@@ -1,8 +1,12 @@
 /** Tells the failures after which a write may still have happened. */
 import { KafkaError, ruleOf } from "../kafka/protocol/kafka_error.ts";
 
+/** The failures of requests that had no connection to leave on. */
+export const unsentErrors: WeakSet<Error> = new WeakSet();
+
 /** Whether a write that was sent may have taken effect in spite of this error. */
 export function leavesDoubt(error: unknown): boolean {
+  if (unsentErrors.has(error as Error)) return false;
   if (error instanceof KafkaError && error.code === "closed") return true;
   return ruleOf(error)?.leavesDoubt === true;
 }

@@ -20,7 +20,7 @@ import {
   refusal,
   ruleOf,
 } from "../kafka/protocol/kafka_error.ts";
-import { inDoubt, leavesDoubt } from "./_outcome.ts";
+import { inDoubt, leavesDoubt, unsentErrors } from "./_outcome.ts";
 
 /** A connection that carries one request at a time. */
 export interface Link {
@@ -179,8 +179,10 @@ export class Cluster {
     if (!this.#idle.has(id)) this.#idle.set(id, []);
     const idle = this.#idle.get(id)!;
     const opening = (async () => idle.pop() ?? await this.#open(id))();
+    let isConnected = false;
     try {
       const link = await Promise.race([opening, stopped.promise]);
+      isConnected = true;
       if (!this.#versions.has(link)) this.#openedLinks++;
       const response = await Promise.race([this.#exchange(link, api, request), stopped.promise]);
       if (idle.length < MAX_IDLE_LINKS && !this.signal.aborted) idle.push(link);
@@ -193,7 +195,9 @@ export class Cluster {
       this.#closeIdle(id);
       if (cause instanceof KafkaError) throw cause;
       const message = `Cannot reach the Kafka broker: ${(cause as Error).message}`;
-      throw new KafkaError("network_exception", message, { cause });
+      const error = new KafkaError("network_exception", message, { cause });
+      if (!isConnected) unsentErrors.add(error);
+      throw error;
     } finally {
       timer.cancel();
       for (const each of signals) each.removeEventListener("abort", onAbort);

@@ -46,6 +46,7 @@ function plainOf(node: YamlNode, keepsText: boolean): unknown {
  * @throws {SyntaxError} With the line of the mistake. It never quotes the text.
  */
 export function readYaml(source: string, { keepsText = false } = {}): unknown {
+  // floor-ignore: YAML itself allows the mark, also in a string
   const text = source.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
   try {
     // Generated files often end in a separator, which begins an empty document.
