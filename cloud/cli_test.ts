@@ -81,7 +81,7 @@ Deno.test("`formatServices()` shortens nothing in a narrow table", () => {
   ]);
 });
 
-ifAllowed.test("the command line says how it is used (e2e)", async () => {
+ifAllowed.test("the command line says how it is used (e2e) (Deno)", async () => {
   const [help, none, unknown, operand, misspelt, bad] = await Promise.all([
     run(["--help"]),
     run([]),

@@ -1,11 +1,8 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
-import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
-import { COMMANDS } from "../cli.ts";
-import { captured } from "../compose/_test_commands.ts";
 import { run, StartedStack } from "../stack/_test_cli.ts";
 
 async function countVisit(url: string): Promise<number> {
@@ -16,8 +13,8 @@ async function countVisit(url: string): Promise<number> {
 ifAllowed.test("the services of `start` are containers of a host", async (t) => {
   using folder = temporaryFolder();
   const data = `${folder.path}/data`;
-  const groundwork = (words: string) =>
-    captured(() => runCommands(COMMANDS, [...words.split(" "), "--data", data], undefined));
+  // In a process, so that the commands are of the stack's build.
+  const groundwork = (words: string) => run([...words.split(" "), "--data", data]);
 
   const stack = new StartedStack(data, ["redis", "console", "--log", "-"]);
   await using cleanUp = new AsyncDisposableStack();
