@@ -3,7 +3,7 @@ import { join } from "@std/path";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
-import { ROOT } from "../_project.ts";
+import { readConfig, ROOT } from "../_project.ts";
 
 async function deno(cwd: string, command: string, ...rest: string[]) {
   const args = [command, "--no-check", "--no-prompt", "--quiet", ...STD_FLAGS, ...rest];
@@ -24,7 +24,7 @@ const DENIED = [
 for (const { granted, module, args, flag } of DENIED) {
   Deno.test(`\`${module} ${args.join(" ")}\` names ${flag} in one line`, async () => {
     using folder = temporaryFolder();
-    const program = join(ROOT, module, "cli.ts");
+    const program = join(ROOT, readConfig().exports[`./${module}/cli`]!);
     const { success, err } = await deno(folder.path, "run", granted, program, ...args);
     assert(!success);
     assertEquals(err.trimEnd().split("\n").length, 1, err);

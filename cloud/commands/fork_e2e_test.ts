@@ -14,7 +14,10 @@ ifAllowed.test("the services of `start` are containers of a host", async (t) => 
   using folder = temporaryFolder();
   const data = `${folder.path}/data`;
   // In a process, so that the commands are of the stack's build.
-  const groundwork = (words: string) => run([...words.split(" "), "--data", data]);
+  const groundwork = async (words: string) => {
+    const { stdout, stderr } = await run([...words.split(" "), "--data", data]);
+    return { stdout: stdout.trimEnd(), stderr };
+  };
 
   const stack = new StartedStack(data, ["redis", "console", "--log", "-"]);
   await using cleanUp = new AsyncDisposableStack();

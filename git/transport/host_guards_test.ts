@@ -93,7 +93,7 @@ Deno.test({
 
 ifAllowed.test("`git serve` refuses an option that it does not know", async () => {
   for (const option of ["--readonly", "--password=x", "--port=x"]) {
-    assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 2);
+    assertEquals((await ourGitHere(Deno.cwd(), "serve", "--data", ".", option)).code, 2);
   }
 });
 

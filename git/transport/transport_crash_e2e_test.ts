@@ -174,7 +174,7 @@ ifAllowed.test("a client that is killed while it fetches or pushes leaves both s
 ifAllowed.test("a host that is killed during a push is sound, and gc removes what was left (seeded)", async () => {
   const root = await Deno.makeTempDir();
   const serving = async (): Promise<{ child: Deno.ChildProcess; url: string }> => {
-    const child = start(root, "serve", "--root", root, "--port", "0");
+    const child = start(root, "serve", "--data", root, "--port", "0");
     const reader = child.stdout.getReader();
     let said = "";
     while (!/http:\/\/[^/]+\//.test(said)) {
