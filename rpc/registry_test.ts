@@ -164,7 +164,7 @@ Deno.test("`RpcRegistry.fetch` answers other paths, methods and credentials", as
   const cases = [
     ["GET", "/nowhere", "", 401, challenge],
     ["GET", "/services", "Basic c2VjcmV0", 401, challenge],
-    ["GET", "/services", "Bearer a b", 400, `${challenge}, error="invalid_request"`],
+    ["GET", "/services", "Bearer", 400, `${challenge}, error="invalid_request"`],
     ["GET", "/services", "Bearer no", 401, `${challenge}, error="invalid_token"`],
     ["GET", "/services", "bearer secret", 200, null],
     ["HEAD", "/services/a%24b", "Bearer secret", 200, null],

@@ -77,7 +77,8 @@ function reading<Result>(shown: string, step: () => Result): Result {
     if (!(cause instanceof ComposeError || cause instanceof TextEncodingError)) throw cause;
     if (cause.message.startsWith(`${shown}:`)) throw cause;
     if (cause instanceof TextEncodingError) {
-      throw new ComposeError("invalid_argument", new TextEncodingError(shown).message, { cause });
+      const message = `${shown}: it is not UTF-8. Save it as UTF-8.`;
+      throw new ComposeError("invalid_argument", message, { cause });
     }
     throw new ComposeError(cause.code, `${shown}: ${cause.message}`, { cause });
   }

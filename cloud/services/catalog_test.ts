@@ -14,12 +14,12 @@ ifAllowed.test("the catalog has each folder of services once, and no word twice"
   assertEquals([...new Set(words)], words);
 });
 
-ifAllowed.test("a definition imports only types and two small files of the floor, and does not use `Deno`", () => {
+ifAllowed.test("a definition imports only types and two small shared files, and does not use `Deno`", () => {
   for (const { name } of CATALOG) {
     const source = Deno.readTextFileSync(new URL(`./${name}/definition.ts`, import.meta.url));
     assertEquals(
       source.match(
-        /^import (?!type |.*\/_internal\/(?:versions|runtime)\.ts";$).*|\bimport\(|\bDeno\.(?!openKv)/gm,
+        /^import (?!type |[^;]*\/(?:servers\/common\/versions|_internal\/runtime)\.ts";$).*|\bimport\(|\bDeno\.(?!openKv)/gm,
       ),
       null,
       name,

@@ -1,0 +1,21 @@
+// @ts-nocheck: tests need no type annotations
+/** Definitions with a factor, after a first migration whose SQL has the factor in the stored unit. */
+import { assertEquals } from "@std/assert";
+import * as orm from "../mod.ts";
+import { MODELS_WITH_FACTORS } from "../testdata/models_with_factors.ts";
+import FIRST_MIGRATIONS from "../testdata/models_with_factors.json" with { type: "json" };
+
+function nextMigration(name) {
+  return orm.generateMigration([FIRST_MIGRATIONS[name]], MODELS_WITH_FACTORS[name](orm));
+}
+
+Deno.test("a factor that its mapping leaves as it is needs no migration", async () => {
+  for (const name of Object.keys(MODELS_WITH_FACTORS).filter((name) => name !== "cents")) {
+    assertEquals(await nextMigration(name), undefined, name);
+  }
+});
+
+Deno.test("a stored factor that was converted like a value gets a migration", async () => {
+  assertEquals(FIRST_MIGRATIONS.cents.up.match(/"x" \* \d+\)/g), Array(3).fill('"x" * 200)'));
+  assertEquals((await nextMigration("cents")).up.match(/"x" \* \d+\)/g), Array(3).fill('"x" * 2)'));
+});
