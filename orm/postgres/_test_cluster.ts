@@ -153,12 +153,15 @@ async function startStandby(
       env: { PGPASSWORD: "postgres" },
     },
   );
-  await Deno.writeTextFile(`${folder}/${data}/postgresql.auto.conf`, `port = ${port}\n`, {
-    append: true,
-  });
+  // The tests of guards leave such a tablespace in the primary, with which a standby would not start.
+  const settings = `port = ${port}\nallow_in_place_tablespaces = on\n`;
+  await Deno.writeTextFile(`${folder}/${data}/postgresql.auto.conf`, settings, { append: true });
   const quiet = { ...identity, stdout: "null", stderr: "null" } as const;
   const control = ["-D", data, "-w", "-t", "60", "-s"];
-  await run(`${programs}/pg_ctl`, [...control, "-l", `${folder}/${data}.log`, "start"], quiet);
+  const log = `${folder}/${data}.log`;
+  await run(`${programs}/pg_ctl`, [...control, "-l", log, "start"], quiet).catch(async (error) => {
+    throw new Error(`${error.message}\n${await Deno.readTextFile(log)}`);
+  });
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     await run(`${programs}/pg_ctl`, [...control, "-m", "immediate", "stop"], quiet);
@@ -191,7 +194,7 @@ async function startEngine(folder: string, programs: string): Promise<number> {
   await Deno.mkdir(`${folder}/data`);
   await Deno.writeTextFile(`${folder}/hba`, HBA);
   const port = freePort();
-  const serve = `sql serve --port ${port} --password postgres --socket-dir . --hba hba ` +
+  const serve = `postgres serve --port ${port} --password postgres --socket-dir . --hba hba ` +
     "--tls-cert server.crt --tls-key server.key --tls-ca ca.crt";
   // A job started with `&` would ignore the watcher's SIGINT.
   const launch =
