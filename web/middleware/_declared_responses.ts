@@ -22,7 +22,7 @@ import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
-import { type Doubt, type TransformMode, Transforms } from "./schemas/transforms.ts";
+import { type TransformMode, Transforms } from "./schemas/transforms.ts";
 import { withholderOf } from "./schemas/write_only.ts";
 import { fieldsOf } from "../response/text_response.ts";
 
@@ -66,12 +66,10 @@ export function responseWriter(schemas: Schemas): DeclaredJson["write"] {
 export function responseFilter(
   schemas: Schemas,
   mode: TransformMode,
-  onDoubt: (doubt: Doubt, status: string) => void,
 ): (response: Response) => Promise<Response> {
   const filters = new Map<string, Filter | undefined>();
   for (const [status, schema] of Object.entries(schemas)) {
-    const warn = (doubt: Doubt) => onDoubt(doubt, status);
-    filters.set(status, schema ? filterOf(schema, mode, warn) : undefined);
+    filters.set(status, schema ? filterOf(schema, mode) : undefined);
   }
 
   return async (response) => {
@@ -111,7 +109,6 @@ export function responseFilter(
 function filterOf(
   schema: StandardSchema & { "~judge"?(): unknown },
   mode: TransformMode,
-  onDoubt: (doubt: Doubt) => void,
 ): Filter {
   if (schema["~judge"] !== undefined) {
     return (body) => {
@@ -134,7 +131,7 @@ function filterOf(
   }
 
   const { reader, checks } = library;
-  const transforms = tree && new Transforms(tree, mode, onDoubt);
+  const transforms = tree && new Transforms(tree, mode);
   return async (body) => {
     const output = transforms ? await transforms.apply(schema, body) : body;
     if (output === WITHHELD) return output;

@@ -48,7 +48,7 @@ const SCALAR = { type: ["string", "number", "boolean", "null"] };
 
 /**
  * The types for which zod writes a schema that admits everything. In a union, that would leave the
- * objects of the other alternatives open. A `Map` and a `Set` are sent as `{}`.
+ * objects of the other alternatives open. A `Map` and a `Set` admit no property.
  */
 const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
   function: SCALAR,

@@ -16,7 +16,7 @@ import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { responseFilter, responseWriter } from "./_declared_responses.ts";
-import { ResponseWarnings } from "./_response_warnings.ts";
+import { checkResponseSchemas } from "./_response_checks.ts";
 import { isEmptyInput } from "../request/empty_input.ts";
 import { hasStrayEmptyInput } from "./_empty_fields.ts";
 import { fromText } from "./_from_text.ts";
@@ -305,12 +305,10 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
     return false;
   }
 
-  const isStrict = strict ??
-    Object.values(responses).some((schema) => Object(schema)["~strict"] === true);
-  if (transforms !== undefined && !isStrict) {
-    throw new TypeError('Cannot use validate(): "transforms" needs "strict"');
+  if (transforms !== undefined && strict === false) {
+    throw new TypeError('Cannot use validate(): "transforms" has no effect with strict: false');
   }
-  return isStrict;
+  return strict ?? true;
 }
 
 /**
@@ -356,8 +354,9 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
  * new App().post("/users", validate({ json: User }, (c, { json }) => c.json({ hello: json.name })));
  * ```
  *
- * @throws {TypeError} If a request part is unknown or has no validator, or if `strict` has no
- * `responses`.
+ * @throws {TypeError} If a request part is unknown or has no validator, if `strict` has no
+ * `responses`, or if a response schema leaves open what to send, as a transform does without
+ * `transforms`.
  *
  * @category Start here
  */
@@ -415,16 +414,15 @@ export function validate(
   if (typeof handler !== "function") throw new TypeError("Cannot use validate() without a handler");
 
   const { responses = {}, transforms, omitEmpty = false } = description;
-  const warnings = isStrictRoute(description)
-    ? new ResponseWarnings(responses, transforms)
-    : undefined;
-  const filter = warnings && responseFilter(responses, transforms, warnings.onDoubt.bind(warnings));
+  const isStrict = isStrictRoute(description);
+  let areResponsesChecked = !isStrict || checkResponseSchemas(responses, transforms, "definition");
+  const filter = isStrict ? responseFilter(responses, transforms) : undefined;
   const write = filter && responseWriter(responses);
   const headerNames = capitalizedNames(description.headers);
   const warn = description.omitEmpty === undefined ? warnOnce("GROUNDWORK_EMPTY_INPUT") : undefined;
 
   const validated = async (c: Context) => {
-    if (warnings?.isComplete === false) warnings.onRequest(`${c.method} ${c.pattern ?? "*"}`);
+    areResponsesChecked ||= checkResponseSchemas(responses, transforms, "request");
 
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
@@ -465,10 +463,7 @@ export function validate(
     }
     return response === declared.response ? response : await filter!(response);
   };
-  return Object.assign(validated, {
-    "~description": description,
-    "~onDefinition": (route: string) => warnings?.onDefinition(route),
-  });
+  return Object.assign(validated, { "~description": description });
 }
 
 /**

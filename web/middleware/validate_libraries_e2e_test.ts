@@ -25,8 +25,8 @@ const USERS = {
   valibot: toStandardJsonSchema(ValibotUser),
 };
 
-async function send(schema, value) {
-  const handler = validate({ strict: true, responses: { 200: schema } }, (c) => c.json(value));
+async function send(schema, value, options) {
+  const handler = validate({ responses: { 200: schema }, ...options }, (c) => c.json(value));
   const response = await new App({ logError() {} }).get("/", handler).request("/");
   return response.ok ? await response.json() : response.status;
 }
@@ -67,7 +67,7 @@ ifAllowed.test("A strict route follows zod's unions, records, recursion and tran
     [Named.transform((user) => user).pipe(Named), named, { name: "Ada" }],
   ];
   for (const [index, [schema, value, sent]] of cases.entries()) {
-    assertEquals(await send(schema, value), sent, `case ${index}`);
+    assertEquals(await send(schema, value, { transforms: "skip" }), sent, `case ${index}`);
   }
 });
 
@@ -99,8 +99,11 @@ ifAllowed.test("A strict route withholds `writeOnly` behind each of zod's wrappe
     z.union([secret.meta({ id: "Twice" }), z.number().meta({ id: "Twice" })]),
   ];
   for (const [index, pw] of schemas.entries()) {
-    const sent = await send(z.object({ name: z.string(), pw }), { name: "a", pw: "SECRET" });
-    assertEquals(sent, { name: "a" }, `case ${index}`);
+    const schema = z.object({ name: z.string(), pw });
+    for (const transforms of ["run", "skip"]) {
+      const sent = await send(schema, { name: "a", pw: "SECRET" }, { transforms });
+      assertEquals(sent, { name: "a" }, `case ${index}, ${transforms}`);
+    }
   }
 });
 

@@ -43,7 +43,7 @@ Deno.test("A strict route sends only what the schema of the status declares", as
     [{ responses: { 201: JsonSchema.typed(ID) }, strict: true }, 201, { id: 1 }],
     [{ responses: { 200: Id } }, 418, ROW],
     [{ responses: { 200: Id }, strict: false }, 200, ROW],
-    [{ responses: { 200: JsonSchema.typed(ID) } }, 200, ROW],
+    [{ responses: { 200: JsonSchema.typed(ID) } }, 200, { id: 1 }],
   ];
   for (const [route, status, sent] of cases) {
     const { response } = await respond(route, (c) => c.json(ROW, status));
@@ -97,7 +97,6 @@ Deno.test("A strict route sends nothing of an alternative whose constraints fail
   const schemas = [
     { anyOf: [{ properties: { ...role("^admin$"), ...hash } }, { properties: role("") }] },
     { properties: role(""), if: { properties: role("^admin$") }, then: { properties: hash } },
-    { properties: role(""), if: { properties: hash }, then: { required: ["role"] } },
     { anyOf: [{ properties: role("") }, { maxProperties: 0 }, { propertyNames: { const: "a" } }] },
     { propertyNames: { enum: ["role"] }, additionalProperties: { type: "string" } },
     { properties: { ...role(""), passwordHash: { type: "string", writeOnly: true } } },
@@ -108,6 +107,10 @@ Deno.test("A strict route sends nothing of an alternative whose constraints fail
     const { response } = await respond({ responses }, (c) => c.json(row, 404));
     assertEquals(await response.json(), { role: "user" }, JSON.stringify(schema));
   }
+
+  const unclear = JsonSchema.strict({ properties: role(""), if: { properties: hash }, then: {} });
+  const define = () => validate({ responses: { 404: unclear } }, (c) => c.body(null, 204));
+  assertThrows(define, TypeError, '"passwordHash" only in an "if"');
 });
 
 Deno.test("`validate()` finds a header however its schema spells the name", async () => {

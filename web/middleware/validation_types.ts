@@ -44,7 +44,7 @@ export type ResponseSchemas = { readonly [Status in number | "default"]?: Standa
  * @category Validation
  */
 export interface RouteDescription extends RequestValidators {
-  /** The responses. The type checker holds the handler to them; see `strict` for what is sent. */
+  /** The responses. The type checker holds the handler to them; and only what they declare is sent. */
   readonly responses?: ResponseSchemas;
   /**
    * Whether a JSON response loses the properties that its schema does not declare. A response that
@@ -55,15 +55,15 @@ export interface RouteDescription extends RequestValidators {
    * Constraints such as `minLength` are checked only where they alone tell alternatives apart, and
    * where a schema cannot be converted to JSON Schema.
    *
-   * @default {true if a schema in `responses` comes from `JsonSchema.strict()`}
+   * @default {true}
    */
   readonly strict?: boolean;
   /**
    * Whether a strict route runs the transforms of its response schemas: `"run"` if the handler
-   * returns their input, and `"skip"` if it returns their output. Set it for every schema that has a
-   * transform; see docs/reference/web.md#transforms-in-responses.
+   * returns their input, and `"skip"` if it returns their output. See
+   * docs/reference/web.md#transforms-in-responses.
    *
-   * @default {none: a schema with a transform causes a warning, and the route guesses}
+   * @default {required if a response schema has a transform}
    */
   readonly transforms?: "run" | "skip";
   /**

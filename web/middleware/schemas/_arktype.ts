@@ -21,8 +21,6 @@ interface Node extends StandardSchema {
   };
 }
 
-const CONSTRAINT = /^(?:min|max|exactLength|pattern|divisor|predicate|before|after|intersection)/;
-
 function structureOf(node: Node): Parts {
   switch (node.kind) {
     case "morph": {
@@ -60,7 +58,6 @@ function structureOf(node: Node): Parts {
 /** ArkType's description. */
 export const ARKTYPE: Library = {
   keepsUndeclared: true,
-  isConstraint: ({ code = "" }) => CONSTRAINT.test(code),
   partsOf(schema) {
     const node = (schema as Node).internal ?? schema as Node;
     return { ...structureOf(node), isWriteOnly: node.meta?.writeOnly === true };

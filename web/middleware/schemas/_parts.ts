@@ -1,5 +1,5 @@
 /** One description for the schemas of all libraries. It has the transforms that JSON Schema lacks. */
-import type { SchemaIssue, StandardSchema } from "../../../_internal/standard_schema.ts";
+import type { StandardSchema } from "../../../_internal/standard_schema.ts";
 
 /** A step of a transform: another schema, or a function of the user's. */
 export type Stage = StandardSchema | { run(value: unknown): unknown; readonly keepsType?: boolean };
@@ -55,8 +55,6 @@ export interface Library {
   /** Whether its validators return undeclared properties. */
   readonly keepsUndeclared: boolean;
   partsOf(schema: StandardSchema): Parts;
-  /** Whether an issue is about a constraint, such as a length, and not about a type. */
-  isConstraint(issue: SchemaIssue & { code?: string; kind?: string }): boolean;
 }
 
 /** Tells a schema from a function. */

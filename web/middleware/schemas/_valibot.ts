@@ -116,6 +116,5 @@ function targetOf(lazy: Node): Parts {
 /** Valibot's description. */
 export const VALIBOT: Library = {
   keepsUndeclared: false,
-  isConstraint: ({ kind }) => kind === "validation",
   partsOf,
 };

@@ -34,8 +34,6 @@ interface WithRegistry {
   __zod_globalRegistry?: { get(node: Node): { writeOnly?: unknown } | undefined };
 }
 
-const CONSTRAINTS = ["too_big", "too_small", "invalid_format", "not_multiple_of", "custom"];
-
 function structureOf(node: Node): Parts {
   const { def } = node._zod;
 
@@ -96,7 +94,6 @@ function structureOf(node: Node): Parts {
 /** zod's description. */
 export const ZOD: Library = {
   keepsUndeclared: false,
-  isConstraint: ({ code = "" }) => CONSTRAINTS.includes(code),
   partsOf(schema) {
     const node = schema as Node;
     // The registry of zod 4 throws for a schema of zod 3.

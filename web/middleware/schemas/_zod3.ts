@@ -1,7 +1,6 @@
 /** Looks into the schemas of zod 3. */
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
 import type { Library, Parts } from "./_parts.ts";
-import { ZOD } from "./_zod.ts";
 
 /** Each type of schema has some of these members. */
 interface Definition {
@@ -103,4 +102,4 @@ function partsOf(schema: StandardSchema): Parts {
 }
 
 /** zod 3's description. */
-export const ZOD_3: Library = { keepsUndeclared: false, isConstraint: ZOD.isConstraint, partsOf };
+export const ZOD_3: Library = { keepsUndeclared: false, partsOf };

@@ -1,8 +1,7 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { type } from "npm:arktype@3.0.7";
 import { z } from "npm:zod@4.6.7";
-import { collectWarnings } from "../../../_internal/testing/warnings.ts";
 import { JsonSchema } from "../../../parser/json/mod.ts";
 import { App, validate } from "../../mod.ts";
 import * as v from "npm:valibot@1.6.0";
@@ -10,10 +9,9 @@ import { z as z3 } from "npm:zod@4.6.7/v3";
 
 /** Returns the body or the status that a route sends, or the error of its definition. */
 async function send(schema, value, options = {}) {
-  using _warnings = collectWarnings();
   const app = new App({ logError() {} });
   try {
-    const route = { strict: true, responses: { 200: schema }, ...options };
+    const route = { responses: { 200: schema }, ...options };
     app.get("/", validate(route, (c) => c.json(value)));
   } catch (error) {
     return error.message;
@@ -21,14 +19,6 @@ async function send(schema, value, options = {}) {
 
   const response = await app.request("/");
   return response.ok ? await response.json() : response.status;
-}
-
-/** Returns whether the definition of a route causes a warning that names it and a field. */
-function warnsOf(schema, field) {
-  using warnings = collectWarnings();
-  const route = { strict: true, responses: { 200: schema } };
-  new App().get("/users/:id", validate(route, (c) => c.json({})));
-  return warnings.messages.some((text) => text.includes("GET /users/:id") && text.includes(field));
 }
 
 /** Sends the field `x` of each case. */
@@ -57,9 +47,34 @@ const SECRETS = [
   [z.boolean().transform(() => false), true],
 ];
 
-const GUESSED = ["Unknown", "absent", "ºÇ«", 500, ...SECRETS.map(([, value]) => value)];
-Deno.test("Without `transforms`, a strict route guesses whether a value is an input", async () => {
-  assertEquals(await sendFields([...OUTPUTS, ...SECRETS]), GUESSED);
+Deno.test("A route with `responses` sends only what they declare, unless `strict` is false", async () => {
+  const row = { name: "Ada", passwordHash: "secret", pin: "1234" };
+  const schemas = [
+    z.object({ name: z.string(), pin: z.string().meta({ writeOnly: true }) }),
+    z3.object({ name: z3.string() }),
+    v.object({ name: v.string() }),
+    type({ name: "string" }),
+  ];
+  for (const schema of schemas) {
+    assertEquals(await send(schema, row), { name: "Ada" });
+    assertEquals(await send(schema, row, { strict: false }), row);
+  }
+});
+
+Deno.test("Without `transforms`, a schema with a transform is refused", async () => {
+  const price = z.number().transform((cents) => cents / 100);
+  for (const [x, value] of [[price, 1999], ...OUTPUTS, ...SECRETS]) {
+    assertStringIncludes(await send(z.object({ x }), { x: value }), '"x"; set transforms: "run"');
+  }
+  assertEquals(await sendFields([[price, 1999]], { transforms: "run" }), [19.99]);
+});
+
+Deno.test("A transform that cannot be seen at the definition fails every request", async () => {
+  const app = new App({ logError() {} });
+  const responses = { 200: z.object({ price: z.lazy(() => price) }) };
+  app.get("/", validate({ responses }, (c) => c.json({ price: 1999 })));
+  const price = z.number().transform((cents) => cents / 100);
+  assertEquals([(await app.request("/")).status, (await app.request("/")).status], [500, 500]);
 });
 
 const UNCHANGED = OUTPUTS.map(([, value]) => value);
@@ -69,14 +84,6 @@ Deno.test('`transforms: "skip"` sends a schema\'s output as it is', async () => 
 
 Deno.test('`transforms: "run"` masks or refuses each secret', async () => {
   assertEquals(await sendFields(SECRETS, { transforms: "run" }), [500, 500, 87, false]);
-});
-
-Deno.test("A strict route warns of each value that it may send unmasked", () => {
-  const warned = [];
-  for (const [secret] of SECRETS) {
-    warned.push(warnsOf(z.object({ secret }), '"secret"'));
-  }
-  assertEquals(warned, [true, true, true, true]);
 });
 
 const UNCONVERTED = [
@@ -94,15 +101,15 @@ Deno.test('`transforms: "skip"` works with zod 3 and with Valibot', async () => 
 
 const RENAMING = type({ first_name: "string" }).pipe((user) => ({ name: user.first_name }));
 const NAMED = { name: "Ada" };
-Deno.test("The output of an ArkType morph that renames members is sent", async () => {
-  assertEquals([
-    await send(RENAMING, NAMED),
-    await send(RENAMING, NAMED, SKIP),
-  ], [NAMED, NAMED]);
+Deno.test("The output of an ArkType morph needs a declared shape", async () => {
+  const row = { ...NAMED, hash: "secret" };
+  assertStringIncludes(await send(RENAMING, row, SKIP), "add one with to()");
+  assertEquals(await send(RENAMING.to({ name: "string" }), row, SKIP), NAMED);
 });
 
 Deno.test("An invalid input of an ArkType morph is not taken for its output", async () => {
-  assertEquals(await send(RENAMING, { first_name: null, hash: "secret" }), 500);
+  const row = { first_name: null, hash: "secret" };
+  assertEquals(await send(RENAMING, row, { transforms: "run" }), 500);
 });
 
 const NARROWED = type({ name: "string", "nick?": "string.trim" }).narrow(() => true);
@@ -121,14 +128,10 @@ function addressSchema(declared = {}) {
   });
 }
 
-Deno.test("A response has no property that only an `if` names", async () => {
-  assertEquals(await send(addressSchema(), ADDRESS), { zip: "12345" });
-});
-
 Deno.test("A response has a property of an `if` that `properties` also declares", async () => {
   assertEquals(await send(addressSchema({ country: { type: "string" } }), ADDRESS), ADDRESS);
 });
 
-Deno.test("A route warns of a property that only an `if` names", () => {
-  assertEquals(warnsOf(addressSchema(), '"country"'), true);
+Deno.test("A route refuses a property that only an `if` names", async () => {
+  assertStringIncludes(await send(addressSchema(), ADDRESS), '"country" only in an "if"');
 });

@@ -7,13 +7,14 @@ import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
 import { z as z3 } from "npm:zod@4.6.7/v3";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
-import { collectWarnings } from "../../../_internal/testing/warnings.ts";
 import { App } from "../../app.ts";
 import { openApi } from "../../openapi.ts";
 import { validate } from "../validate.ts";
 
 const SECRET = "SECRET1234";
 const MASKED = "****1234";
+const RUN = { transforms: "run" };
+const SKIP = { transforms: "skip" };
 const MARK = { writeOnly: true };
 /** Marks a holder whose output only a function knows. */
 const SHAPELESS = true;
@@ -23,9 +24,15 @@ const inList = (value) => [value];
 const inObject = (value) => ({ a: value });
 const tagged = (value) => ({ tag: "x", a: value });
 
+/** Returns the body or the status that a route sends, or the error of its definition. */
 async function send(schema, value, options = {}) {
-  const route = { strict: true, responses: { 200: schema }, ...options };
-  const app = new App({ logError() {} }).get("/", validate(route, (c) => c.json(value)));
+  const app = new App({ logError() {} });
+  try {
+    app.get("/", validate({ responses: { 200: schema }, ...options }, (c) => c.json(value)));
+  } catch (error) {
+    return error.message;
+  }
+
   const response = await app.request("/");
   return response.ok ? await response.json() : response.status;
 }
@@ -144,14 +151,19 @@ for (const [name, library] of Object.entries(LIBRARIES)) {
           const sent = await send(finish(hold(object(hider))), wrap(row), { transforms });
           const text = JSON.stringify(sent);
           if (text === JSON.stringify(wrap({ name: "Ada", card }))) continue;
+          if (transforms === undefined && text.includes("; set transforms")) continue;
           wrong.push(`holder ${index}, hider ${hiderIndex}, ${transforms}: ${text}`);
         }
       }
 
       // The library refuses such a value, so the route may too.
       for (const forbidder of forbidders) {
-        const text = JSON.stringify(await send(finish(hold(object(forbidder))), wrap(row)));
-        if (text.includes(SECRET)) wrong.push(`holder ${index}, forbidden: ${text}`);
+        for (const options of [{}, RUN]) {
+          const text = JSON.stringify(
+            await send(finish(hold(object(forbidder))), wrap(row), options),
+          );
+          if (text.includes(SECRET)) wrong.push(`holder ${index}, forbidden: ${text}`);
+        }
       }
     }
     assertEquals(wrong, []);
@@ -186,26 +198,25 @@ for (const [name, library] of Object.entries({ ...LIBRARIES, "zod 3": ZOD_3 })) 
   const { object, hiders, holders, finish = same } = library;
   const masked = object(hiders[0][0]);
 
-  ifAllowed.test(`A transform of ${name} warns once, unless \`transforms\` is set`, async () => {
+  ifAllowed.test(`A transform of ${name} is refused, unless \`transforms\` is set`, async () => {
     const wrong = [];
     for (const [index, [hold, wrap]] of holders.entries()) {
       for (const transforms of [undefined, "run", "skip"]) {
-        using warnings = collectWarnings();
-        await send(finish(hold(masked)), wrap({ name: "Ada", card: SECRET }), { transforms });
-        const count = warnings.messages.filter((text) => text.includes("GET / has a")).length;
-        if (count !== (transforms ? 0 : 1)) wrong.push(`holder ${index}, ${transforms}: ${count}`);
+        const row = wrap({ name: "Ada", card: SECRET });
+        const sent = await send(finish(hold(masked)), row, { transforms });
+        const isRefused = String(sent).includes("; set transforms");
+        if (isRefused !== (transforms === undefined)) wrong.push(`holder ${index}, ${transforms}`);
       }
     }
     assertEquals(wrong, []);
   });
 
-  ifAllowed.test(`\`"skip"\` runs no transform of ${name}, and leaks nothing in silence`, async () => {
+  ifAllowed.test(`\`"skip"\` runs no transform of ${name}, and leaks nothing`, async () => {
     const wrong = [];
     for (const [index, [hold, wrap, isShapeless]] of holders.entries()) {
-      using warnings = collectWarnings();
       const row = wrap({ name: "Ada", card: "as it is", hash: SECRET });
       const sent = JSON.stringify(await send(finish(hold(masked)), row, { transforms: "skip" }));
-      const asksForShape = warnings.messages.some((text) => text.includes("add one with to()"));
+      const asksForShape = sent.includes("add one with to()");
       if (isShapeless && (sent === "500" || asksForShape)) continue;
       if (sent === JSON.stringify(wrap({ name: "Ada", card: "as it is" }))) continue;
       wrong.push(`holder ${index}: ${sent}`);
@@ -220,19 +231,17 @@ ifAllowed.test("A narrowed object keeps the output of a member's morph", async (
   assertEquals(sent, { data: { a: [1] } });
 });
 
-ifAllowed.test("The warning of a transform comes with the route, and has each field's path", () => {
+ifAllowed.test("The refusal of a transform has each field's path", () => {
   const card = z.object({ number: z.string().transform(mask) });
   const responses = { 200: z.object({ cards: z.array(card), nick: z.string().trim() }) };
-  using warnings = collectWarnings();
-  new App().group("/v1").get("/users/:id", validate({ strict: true, responses }, same));
-
-  assertEquals(warnings.messages.map((text) => text.split(", and may")[0]), [
-    'The strict route GET /v1/users/:id has a transform for "nick", "cards.*.number" of its 200 ' +
-    "response",
-  ]);
+  assertThrows(
+    () => validate({ responses }, same),
+    TypeError,
+    'the schema of the 200 response transforms "nick", "cards.*.number"; set transforms',
+  );
 });
 
-ifAllowed.test("A strict route sends a schema's output as it is", async () => {
+ifAllowed.test('`"skip"` sends a schema\'s output as it is', async () => {
   const cases = [
     [z.string().length(10).transform(mask), MASKED],
     [z.string().transform(Number).catch(0), 5],
@@ -247,14 +256,20 @@ ifAllowed.test("A strict route sends a schema's output as it is", async () => {
     [z.coerce.number().nullable(), null],
     [z.stringbool(), false],
     [type("string.json.parse"), { a: 1 }],
-    [type({ name: "string" }).pipe((user) => ({ ...user, n: 1 })), { name: "Ada", n: 1 }],
+    [
+      type({ name: "string" }).pipe((user) => ({ ...user, n: 1 })).to({
+        name: "string",
+        n: "number",
+      }),
+      { name: "Ada", n: 1 },
+    ],
   ];
   for (const [index, [schema, output]] of cases.entries()) {
-    assertEquals(await send(schema, output), output, `case ${index}`);
+    assertEquals(await send(schema, output, SKIP), output, `case ${index}`);
   }
 });
 
-ifAllowed.test("A strict route does not convert, escape or rename an output again", async () => {
+ifAllowed.test('`"skip"` does not convert, escape or rename an output again', async () => {
   const renamed = z.object({ nick_name: z.string().optional() })
     .transform((row) => ({ nickName: row.nick_name ?? null }))
     .pipe(z.object({ nickName: z.string().nullable() }));
@@ -271,11 +286,11 @@ ifAllowed.test("A strict route does not convert, escape or rename an output agai
     [z.string().transform((text) => `$${Number(text).toFixed(2)}`), "$12.50"],
     [renamed, { nickName: "Ada" }],
   ];
-  const sent = await Promise.all(cases.map(([schema, output]) => send(schema, output)));
+  const sent = await Promise.all(cases.map(([schema, output]) => send(schema, output, SKIP)));
   assertEquals(sent, cases.map(([, output]) => output));
 });
 
-ifAllowed.test("A strict route hides inputs that resemble such outputs", async () => {
+ifAllowed.test('`"run"` transforms inputs that resemble such outputs', async () => {
   const blanked = z.object({ name: z.string() })
     .transform((user) => ({ ...user, hash: null }))
     .pipe(z.object({ name: z.string(), hash: z.string().nullable() }));
@@ -284,26 +299,11 @@ ifAllowed.test("A strict route hides inputs that resemble such outputs", async (
     [z.number().positive().transform(() => 0), 488, 0],
     [z.number().transform((salary) => Math.floor(salary / 1_000) * 1_000), 488, 0],
     [z.string().transform(mask), "SECRETNaN", "****TNaN"],
-    [z.string().transform(encodeURIComponent), "a b", 500],
+    [z.string().transform(encodeURIComponent), "a b", "a%20b"],
     [blanked, { name: "Ada", hash: SECRET }, { name: "Ada", hash: null }],
   ];
-  const sent = await Promise.all(cases.map(([schema, input]) => send(schema, input)));
+  const sent = await Promise.all(cases.map(([schema, input]) => send(schema, input, RUN)));
   assertEquals(sent, cases.map(([, , expected]) => expected));
-});
-
-ifAllowed.test("A strict route warns when it changes what may be an output", async () => {
-  const cases = [
-    [z.string().transform((code) => ({ a: "Active" })[code]), "Active"],
-    [z.string().transform((code) => ({ a: "Active" })[code] ?? null), "Active"],
-    [z.number().min(100).transform((cents) => cents / 100), 500],
-    [z.email().transform((address) => address.split("@")[1] ?? ""), "a.example"],
-    [z.preprocess((text) => String(text).split(";"), z.array(z.string())), ["a", "b"]],
-  ];
-  for (const [index, [a, output]] of cases.entries()) {
-    using warnings = collectWarnings();
-    await send(z.object({ a }), { a: output });
-    assertEquals(warnings.messages.length, 1, `case ${index}`);
-  }
 });
 
 ifAllowed.test("A schema of zod 3 works while zod 4 is loaded", async () => {
@@ -313,24 +313,20 @@ ifAllowed.test("A schema of zod 3 works while zod 4 is loaded", async () => {
   assertEquals(await send(Named, { name: "Ada", hash: SECRET }), { name: "Ada" });
 });
 
-ifAllowed.test("A strict route masks beside an output, and despite a broken constraint", async () => {
-  const card = z.string().length(16).transform(mask);
-  const schema = z.object({ id: z.string().transform(Number), card });
-  assertEquals(await send(schema, { id: 1, card: SECRET }), { id: 1, card: MASKED });
-
+ifAllowed.test("A transform that a converted schema of Valibot hides is run or refused", async () => {
   const Card = v.object({ card: v.string() });
   const piped = v.pipe(Card, v.transform(({ card }) => ({ card: mask(card) })), Card);
-  assertEquals(await send(toStandardJsonSchema(piped), { card: SECRET }), { card: MASKED });
+  assertEquals(await send(toStandardJsonSchema(piped), { card: SECRET }), 500);
+  assertEquals(await send(toStandardJsonSchema(piped), { card: SECRET }, RUN), { card: MASKED });
 });
 
-ifAllowed.test("A strict route refuses a text in doubt, unless `transforms` decides", async () => {
+ifAllowed.test("`transforms` decides what a text is, and needs a strict route", async () => {
   const schema = z.string().transform((text) => btoa(text));
-  assertEquals(await send(schema, SECRET), 500);
   assertEquals(await send(schema, SECRET, { transforms: "run" }), btoa(SECRET));
   assertEquals(await send(schema, "YQ==", { transforms: "skip" }), "YQ==");
 
-  const lenient = { responses: { 200: schema }, transforms: "run" };
-  assertThrows(() => validate(lenient, same), TypeError, '"transforms" needs');
+  const lenient = { responses: { 200: schema }, transforms: "run", strict: false };
+  assertThrows(() => validate(lenient, same), TypeError, '"transforms" has no effect');
 });
 
 ifAllowed.test("A list with a fallback gets a single query parameter as its item", async () => {
