@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
-import { App, type Session, session, type SessionOptions } from "../../web/mod.ts";
+import { App, type Session, session, type SessionStore } from "../../web/mod.ts";
 import {
   FifoCache,
   LfuCache,
@@ -20,7 +20,7 @@ const TTL_MS = 3_600_000;
 
 /** Logs in, and logs out during a slow request. `checkTtl` gets the id of the live session. */
 async function checkStore(
-  store: NonNullable<SessionOptions["store"]>,
+  store: SessionStore,
   checkTtl: (id: string) => unknown,
 ): Promise<void> {
   let action: (session: Session) => unknown;

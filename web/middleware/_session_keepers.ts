@@ -4,6 +4,7 @@
  * A visitor's requests overlap. So a request saves only what it has changed, on top of what the session
  * holds by then, and saves nothing if another request has destroyed or rotated the session meanwhile.
  */
+import { backoffMs } from "../../_internal/backoff.ts";
 import { isWorkerd } from "../../_internal/runtime.ts";
 import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
 import { decodeBase64Loosely, toBase64Url } from "../../_internal/bytes/base64.ts";
@@ -13,9 +14,9 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { tryParseJson } from "../../_internal/is_json.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
-import { callerClock, deadline } from "../../_internal/time.ts";
+import { callerClock, deadline, sleep } from "../../_internal/time.ts";
 import type { Signer } from "../_signer.ts";
-import type { SessionStore } from "./session.ts";
+import type { CustomSessionStore } from "./session.ts";
 
 /** A session's values and its unread flash messages. */
 export interface Content {
@@ -77,6 +78,12 @@ export interface Keeper {
 
 /** How long the mark of an ended session stays: far longer than another process takes to save. */
 const END_MARK_TTL_MS = 300_000;
+
+/** How often a save is tried, and the waits between, while other processes save the same session. */
+const RETRIES = { attempts: 50, baseMs: 1, maxMs: 100 } as const;
+
+/** Stands for an ended session. */
+const END_MARK = "{}";
 
 /** How long a response waits for a renewal to begin its write, in the first half of the TTL. */
 const RENEWAL_WAIT_MS = 500;
@@ -160,50 +167,72 @@ async function exclusively<T>(id: string, run: () => Promise<T>): Promise<T> {
   }
 }
 
+/** Returns what to keep in place of the stored session, or `undefined` to leave it. */
+type Revision = (current: Kept) => Omit<Kept, "at"> | undefined;
+
 /**
- * Keeps sessions in a store. A store has no conditional write, so if other processes share it, ending a
- * session first leaves a mark, and a save looks for that mark after its write. In any order of the two,
- * one of them deletes the session last.
+ * Keeps sessions in a store. A save that another process has overtaken starts again.
+ *
+ * If a shared store has no conditional write, ending a session first leaves a mark, and a save looks
+ * for that mark after its write. In any order of the two, one of them deletes the session last.
  */
-export function inStore(store: SessionStore, lifetime: Lifetime, isShared: boolean): Keeper {
+export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared: boolean): Keeper {
   const { ttlMs, renewAfterMs } = lifetime;
+  const needsMarks = isShared && store.compareAndSet === undefined;
   const markOf = (id: string) => hashOf(`ended ${id}`);
-  const write = (id: string, content: Content, cookieAt?: number) =>
-    store.set(id, JSON.stringify({ at: callerClock.now(), content, cookieAt }), ttlMs);
+  const textOf = (kept: Omit<Kept, "at">) => JSON.stringify({ at: callerClock.now(), ...kept });
 
   async function end(id: string): Promise<void> {
     try {
-      if (isShared) await store.set(markOf(id), "{}", END_MARK_TTL_MS);
+      if (needsMarks) await store.set(markOf(id), END_MARK, END_MARK_TTL_MS);
     } finally {
       // A full store refuses the mark, and must still log out.
       await store.delete(id);
     }
   }
 
-  async function save(
+  /** Puts `text` under `savedId`, unless the session `id` has changed since it was `stored`. */
+  async function replace(id: string, stored: string, savedId: string, text: string) {
+    if (store.compareAndSet !== undefined && savedId === id) {
+      return await store.compareAndSet(id, stored, text, ttlMs);
+    }
+
+    await store.set(savedId, text, ttlMs);
+    const isOvertaken = store.compareAndSet === undefined
+      ? needsMarks && typeof await store.get(markOf(id)) === "string"
+      : !await store.compareAndSet(id, stored, END_MARK, END_MARK_TTL_MS);
+    if (isOvertaken) await store.delete(savedId);
+    else if (savedId !== id) await end(id);
+    return !isOvertaken;
+  }
+
+  /** Returns the session's id, or `undefined` if it has ended or was left as it is. */
+  async function update(id: string, isNewId: boolean, revise: Revision) {
+    for (let attempt = 0; attempt < RETRIES.attempts; attempt++) {
+      const stored = await store.get(id);
+      const current = parse(stored);
+      const revised = current && revise(current);
+      if (revised === undefined) return undefined;
+
+      const savedId = isNewId ? newId() : id;
+      if (await replace(id, stored!, savedId, textOf(revised))) return savedId;
+      if (needsMarks) return undefined;
+      if (attempt > 0) await sleep(backoffMs(attempt, RETRIES));
+    }
+    throw new Error(`Cannot save the session: ${RETRIES.attempts} conflicts in a row`);
+  }
+
+  function save(
     id: string,
     before: Content,
     after: Content,
     isNewId: boolean,
     hasResponded: boolean,
   ) {
-    const current = parse(await store.get(id));
-    if (current === undefined) return undefined;
-
-    const cookieAt = hasResponded ? cookieAtOf(current) : undefined;
-    return await replace(id, merge(before, after, current.content), isNewId, cookieAt);
-  }
-
-  async function replace(id: string, content: Content, isNewId: boolean, cookieAt?: number) {
-    const savedId = isNewId ? newId() : id;
-    await write(savedId, content, cookieAt);
-    if (isShared && typeof await store.get(markOf(id)) === "string") {
-      await store.delete(savedId);
-      return undefined;
-    }
-
-    if (isNewId) await end(id);
-    return savedId;
+    return update(id, isNewId, (current) => ({
+      content: merge(before, after, current.content),
+      cookieAt: hasResponded ? cookieAtOf(current) : undefined,
+    }));
   }
 
   async function renew(
@@ -214,22 +243,16 @@ export function inStore(store: SessionStore, lifetime: Lifetime, isShared: boole
   ) {
     let isLate = false;
     let isWriting = false;
-    const renewal = exclusively(id, async () => {
-      const current = parse(await store.get(id));
-      if (current === undefined) return undefined;
+    const revise: Revision = (current) => {
       // It has waited behind another request, which has saved the session.
       if (isLate && !hasExpired(current, renewAfterMs)) return undefined;
       // The response has left without a cookie, so the session must stay due for renewal.
-      if (isLate) throw new Error(`the store took over ${RENEWAL_WAIT_MS} ms`);
+      if (isLate && !isWriting) throw new Error(`the store took over ${RENEWAL_WAIT_MS} ms`);
 
       isWriting = true;
-      return await replace(
-        id,
-        current.content,
-        false,
-        hasResponded ? cookieAtOf(current) : undefined,
-      );
-    });
+      return { content: current.content, cookieAt: hasResponded ? cookieAtOf(current) : undefined };
+    };
+    const renewal = exclusively(id, () => update(id, false, revise));
     background(renewal.catch((cause) => {
       throw new Error(`Cannot renew the session: ${messageOf(cause)}`, { cause });
     }));
@@ -270,7 +293,7 @@ export function inStore(store: SessionStore, lifetime: Lifetime, isShared: boole
     },
     async create(content) {
       const id = newId();
-      await write(id, content);
+      await store.set(id, textOf({ content }), ttlMs);
       return id;
     },
   };

@@ -19,8 +19,6 @@ export interface Visit {
   deleteCookie(): void;
   /** Takes work that outlasts the response, and logs its failure. */
   waitUntil(work: Promise<unknown>): void;
-  /** Called when a change after the response is not followed by `save()`. */
-  warnOfLateChange(): void;
 }
 
 /** Throws if a value would not come back from JSON as it is. */
@@ -40,6 +38,8 @@ export class SessionLink {
   #isRotated = false;
   #isDestroyed = false;
   #isUnsaved = false;
+  /** Whether the last save that can set a cookie has begun. */
+  #isLate = false;
   #hasResponded = false;
   /** The latest save or reload. They run one after another. */
   #latest: Promise<unknown> | undefined;
@@ -52,7 +52,16 @@ export class SessionLink {
     this.#found = found;
   }
 
-  /** Notes a change. After the response, a logout is carried out, and any other needs `save()`. */
+  /** Throws if a change needs a new cookie, and the response cannot carry one any more. */
+  checkInTime(change: Change): void {
+    if (!this.#isLate) return;
+
+    const hasSession = this.#cookie !== undefined && !this.#isDestroyed;
+    if (change === "destroyed" && !hasSession) return;
+    if (change === "rotated" || !hasSession || !this.#keeper.isInStore) throw tooLate();
+  }
+
+  /** Notes a change. After the response, it is saved in the background. */
   note(session: Linked, change: Change): void {
     if (change === "rotated") this.#isRotated = true;
     if (change === "destroyed") {
@@ -60,13 +69,7 @@ export class SessionLink {
       this.#isRotated = false;
     }
     this.#isUnsaved = true;
-    if (!this.#hasResponded) return;
-
-    microtask(() => {
-      if (!this.#isUnsaved) return;
-      if (change !== "destroyed" || !this.#keeper.isInStore) this.#visit.warnOfLateChange();
-      else this.#visit.waitUntil(this.#inTurn(() => this.#end(session)));
-    });
+    if (this.#hasResponded) this.#saveSoon(session);
   }
 
   /** Saves or renews the session at the end of its request. */
@@ -76,11 +79,24 @@ export class SessionLink {
     try {
       if (this.#hasChanges(session)) await this.#inTurn(() => this.#commit(session));
       else await this.#renew(this.#found);
+
+      // A stream may have changed it meanwhile.
+      this.#isLate = true;
+      if (!this.#isUnsaved) return;
+      this.#isUnsaved = false;
+      await this.#inTurn(() => this.#commit(session));
     } finally {
-      this.#hasResponded = true;
+      this.#isLate = this.#hasResponded = true;
       this.#found?.noteResponse?.();
-      if (this.#isUnsaved) this.#visit.warnOfLateChange();
+      if (this.#isUnsaved) this.#saveSoon(session);
     }
+  }
+
+  /** Saves the changes of this turn in one write, unless the program calls `save()` itself. */
+  #saveSoon(session: Linked): void {
+    microtask(() => {
+      if (this.#isUnsaved) this.#visit.waitUntil(this.save(session));
+    });
   }
 
   /** Saves the changes now, or throws. Without changes, it renews the session if that is due. */
@@ -142,7 +158,9 @@ export class SessionLink {
   /** Carries out `destroy()`, if that is still due. */
   async #end(session: Linked): Promise<void> {
     if (!this.#isDestroyed) return;
-    if (this.#hasResponded && !this.#keeper.isInStore) throw tooLate();
+    if (this.#hasResponded && !this.#keeper.isInStore && this.#cookie !== undefined) {
+      throw tooLate();
+    }
 
     using loaded = this.#found === undefined ? await this.#load() : undefined;
     const found = this.#found ?? loaded;
@@ -199,6 +217,7 @@ export class SessionLink {
 
 function tooLate(): Error {
   return new Error(
-    "Cannot save the session: the change needs a new cookie, and the response has been sent",
+    "Cannot save the session: the change needs a new cookie, and the response has been sent. " +
+      "Make the change before the handler returns",
   );
 }

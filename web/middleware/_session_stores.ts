@@ -1,12 +1,13 @@
 /**
- * Turns what `session({ store })` is given into a `SessionStore`. This module may not import `kv` or
+ * Turns what `session({ store })` is given into a `CustomSessionStore`. This module may not import `kv` or
  * `cache`, so their objects are recognised by their methods.
  */
 import { DenoKvTable, isDenoKv, refuseUnopened } from "../../_internal/deno_kv/table.ts";
 import type { DenoKv } from "../../_internal/deno_kv/types.ts";
 import { deadline } from "../../_internal/time.ts";
+import { RedisSwapper } from "../_redis_swapper.ts";
 import { HttpError } from "../http_error.ts";
-import type { SessionStore } from "./session.ts";
+import type { CustomSessionStore, SessionStore } from "./session.ts";
 
 /**
  * The part of a `Database` or a `Namespace` of `kv` that sessions use. It needs `ttl: true`.
@@ -30,7 +31,7 @@ export interface SessionDatabase {
 export interface SessionCache {
   /** Returns a fresh value. */
   get(id: string): unknown;
-  /** Tells a cache from a {@linkcode SessionStore}. */
+  /** Tells a cache from a {@linkcode CustomSessionStore}. */
   sweep(): number;
   /** Stores a value, and returns whether it fitted. */
   set(id: string, data: string, options: { ttlMs: number; sizeBytes: number }): boolean;
@@ -50,8 +51,6 @@ export interface SessionRedisClient {
   session: unknown;
 }
 
-type Given = SessionStore | SessionDatabase | SessionCache | SessionRedisClient | DenoKv;
-
 /** The name of the namespace, and the beginning of the keys in Redis. */
 const NAME = "session";
 
@@ -60,9 +59,11 @@ const NAME = "session";
  *
  * @throws {TypeError} If it is none of the known kinds.
  */
-export function openStore(given: Given): { store: SessionStore; isShared: boolean } {
-  const has = <Kind extends Given>(value: Given, ...names: (keyof Kind)[]): value is Kind =>
-    names.every((name) => typeof Reflect.get(value, name) === "function");
+export function openStore(given: SessionStore): { store: CustomSessionStore; isShared: boolean } {
+  const has = <Kind extends SessionStore>(
+    value: SessionStore,
+    ...names: (keyof Kind)[]
+  ): value is Kind => names.every((name) => typeof Reflect.get(value, name) === "function");
 
   refuseUnopened("session()", given);
   if (isDenoKv(given)) return { store: inDenoKv(given), isShared: true };
@@ -71,7 +72,7 @@ export function openStore(given: Given): { store: SessionStore; isShared: boolea
   }
   // A `TieredCache` does not count: its local copies would outlive a logout.
   const isTiered = Reflect.get(given, Symbol.toStringTag) === "TieredCache";
-  if (has<SessionStore>(given, "get", "set", "delete") && !isTiered) {
+  if (has<CustomSessionStore>(given, "get", "set", "delete") && !isTiered) {
     return { store: given, isShared: true };
   }
   if (has<SessionDatabase>(given, "namespace")) {
@@ -87,7 +88,7 @@ export function openStore(given: Given): { store: SessionStore; isShared: boolea
 }
 
 /** Makes each call of a store fail with 503 if it takes over `timeoutMs`. */
-export function withTimeout(store: SessionStore, timeoutMs: number): SessionStore {
+export function withTimeout(store: CustomSessionStore, timeoutMs: number): CustomSessionStore {
   const limit = <Result>(result: Result | Promise<Result>): Promise<Result> =>
     deadline(Promise.resolve(result), timeoutMs, () => {
       const cause = new Error(`The session store did not respond within ${timeoutMs} ms`);
@@ -98,10 +99,13 @@ export function withTimeout(store: SessionStore, timeoutMs: number): SessionStor
     get: (id) => limit(store.get(id)),
     set: (id, data, ttlMs) => limit(store.set(id, data, ttlMs)),
     delete: (id) => limit(store.delete(id)),
+    ...store.compareAndSet && {
+      compareAndSet: (...parameters) => limit(store.compareAndSet!(...parameters)),
+    },
   };
 }
 
-function inCache(cache: SessionCache): SessionStore {
+function inCache(cache: SessionCache): CustomSessionStore {
   return {
     get: (id) => cache.get(id) as string | undefined,
     set(id, data, ttlMs) {
@@ -116,7 +120,7 @@ function inCache(cache: SessionCache): SessionStore {
   };
 }
 
-function inDatabase(database: SessionDatabase): SessionStore {
+function inDatabase(database: SessionDatabase): CustomSessionStore {
   const sessions = database.namespace(NAME, { keyEncoding: "utf8", valueEncoding: "utf8" });
   return {
     get: (id) => sessions.get(id),
@@ -125,7 +129,7 @@ function inDatabase(database: SessionDatabase): SessionStore {
   };
 }
 
-function inDenoKv(kv: DenoKv): SessionStore {
+function inDenoKv(kv: DenoKv): CustomSessionStore {
   const sessions = new DenoKvTable(kv, NAME);
   return {
     async get(id) {
@@ -134,13 +138,21 @@ function inDenoKv(kv: DenoKv): SessionStore {
     },
     set: (id, data, ttlMs) => sessions.write(id, new TextEncoder().encode(data), ttlMs),
     delete: (id) => sessions.write(id, undefined),
+    async compareAndSet(id, expected, data, ttlMs) {
+      const stored = await sessions.read(id);
+      if (new TextDecoder().decode(stored.bytes) !== expected) return false;
+      return await sessions.write(id, new TextEncoder().encode(data), ttlMs, stored) !== undefined;
+    },
   };
 }
 
-function inRedis(client: SessionRedisClient): SessionStore {
+function inRedis(client: SessionRedisClient): CustomSessionStore {
+  const swapper = new RedisSwapper(client, (...words) => client.command(...words));
   return {
     get: (id) => client.command("GET", `${NAME}:${id}`) as Promise<string | null>,
     set: (id, data, ttlMs) => client.command("SET", `${NAME}:${id}`, data, "PX", Math.ceil(ttlMs)),
     delete: (id) => client.command("DEL", `${NAME}:${id}`),
+    compareAndSet: (id, expected, value, ttlMs) =>
+      swapper.swap({ key: `${NAME}:${id}`, expected, value, ttlMs: String(Math.ceil(ttlMs)) }),
   };
 }

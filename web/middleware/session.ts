@@ -2,7 +2,6 @@ import { heapGuard } from "../../_internal/memory.ts";
 import type { DenoKv } from "../../_internal/deno_kv/types.ts";
 import { detach } from "../../_internal/detach.ts";
 import { isDenial } from "../../_internal/permissions.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
@@ -34,17 +33,40 @@ const RULES: OptionRules<SessionOptions> = {
 const POLICY = { guards: ["keys", "store"] };
 
 /**
- * A custom session store: anything that keeps text by id, with a TTL.
+ * Anything that `session({ store })` takes.
  *
  * @category Cookies and logins
  */
-export interface SessionStore {
+export type SessionStore =
+  | CustomSessionStore
+  | SessionDatabase
+  | SessionCache
+  | SessionRedisClient
+  | DenoKv;
+
+/**
+ * A session store of your own: anything that keeps text by id, with a TTL.
+ *
+ * @category Cookies and logins
+ */
+export interface CustomSessionStore {
   /** The data of a session; `undefined` or `null` if it is missing or has expired. */
   get(id: string): Promise<string | null | undefined> | string | null | undefined;
   /** Stores data with a TTL. */
   set(id: string, data: string, ttlMs: number): Promise<unknown> | unknown;
   /** Forgets a session. */
   delete(id: string): Promise<unknown> | unknown;
+  /**
+   * Stores data only if the session exists and has the `expected` data, in one atomic step, and
+   * tells whether it did. Without it, processes that save a session at once can undo each other's
+   * changes.
+   */
+  compareAndSet?(
+    id: string,
+    expected: string,
+    data: string,
+    ttlMs: number,
+  ): Promise<boolean> | boolean;
 }
 
 /**
@@ -67,7 +89,7 @@ export interface SessionOptions {
    *
    * @default {the memory of this process, unless there are `keys`}
    */
-  store?: SessionStore | SessionDatabase | SessionCache | SessionRedisClient | DenoKv;
+  store?: SessionStore;
   /**
    * How long a session lives after it was last used, in milliseconds. It may end up to
    * `renewAfterMs` sooner. With `keys`, a request that changes nothing and takes over a second counts
@@ -124,6 +146,9 @@ const RENEWAL_SHARE = 0.01;
 
 /**
  * The values that a visitor's requests have in common, kept as JSON.
+ *
+ * A change after the response, as in a stream, is saved in the background. If it would need a new
+ * cookie, the method throws: with `keys`, for a rotation, or if the visitor has no session.
  *
  * @see {@linkcode session} for an example.
  *
@@ -219,12 +244,15 @@ export class Session<Values extends object = Record<string, unknown>> {
    */
   set<Name extends keyof Values & string>(name: Name, value: Values[Name]): void {
     checkStorable(name, value);
+    this.#link?.checkInTime("changed");
     this.#content.values[name] = value;
     this.#markChanged();
   }
 
   /** Removes a value. */
   delete(name: keyof Values & string): void {
+    if (!(name in this.#content.values)) return;
+    this.#link?.checkInTime("changed");
     delete this.#content.values[name];
     this.#markChanged();
   }
@@ -254,6 +282,8 @@ export class Session<Values extends object = Record<string, unknown>> {
   flash(name: string, message: unknown): void;
   flash(...[name, message]: [name: string, message?: unknown]): unknown {
     checkStorable(name, message);
+    if (arguments.length > 1 || this.#unread.has(name)) this.#link?.checkInTime("changed");
+
     const wasUnread = this.#unread.delete(name);
     if (arguments.length > 1) {
       this.#content.flashes[name] = message;
@@ -287,6 +317,7 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   rotate(): void {
+    this.#link?.checkInTime("rotated");
     this.#mark("rotated");
   }
 
@@ -311,14 +342,15 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   destroy(): void {
+    this.#link?.checkInTime("destroyed");
     this.#replace(undefined);
     this.#mark("destroyed");
   }
 
   /**
-   * Saves the changes now. The middleware does so at the end of the request, so call it for a change
-   * that comes later: in a WebSocket, a stream or `c.waitUntil()`. It also renews the session in its
-   * store, as a request does. The cookie's own expiry moves only with the next response.
+   * Saves the changes now. Call it to wait for a change after the response and learn of its failure,
+   * or after changing an object in place there. It also renews the session in its store, as a request
+   * does. The cookie's own expiry moves only with the next response.
    *
    * @throws {Error} If the store fails, or the session has expired or was ended by another request.
    * Also if the response has been sent and the change needs a new cookie: with `keys`, after
@@ -406,7 +438,7 @@ export class Session<Values extends object = Record<string, unknown>> {
  *
  * @category Cookies and logins
  */
-export class MemorySessionStore implements SessionStore {
+export class MemorySessionStore implements CustomSessionStore {
   readonly #entries = new Map<string, { data: string; expiresAtMs: number }>();
   readonly #maxSessions: number;
 
@@ -456,8 +488,8 @@ export class MemorySessionStore implements SessionStore {
  * nothing if another has destroyed or rotated the session meanwhile.
  *
  * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
- * process keeps up to 100,000 sessions in memory. If two processes save a session at the same
- * instant, the later write wins.
+ * process keeps up to 100,000 sessions in memory. In Redis and Deno KV, processes that save a session
+ * at the same time keep each other's changes.
  *
  * @example Logging in and out
  * ```ts
@@ -519,8 +551,6 @@ export function session<Values extends object = Record<string, unknown>>(
     : inCookie(new Signer("session()", keys), name, lifetime);
   const cookie: CookieOptions = checkCookieOptions({ ...options.cookie });
 
-  const warn = warnOnce("GROUNDWORK_LATE_SESSION_CHANGE");
-
   const visitOf = (c: Context): Visit => ({
     setCookie(value) {
       c.setCookie(name, value, { ...cookie, maxAgeSeconds: Math.ceil(ttlMs / 1_000) });
@@ -528,13 +558,6 @@ export function session<Values extends object = Record<string, unknown>>(
     },
     deleteCookie: () => c.deleteCookie(name, cookie),
     waitUntil: (work) => c.waitUntil(work),
-    warnOfLateChange: () =>
-      warn(
-        `A session was changed after the response to ${
-          c.pattern ?? "its request"
-        }, so the change ` +
-          "is not saved. Call its save() right after the change, which needs a store.",
-      ),
   });
 
   return async (c, next) => {

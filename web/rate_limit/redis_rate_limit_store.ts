@@ -1,6 +1,6 @@
-import { Mutex } from "../../_internal/sync/mutex.ts";
 import { callerClock, sleep } from "../../_internal/time.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
+import { hasMethod, isCluster, isRefusal, RedisSwapper } from "../_redis_swapper.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
 
 /**
@@ -13,41 +13,11 @@ export type RedisLike =
   | { sendCommand(words: string[]): Promise<unknown> }
   | { command(name: string, ...args: string[]): Promise<unknown> };
 
-/** A client that lends a connection for `WATCH`, as `RedisClient` and `RedisCluster` do. */
-interface SessionLender {
-  /** A cluster needs the key. */
-  session(key?: string): Promise<
-    AsyncDisposable & {
-      watch(key: string): Promise<unknown>;
-      get(key: string): Promise<unknown>;
-      multi(): { command(...words: string[]): { exec(): Promise<unknown> } };
-    }
-  >;
-}
-
-/** A transaction of `RedisCluster`, which runs on the node of its keys. */
-interface Transaction {
-  command(...words: string[]): Transaction;
-  exec(): Promise<unknown[]>;
-}
-
-/** A write that happens only if the key still has the expected value, `""` for none. */
-interface Swap {
-  key: string;
-  expected: string;
-  value: string;
-  ttlMs: string;
-}
-
 /** In a cluster, a lone `TIME` would go to any node, which may be down or have another time. */
 const READ_SCRIPT = `local stored = redis.call("GET", KEYS[1]) or ""
 local time = redis.pcall("TIME")
 if time.err then return {stored} end
 return {stored, time}`;
-const SWAP_SCRIPT = `if (redis.call("GET", KEYS[1]) or "") ~= ARGV[1] then return 0 end
-redis.call("SET", KEYS[1], ARGV[2], "PX", ARGV[3])
-return 1`;
-const REFUSAL = /unknown command|NOPERM|no permissions|not supported|disabled/i;
 const MAX_ATTEMPTS = 50;
 
 /**
@@ -77,11 +47,10 @@ const MAX_ATTEMPTS = 50;
 export class RedisRateLimitStore implements RateLimitStore {
   readonly #client: RedisLike;
   readonly #send: (name: string, ...args: string[]) => Promise<unknown>;
-  #hasScripts = true;
+  readonly #swapper: RedisSwapper;
   #readsByScript = true;
   #hasTime = true;
   readonly #warn = warnOnce("GROUNDWORK_NO_REDIS_TIME");
-  readonly #transactions = new Mutex();
 
   /**
    * Uses a connected client, which stays the caller's to close.
@@ -97,6 +66,7 @@ export class RedisRateLimitStore implements RateLimitStore {
     else {throw new TypeError(
         "Cannot use a Redis client without call(), sendCommand() or command()",
       );}
+    this.#swapper = new RedisSwapper(client, this.#send);
   }
 
   /**
@@ -111,7 +81,7 @@ export class RedisRateLimitStore implements RateLimitStore {
       const next = change(expected ? JSON.parse(expected) : undefined, microsOf(time));
       if (next === undefined) return;
       const value = JSON.stringify(next.state);
-      if (await this.#swap({ key, expected, value, ttlMs: String(next.ttlMs) })) return;
+      if (await this.#swapper.swap({ key, expected, value, ttlMs: String(next.ttlMs) })) return;
       if (attempt > 0) await sleep(Math.random() * attempt);
     }
     throw new Error(`Cannot update a rate limit in Redis: ${MAX_ATTEMPTS} conflicts in a row`);
@@ -155,53 +125,6 @@ export class RedisRateLimitStore implements RateLimitStore {
     if (isCluster(client)) return client.multi().command("GET", key).command("TIME").exec();
     return Promise.all([this.#send("GET", key), this.#send("TIME")]);
   }
-
-  async #swap(swap: Swap): Promise<boolean> {
-    if (this.#hasScripts) {
-      try {
-        const { key, expected, value, ttlMs } = swap;
-        return Number(await this.#send("EVAL", SWAP_SCRIPT, "1", key, expected, value, ttlMs)) ===
-          1;
-      } catch (error) {
-        if (!isRefusal(error)) throw error;
-        this.#hasScripts = false;
-      }
-    }
-    if (lendsSessions(this.#client)) return await swapInSession(this.#client, swap);
-    const run = () => this.#swapOnConnection(swap);
-    return await this.#transactions.run(run);
-  }
-
-  async #swapOnConnection({ key, expected, value, ttlMs }: Swap): Promise<boolean> {
-    const send = this.#send;
-    const [, current] = await Promise.all([send("WATCH", key), send("GET", key)]);
-    if (String(current ?? "") !== expected) return await send("UNWATCH").then(() => false);
-    // Sent without a pause, so that no other command lands inside the transaction.
-    const replies = [send("MULTI"), send("SET", key, value, "PX", ttlMs), send("EXEC")];
-    return (await Promise.all(replies))[2] !== null;
-  }
-}
-
-/** Whether the server lacks or forbids a command. A transaction has that error as its cause. */
-function isRefusal(error: unknown): boolean {
-  return REFUSAL.test(`${error} ${(error as Error).cause}`);
-}
-
-function hasMethod<Name extends string>(
-  client: object,
-  name: Name,
-): client is Record<Name, (...args: never[]) => unknown> {
-  return typeof Reflect.get(client, name) === "function";
-}
-
-/** A program's own adapter may have a `session` that means something else. */
-function lendsSessions(client: object): client is SessionLender {
-  return hasMethod(client, "session") && hasMethod(client, "command") &&
-    !hasMethod(client, "call") && !hasMethod(client, "sendCommand");
-}
-
-function isCluster(client: object): client is { multi(): Transaction } {
-  return lendsSessions(client) && "masters" in client;
 }
 
 /** Converts a reply of `TIME`. Without one, it reads this machine's clock. */
@@ -210,12 +133,4 @@ function microsOf(time: unknown): number {
 
   const [seconds, micros] = (time as unknown[]).map(Number);
   return seconds! * 1e6 + micros!;
-}
-
-async function swapInSession(client: SessionLender, swap: Swap): Promise<boolean> {
-  const { key, expected, value, ttlMs } = swap;
-  await using session = await client.session(isCluster(client) ? key : undefined);
-  const [, current] = await Promise.all([session.watch(key), session.get(key)]);
-  return (current ?? "") === expected &&
-    await session.multi().command("SET", key, value, "PX", ttlMs).exec() !== null;
 }

@@ -1,9 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 /** Sessions after their response, and while their store is down. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { App, connectWebSocket, MemorySessionStore, serve, session } from "../mod.ts";
 
 const KEYS = ["sixteen characters"];
@@ -59,7 +58,6 @@ ifAllowed.test("a WebSocket saves and reads a session that another replica share
 });
 
 Deno.test("a late `save()` writes only what has changed since the last one", async () => {
-  using warnings = collectWarnings();
   const visitor = await loggedIn();
   const late = visitor.session;
 
@@ -69,7 +67,6 @@ Deno.test("a late `save()` writes only what has changed since the last one", asy
   late.get("cart").push("tea");
   await Promise.all([late.save(), late.save()]);
   assertEquals(await visitor.values(), { user: "grace", cart: ["tea"] });
-  assertEquals(warnings.messages, []);
 });
 
 Deno.test("a late `destroy()` logs out, and a late `save()` does not undo a logout", async () => {
@@ -84,36 +81,45 @@ Deno.test("a late `destroy()` logs out, and a late `save()` does not undo a logo
   assertEquals(await visitor.values(), {});
 });
 
-Deno.test("a late change without `save()` throws nothing, and warns once", async () => {
-  const changes = [
-    [{}, (session) => session.set("user", "grace")],
-    [{}, (session) => session.delete("user")],
-    [{}, (session) => session.flash("notice", "Hello")],
-    [{}, (session) => session.rotate()],
-    [{ keys: KEYS }, (session) => session.destroy()],
-  ];
-  for (const [options, change] of changes) {
-    using warnings = collectWarnings();
-    const visitor = await loggedIn(options);
-    change(visitor.session);
-    change(visitor.session);
-    assertEquals(await visitor.values(), { user: "ada" });
-    assertEquals(warnings.messages.map((text) => text.includes("is not saved")), [true]);
+Deno.test("a late change is saved without `save()`", async () => {
+  const visitor = await loggedIn();
+  const late = visitor.session;
+  late.delete("user");
+  late.set("theme", "dark");
+  await until(async () => (await visitor.values()).theme === "dark");
+  assertEquals([await visitor.values(), visitor.errors], [{ theme: "dark" }, []]);
+});
+
+Deno.test("a stream's change is saved at whichever step of the response it comes", async () => {
+  for (let steps = 0; steps < 60; steps++) {
+    const visitor = await loggedIn();
+    await visitor.visit((session) => {
+      session.set("admin", true);
+      void (async () => {
+        for (let step = 0; step < steps; step++) await undefined;
+        session.delete("admin");
+      })();
+    });
+    await until(async () => (await visitor.values()).admin === undefined);
+    assertEquals(visitor.errors, []);
   }
 });
 
-Deno.test("a late `save()` throws if the change needs a new cookie", async () => {
+Deno.test("a late change that needs a new cookie throws at the call, and changes nothing", async () => {
   const anonymous = replica();
   await anonymous.visit();
   const cases = [
     [anonymous, (session) => session.set("user", "ada")],
     [await loggedIn(), (session) => session.rotate()],
     [await loggedIn({ keys: KEYS }), (session) => session.set("theme", "dark")],
+    [await loggedIn({ keys: KEYS }), (session) => session.delete("user")],
+    [await loggedIn({ keys: KEYS }), (session) => session.flash("notice", "Hello")],
     [await loggedIn({ keys: KEYS }), (session) => session.destroy()],
   ];
   for (const [{ session }, change] of cases) {
-    change(session);
-    await assertRejects(() => session.save(), Error, "needs a new cookie");
+    const before = JSON.stringify(session);
+    assertThrows(() => change(session), Error, "needs a new cookie");
+    assertEquals(JSON.stringify(session), before);
   }
   await assertRejects(() => cases[2][0].session.reload(), TypeError, "use a store");
 });

@@ -101,6 +101,6 @@ Deno.test("A logout after the response is saved", async () => {
   assertEquals(await afterLateChange((session) => session.destroy()), "nobody");
 });
 
-Deno.test("Any other change of a session after the response neither throws nor is saved", async () => {
-  assertEquals(await afterLateChange((session) => session.set("user", "grace")), "ada");
+Deno.test("Any other change of a session after the response is saved too", async () => {
+  assertEquals(await afterLateChange((session) => session.set("user", "grace")), "grace");
 });
