@@ -32,7 +32,7 @@ const MAX_EXPIRE_IN_MS = 1e13;
 export const RETRIES = { attempts: 50, baseMs: 1, maxMs: 100 } as const;
 
 /** The size of the largest value. */
-const MAX_RECORD_BYTES = MAX_ENTRIES * ENTRY_BYTES - HEADER_BYTES;
+export const MAX_RECORD_BYTES: number = MAX_ENTRIES * ENTRY_BYTES - HEADER_BYTES;
 
 /** The state of a name at one moment. */
 export interface Reading {
@@ -46,6 +46,13 @@ export interface Reading {
 
 /** The reading that a conditional write depends on. */
 export type Expected = Pick<Reading, "versionstamp" | "entries">;
+
+/** Another record that must be unchanged for a write to happen. */
+export interface Condition {
+  readonly table: DenoKvTable;
+  readonly name: string;
+  readonly versionstamp: string | null;
+}
 
 /** Tells a `Deno.Kv`, or a wrapper of one, from other stores with `get()` and `set()`. */
 export function isDenoKv(store: object): store is DenoKv {
@@ -113,7 +120,7 @@ export class DenoKvTable {
 
   /**
    * Writes a record, or removes it if `bytes` is `undefined`. Returns its versionstamp, or
-   * `undefined` if it has changed since `expected`.
+   * `undefined` if it has changed since `expected`, or `condition` does not hold.
    *
    * @throws {RangeError} For more than {@linkcode MAX_RECORD_BYTES}.
    */
@@ -122,14 +129,20 @@ export class DenoKvTable {
     bytes: Uint8Array | undefined,
     ttlMs: number = Infinity,
     expected?: Expected,
+    condition?: Condition,
   ): Promise<string | undefined> {
     const values = bytes === undefined ? [] : split(bytes, callerClock.now() + ttlMs);
     const options = ttlMs > MAX_EXPIRE_IN_MS ? {} : { expireIn: Math.ceil(ttlMs) };
     const key = await this.#keyOf(name);
+    const check = condition && {
+      key: await condition.table.#keyOf(condition.name),
+      versionstamp: condition.versionstamp,
+    };
 
     const result = await whenUnlocked(() => {
       const write = this.#kv.atomic();
       if (expected !== undefined) write.check({ key, versionstamp: expected.versionstamp });
+      if (check !== undefined) write.check(check);
       values.forEach((value, index) => write.set(entryKey(key, index), value, options));
       // Deleting entries that may not exist saves the round trip that would count them.
       for (let index = values.length; index < (expected?.entries ?? MAX_ENTRIES); index++) {

@@ -2,7 +2,7 @@ import { whole } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { isDenoKv, refuseUnopened } from "../../_internal/deno_kv/table.ts";
 import type { DenoKv } from "../../_internal/deno_kv/types.ts";
-import { denoKvStore } from "./_deno_kv_store.ts";
+import { DenoKvRateLimitStore } from "./_deno_kv_store.ts";
 import { checkRequest, decide, toStatus } from "./_rate_decision.ts";
 import { RateWaiters } from "./_rate_waiters.ts";
 import type { MemoryRateLimiter } from "./memory_rate_limiter.ts";
@@ -82,6 +82,8 @@ export class SharedRateLimiter implements RateLimiter {
   /**
    * Makes a limiter with the algorithm and the numbers of `limit`, and the clock of the store. A
    * `Deno.Kv` keeps the states under `["groundwork", "rate"]`, with the clock of this machine.
+   *
+   * @throws {RangeError} For a `SlidingLog` whose times may not fit into a record of Deno KV.
    */
   constructor(
     limit: MemoryRateLimiter,
@@ -94,7 +96,7 @@ export class SharedRateLimiter implements RateLimiter {
     this.#algorithm = limit.algorithm;
     this.#store = "update" in store || !isDenoKv(store)
       ? store as RateLimitStore
-      : denoKvStore(store);
+      : new DenoKvRateLimitStore(store, limit.algorithm);
     this.#prefix = `${options.prefix ?? "rate:"}${limit.algorithm.id}:`;
     this.#waiters = new RateWaiters(this, options.maxWaiting);
   }
