@@ -1,5 +1,5 @@
 /** The handler of the command's admin port: metrics, statistics and purging. */
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { App } from "../app.ts";
 import { type Handler, HttpError, type Middleware } from "../internal.ts";
@@ -10,7 +10,7 @@ import type { ReverseProxy } from "./proxy.ts";
 
 /** @throws {TypeError} If the token is unusable. */
 export function adminGuard({ token }: AdminConfig): Middleware {
-  warnOfLiteralSecrets("admin", { token });
+  refuseLiteralSecrets("admin", { token });
   if (token !== undefined) return bearerAuth({ token });
   const guard = new SiteGuard({ browsers: "refused", hostname: "127.0.0.1" });
   return (c, next) => {

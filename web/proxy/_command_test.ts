@@ -1,6 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { TestAuthority } from "../../_internal/testing/certificates.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { HttpClient } from "../http_client/mod.ts";
@@ -33,6 +34,21 @@ ifAllowed.test("`proxy --check` tells whether a configuration is valid, and star
     Error,
     "missing.pem",
   );
+});
+
+ifAllowed.test("`proxy --check` refuses a login that would guard nothing", async () => {
+  using folder = temporaryFolder();
+  const file = `${folder.path}/proxy.json`;
+  const mistakes = [
+    ["/users/:id/keys", "secret", "looks like a parameter"],
+    ["/admin", "${ADMIN_PASSWORD}", "not expanded"],
+    ["/admin", `$6$abcdefgh$${"a".repeat(86)}`, "must be bcrypt"],
+  ];
+  for (const [path, ada, message] of mistakes) {
+    const routes = [{ path, basicAuth: { users: { ada } } }];
+    await Deno.writeTextFile(file, JSON.stringify({ upstreams: ["unix:unused"], routes }));
+    await assertRejects(() => proxyCommand(["--check", "--config", file]), UsageError, message);
+  }
 });
 
 ifAllowed.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) (e2e)", {

@@ -7,6 +7,7 @@ import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/o
 import { decodeText } from "../../_internal/decode_text.ts";
 import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
 import type { AcmeOptions } from "../http2/internal.ts";
+import { withEnclosingGuards } from "./_enclosing_guards.ts";
 import { withRemovals } from "./_fields.ts";
 import { LOCAL, normalHost, PROXY_RULES, ROUTE_POLICY, ROUTE_RULES } from "./_settings.ts";
 import type { ProxyRoute, ReverseProxyOptions } from "./options.ts";
@@ -161,7 +162,7 @@ function siteOf(
   if (certificate === "acme" && file.acme === undefined) {
     throw new TypeError(`Cannot use ${owner}: its certificate needs "acme" at the top level`);
   }
-  const inner = routes.map((route, index) => {
+  const given = routes.map((route, index) => {
     const checked = checkOptions(
       `${owner}.routes[${index}]`,
       route as Omit<ProxyRoute, "host">,
@@ -170,8 +171,10 @@ function siteOf(
     );
     // As at the top level, `null` turns the inherited health check off.
     const unchecked = route.healthCheck === null && { healthCheck: route.healthCheck };
-    return routeInSite(own, { ...checked, ...unchecked }, file);
+    return { ...checked, ...unchecked };
   });
+  // The guard of an enclosing route comes before the site's.
+  const inner = withEnclosingGuards(given).map((route) => routeInSite(own, route, file));
   const rootIndex = routes.findIndex(({ path = "/" }) => path === "/");
   const action = LOCAL.find((name) => own[name] !== undefined);
   if (action !== undefined && rootIndex >= 0) {

@@ -1,5 +1,4 @@
-/** Notices a route that is written in the pattern syntax of another program, and so misses its requests. */
-import { warnOnce } from "../../_internal/warn_once.ts";
+/** Refuses a route that is written in the pattern syntax of another program, and so misses its requests. */
 import { normalizePath } from "../internal.ts";
 import type { RouteSettings } from "./_settings.ts";
 
@@ -30,11 +29,9 @@ function hostProblem({ hosts }: RouteSettings): string | undefined {
   return dotted && `"${dotted}" is a literal name. Write ["${dotted.slice(1)}", "*${dotted}"]`;
 }
 
-/** Warns if the route will not get the requests that it seems to name. */
-export function warnOfIdleRoute(settings: RouteSettings): void {
+/** @throws {TypeError} If the route will not get the requests that it seems to name. */
+export function refuseIdleRoute(settings: RouteSettings): void {
   const problem = pathProblem(settings) ?? hostProblem(settings);
   if (problem === undefined) return;
-  warnOnce("GROUNDWORK_IDLE_GUARD")(
-    `The route ${settings.name} and its guards may miss their requests: ${problem}.`,
-  );
+  throw new TypeError(`Cannot use the route ${settings.name}: ${problem}`);
 }

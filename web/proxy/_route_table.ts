@@ -1,13 +1,20 @@
 /** The routes of one configuration, and the choice among them. */
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { HttpError, normalizePath } from "../internal.ts";
 import type { Call } from "./_call.ts";
+import { withEnclosingGuards } from "./_enclosing_guards.ts";
 import type { Environment } from "./_environment.ts";
 import { FieldChanges } from "./_fields.ts";
 import { SharedGuards } from "./_guards.ts";
-import { warnOfIdleRoute } from "./_idle_routes.ts";
+import { refuseIdleRoute } from "./_idle_routes.ts";
 import { isBelow, Route } from "./_route.ts";
-import { bySpecificity, inRoute, routesOf } from "./_settings.ts";
+import {
+  bySpecificity,
+  checkedRoutesOf,
+  inRoute,
+  refuses,
+  routesOf,
+  takesHost,
+} from "./_settings.ts";
 import type { ReverseProxyOptions } from "./options.ts";
 
 /** A route under one of its hosts. */
@@ -18,21 +25,10 @@ interface Row {
   readonly route: Route;
 }
 
-/** Whether a host name is a route's: the same, or below a wildcard. An empty one takes all. */
-export function takesHost(pattern: string, hostname: string): boolean {
-  return pattern[0] === "*"
-    ? hostname.endsWith(pattern.slice(1))
-    : pattern === "" || pattern === hostname;
-}
-
 /** A path as the most lenient servers read it: decoded, without `;parameters`, in any case. */
 function lenient(path: string): string {
   return path.replace(/%[2-7][\da-f]/gi, decodeURIComponent).replace(/;[^/]*/g, "")
     .replace(/[/\\]+/g, "/").toLowerCase();
-}
-
-function refuses({ respond }: Route["settings"]): boolean {
-  return respond !== undefined && respond.status >= 400;
 }
 
 export class RouteTable {
@@ -68,33 +64,12 @@ export class RouteTable {
    */
   successor(options: ReverseProxyOptions, environment: Environment): RouteTable {
     const guards = this.#guards.successor();
-    const routes = routesOf(options).map((settings) =>
+    const all = routesOf({ ...options, routes: withEnclosingGuards(checkedRoutesOf(options)) });
+    all.forEach(refuseIdleRoute);
+    const routes = all.map((settings) =>
       inRoute(settings.name, () => new Route(settings, environment, guards))
     );
-    const table = new RouteTable(
-      routes,
-      guards,
-      new FieldChanges("response", options.responseHeaders),
-    );
-    for (const { settings } of routes) warnOfIdleRoute(settings);
-    table.#warnOfDroppedLogins();
-    return table;
-  }
-
-  /** Routes do not nest, so a longer path takes its requests out of a shorter one's login. */
-  #warnOfDroppedLogins(): void {
-    for (const { host, path, route } of this.#rows) {
-      if (route.settings.basicAuth !== undefined || refuses(route.settings)) continue;
-      const outer = this.#rows.find((row) =>
-        row.host === host && row.path !== path && isBelow(path, row.path)
-      )?.route;
-      if (!outer?.settings.basicAuth) continue;
-
-      warnOnce("GROUNDWORK_IDLE_GUARD")(
-        `The route ${route.name} does not inherit the basicAuth of ${outer.name}. ` +
-          "Repeat it there, or write basicAuth: false.",
-      );
-    }
+    return new RouteTable(routes, guards, new FieldChanges("response", options.responseHeaders));
   }
 
   named(name: string): Route | undefined {

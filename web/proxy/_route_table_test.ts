@@ -1,8 +1,8 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { ReverseProxy, serve } from "../mod.ts";
+import { configOf } from "./_config.ts";
 
 ifAllowed.test("a route that refuses also takes other spellings of its path", async () => {
   await using upstream = serve({ port: 0 }, () => new Response("in"));
@@ -18,18 +18,58 @@ ifAllowed.test("a route that refuses also takes other spellings of its path", as
   }
 });
 
-ifAllowed.test("a route that drops the login of the path above it gets a warning", async () => {
-  const basicAuth = { users: { ada: "secret" } };
-  const respond = { status: 200 };
+const loginFor = (user) => ({ basicAuth: { users: { [user]: "secret" } } });
 
-  for (const [own, count] of [[{}, 1], [{ basicAuth: false }, 0], [{ basicAuth }, 0]]) {
-    using warnings = collectWarnings();
-    const login = { path: "/admin/login", rateLimit: { rate: 1 }, respond, ...own };
-    await using _proxy = await ReverseProxy.start({
-      routes: [{ path: "/admin", basicAuth, respond }, login],
-    });
-    assertEquals(warnings.messages.length, count);
+/** Returns the status of each URL, for one user, from routes that respond themselves. */
+async function statusesOf(options, urls, user = "nobody") {
+  await using proxy = await ReverseProxy.start(options);
+  const headers = { authorization: `Basic ${btoa(`${user}:secret`)}` };
+  const info = { remoteAddr: { transport: "tcp", hostname: "192.0.2.1", port: 1 } };
+  const statuses = [];
+  for (const url of urls) {
+    statuses.push((await proxy.fetch(new Request(`http://${url}`, { headers }), info)).status);
   }
+  return statuses;
+}
+
+const responding = (...routes) => routes.map((route) => ({ respond: { status: 200 }, ...route }));
+
+ifAllowed.test("a route inherits the login of the route around it", async () => {
+  const routes = responding(
+    { path: "/admin", ...loginFor("ada") },
+    { path: "/admin/export", limits: { bodyTimeoutMs: 600_000 } },
+    { path: "/admin/export/all" },
+    { path: "/admin/own", host: "b" },
+    { path: "/admin/login", basicAuth: false },
+    { path: "/admin/login/help" },
+    { path: "/administrator" },
+  );
+  const guarded = ["a/admin", "a/admin/export", "a/admin/export/all", "b/admin/own"];
+  const open = ["a/admin/login", "a/admin/login/help", "a/administrator"];
+
+  assertEquals(await statusesOf({ routes }, guarded), [401, 401, 401, 401]);
+  assertEquals(await statusesOf({ routes }, guarded, "ada"), [200, 200, 200, 200]);
+  assertEquals(await statusesOf({ routes }, open), [200, 200, 200]);
+});
+
+ifAllowed.test("an enclosing route's login comes before the site's and the top level's", async () => {
+  const routes = responding({ path: "/admin", ...loginFor("ada") }, { path: "/admin/export" });
+  const inSite = configOf({ sites: [{ host: "a", routes, ...loginFor("bob") }] }, "/").proxy;
+  for (const options of [{ routes, ...loginFor("bob") }, inSite]) {
+    assertEquals(await statusesOf(options, ["a/admin/export"], "bob"), [401]);
+    assertEquals(await statusesOf(options, ["a/admin/export"], "ada"), [200]);
+  }
+});
+
+ifAllowed.test("a route shares the rate limit of the route around it", async () => {
+  const rateLimit = { rate: 1, windowMs: 3_600_000 };
+  const routes = responding({ path: "/api", rateLimit }, { path: "/api/export" });
+  assertEquals(await statusesOf({ routes }, ["a/api", "a/api/export"]), [200, 429]);
+});
+
+Deno.test("a route that would inherit a login on only one of its hosts is refused", () => {
+  const routes = responding({ host: "a", ...loginFor("ada") }, { host: ["a", "b"], path: "/x" });
+  assertThrows(() => ReverseProxy.check({ routes }), TypeError, "from host to host");
 });
 
 ifAllowed.test("a route that refuses leaves a spelling that has its own route", async () => {
@@ -52,7 +92,7 @@ ifAllowed.test("a route that refuses leaves a spelling that has its own route", 
 
 const LOGIN = { basicAuth: { users: { ada: "secret" } } };
 
-ifAllowed.test("a guard with another program's pattern is refused, or causes a warning", async () => {
+ifAllowed.test("a guard with another program's pattern is refused", () => {
   const places = {
     "the web framework": ["/users/:id/admin", "/:id?", "/admin/*", "/users/:id{[0-9]+}"],
     nginx: ["/admin$", "^/admin", "= /admin", "~ /admin", "/(admin)", "/admin/.+", "/users/$id"],
@@ -65,20 +105,16 @@ ifAllowed.test("a guard with another program's pattern is refused, or causes a w
   ];
   for (const guard of [LOGIN, { rateLimit: { rate: 1 } }, { respond: { status: 403 } }]) {
     for (const route of routes) {
-      using warnings = collectWarnings();
       const options = { upstreams: ["unix:unused"], routes: [{ ...route, ...guard }] };
-      await using proxy = await ReverseProxy.start(options).catch(() => undefined);
-      assertEquals(warnings.messages.length, proxy ? 1 : 0, JSON.stringify(route));
+      assertThrows(() => ReverseProxy.check(options), TypeError, "", JSON.stringify(route));
     }
   }
 });
 
-ifAllowed.test("a literal path with unusual characters causes no warning", async () => {
-  using warnings = collectWarnings();
+ifAllowed.test("a literal path with unusual characters is accepted", () => {
   const paths = ["/v1/jobs:cancel", "/~ada", "/.well-known", "/@scope/a", "/c++", "/admin/"];
   const routes = [...paths.map((path) => ({ path, ...LOGIN })), { path: "/odata/$metadata" }];
-  await using _proxy = await ReverseProxy.start({ upstreams: ["unix:unused"], routes });
-  assertEquals(warnings.messages, []);
+  ReverseProxy.check({ upstreams: ["unix:unused"], routes });
 });
 
 ifAllowed.test("a route for `/` takes the place of the one that `upstreams` implies", async () => {

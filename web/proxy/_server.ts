@@ -13,7 +13,7 @@ import { adminGuard, adminHandler } from "./_admin.ts";
 import { hostnameIn } from "./_call.ts";
 import { Certificates } from "./_certificates.ts";
 import type { ProxyConfig, Site } from "./_config.ts";
-import { takesHost } from "./_route_table.ts";
+import { takesHost } from "./_settings.ts";
 import { ReverseProxy } from "./proxy.ts";
 
 /** The settings that a reload does not change. */
@@ -156,16 +156,21 @@ export class ProxyServer implements AsyncDisposable {
         (address) =>
           isSecure
             ? this.#listenTls({ ...options, ...address }, handler)
-            : serve({ ...options, ...address }, handler),
+            : serve({ ...options, ...address, fixedAddress: true }, handler),
       ),
     );
     if (httpPort !== false) {
       const plain = wrap(this.#certificates.withChallenges(this.#servePlain));
-      this.urls.http = keep(serve({ ...options, hostname, port: httpPort }, plain));
+      this.urls.http = keep(
+        serve({ ...options, hostname, port: httpPort, fixedAddress: true }, plain),
+      );
     }
     if (admin !== undefined) {
       this.urls.admin = keep(
-        serve({ ...admin, log, lazyRequests: true }, (...args) => this.#admin!(...args)),
+        serve(
+          { ...admin, log, lazyRequests: true, fixedAddress: true },
+          (...args) => this.#admin!(...args),
+        ),
       );
     }
   }

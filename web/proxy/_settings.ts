@@ -146,18 +146,22 @@ export function check(isValid: boolean, name: string, value: unknown, expected: 
   );
 }
 
+/** The routes as they were given, once the names and types of their options are checked. */
+export function checkedRoutesOf(options: ReverseProxyOptions): ProxyRoute[] {
+  // A route's `healthCheck: null` turns off the top level's.
+  return (options.routes ?? []).map((route) => ({
+    ...checkOptions("a route", route, ROUTE_RULES, ROUTE_POLICY),
+    ...route?.healthCheck === null && { healthCheck: route.healthCheck },
+  }));
+}
+
 /**
- * The routes, the most specific first.
+ * The settings of routes that {@linkcode checkedRoutesOf} has returned, the most specific first.
  *
  * @throws {TypeError | RangeError} For the first option that is invalid.
  */
 export function routesOf(options: ReverseProxyOptions): RouteSettings[] {
-  const { upstreams } = options;
-  // A route's `healthCheck: null` turns off the top level's.
-  const routes = (options.routes ?? []).map((route) => ({
-    ...checkOptions("a route", route, ROUTE_RULES, ROUTE_POLICY),
-    ...route?.healthCheck === null && { healthCheck: route.healthCheck },
-  }));
+  const { upstreams, routes = [] } = options;
   const hasRoot = routes.some((route) => nameOf(route) === "/");
   const isComplete = hasRoot || (upstreams === undefined && routes.length > 0);
   const given = isComplete ? routes : [...routes, {}];
@@ -174,6 +178,18 @@ type Place = readonly [host: string, path: string];
 export function bySpecificity(a: Place, b: Place): number {
   const rank = ([host]: Place) => host.replace("*", "").length;
   return rank(b) - rank(a) || b[1].length - a[1].length;
+}
+
+/** Whether a host name is a route's: the same, or below a wildcard. An empty one takes all. */
+export function takesHost(pattern: string, hostname: string): boolean {
+  return pattern[0] === "*"
+    ? hostname.endsWith(pattern.slice(1))
+    : pattern === "" || pattern === hostname;
+}
+
+/** Whether a route responds to every request with an error. */
+export function refuses({ respond }: Pick<ProxyRoute, "respond">): boolean {
+  return respond !== undefined && respond.status >= 400;
 }
 
 /** A configured host as clients send it: in lower case and Punycode, without a final dot. */

@@ -108,7 +108,7 @@ export interface ProxyRateLimit {
  * @category Reverse proxy
  */
 export interface ProxyBasicAuth {
-  /** By user name, the password or its bcrypt hash, as `htpasswd -nB` prints it. */
+  /** By user name, the password, or its hash by `htpasswd -nB` or by `hashPassword()`. */
   users: Readonly<Record<string, string>>;
   /** The name of the protected area. @default {"Restricted"} */
   realm?: string;
@@ -193,9 +193,9 @@ export interface ForwardOptions {
   tls?: ClientTlsOptions;
   /** Compresses responses, as `compress()` does. @default {false} */
   compress?: boolean | CompressOptions;
-  /** Limits requests, before the login is checked. @default {false} */
+  /** Limits requests, before the login is checked. @default {the enclosing route's, or none} */
   rateLimit?: ProxyRateLimit | false;
-  /** Requires a login. @default {false} */
+  /** Requires a login. @default {the enclosing route's, or none} */
   basicAuth?: ProxyBasicAuth | false;
 }
 
