@@ -10,6 +10,7 @@ import { concat, startsWith } from "@std/bytes";
 import { importOutsideContext } from "../_internal/async_context.ts";
 import { decodeUtf8Loosely } from "../_internal/bytes/utf8.ts";
 import { LIMITS } from "./_options.ts";
+import { MAX_PARSED_BYTES, tooLargeToParse } from "./request/parsed_limit.ts";
 import { checkLimits, checkOptions } from "../_internal/options.ts";
 import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
@@ -42,6 +43,12 @@ export interface MultipartLimits {
   fieldBytes: number;
   /** A part of any kind in bytes; 413 beyond. @default {Infinity} */
   partBytes: number;
+  /**
+   * All that {@linkcode readForm} reads apart from files, in bytes; 413 beyond.
+   *
+   * @default {4194304}
+   */
+  textBytes: number;
 }
 
 /**
@@ -56,6 +63,7 @@ export const DEFAULT_MULTIPART_LIMITS: Readonly<MultipartLimits> = {
   nameLength: 200,
   fieldBytes: 1_048_576,
   partBytes: Infinity,
+  textBytes: MAX_PARSED_BYTES,
 };
 
 /**
@@ -542,24 +550,34 @@ export async function readForm(
   source: MultipartSource,
   limits: Partial<MultipartLimits> = {},
 ): Promise<FormData> {
+  const all = checkLimits("readForm()", DEFAULT_MULTIPART_LIMITS, limits, LIMITS);
+  let textBytes = 0;
+  const count = (sizeBytes: number): void => {
+    textBytes += sizeBytes;
+    if (textBytes > all.textBytes) throw tooLargeToParse(all.textBytes);
+  };
+
   const form = new FormData();
   const type = source.headers.get("content-type") ?? "";
   if (/^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type)) {
-    const { urlencodedFields } = checkLimits(
-      "readForm()",
-      DEFAULT_MULTIPART_LIMITS,
-      limits,
-      LIMITS,
-    );
-    const decoder = new UrlencodedDecoder(form, urlencodedFields);
-    if (source.body !== null) { for await (const chunk of source.body) decoder.push(chunk); }
+    const decoder = new UrlencodedDecoder(form, all.urlencodedFields);
+    for await (const chunk of source.body ?? []) {
+      count(chunk.length);
+      decoder.push(chunk);
+    }
     decoder.end();
     return form;
   }
-  // Held in memory anyway: a field is as large as the body may be.
-  for await (const part of readMultipart(source, { fieldBytes: Infinity, ...limits })) {
-    if (part.filename === undefined) form.append(part.name, await part.text());
-    else form.append(part.name, await part.file());
+
+  // One field may have all of the text.
+  for await (const part of readMultipart(source, { fieldBytes: all.textBytes, ...limits })) {
+    if (part.filename !== undefined) {
+      form.append(part.name, await part.file());
+      continue;
+    }
+    const text = await part.text();
+    count(new TextEncoder().encode(text).length);
+    form.append(part.name, text);
   }
   return form;
 }

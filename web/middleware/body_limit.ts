@@ -3,6 +3,7 @@ import { checkOptions, checkValue, type OptionRules } from "../../_internal/opti
 import type { Middleware } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import { bodyFailures } from "../request/kept_body.ts";
+import { raiseParsedLimit } from "../request/parsed_limit.ts";
 import { withEffects } from "./effects.ts";
 import { cancellableBody } from "../request/cancellable_body.ts";
 
@@ -27,6 +28,9 @@ export interface BodyLimitOptions {
 /**
  * Refuses larger request bodies with 413: immediately if `Content-Length` exceeds the limit, and
  * otherwise while the body is read. In that case, `c.req.json()` and similar methods reject.
+ *
+ * Without it, `json()`, `text()` and the text fields of a form take 4 MiB. A larger `maxBytes` raises
+ * that limit too.
  *
  * @example Usage
  * ```ts
@@ -68,6 +72,7 @@ export function bodyLimit(options: BodyLimitOptions): Middleware {
       // Node.js takes a stream only with this.
       duplex: "half",
     } as RequestInit);
+    raiseParsedLimit(limited, maxBytes);
     c.req = limited;
     return next();
   });

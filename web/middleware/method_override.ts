@@ -1,4 +1,5 @@
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { MAX_PARSED_BYTES } from "../request/parsed_limit.ts";
 import { peekBody } from "../request/peek_body.ts";
 import { connectionOf } from "../request/connection_of.ts";
 import { ownHandler } from "../../_internal/net/request_stand_in.ts";
@@ -77,9 +78,11 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
     if (method === null && field !== false && /^application\/x-www-form-urlencoded\b/i.test(type)) {
       // Read as a whole, and passed on: a form without files is small.
       request = keepMount(markCopy(asLazyRequest(request), request), request);
-      const text = await request.text();
+      const bytes = await request.bytes();
+      // Only the route knows whether it takes a larger form.
+      const text = new TextDecoder().decode(bytes.subarray(0, MAX_PARSED_BYTES));
       method = new URLSearchParams(text).get(field);
-      body = text;
+      body = bytes;
     }
     const boundary = BOUNDARY.exec(type)?.groups?.boundary;
     if (method === null && field !== false && boundary !== undefined && request.body !== null) {

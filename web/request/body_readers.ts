@@ -1,5 +1,7 @@
 /** Reading a request's body any number of times, in any form. */
 import { invalidBody } from "./body_error.ts";
+import { checkParsedSize } from "./parsed_limit.ts";
+import { requestField } from "./request_field.ts";
 
 /** The method that resolves to the whole body, the same bytes each time. */
 export const CONTENT = Symbol("content");
@@ -29,7 +31,12 @@ export abstract class BodyReaders {
   }
 
   async text(): Promise<string> {
-    return decoder.decode(await this[CONTENT]());
+    const request = this as unknown as Request;
+    checkParsedSize(request, Number(requestField(request, "content-length")));
+
+    const bytes = await this[CONTENT]();
+    checkParsedSize(request, bytes.length);
+    return decoder.decode(bytes);
   }
 
   async blob(): Promise<Blob> {

@@ -3,12 +3,13 @@ import { invalidBody } from "./body_error.ts";
 import { BodyReaders, CONTENT } from "./body_readers.ts";
 import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";
+import { parsedLimitOf } from "./parsed_limit.ts";
 
 /** How the body is read, if not by the platform's own methods. */
 interface Reading {
   /** Reads a clone, so that `fetch()` still takes the request afterwards. */
   readsClone?: boolean;
-  readForm?(source: Response): Promise<FormData>;
+  readForm?(source: Response, limits: { textBytes: number }): Promise<FormData>;
 }
 
 interface Kept extends Reading {
@@ -51,7 +52,7 @@ class KeptBody {
     // The request can then still be passed on.
     this[KEPT].readsClone = true;
     const source = new Response(await this.bytes(), { headers: this.headers });
-    return await (this[KEPT].readForm?.(source) ??
+    return await (this[KEPT].readForm?.(source, { textBytes: parsedLimitOf(this) }) ??
       source.formData().catch((error) => Promise.reject(invalidBody(error))));
   }
 }

@@ -13,6 +13,7 @@ import { BodyReaders, bytesOf, CONTENT } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
+import { parsedLimitOf } from "../request/parsed_limit.ts";
 import { RecordedBody } from "../request/recorded_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { TAKES_TEXT } from "../response/text_response.ts";
@@ -216,6 +217,7 @@ export class LazyRequest {
 
   async formData(): Promise<FormData> {
     const { headers } = this;
+    const limits = { textBytes: parsedLimitOf(this as unknown as Request) };
     // The platform's own request keeps its body only if that is read whole.
     const base = this.#base();
     const isKept = base !== undefined && !(#source in base) && CONTENT in base;
@@ -227,9 +229,9 @@ export class LazyRequest {
         get body() {
           return record();
         },
-      }));
+      }, limits));
     }
-    return await readForm({ headers, body: new Blob([await this[CONTENT]()]).stream() });
+    return await readForm({ headers, body: new Blob([await this[CONTENT]()]).stream() }, limits);
   }
 
   /** Returns the request that this is a view of. */
