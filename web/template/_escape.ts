@@ -1,4 +1,5 @@
 /** Escapers for each context. */
+import { plainJsonText } from "../response/json_text.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { type Context, isSafeAttributeName } from "./_context.ts";
 import { SafeContent, type SafeKind } from "./safe_content.ts";
@@ -47,7 +48,7 @@ export function toText(value: unknown): string {
 
 function toJson(value: unknown): string {
   try {
-    return JSON.stringify(value) ?? "null";
+    return plainJsonText(value) ?? "null";
   } catch (error) {
     throw new TypeError(
       `this value has no JSON form: ${messageOf(error)}`,

@@ -1,4 +1,5 @@
 /** The functions every template has, and how values are looked at. */
+import { plainJsonText } from "../response/json_text.ts";
 import { escapeMarkup, queryEscape, toText } from "./_escape.ts";
 import { print, printf, println } from "./_printf.ts";
 
@@ -117,7 +118,7 @@ export const BUILTINS: Readonly<Record<string, TemplateFunction>> = {
   join: (separator: unknown, values: Iterable<unknown>) =>
     Array.from(values, toText).join(toText(separator)),
   default: (fallback: unknown, value: unknown) => isTrue(value) ? value : fallback,
-  json: (value: unknown) => JSON.stringify(value) ?? "null",
+  json: (value: unknown) => plainJsonText(value) ?? "null",
   urlquery: (...values: unknown[]) => queryEscape(print(...values)).replaceAll("%20", "+"),
 };
 
