@@ -15,7 +15,6 @@ export const HEADERS: CustomRule = {
 /** The options for paths, which a `Router` and an `App` both take. */
 export const PATH_RULES = {
   trailingSlash: oneOf("strict", "redirect", "ignore"),
-  literalColons: "boolean" as const,
 };
 
 /** For limits: an unknown name is a `TypeError`, and a wrong value a `RangeError`. */

@@ -1,3 +1,4 @@
+import { refuseUnexpanded } from "../_internal/net/literal_secret.ts";
 import { concat } from "@std/bytes";
 import { builtIn } from "../_internal/built_in.ts";
 import { decodeBase64Loosely, toBase64Url } from "../_internal/bytes/base64.ts";
@@ -14,13 +15,14 @@ export class Signer {
   /**
    * The first key signs; all of them verify, so keys can be changed while old cookies live.
    *
-   * @throws {TypeError} If there is no key, or one is shorter than 16 characters.
+   * @throws {TypeError} If there is no key, or one is shorter than 16 characters or names a variable.
    */
   constructor(owner: string, keys: readonly string[]) {
     if (!Array.isArray(keys) || keys.length === 0) {
       throw new TypeError(`Cannot use ${owner}: there is no key`);
     }
     for (const key of keys) {
+      refuseUnexpanded(`a key of ${owner}`, key);
       if (typeof key === "string" && key.length >= 16) continue;
       throw new TypeError(`Cannot use ${owner}: a key is missing or has less than 16 characters`);
     }

@@ -12,7 +12,6 @@ import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { isDenoTracing } from "../_internal/trace/open_telemetry.ts";
-import { warnOnce } from "../_internal/warn_once.ts";
 import { adviseOnHonoMembers } from "./_hono_advice.ts";
 import { Signer } from "./_signer.ts";
 import { type AppOptions, checkAppOptions, MAX_INFLATED_BYTES } from "./app_options.ts";
@@ -57,6 +56,8 @@ import type {
   UnlessGeneric,
   VariablesBehind,
 } from "./routing/route_types.ts";
+import { runStartCheck, setStartCheck } from "./routing/start_check.ts";
+import { guardWildcard } from "./routing/wildcard_path.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
 import { spanNameOf } from "./telemetry/http_spans.ts";
 
@@ -128,7 +129,6 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   readonly #options: AppOptions;
   readonly #signer: Signer | undefined;
   readonly #proxies: TrustedProxies | undefined;
-  readonly #warnOfUnknownAddress = warnOnce("GROUNDWORK_UNKNOWN_ADDRESS");
   readonly #namesSpans = isDenoTracing();
   #notFoundHandler: RouteHandler = (c) => c.text("Not Found", 404);
   readonly #table: RouteTable;
@@ -136,8 +136,10 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
 
   /**
    * Handles a request, on any fetch-style server. It is bound to the application, so it can be
-   * passed as a callback. Never throws, unless the error handler's own response fails twice. A
-   * second argument without `remoteAddr` becomes `c.env`, and a third `c.executionCtx`.
+   * passed as a callback. A second argument without `remoteAddr` becomes `c.env`, and a third
+   * `c.executionCtx`. A handler's error becomes a response.
+   *
+   * @throws {TypeError} For every request, if a middleware misses the routes that it seems to guard.
    */
   readonly fetch: (
     request: Request,
@@ -149,7 +151,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   constructor(options: AppOptions = {}) {
     options = checkAppOptions(options);
     const router = new RouteSet<Endpoint>(options, compilerFor(options.matcher));
-    const table: RouteTable = { router, groups: [], passing: [], unchecked: [] };
+    const table: RouteTable = { router, groups: [], passing: [], unchecked: [], mounted: [] };
     super(table, "", undefined);
     this.#router = router;
     this.#table = table;
@@ -173,6 +175,11 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       const respond = () => captureContext().run(() => this.#handle(request, completed));
       const isGuarded = request.method === "GET" && needsUpgradeGuard(request);
       return isGuarded ? guardUpgrade(request, completed, respond) : respond();
+    });
+    setStartCheck(this.fetch, () => {
+      checkGuards(table);
+      // Each is checked once, so an application may mount itself.
+      table.mounted.splice(0).forEach(runStartCheck);
     });
     this.request = this.request.bind(this);
   }
@@ -379,9 +386,15 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
 
   #handle(received: Request, connection: ConnectionInfo): Response | Promise<Response> {
     checkGuards(this.#table);
-    const [asked, info] = this.#proxies === undefined
-      ? [received, connection]
-      : forwarded(this.#proxies, received, connection, this.#warnOfUnknownAddress);
+    let asked = received;
+    let info = connection;
+    try {
+      if (this.#proxies !== undefined) [asked, info] = forwarded(this.#proxies, asked, info);
+    } catch (error) {
+      const path = normalizePath(pathOf(asked.url));
+      return this.#fail(error, new Context(this, asked, info, {}, undefined, path));
+    }
+
     const rawPath = pathOf(asked.url);
     const path = normalizePath(rawPath);
     // Handlers that read the path themselves must read the one that was routed.
@@ -404,6 +417,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     }
     // Without a route, the parameters are filled from the patterns whose middleware runs.
     const routed = match?.redirect === undefined ? match : undefined;
+    if (routed !== undefined && path.includes("%")) guardWildcard(routed, path);
     const context: Context = new Context(
       this,
       request,

@@ -80,7 +80,7 @@ export interface AppOptions extends RouterOptions {
    * reach the application that way gets this address's rights. Use it in tests, or if only your proxy
    * can reach the server.
    *
-   * @default {none: such a peer reads `0.0.0.0`, and is not trusted}
+   * @default {none: such a peer reads `0.0.0.0`, and whatever needs its address responds with 500}
    */
   fallbackAddress?: string;
 }

@@ -509,7 +509,7 @@ Deno.test("`App` runs a group's middleware around what is not there below it", a
   api.group("/v2").use((c, next) => {
     c.header("x-version", "2");
     return next();
-  });
+  }).get("/users", (c) => c.text("users"));
   app.get("/*", (c) => c.text("page"));
   const headers = { origin: "https://a.example" };
   const typo = await app.request("/api/typo", { method: "POST", headers });
@@ -623,13 +623,35 @@ Deno.test("`Context.sse()` reads the last id as the text that it was", async () 
   assertEquals(await response.text(), "data: ä-€\n\n");
 });
 
-Deno.test("with `literalColons`, a colon after a word is text", async () => {
-  const app = new App({ literalColons: true })
-    .get("/jobs:purge", (c) => c.text("purged"))
+Deno.test("a colon after a word must be spelt as text or as a parameter", async () => {
+  const ambiguous = () => new App().post("/jobs:purge", (c) => c.text("purged"));
+  assertThrows(ambiguous, Error, '"jobs%3Apurge" for text, or "jobs:purge{[^/]+}" for a parameter');
+  assertThrows(() => new App().use("/v1:admin/*", (_, next) => next()), Error, "for text");
+
+  const app = new App()
+    .get("/jobs%3Apurge", (c) => c.text("purged"))
+    .get("/v:n{[^/]+}", (c) => c.text(c.param("n")))
     .get("/@:user/:time{\\d\\d:\\d\\d}", (c) => c.json(c.req.param()));
 
   assertEquals(await (await app.request("/jobs:purge")).text(), "purged");
-  assertEquals((await app.request("/jobs-archive")).status, 404);
-  assertEquals((await app.request("/jobs1")).status, 404);
+  assertEquals((await app.request("/jobs:list")).status, 404);
+  assertEquals(await (await app.request("/v2")).text(), "2");
   assertEquals(await (await app.request("/@ada/12:30")).json(), { user: "ada", time: "12:30" });
+});
+
+Deno.test("a wildcard is decoded once, and never gives a parent segment", async () => {
+  const app = new App()
+    .get("/files/*path", (c) => c.text(c.param("path")))
+    .get("/unread/*", (c) => c.text("in"))
+    .mount("/inner", (request) => new Response(new URL(request.url).pathname));
+  const textOf = async (path: string) => await (await app.request(path)).text();
+
+  assertEquals(await textOf("/files/a%2Fb"), "a/b");
+  assertEquals(await textOf("/files/a%252Fb"), "a%2Fb");
+  assertEquals(await textOf("/files/a..%2F..b"), "a../..b");
+  for (const path of ["..%2Fsecret", "a/%2e%2e%2f..%2Fsecret", "..%5Csecret", "a%2F.."]) {
+    assertEquals((await app.request(`/files/${path}`)).status, 400, path);
+  }
+  assertEquals(await textOf("/unread/..%2Fa"), "in");
+  assertEquals(await textOf("/inner/a%2Fb/%2f/..%2Fc%252F"), "/a%2Fb/%2f/..%2Fc%252F");
 });

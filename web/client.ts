@@ -8,12 +8,13 @@ import { HEADERS } from "./_options.ts";
 import { stringifyWhole } from "../_internal/json_loss.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../_internal/options.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
+import type { Jsonified } from "./response/jsonified.ts";
 import type { JsonResponse } from "./response/types.ts";
 import type { RequestValidators, ValidationProblem } from "./middleware/validation_types.ts";
 import type { PathParams } from "./routing/path_params.ts";
 import { sendFromClient } from "./request/connection_of.ts";
 
-export type { Delivered, ExactJson } from "./exact_json.ts";
+export type { Jsonified };
 
 const REQUEST_RULES: OptionRules<AnyRequest> = {
   params: "object",
@@ -47,28 +48,6 @@ export type RoutesOf<Application> = Application extends { readonly "~routes"?: i
 export type PatternsOf<Routes, Method extends string> = {
   [Key in keyof Routes]: Key extends `${Method} ${infer Pattern}` ? Pattern : never;
 }[keyof Routes];
-
-/**
- * A value as it comes back from JSON: dates, bigints and bytes are text, functions are gone. `Absent`
- * is added to the type of a property that may be `undefined`.
- *
- * @category Clients
- */
-export type Jsonified<Value, Absent = never> = Value extends { toJSON(): infer Json }
-  ? Jsonified<Json, Absent>
-  : Value extends string | number | boolean | null ? Value
-  : Value extends bigint | Uint8Array ? string
-  : Value extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> ? Record<never, never>
-  : Value extends undefined | symbol | ((...args: never[]) => unknown) ? never
-  : Value extends readonly unknown[]
-    ? { -readonly [Index in keyof Value]: Jsonified<Value[Index], Absent> }
-  : Value extends object ? {
-      [
-        Key in keyof Value as Value[Key] extends symbol | ((...args: never[]) => unknown) ? never
-          : Key
-      ]: Jsonified<Value[Key], Absent> | (undefined extends Required<Value>[Key] ? Absent : never);
-    }
-  : Value;
 
 /**
  * The content of a route's JSON responses.
@@ -157,8 +136,7 @@ type WithValidation<Shared, Input> = [keyof Input & keyof RequestValidators] ext
  * @internal
  */
 type AllResponsesOf<Output, Shared> =
-  | (Output extends JsonResponse<infer Value>
-    ? WithStatus<Jsonified<Value, undefined>, StatusOf<keyof Output>>
+  | (Output extends JsonResponse<infer Value> ? WithStatus<Jsonified<Value>, StatusOf<keyof Output>>
     : never)
   | {
     [Status in keyof Shared & number]: WithStatus<BodyOf<Shared[Status]>, Status>;
@@ -372,9 +350,6 @@ function* pairsOf(record: Readonly<Record<string, unknown>>): Generator<[string,
  * A request throws a `TypeError` if a parameter is missing or makes a segment `.` or `..`, and if a
  * value of `params`, `query` or `form` is an object without a text form, or one of `json` has no JSON
  * form, such as a `Map` or `NaN`.
- *
- * To be told of properties that may be absent, and of `null` in arrays, give the type as
- * {@linkcode ExactJson}.
  *
  * `ok` and `status` narrow the type of `json()`. The 400 of `validate()` has the type
  * `ValidationProblem`, unless `Shared` gives `400` or `default` another type. Any other undeclared

@@ -18,6 +18,7 @@ import { randomBytes, scrypt } from "node:crypto";
 import { bcrypt } from "../_internal/bcrypt.ts";
 import { isSameDigest, isSameSecret } from "../_internal/net/secret.ts";
 import { checkOptions, checkValue, integer } from "../_internal/options.ts";
+import { BCRYPT, SCRYPT } from "./_password_hashes.ts";
 
 /** Options of {@linkcode hashPassword}. */
 export interface PasswordOptions {
@@ -31,9 +32,6 @@ const PASSES = 3;
 const SALT_BYTES = 16;
 const DIGEST_BYTES = 32;
 const MAX_MEMORY_BYTES = 2 ** 29;
-const SCRYPT =
-  /^\$scrypt\$ln=([1-9]|1[0-8]),r=([1-8]),p=([1-9]|1[0-6])\$([\w+/]+)\$([\w+/]{22,86})$/;
-const BCRYPT = /^\$2[aby]\$(?:0[4-9]|1[0-8])\$[./A-Za-z\d]{53}$/;
 
 /** Runs in the thread pool. The same password arrives composed or not, depending on the keyboard. */
 function derive(password: string, salt: Buffer, bytes: number, costs: number[]): Promise<Buffer> {

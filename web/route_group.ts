@@ -37,6 +37,14 @@ import type { WebSocketConnection } from "./websocket/websocket_connection.ts";
 import type { WebSocketServerOptions } from "./websocket/types.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 
+/**
+ * The whole prefix of a group within another.
+ *
+ * @internal
+ */
+type GroupPrefix<Outer extends string, Inner extends string> = Inner extends "/" ? Outer
+  : `${Outer}${Inner}`;
+
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
 
 /**
@@ -285,6 +293,7 @@ export class RouteGroup<
 
   /**
    * Makes a group of routes under a prefix, which may hold parameters, with middleware of its own.
+   * Without a prefix, or with `/`, the group only shares its middleware.
    *
    * @example Usage
    * ```ts
@@ -301,16 +310,17 @@ export class RouteGroup<
    * assertEquals((await app.request("/api/v1/profile", { headers })).status, 200);
    * ```
    *
-   * @throws {TypeError} If the prefix does not start with a slash, or ends with one.
+   * @throws {TypeError} If the prefix does not start with a slash, or ends with one and is not `/`.
    */
-  group<Inner extends string>(
-    prefix: Inner,
-    define?: (group: RouteGroup<`${Prefix}${Inner}`, Variables>) => void,
-  ): RouteGroup<`${Prefix}${Inner}`, Variables> {
-    checkPrefix(prefix);
-    const group = new RouteGroup<`${Prefix}${Inner}`, Variables>(
+  group<Inner extends string = "">(
+    prefix: Inner = "" as Inner,
+    define?: (group: RouteGroup<GroupPrefix<Prefix, Inner>, Variables>) => void,
+  ): RouteGroup<GroupPrefix<Prefix, Inner>, Variables> {
+    const added = prefix === "/" ? "" : prefix;
+    if (added !== "") checkPrefix(added);
+    const group = new RouteGroup<GroupPrefix<Prefix, Inner>, Variables>(
       this.#table,
-      this.#prefix + prefix,
+      this.#prefix + added,
       this as unknown as RouteGroup<string, Variables>,
     );
     define?.(group);
@@ -353,6 +363,7 @@ export class RouteGroup<
     if (table.onError !== undefined) outer.push(entering(table));
     const hasRoutes = table.router.routes.length > 0;
     if (hasRoutes) checkGuards(table);
+    this.#table.mounted.push(...table.mounted);
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
       const scope = scopes.get(middleware) ??
@@ -426,6 +437,7 @@ export class RouteGroup<
       markMounted(request, context, path.slice(0, path.length - rest.length));
       return callHandler(mounted, request, info);
     });
+    this.#table.mounted.push(mounted);
     if (prefix !== "") this.#add("*", prefix, [handler]);
     return this.#add("*", `${prefix}/*`, [handler]);
   }
@@ -481,8 +493,6 @@ export class RouteGroup<
     checkNotJoined(this.#table, `add the route ${method} "${full}"`);
     const chain = compose(middleware, readsRest(handler) ? withRestOfRoute(handler) : handler);
     this.#table.router.add(method, full, { chain, middleware, handler });
-    // A handler of `validate()` names its route in warnings.
-    Reflect.get(handler, "~onDefinition")?.(`${method === "*" ? "ALL" : method} ${full}`);
   }
 
   #registerPassing(scope: Scope, middleware: Middleware[]): void {
@@ -557,7 +567,7 @@ function withRestOfRoute(handler: RouteHandler): RouteHandler {
 }
 
 function checkPrefix(prefix: string): void {
-  if (prefix.startsWith("/") && !prefix.endsWith("/")) return;
+  if (typeof prefix === "string" && prefix.startsWith("/") && !prefix.endsWith("/")) return;
   throw new TypeError(
     `Cannot use the prefix "${prefix}": it must start with a slash, not end with one`,
   );

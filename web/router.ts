@@ -14,7 +14,7 @@ export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
  * Finds the value that was registered for a method and a path.
  *
  * A pattern's segments are literals, parameters (`:id`, with a constraint `:id{[0-9]+}`, optional
- * `:id?`, behind literal text `@:user`, without a name `*`) or, at the end, a wildcard (`*path`, or `*`
+ * `:id?`, behind literal text `@:user` or `v:n{\d+}`, without a name `*`) or, at the end, a wildcard (`*path`, or `*`
  * and `text*` under the name `"*"`) that takes the rest of the path, which may be empty. `/a/*` also
  * matches `/a` if nothing else does.
  *
@@ -24,7 +24,7 @@ export type { Params, Route, RouteMatch } from "./routing/route_tree.ts";
  * is tried. Two patterns that match the same paths under the same method are refused.
  *
  * The path is split while it is raw and each segment is decoded once: `a%2Fb` is one segment and
- * gives the parameter `a/b`. In a wildcard's value an encoded slash stays `%2F`.
+ * gives the parameter `a/b`. A wildcard's value is decoded in the same way.
  *
  * A constraint is an ordinary regular expression that must match the whole value, slashes included.
  * It runs on untrusted input, and JavaScript's engine backtracks: write expressions that are linear

@@ -1,6 +1,5 @@
-import { assert, assertEquals } from "@std/assert";
-import { collectWarnings } from "../testing/warnings.ts";
-import { warnOfLiteralSecret, warnOfLiteralSecrets } from "./literal_secret.ts";
+import { assert, assertThrows } from "@std/assert";
+import { refuseLiteralSecret, refuseLiteralSecrets } from "./literal_secret.ts";
 
 /** The password `s3cret` as other programs write it. */
 const LOOKALIKES: Record<string, string> = {
@@ -23,20 +22,23 @@ const LOOKALIKES: Record<string, string> = {
   "Caddy's placeholder": "{env.PASSWORD}",
   "a Caddyfile's variable": "{$PASSWORD}",
   "a shell's variable": "${PASSWORD}",
+  "a shell's variable without braces": "$ADMIN_PASSWORD",
+  "Compose's required variable": "${PASSWORD:?is not set}",
+  "a variable of Kubernetes": "$(PASSWORD)",
+  "a variable of Windows": "%ADMIN_PASSWORD%",
+  "Helm's value": "{{ .Values.password }}",
+  "a secret of GitHub Actions": "${{ secrets.PASSWORD }}",
 };
 
-Deno.test("`warnOfLiteralSecret()` names the setting, and never shows the secret", () => {
+Deno.test("`refuseLiteralSecret()` names the setting, and never shows the secret", () => {
   for (const [source, secret] of Object.entries(LOOKALIKES)) {
-    using warnings = collectWarnings();
-    warnOfLiteralSecret("The password", secret);
-    assertEquals(warnings.messages.length, 1, source);
-    assert(warnings.messages[0]!.startsWith("The password looks like a"), source);
-    assert(!warnings.messages[0]!.includes(secret), source);
+    const refuse = () => refuseLiteralSecret("the password", secret);
+    const error = assertThrows(refuse, TypeError, "the password: it looks like a", source);
+    assert(!error.message.includes(secret), source);
   }
 });
 
-Deno.test("`warnOfLiteralSecret()` passes ordinary passwords and tokens", () => {
-  using warnings = collectWarnings();
+Deno.test("`refuseLiteralSecret()` passes ordinary passwords and tokens", () => {
   const secrets = [
     "s3cret",
     "$2a$",
@@ -47,14 +49,11 @@ Deno.test("`warnOfLiteralSecret()` passes ordinary passwords and tokens", () => 
     "ab".repeat(32),
     undefined,
   ];
-  for (const secret of [...secrets, crypto.randomUUID()]) warnOfLiteralSecret("It", secret);
-  assertEquals(warnings.messages, []);
+  for (const secret of [...secrets, crypto.randomUUID()]) refuseLiteralSecret("It", secret);
 });
 
-Deno.test("`warnOfLiteralSecrets()` looks into a table of users", () => {
-  using warnings = collectWarnings();
-  warnOfLiteralSecrets("the server", { password: "a", users: { ada: "{PLAIN}b", bob: "c" } });
-  assertEquals(warnings.messages.map((text) => text.split(" looks")[0]), [
-    '"users.ada" of the server',
-  ]);
+Deno.test("`refuseLiteralSecrets()` looks into a table of users", () => {
+  const options = { password: "a", users: { ada: "{PLAIN}b", bob: "c" } };
+  const refuse = () => refuseLiteralSecrets("the server", options);
+  assertThrows(refuse, TypeError, '"users.ada" of the server');
 });

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { BASIC_CHALLENGE, readAuthorization, Secrets } from "../../_internal/net/secret.ts";
 import { type Arrival, SiteGuard, type SiteGuardOptions } from "../../_internal/net/site_guard.ts";
 import type { OptionRules } from "../../_internal/options.ts";
@@ -44,7 +44,7 @@ export class Access {
     const { password, token, externalUrl, allowedOrigins = [] } = options;
     const origins = allowedOrigins.map((origin) => parseHttpUrl("allowedOrigins", origin));
     if (externalUrl !== undefined) origins.push(parseHttpUrl("externalUrl", externalUrl));
-    warnOfLiteralSecrets("the server", { password, token });
+    refuseLiteralSecrets("the server", { password, token });
     this.#secrets = new Secrets(password, token);
     this.#guard = new SiteGuard({ ...site, origins, hasSecret: this.#secrets.isRequired });
   }

@@ -108,6 +108,7 @@ export class ApiServer {
     const { log, clock, limits, http2, isPatient } = settings;
     const http = serve({
       port,
+      fixedAddress: true,
       hostname,
       ...tls && { tls },
       ...log && { log },

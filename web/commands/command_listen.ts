@@ -1,5 +1,5 @@
 /** Where a command's server listens, and whom it admits. */
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { BASIC_CHALLENGE, Secrets } from "../../_internal/net/secret.ts";
@@ -15,7 +15,7 @@ export const DEFAULT_PORT = 8_080;
 
 /** Returns a function that responds to a request without the password, and to no other. */
 export function passwordGuard(password: string): (request: Request) => Response | undefined {
-  warnOfLiteralSecrets("the server", { password });
+  refuseLiteralSecrets("the server", { password });
   const secrets = new Secrets(password);
   const init = { status: 401, headers: { "www-authenticate": BASIC_CHALLENGE } };
   return ({ headers }) =>

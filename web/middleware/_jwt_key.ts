@@ -4,6 +4,7 @@ import { decodeBase64Loosely, viewBase64Loosely } from "../../_internal/bytes/ba
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { formatPem, readPem } from "../../_internal/pem.ts";
 import type { JwtAlgorithm, JwtKey } from "./jwt.ts";
+import { refuseUnexpanded } from "../../_internal/net/literal_secret.ts";
 import { isSameDigest } from "../../_internal/net/secret.ts";
 
 type Usage = "sign" | "verify";
@@ -167,6 +168,7 @@ function materialOf(
     // Otherwise anyone who knows the public key could sign with it.
     throw new TypeError(`Cannot use a key pair for ${algorithm}: it needs a secret`);
   }
+  refuseUnexpanded("the secret of a JWT", text);
   if (bytes.length < MIN_SECRET_BYTES) {
     throw new TypeError(`Cannot use a secret of fewer than ${MIN_SECRET_BYTES} bytes`);
   }

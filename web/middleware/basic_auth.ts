@@ -1,10 +1,11 @@
 import { decodeBase64 } from "@std/encoding";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../request/headers.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
+import { HashedPasswords } from "./_hashed_passwords.ts";
 import { withEffects } from "./effects.ts";
 import { requestField } from "../request/request_field.ts";
 
@@ -32,7 +33,11 @@ const POLICY = {
  * @category Cookies and logins
  */
 export interface BasicAuthOptions {
-  /** Passwords by user name. @default {required without `verify`} */
+  /**
+   * Passwords by user name. Each may be a hash by bcrypt or by `hashPassword()` instead.
+   *
+   * @default {required without `verify`}
+   */
   users?: Readonly<Record<string, string>>;
   /**
    * Checks the credentials, and returns `true` to admit the request. Compare secrets in constant
@@ -54,8 +59,8 @@ const MAX_CREDENTIALS_LENGTH = 4096;
 
 /**
  * Asks for a user name and a password (RFC 7617); the name is then the variable `username`. The
- * time of the check depends neither on the user nor on the password: each side is hashed, and every
- * user is compared.
+ * time of a refusal depends neither on the user nor on the password, if all hashes have one cost.
+ * While 16 passwords are being hashed, a request that needs another hash gets 503.
  *
  * @example Usage
  * ```ts
@@ -72,7 +77,8 @@ const MAX_CREDENTIALS_LENGTH = 4096;
  * ```
  *
  * @throws {TypeError} If there is neither `users` nor `verify`, a password is empty or missing (as
- * from an environment variable that is not set), a user name has a colon in it, or the realm is not
+ * from an environment variable that is not set), is a variable that was not expanded or a hash of
+ * another kind, a user name has a colon in it, or the realm is not
  * ASCII.
  *
  * @category Cookies and logins
@@ -94,16 +100,19 @@ export function basicAuth(options: BasicAuthOptions): MiddlewareWith<{ username:
 
 function verifierOf(
   users: Readonly<Record<string, string>> | undefined,
-): (username: string, password: string) => boolean {
+): (username: string, password: string) => boolean | Promise<boolean> {
   if (users === undefined) throw new TypeError("Cannot authenticate: there are no users");
-  warnOfLiteralSecrets("basicAuth()", { users });
-  const known = Object.entries(users).map(([username, password]) => {
+  const hashed = new HashedPasswords();
+  const known = Object.entries(users).flatMap(([username, password]) => {
     if (typeof password !== "string" || password === "") {
       throw new TypeError(`Cannot authenticate "${username}": the password is empty or missing`);
     }
     if (username.includes(":")) {
       throw new TypeError(`Cannot use the name "${username}": it has a colon in it`);
     }
+    if (hashed.add(username, password)) return [];
+
+    refuseLiteralSecret(`the password of ${JSON.stringify(username)} in basicAuth`, password);
     return { username: digestOf(username), password: digestOf(password) };
   });
   return (username, password) => {
@@ -115,7 +124,7 @@ function verifierOf(
       const isPassword = isSameDigest(user.password, secret);
       isValid = (isUser && isPassword) || isValid;
     }
-    return isValid;
+    return isValid || hashed.verify(username, password);
   };
 }
 

@@ -1,3 +1,4 @@
+import { refuseLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest } from "../../_internal/net/secret.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import { quote } from "../request/headers.ts";
@@ -74,8 +75,8 @@ const MAX_CREDENTIALS_LENGTH = 8192;
  * assertEquals((await app.request("/", { headers })).status, 200);
  * ```
  *
- * @throws {TypeError} If there is neither `token` nor `verify`, a token is empty, or the realm is
- * not ASCII.
+ * @throws {TypeError} If there is neither `token` nor `verify`, a token is empty or looks like a
+ * hash or a variable, or the realm is not ASCII.
  *
  * @category Cookies and logins
  */
@@ -110,6 +111,8 @@ function verifierOf(token: string | readonly string[] | undefined): (token: stri
   if (tokens.length === 0 || tokens.some((entry) => typeof entry !== "string" || entry === "")) {
     throw new TypeError("Cannot authenticate: there is no token, or an empty one");
   }
+  for (const entry of tokens) refuseLiteralSecret("a token of bearerAuth()", entry);
+
   const digests = tokens.map(digestOf);
   return (candidate) => {
     const given = digestOf(candidate);

@@ -1,16 +1,18 @@
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { IpRanges } from "../request/ip_ranges.ts";
 import type { Middleware } from "../context.ts";
-import { HostConnection, hostnameOf, UNKNOWN_ADDRESS } from "../request/connection_of.ts";
+import {
+  HostConnection,
+  hostnameOf,
+  UNKNOWN_ADDRESS,
+  unknownAddressError,
+} from "../request/connection_of.ts";
 import { trackConnections } from "../request/running_requests.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { withEffects } from "./effects.ts";
 
 const RULES: OptionRules<IpRulesOptions> = { allow: "array", deny: "array" };
-const NO_ADDRESS = "Cannot use ipRules(): this host does not tell the client's address. " +
-  "A wrapper must pass on both arguments: app.fetch(request, info)";
 const POLICY = { guards: ["allow", "deny"], aliases: { allowList: "allow", denyList: "deny" } };
 
 /**
@@ -28,7 +30,8 @@ export interface IpRulesOptions {
 
 /**
  * Refuses clients by their address with 403. Behind a proxy, list it in `trustedProxies` of the
- * server or the application. Otherwise every client appears to have the proxy's address.
+ * server or the application. Otherwise every client appears to have the proxy's address. If the
+ * address is unknown, the response is a 500.
  *
  * @example
  * ```ts
@@ -54,22 +57,17 @@ export function ipRules(options: IpRulesOptions): Middleware {
   }
   const allow = options.allow && new IpRanges("ipRules()", options.allow);
   const deny = new IpRanges("ipRules()", options.deny ?? []);
-  // Such rules still admit a bare `app.fetch(request)`, as in a test.
-  const deniesOnlyRemote = allow === undefined && !deny.has("127.0.0.1");
-  const warn = warnOnce("GROUNDWORK_UNKNOWN_ADDRESS");
   trackConnections();
 
   // A client on a Unix socket has no address, so it matches no allowed range.
   const admits = (address: string) => !deny.has(address) && (allow?.has(address) ?? true);
   const admitsUnknown = (info: ConnectionInfo): boolean => {
-    if (info.env !== undefined) throw new TypeError(NO_ADDRESS);
-    warn(NO_ADDRESS);
-
-    const host = info instanceof HostConnection ? info : undefined;
-    if (host?.claimedAddress !== undefined && !admits(host.claimedAddress)) return false;
-
-    const peers = host?.possiblePeers().map(hostnameOf) ?? [UNKNOWN_ADDRESS];
-    return peers.every(admits) && (deniesOnlyRemote || !peers.includes(UNKNOWN_ADDRESS));
+    // The peer is one of several whose requests wait in a wrapper.
+    const peers = info instanceof HostConnection ? info.possiblePeers().map(hostnameOf) : undefined;
+    if (peers === undefined || peers.includes(UNKNOWN_ADDRESS)) {
+      throw unknownAddressError("ipRules()");
+    }
+    return peers.every(admits);
   };
 
   return withEffects<Middleware>({ statuses: [403] }, (c, next) => {

@@ -88,7 +88,7 @@ type RegisteredClaims = Pick<JwtClaims, "iss" | "sub" | "aud" | "exp" | "nbf" | 
  * - `not_yet_valid`: its `nbf` is in the future, even allowing for `clockSkewSeconds`;
  * - `wrong_issuer`: its `iss` does not match `issuer`;
  * - `wrong_audience`: its `aud` does not match `audience`;
- * - `missing_claim`: it lacks one of `requiredClaims`.
+ * - `missing_claim`: it lacks `exp`, or one of `requiredClaims`.
  *
  * @category Cookies and logins
  */
@@ -162,15 +162,21 @@ export interface VerifyJwtOptions {
   /**
    * How far the clocks of issuer and verifier may be apart, in seconds.
    *
-   * @default {60}
+   * @default {0 for `exp`, and 60 for `nbf`}
    */
   clockSkewSeconds?: number;
   /**
-   * The claims that a token must have.
+   * The claims that a token must have besides `exp`.
    *
-   * @default {["exp"]}
+   * @default {none}
    */
   requiredClaims?: readonly string[];
+  /**
+   * Accepts a token without `exp`, which is valid for as long as its key is.
+   *
+   * @default {false}
+   */
+  allowNoExpiry?: boolean;
   /** The time in epoch milliseconds. @default {Date.now} */
   now?: () => number;
 }
@@ -190,6 +196,7 @@ const VERIFY_RULES: OptionRules<VerifyJwtOptions> = {
   audience: either("string", "strings"),
   clockSkewSeconds: "nonNegative",
   requiredClaims: "strings",
+  allowNoExpiry: "boolean",
   now: "function",
 };
 const AUTH_RULES: OptionRules<JwtAuthOptions> = { ...VERIFY_RULES, token: "function" };
@@ -327,17 +334,22 @@ function isAmong(claim: string | undefined, accepted: string | readonly string[]
   return typeof accepted === "string" ? claim === accepted : accepted.includes(claim!);
 }
 
+/** An issuer whose clock is ahead makes tokens that would otherwise fail at their first use. */
+const NBF_SKEW_SECONDS = 60;
+
 function checkClaims(claims: JwtClaims, options: VerifyJwtOptions): void {
-  const { issuer, audience, clockSkewSeconds = 60, requiredClaims = ["exp"] } = options;
+  const { issuer, audience, clockSkewSeconds, requiredClaims = [], allowNoExpiry } = options;
+  if (claims.exp === undefined && !allowNoExpiry) throw new JwtError("missing_claim");
   for (const name of requiredClaims) {
     if (claims[name] === undefined) throw new JwtError("missing_claim");
   }
   const seconds = (options.now ?? callerClock.now)() / 1_000;
   const { exp, nbf, aud } = claims;
-  if (exp !== undefined && !(typeof exp === "number" && seconds < exp + clockSkewSeconds)) {
+  if (exp !== undefined && !(typeof exp === "number" && seconds < exp + (clockSkewSeconds ?? 0))) {
     throw new JwtError("expired");
   }
-  if (nbf !== undefined && !(typeof nbf === "number" && seconds >= nbf - clockSkewSeconds)) {
+  const earlySeconds = clockSkewSeconds ?? NBF_SKEW_SECONDS;
+  if (nbf !== undefined && !(typeof nbf === "number" && seconds >= nbf - earlySeconds)) {
     throw new JwtError("not_yet_valid");
   }
   if (issuer !== undefined && !isAmong(claims.iss, issuer)) throw new JwtError("wrong_issuer");

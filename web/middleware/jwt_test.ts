@@ -87,7 +87,12 @@ Deno.test("`verifyJwt()` decides by itself what is good", async () => {
   assertEquals(await codeOf(await make({ exp, aud: ["b"] }), { audience: "a" }), "wrong_audience");
   // Clocks differ.
   const late = await make({ exp: Math.floor(Date.now() / 1_000) - 30, aud: ["a", "b"] });
-  await verifyJwt(late, { algorithm: "HS256", key: SECRET, audience: "a" });
+  await verifyJwt(late, {
+    algorithm: "HS256",
+    key: SECRET,
+    audience: "a",
+    clockSkewSeconds: 3_600,
+  });
   for (const key of ["", "short", undefined]) {
     const options = { algorithm: "HS256", key: key as string } as const;
     await assertRejects(() => verifyJwt(late, options), TypeError);
@@ -101,12 +106,12 @@ Deno.test("`verifyJwt()` decides by itself what is good", async () => {
   );
 });
 
-Deno.test("`requiredClaims` replaces the default, which requires `exp`", async () => {
+Deno.test("a token needs `exp`, unless `allowNoExpiry` is set", async () => {
   const options = { algorithm: "HS256", key: SECRET } as const;
   const token = await signJwt({ sub: "ada" }, options);
 
   assertEquals(await verifyJwt(token, options).catch(({ code }) => code), "missing_claim");
-  assertEquals(await verifyJwt(token, { ...options, requiredClaims: ["sub"] }), { sub: "ada" });
+  assertEquals(await verifyJwt(token, { ...options, allowNoExpiry: true }), { sub: "ada" });
 });
 
 Deno.test("`remoteKeySet()` keeps keys, and asks again for one that it does not know", async () => {

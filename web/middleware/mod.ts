@@ -45,6 +45,7 @@ export { redirectToHttps, type RedirectToHttpsOptions } from "./redirect_to_http
 export { requestId, type RequestIdOptions } from "./request_id.ts";
 export { DEFAULT_SECURE_HEADERS, secureHeaders } from "./secure_headers.ts";
 export {
+  type CustomSessionStore,
   MemorySessionStore,
   Session,
   session,

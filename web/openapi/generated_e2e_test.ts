@@ -11,6 +11,7 @@ import { JsonSchema } from "../../parser/json/mod.ts";
 import { CREDENTIALS, LOGINS, MIDDLEWARE } from "../middleware/_test_catalog.ts";
 import { App, every, except, HttpError, some, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
+import { runStartCheck } from "../routing/start_check.ts";
 
 const APPLICATIONS = 12;
 const REQUESTS_PER_ROUTE = 6;
@@ -157,6 +158,19 @@ function drawApplication(random) {
   return { app, document, routes, titles };
 }
 
+/** Draws again if a middleware misses its routes, since such an application serves nothing. */
+function drawServable(random) {
+  while (true) {
+    try {
+      const drawn = drawApplication(random);
+      runStartCheck(drawn.app);
+      return drawn;
+    } catch (error) {
+      if (!error.message.startsWith("Cannot use the App: the middleware for")) throw error;
+    }
+  }
+}
+
 function operationFor({ paths }, routes, { method, path }) {
   const matches = (template, given) =>
     new RegExp(`^${template.replace(/\{\w+\}/g, "[^/]+")}$`).test(given);
@@ -226,7 +240,7 @@ Deno.test("the document declares what a random application does, and Redocly acc
   const statuses = new Set();
   for (const seed of drawSeeds(APPLICATIONS)) {
     const random = new Random(seed);
-    const { app, document, routes, titles } = drawApplication(random);
+    const { app, document, routes, titles } = drawServable(random);
 
     const problems = await lintFromString({ source: JSON.stringify(document), config: REDOCLY });
     const errors = problems.filter(({ severity }) => severity === "error");

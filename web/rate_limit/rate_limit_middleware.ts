@@ -1,6 +1,7 @@
 import { digestOf } from "../../_internal/net/secret.ts";
 import { unawaited } from "../failures/callbacks.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { UNKNOWN_ADDRESS, unknownAddressError } from "../request/connection_of.ts";
 import { quote } from "../request/headers.ts";
 import { trackConnections } from "../request/running_requests.ts";
 import { parseIp } from "../../_internal/net/parse_ip.ts";
@@ -27,7 +28,8 @@ const POLICY = { guards: ["key"] };
 export interface RateLimitOptions {
   /**
    * Returns the key whose quota a request uses. Without it, or where it returns nothing, that is
-   * the client's address (for IPv6 its /64 network). Behind a proxy, set `trustedProxies`.
+   * the client's address (for IPv6 its /64 network). Behind a proxy, set `trustedProxies`. If the
+   * address is unknown, the response is a 500.
    *
    * @default {the client's address}
    */
@@ -119,6 +121,8 @@ function bounded(key: string): string {
 function addressKey(address: Deno.Addr): string {
   if (!("hostname" in address)) return address.transport;
   const { hostname } = address;
+  if (hostname === UNKNOWN_ADDRESS) throw unknownAddressError("rateLimit() without a key");
+
   const network = hostname.includes(":") ? (parseIp(hostname) ?? 0n) >> 64n : 0n;
   // IPv4 clients of a dual-stack socket all lie in the network zero.
   return network === 0n ? hostname.replace(/^::ffff:/i, "") : `${network.toString(16)}/64`;

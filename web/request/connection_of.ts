@@ -6,6 +6,15 @@ import { servedConnectionOf, tracking } from "./request_link.ts";
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";
 
+/** The error of a feature that cannot work without the client's address. */
+export function unknownAddressError(feature: string): TypeError {
+  return new TypeError(
+    `Cannot use ${feature}: the client's address is unknown. A wrapper must pass on both ` +
+      "arguments: app.fetch(request, info). In a test, call app.request(). If only your proxy " +
+      "can reach this server, set the App's fallbackAddress to its address",
+  );
+}
+
 const IN_PROCESS: ConnectionInfo = { remoteAddr: addressOf("127.0.0.1") };
 
 export function connectionOf(
@@ -58,7 +67,6 @@ export class HostConnection implements ConnectionInfo {
   /** The connections that a wrapper may have dropped. There are several only if it is unclear which. */
   readonly #sources: readonly ConnectionInfo[];
   readonly #fallbackAddress: string;
-  #claimedAddress: string | undefined;
   readonly env: Bindings | undefined;
   readonly executionCtx: ExecutionContext | undefined;
 
@@ -83,12 +91,8 @@ export class HostConnection implements ConnectionInfo {
     tracking.tracker?.noteArrival();
     // A request that is used again and again must not build a chain.
     const addsNothing = served instanceof HostConnection && served.env === env &&
-      (served.#request === request || served.#isPlain());
+      (served.#request === request || served.#fallbackAddress === UNKNOWN_ADDRESS);
     return addsNothing ? served.#sources : [served];
-  }
-
-  #isPlain(): boolean {
-    return this.#claimedAddress === undefined && this.#fallbackAddress === UNKNOWN_ADDRESS;
   }
 
   /** Returns the same connection with an address of last resort. */
@@ -124,16 +128,5 @@ export class HostConnection implements ConnectionInfo {
       const isUnknown = hostnameOf(remoteAddr) === UNKNOWN_ADDRESS;
       return isUnknown && source instanceof HostConnection ? source.possiblePeers() : [remoteAddr];
     });
-  }
-
-  /** The client's address according to an unknown peer. It may refuse a client, but never admit one. */
-  get claimedAddress(): string | undefined {
-    const [source] = this.#sources;
-    return this.#claimedAddress ??
-      (source instanceof HostConnection ? source.claimedAddress : undefined);
-  }
-
-  set claimedAddress(address: string | undefined) {
-    this.#claimedAddress = address;
   }
 }

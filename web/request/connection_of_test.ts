@@ -1,6 +1,5 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { client as browserClient } from "../client.ts";
 import { App, client, CoreApp, ipRules, methodOverride } from "../mod.ts";
 
@@ -26,21 +25,16 @@ Deno.test("a wrapper that passes on only the request keeps its address", async (
 });
 
 Deno.test("an unknown address is neither a local one nor a trusted proxy", async () => {
-  for (const rules of [{ allow: ["127.0.0.1"] }, { deny: ["loopback"] }]) {
-    assertEquals((await createApp(rules).fetch(request())).status, 403);
-    assertEquals((await methodOverride(createApp(rules).fetch)(request())).status, 403);
+  for (const rules of [{ allow: ["127.0.0.1"] }, { deny: ["loopback"] }, { deny: ["192.0.2.9"] }]) {
+    assertEquals((await createApp(rules).fetch(request())).status, 500);
+    assertEquals((await methodOverride(createApp(rules).fetch)(request())).status, 500);
   }
 
-  const app = new App({ trustedProxies: ["loopback"] })
+  const app = new App({ trustedProxies: ["loopback"], logError() {} })
     .get("/", (c) => c.text(c.info.remoteAddr.hostname));
   const response = await app.fetch(request({ "x-forwarded-for": "10.0.0.1" }));
-  assertEquals(await response.text(), "0.0.0.0");
-});
-
-Deno.test("rules that only deny remote addresses warn that they cannot judge an unknown one", async () => {
-  using warnings = collectWarnings();
-  const response = await createApp({ deny: ["192.0.2.9"] }).fetch(request());
-  assertEquals([response.status, warnings.messages.length], [200, 1]);
+  assertEquals(response.status, 500);
+  assertEquals(await (await app.fetch(request())).text(), "0.0.0.0");
 });
 
 Deno.test("a client that is given `app.fetch` has a local address", async () => {
@@ -59,7 +53,7 @@ Deno.test("a client gives any other `fetch` only the request, without an address
       assertEquals(rest, []);
       return app.fetch(given);
     };
-    assertEquals((await connect("http://localhost", { fetch }).get("/")).status, 403);
+    assertEquals((await connect("http://localhost", { fetch }).get("/")).status, 500);
   }
 });
 

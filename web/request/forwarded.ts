@@ -1,27 +1,27 @@
 /** Requests behind a proxy, as if there were none. */
 import type { ConnectionInfo } from "../handler.ts";
 import { withUrl } from "../server/http1_request.ts";
-import { HostConnection, hostnameOf, UNKNOWN_ADDRESS } from "./connection_of.ts";
+import {
+  HostConnection,
+  hostnameOf,
+  UNKNOWN_ADDRESS,
+  unknownAddressError,
+} from "./connection_of.ts";
 import type { Forwarded, TrustedProxies } from "./trusted_proxies.ts";
-
-const UNKNOWN_PEER = "Cannot apply trustedProxies: the peer's address is unknown, so forwarding " +
-  "headers are ignored. A wrapper must pass on both arguments: app.fetch(request, info). " +
-  "If only the proxy can reach this server, set the option fallbackAddress to its address";
 
 /**
  * The request and its connection as a trusted proxy tells of them.
  *
- * @param warn Called if there are forwarding headers, but the peer is unknown.
+ * @throws {TypeError} If there are forwarding headers, but the peer is unknown.
  */
 export function forwarded(
   proxies: TrustedProxies,
   request: Request,
   info: ConnectionInfo,
-  warn?: (message: string) => void,
 ): [Request, ConnectionInfo] {
   const field = (name: string) => request.headers.get(name);
   const told = proxies.read(info.remoteAddr, field) ??
-    (info instanceof HostConnection ? readFromUnknown(proxies, field, info, warn) : undefined);
+    (info instanceof HostConnection ? readFromUnknown(proxies, field, info) : undefined);
   if (told === undefined) return [request, info];
   const secure = told.protocol === undefined ? info.secure ?? false : told.protocol === "https";
   const own = {
@@ -46,21 +46,22 @@ export function forwarded(
   ];
 }
 
-/** Believes an unknown peer only if all that it could be are trusted. Otherwise notes its claim. */
+/** Believes an unknown peer only if all that it could be are trusted. */
 function readFromUnknown(
   proxies: TrustedProxies,
   field: (name: string) => string | null,
   info: HostConnection,
-  warn: ((message: string) => void) | undefined,
 ): Forwarded | undefined {
   if (hostnameOf(info.remoteAddr) !== UNKNOWN_ADDRESS) return undefined;
 
   const told = proxies.readUnchecked(field);
   if ((told.address ?? told.protocol ?? told.host) === undefined) return undefined;
 
-  if (info.possiblePeers().every((peer) => proxies.trusts(peer))) return told;
+  const peers = info.possiblePeers();
+  if (peers.every((peer) => proxies.trusts(peer))) return told;
 
-  info.claimedAddress = told.address?.hostname;
-  warn?.(UNKNOWN_PEER);
+  const mayBeProxy = (peer: Deno.Addr) =>
+    hostnameOf(peer) === UNKNOWN_ADDRESS || proxies.trusts(peer);
+  if (peers.some(mayBeProxy)) throw unknownAddressError("trustedProxies");
   return undefined;
 }

@@ -15,10 +15,36 @@ export interface DeclaredJson {
  * Like `JSON.stringify()`, but writes a `bigint` as a string of digits and a `Uint8Array` as Base64.
  * Searching the value for these costs less than a replacer does.
  *
- * @throws {TypeError} If the value contains itself, or a promise.
+ * @throws {TypeError} If the value contains itself, a promise, or a collection such as a `Map`.
  */
 export function jsonText(value: unknown): string | undefined {
   return needsReplacer(value, 0) ? JSON.stringify(value, replace) : JSON.stringify(value);
+}
+
+/**
+ * Like `JSON.stringify()`, for JSON within a page.
+ *
+ * @throws {TypeError} If the value contains itself, a `bigint`, or a collection such as a `Map`.
+ */
+export function plainJsonText(value: unknown): string | undefined {
+  return needsReplacer(value, 0) ? JSON.stringify(value, refuseCollection) : JSON.stringify(value);
+}
+
+function placeOf(key: string): string {
+  return key === "" ? "the value" : `"${key}"`;
+}
+
+/** Refuses a value whose items would be written as `{}`: a `Map`, a `Set`, an iterator, `Headers`. */
+function refuseCollection(key: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || !(Symbol.iterator in value)) return value;
+  if (Array.isArray(value) || ArrayBuffer.isView(value)) return value;
+  if (Object.keys(value).length > 0) return value;
+
+  const kind = Reflect.get(value, Symbol.toStringTag) ?? "iterable";
+  throw new TypeError(
+    `Cannot write JSON: ${placeOf(key)} is a collection (${kind}); ` +
+      "convert it with Array.from() or Object.fromEntries()",
+  );
 }
 
 /** An instance of a class may keep a promise for its own use, which is written as `{}`. */
@@ -28,11 +54,12 @@ function isPlain(holder: object): boolean {
 
 function replace(this: object, key: string, value: unknown): unknown {
   if (typeof (value as Partial<Promise<unknown>>)?.then === "function" && isPlain(this)) {
-    const place = key === "" ? "the value" : `"${key}"`;
-    throw new TypeError(`Cannot write JSON: ${place} is a promise or a query; await it first`);
+    throw new TypeError(
+      `Cannot write JSON: ${placeOf(key)} is a promise or a query; await it first`,
+    );
   }
   if (typeof value === "bigint") return String(value);
-  return value instanceof Uint8Array ? value.toBase64() : value;
+  return value instanceof Uint8Array ? value.toBase64() : refuseCollection(key, value);
 }
 
 function needsReplacer(value: unknown, depth: number): boolean {
@@ -46,7 +73,8 @@ function searchObject(value: Record<string, unknown>, depth: number): boolean {
     for (let i = 0; i < value.length; i++) if (needsReplacer(value[i], depth)) return true;
     return false;
   }
-  if (ArrayBuffer.isView(value) || typeof value.then === "function") return true;
+  // Bytes are iterable too, so one test finds them and collections.
+  if (Symbol.iterator in value || typeof value.then === "function") return true;
   // Only the replacer sees the result of `toJSON()` without calling it twice.
   if (typeof value.toJSON === "function") return !(value instanceof Date);
 

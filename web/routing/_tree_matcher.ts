@@ -1,5 +1,5 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { decodeSegments, joinWildcard } from "./path.ts";
+import { decodeSegments } from "./path.ts";
 import {
   type ConstrainedChild,
   fitsChild,
@@ -62,10 +62,10 @@ function walk<T>(
   for (let index = 0; index < node.prefixedWildcards.length; index++) {
     const { prefix, leaf } = node.prefixedWildcards[index]!;
     if (!segment.startsWith(prefix)) continue;
-    values.push(joinWildcard(segments.with(depth, segment.slice(prefix.length)), depth));
+    values.push(segments.slice(depth).join("/").slice(prefix.length));
     return leaf;
   }
-  if (node.wildcard !== undefined) values.push(joinWildcard(segments, depth));
+  if (node.wildcard !== undefined) values.push(segments.slice(depth).join("/"));
   return node.wildcard;
 }
 

@@ -355,7 +355,7 @@ class CodeGenerator<T> {
   }
 
   #result(leaf: Leaf<T>, captures: readonly Capture[]): string {
-    if (captures.length === 0 && leaf.emptyName === undefined && leaf.fixed === undefined) {
+    if (captures.length === 0 && leaf.emptyName === undefined) {
       return this.#slot(
         Object.freeze(
           leaf.redirect === undefined
@@ -370,9 +370,6 @@ class CodeGenerator<T> {
       return `${JSON.stringify(name)}:p.substring(${start},${end})`;
     });
     if (leaf.emptyName !== undefined) params.push(`${JSON.stringify(leaf.emptyName)}:""`);
-    for (const [name, value] of Object.entries(leaf.fixed ?? {})) {
-      params.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`);
-    }
     const redirect = leaf.redirect === undefined ? "" : `,redirect:"${leaf.redirect}"`;
     return `{route:${this.#slot(leaf.route)},params:{${params.join(",")}}${redirect}}`;
   }

@@ -1,5 +1,4 @@
 /** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "./route_table.ts";
 import { readsRest } from "./wildcard_path.ts";
 import { effectsOf } from "../middleware/effects.ts";
@@ -21,12 +20,18 @@ export function noteRoute({ unchecked }: RouteTable, route: Scope, handler: Rout
   if (route.pattern.includes("*")) unchecked.push({ ...route, given: handler });
 }
 
-/** Judges what was noted since the last call. Called once the routes are complete. */
+/**
+ * Judges what was noted since the last call that passed. Called once the routes are complete.
+ *
+ * @throws {TypeError} If a middleware misses its routes, and again at each call until it does not.
+ */
 export function checkGuards(table: RouteTable): void {
-  if (table.unchecked.length > 0) warnOfIdleGuards(table.unchecked.splice(0), table);
+  if (table.unchecked.length === 0) return;
+  refuseIdleGuards(table.unchecked, table);
+  table.unchecked.length = 0;
 }
 
-function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
+function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
   const { routes } = table.router;
   // Static files are served without a route, so the middleware before them needs none.
   const lastServing = used.findLastIndex(({ given, entry }) => entry && readsRest(given));
@@ -40,7 +45,7 @@ function warnOfIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): v
       if (index > lastServing) problem ??= neverRuns(use, routes, isPassingRoute);
     }
 
-    if (problem !== undefined) warnOnce("GROUNDWORK_IDLE_GUARD")(problem);
+    if (problem !== undefined) throw new TypeError(`Cannot use the App: ${problem}`);
   }
 }
 
@@ -51,7 +56,7 @@ function takenForHandler(use: UsedMiddleware, routes: readonly Route[]): string 
   const position = routes.findIndex(({ pattern }) => pattern === use.pattern);
   const missed = routes.slice(position + 1).find((route) => overlaps(use, route));
   return missed &&
-    `The function for "${use.pattern}" does not declare (c, next), so it is a handler and ` +
+    `the function for "${use.pattern}" does not declare (c, next), so it is a handler and ` +
       `does not run for ${nameOf(missed)}. If it is middleware, register it with use().`;
 }
 
@@ -67,7 +72,7 @@ function missesRoutesBelow(use: UsedMiddleware, routes: readonly Route[]): strin
     return undefined;
   }
 
-  return `The middleware for "${use.pattern}" does not run for ${nameOf(below[0]!)}. ` +
+  return `the middleware for "${use.pattern}" does not run for ${nameOf(below[0]!)}. ` +
     `Write "${prefix}*" to include the paths below, or list the middleware in its one route.`;
 }
 
@@ -105,7 +110,7 @@ function neverRuns(
   if (!seemsLate && !isGuard(use.given)) return undefined;
 
   const reason = earlier ? `register it before ${nameOf(earlier)}` : "none matches its pattern";
-  return `The middleware for "${use.pattern}" runs for no route: ${reason}.`;
+  return `the middleware for "${use.pattern}" runs for no route: ${reason}.`;
 }
 
 /** Whether a middleware is one of ours that refuses clients. */

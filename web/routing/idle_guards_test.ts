@@ -1,7 +1,6 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import { App, bearerAuth, cors, every } from "../mod.ts";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { App, bearerAuth, cors, every, serve } from "../mod.ts";
 
 const newAuth = () => bearerAuth({ token: "secret" });
 const auth = newAuth();
@@ -9,16 +8,13 @@ const custom = (c, next) => auth(c, next);
 const ok = (c) => c.text("in");
 const child = () => new App().get("/", ok).get("/x", ok);
 
-async function warningsOf(define) {
-  using warnings = collectWarnings();
+async function firstRequest(define) {
   const app = new App();
   define(app);
-  await app.request("/");
-  await app.request("/");
-  return warnings.messages;
+  return await app.request("/");
 }
 
-Deno.test("a guard that misses its routes gets one warning", async () => {
+Deno.test("an application refuses a guard that misses its routes", async () => {
   const cases = [
     [(app) => app.use("/admin", auth).route("/admin", child()), 'Write "/admin/*"'],
     [(app) => app.use("/admin", auth).mount("/admin", child()), 'Write "/admin/*"'],
@@ -36,13 +32,11 @@ Deno.test("a guard that misses its routes gets one warning", async () => {
     [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/*", ok), "before GET /a/x"],
   ];
   for (const [define, advice] of cases) {
-    const messages = await warningsOf(define);
-    assertEquals(messages.length, 1, String(define));
-    assertStringIncludes(messages[0], advice);
+    await assertRejects(() => firstRequest(define), TypeError, advice, String(define));
   }
 });
 
-Deno.test("middleware that is in its place gets no warning", async () => {
+Deno.test("middleware that is in its place is accepted", async () => {
   const cases = [
     (app) => app.use("/admin/*", auth).route("/admin", child()),
     (app) => app.use("/a", cors()).use("/a/*", cors()).route("/a", child()),
@@ -58,7 +52,7 @@ Deno.test("middleware that is in its place gets no warning", async () => {
     (app) => app.route("/a", new App().use(auth)).get("/a/x", ok),
     (app) => app.group("/admin").use("x", auth).get("/x", ok),
   ];
-  for (const define of cases) assertEquals(await warningsOf(define), [], String(define));
+  for (const define of cases) await firstRequest(define);
 });
 
 Deno.test("a group's guard without a leading slash covers both readings", async () => {
@@ -66,5 +60,36 @@ Deno.test("a group's guard without a leading slash covers both readings", async 
     const app = new App();
     app.group("/admin")[method]("x", auth).get("/x", ok).get("x", ok);
     for (const path of ["/admin/x", "/adminx"]) assertEquals((await app.request(path)).status, 401);
+  }
+});
+
+const leaky = () => new App().use("/admin", auth).get("/admin/users", ok);
+
+Deno.test("an application with such a guard refuses every request, not only the first", async () => {
+  const app = leaky();
+  for (let count = 0; count < 2; count++) {
+    await assertRejects(() => app.request("/admin/users"), TypeError, 'Write "/admin/*"');
+  }
+});
+
+Deno.test("`serve()` refuses such an application before it listens, also a mounted one", () => {
+  const mounting = () => new App().mount("/a", leaky());
+  for (const handler of [leaky(), leaky().fetch, mounting(), new App().route("/b", mounting())]) {
+    assertThrows(() => serve({ port: 0 }, handler), TypeError, 'Write "/admin/*"');
+  }
+});
+
+Deno.test("a group without a prefix guards its own routes only", async () => {
+  for (const prefix of [undefined, "", "/"]) {
+    const app = new App().get("/before", ok);
+    app.group(prefix).use(auth).get("/", ok).get("/orders", ok);
+    app.group("/api").group(prefix).use(auth).get("/keys", ok);
+    app.get("/after", ok).get("/api/open", ok);
+
+    const statuses = [];
+    for (const path of ["/", "/orders", "/api/keys", "/before", "/after", "/api/open", "/none"]) {
+      statuses.push((await app.request(path)).status);
+    }
+    assertEquals(statuses, [401, 401, 401, 200, 200, 200, 404]);
   }
 });

@@ -55,17 +55,6 @@ export function decodeSegments(path: string): string[] {
   return segments;
 }
 
-/** Joins the decoded segments that a wildcard took; a slash that was encoded stays encoded. */
-export function joinWildcard(segments: readonly string[], start: number): string {
-  let joined = "";
-  for (let index = start; index < segments.length; index++) {
-    const segment = segments[index]!;
-    if (index > start) joined += "/";
-    joined += segment.includes("/") ? segment.replaceAll("/", "%2F") : segment;
-  }
-  return joined;
-}
-
 /**
  * The one form of a path that everything below an application sees: dot segments are resolved and
  * backslashes are slashes, as in a `URL`, and empty segments are left out, as files know none. So a

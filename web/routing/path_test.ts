@@ -1,7 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import {
   decodeSegments,
-  joinWildcard,
   MalformedPathError,
   normalizePath,
   pathOf,
@@ -28,11 +27,6 @@ Deno.test("`decodeSegments()` splits before it decodes", () => {
   assertEquals(decodeSegments("/a%2Fb/c%20d/"), ["a/b", "c d", ""]);
   assertEquals(decodeSegments("/"), [""]);
   assertThrows(() => decodeSegments("/a/%ff"), MalformedPathError);
-});
-
-Deno.test("`joinWildcard()` keeps the number of segments", () => {
-  assertEquals(joinWildcard(["x", "a/b", "c"], 1), "a%2Fb/c");
-  assertEquals(joinWildcard(["x"], 1), "");
 });
 
 Deno.test("`plainQueryValue()` agrees with `URLSearchParams`", () => {

@@ -9,8 +9,8 @@
  * ```
  *
  * A literal is percent-decoded once, as paths are, so `/caf%C3%A9` and `/café` are one pattern and
- * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`; the text of
- * the pattern itself still matches first, so `/users:list` and `/users:batchGet` are two routes. A
+ * `/%3Aid` is a literal colon. A parameter may stand behind literal text, as in `/@:user`. After a
+ * letter or a digit it needs an expression, since `/jobs:purge` is as likely meant as text. A
  * parameter that is a whole segment may also have `-`, `$`, digits and letters of any script anywhere in
  * its name. A `*` before the last segment is a parameter without a name.
  */
@@ -41,14 +41,6 @@ export interface ParsedPattern {
   readonly pattern: string;
   /** Each form of the pattern, the longest first. */
   readonly forms: readonly (readonly PatternSegment[])[];
-  /** Forms in which a parameter behind text is taken literally, with the values that it has then. */
-  readonly literalForms: readonly LiteralForm[];
-}
-
-/** A form that matches the pattern's own text. */
-export interface LiteralForm {
-  readonly form: readonly PatternSegment[];
-  readonly fixed: Readonly<Record<string, string>>;
 }
 
 /**
@@ -141,23 +133,20 @@ function parseParam(pattern: string, segment: string): {
     }
   }
   checkName(pattern, rest, PARAM_NAME);
+  if (constraint === undefined && /[\p{L}\p{N}]$/u.test(prefix)) {
+    const before = segment.slice(0, colon);
+    throw invalid(
+      pattern,
+      `the colon in "${segment}" could be text or a parameter; ` +
+        `write "${before}%3A${rest}" for text, or "${before}:${rest}{[^/]+}" for a parameter`,
+    );
+  }
   return { segment: { kind: "param", name: rest, constraint, prefix }, optional };
 }
 
 /** Whether a segment is a parameter behind text, not text with a colon in it, such as `12:30`. */
 function isPrefixed(segment: string): boolean {
   return /^[^:{}]+:[A-Za-z_][A-Za-z0-9_]*(?:\{.*\})?\??$/s.test(segment);
-}
-
-/** Escapes each colon that would start a parameter right after a letter or a digit. */
-export function withLiteralColons(pattern: string): string {
-  if (!pattern.startsWith("/")) return pattern;
-  const segments = splitPattern(pattern).map((segment) =>
-    isPrefixed(segment) && /^[^:]*[\p{L}\p{N}]:\w+$/u.test(segment)
-      ? segment.replace(":", "%3A")
-      : segment
-  );
-  return `/${segments.join("/")}`;
 }
 
 function checkName(pattern: string, name: string, grammar: RegExp): void {
@@ -254,32 +243,7 @@ export function parsePattern(pattern: string): ParsedPattern {
     }
     segments.push(parsed);
   }
-  const forms = expandOptional(pattern, segments);
-  return { pattern, forms, literalForms: forms.flatMap(literalFormsOf) };
-}
-
-/** Most parameters behind text in a pattern: each doubles the forms. */
-const MAX_PREFIXED = 4;
-
-function literalFormsOf(form: readonly PatternSegment[]): LiteralForm[] {
-  let forms: { form: PatternSegment[]; fixed: Record<string, string> }[] = [{
-    form: [],
-    fixed: {},
-  }];
-  let prefixed = 0;
-  for (const segment of form) {
-    const isLiteralToo = segment.kind === "param" && segment.prefix !== "" &&
-      segment.constraint === undefined && prefixed++ < MAX_PREFIXED;
-    forms = forms.flatMap(({ form, fixed }) => {
-      const asParam = { form: [...form, segment], fixed };
-      if (!isLiteralToo) return [asParam];
-      const value = `:${segment.name}`;
-      const literal: PatternSegment = { kind: "static", text: segment.prefix + value };
-      return [asParam, { form: [...form, literal], fixed: { ...fixed, [segment.name]: value } }];
-    });
-  }
-  // The first is the form itself.
-  return forms.slice(1);
+  return { pattern, forms: expandOptional(pattern, segments) };
 }
 
 /**

@@ -1,11 +1,4 @@
-import {
-  type LiteralForm,
-  parsePattern,
-  type PatternSegment,
-  RoutePatternError,
-  shapeOf,
-  withLiteralColons,
-} from "./pattern.ts";
+import { parsePattern, type PatternSegment, RoutePatternError, shapeOf } from "./pattern.ts";
 import {
   addByPrefix,
   createNode,
@@ -28,7 +21,6 @@ export type Compile = <T>(
 interface Registration<T> {
   readonly route: Route<T>;
   readonly forms: readonly (readonly PatternSegment[])[];
-  readonly literalForms: readonly LiteralForm[];
 }
 
 /** Methods that a catch-all route reports in `Allow`. */
@@ -41,7 +33,6 @@ const METHOD = /^[!#$%&'*+\-.^_`|~0-9A-Za-z]{1,32}$/;
 export class RouteSet<T> {
   readonly #trailingSlash: "strict" | "redirect" | "ignore";
   readonly #compile: Compile;
-  readonly #literalColons: boolean;
   readonly #registrations: Registration<T>[] = [];
   /** The pattern that owns each shape of each method. */
   readonly #shapes = new Map<string, string>();
@@ -53,7 +44,6 @@ export class RouteSet<T> {
   constructor(options: RouterOptions, compile: Compile) {
     this.#trailingSlash = options.trailingSlash ?? "strict";
     this.#compile = compile;
-    this.#literalColons = options.literalColons ?? false;
   }
 
   /** The routes in the order of registration. */
@@ -65,7 +55,6 @@ export class RouteSet<T> {
     if (!METHOD.test(method)) {
       throw new TypeError(`Cannot add a route: "${method}" is not an HTTP method`);
     }
-    if (this.#literalColons) pattern = withLiteralColons(pattern);
     const parsed = parsePattern(pattern);
     const forms = this.#trailingSlash === "ignore"
       ? parsed.forms.map(withoutTrailingSlash)
@@ -87,8 +76,7 @@ export class RouteSet<T> {
       );
     }
     for (const shape of shapes) this.#shapes.set(shape, pattern);
-    const { literalForms } = parsed;
-    this.#registrations.push({ route: { method, pattern, value }, forms, literalForms });
+    this.#registrations.push({ route: { method, pattern, value }, forms });
     this.#matcher = undefined;
     return this;
   }
@@ -171,14 +159,6 @@ export class RouteSet<T> {
       }
     }
     // After all others, so that an explicit route is never shadowed by one that was derived.
-    for (const own of methods) {
-      for (const { route, literalForms } of this.#registrations) {
-        if (route.method !== own) continue;
-        for (const { form, fixed } of literalForms) {
-          insertLeaf(root, form, route, undefined, undefined, fixed);
-        }
-      }
-    }
     for (const insert of redirects) insert();
     return root;
   }
@@ -190,7 +170,6 @@ function insertLeaf<T>(
   route: Route<T>,
   redirect: "add" | "remove" | undefined,
   derivedFrom?: readonly PatternSegment[],
-  fixed?: Readonly<Record<string, string>>,
 ): void {
   const node = insertForm(root, form);
   const last = form.at(-1)!;
@@ -201,7 +180,6 @@ function insertLeaf<T>(
     names,
     emptyName: origin?.kind === "wildcard" && redirect === undefined ? origin.name : undefined,
     redirect,
-    fixed,
   };
   if (last.kind !== "wildcard") {
     node.leaf ??= leaf;
@@ -262,11 +240,4 @@ export interface RouterOptions {
    * @default {"auto"}
    */
   matcher?: "auto" | "compiled" | "tree";
-  /**
-   * Whether a colon after a letter or a digit is text, as in Hono. `/jobs:purge` then matches only
-   * itself, and not also `/jobs-archive`. In a single pattern, `%3A` has the same effect.
-   *
-   * @default {false}
-   */
-  literalColons?: boolean;
 }

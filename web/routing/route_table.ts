@@ -53,6 +53,8 @@ export interface RouteTable {
   readonly passing: PassingRoute[];
   /** The middleware that has not been compared with the routes yet. */
   readonly unchecked: UsedMiddleware[];
+  /** The handlers that `mount()` was given. */
+  readonly mounted: object[];
   onError?: (error: unknown, context: Context) => Response | Promise<Response>;
   /** Whether `route()` has copied the routes, so that a later change would be lost. */
   isJoined?: boolean;

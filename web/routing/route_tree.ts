@@ -68,8 +68,6 @@ export interface Leaf<T> {
   /** The wildcard that a path without its slash leaves empty. */
   readonly emptyName: string | undefined;
   readonly redirect: "add" | "remove" | undefined;
-  /** Parameters whose value the pattern's own text gives. */
-  readonly fixed?: Readonly<Record<string, string>> | undefined;
 }
 
 /**
@@ -166,7 +164,6 @@ export function matchOf<T>(leaf: Leaf<T>, values: readonly string[]): RouteMatch
     if (name !== "") params[name] = values[index]!;
   }
   if (leaf.emptyName !== undefined) params[leaf.emptyName] = "";
-  if (leaf.fixed !== undefined) Object.assign(params, leaf.fixed);
   if (leaf.redirect === undefined) return { route: leaf.route, params };
   return { route: leaf.route, params, redirect: leaf.redirect };
 }

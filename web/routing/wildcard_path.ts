@@ -1,4 +1,8 @@
 /** The part of a path that a wildcard matched, which is the path that a mounted handler sees. */
+import { MalformedPathError } from "./path.ts";
+import type { RouteMatch } from "./route_tree.ts";
+
+const PARENT_SEGMENT = /(?:^|[/\\])\.\.(?:[/\\]|$)/;
 
 const rests = new WeakMap<object, string>();
 const readers = new WeakSet<object>();
@@ -49,10 +53,33 @@ export function restOfPath(
   const value = params[last === "*" ? "*" : last.slice(1)];
   if (value === undefined) return undefined;
   if (value === "") return path.endsWith("/") ? "/" : "";
-  // The value has as many segments as the path's end: an encoded slash stays encoded in it.
+
+  // A segment of the path gives one of the value, and one more for each encoded slash.
   let start = path.length;
-  for (let count = value.split("/").length; count > 0; count--) {
-    start = path.lastIndexOf("/", start - 1);
+  for (let count = value.split("/").length; count > 0 && start > 0;) {
+    const end = start;
+    start = path.lastIndexOf("/", end - 1);
+    count -= path.slice(start, end).split(/%2f/i).length;
   }
   return path.slice(start);
+}
+
+/**
+ * A normalized path has no `..`, so handlers join a wildcard's value to a folder. If encoded slashes
+ * have brought one back, reading the value throws. A route that does not read it is unaffected.
+ */
+export function guardWildcard(
+  { route, params }: RouteMatch<{ readonly handler: object }>,
+  path: string,
+): void {
+  const wildcard = /\*(?<name>\w*)$/.exec(route.pattern);
+  if (wildcard === null || readsRest(route.value.handler)) return;
+
+  const name = wildcard.groups!.name || "*";
+  if (!PARENT_SEGMENT.test(params[name] ?? "")) return;
+  Object.defineProperty(params, name, {
+    get() {
+      throw new MalformedPathError(path);
+    },
+  });
 }

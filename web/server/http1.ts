@@ -8,6 +8,7 @@ import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
 import type { Handler, ProtocolHandler, QuicProtocol } from "../handler.ts";
 import type { ForwardedHeader } from "../request/trusted_proxies.ts";
+import { hostAddressFor, takeHostAddress } from "./_host_address.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { type HttpWorkers, type ServeWorkersOptions, startWorkers } from "./http_workers.ts";
 import type { Log } from "../../_internal/log.ts";
@@ -154,6 +155,13 @@ export interface ServeOptions {
    * @default {false}
    */
   exclusive?: boolean;
+  /**
+   * Listens where these options say even if `DENO_SERVE_ADDRESS` is set. Otherwise the program's
+   * first server listens on that address, as with `Deno.serve()`.
+   *
+   * @default {false}
+   */
+  fixedAddress?: boolean;
   /** Called once the port is bound. @default {none} */
   onListen?: (address: Deno.NetAddr) => void;
   /**
@@ -193,7 +201,8 @@ export type ServeConnectionOptions = Pick<
  *
  * @category Server
  */
-export interface ServeUnixOptions extends ServeConnectionOptions, Pick<ServeOptions, "signals"> {
+export interface ServeUnixOptions
+  extends ServeConnectionOptions, Pick<ServeOptions, "signals" | "fixedAddress"> {
   /** The path of the socket. A stale socket is replaced, and it is removed at the end. */
   path: string;
   /** Called once the socket is bound. @default {none} */
@@ -226,6 +235,7 @@ const RULES: OptionRules<ServeOptions & ServeUnixOptions> = {
   tls: "object",
   http3: "object",
   exclusive: "boolean",
+  fixedAddress: "boolean",
   onListen: "function",
   signals: "boolean",
 };
@@ -308,6 +318,12 @@ function serveHere(
     throw new TypeError("Cannot send a handler to other threads: give the URL of a module instead");
   }
   options = checkOptions("serve()", options, RULES, POLICY);
+  const hosted = hostAddressFor(options);
+  if (hosted?.isDuplicate === false) {
+    const { path: _, ...rest } = options as Partial<ServeUnixOptions>;
+    options = { ...rest, ...hosted.place } as ServeOptions | ServeUnixOptions;
+  }
+
   const { port = 8_000, hostname, path, exclusive } = options as
     & ServeOptions
     & Partial<ServeUnixOptions>;
@@ -331,22 +347,28 @@ function serveHere(
       reload: () => void server?.reloadCertificate(),
     })
     : undefined;
+  let duplicate: Listener | undefined;
   try {
     const place = { ...host.listenOptions, port, hostname, path, tls };
     const take = (connection: ByteStream) => void host.serve(connection);
+    if (hosted?.isDuplicate) {
+      duplicate = listenSync({ ...host.listenOptions, port: 0, ...hosted.place }, take);
+    }
     const isShared = port !== 0 && path === undefined && !exclusive && isClusterWorker();
     const { listener, bound } = isShared
       ? listenInCluster(place, take)
       : { listener: listenSync(place, take), bound: undefined };
     host.listenBeside(listener);
-    server = new HttpServer(listener, host, options, bound);
+    server = new HttpServer(listener, host, options, bound, duplicate);
   } catch (error) {
+    void duplicate?.close();
     signals?.[Symbol.dispose]();
     if (isFreePortTaken(port, error)) return serveHere(options, handler);
     throw error;
   }
+  if (hosted !== undefined) takeHostAddress();
   server.finished.then(() => signals?.[Symbol.dispose]());
-  if (Deno.pid === 1 && path === undefined && hostname === undefined && port !== 0) {
+  if (Deno.pid === 1 && path === undefined && hostname === undefined && port !== 0 && !hosted) {
     // The first process is a container's: nobody else is on its side of the network.
     host.warn('nobody outside of this container reaches 127.0.0.1: set hostname to "0.0.0.0"');
   }
@@ -413,6 +435,8 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
   /** Resolves after a shutdown, when all connections and the work of `waitUntil()` have ended. */
   readonly finished: Promise<void>;
   readonly #listener: Listener;
+  /** Listens on the address of the host too. */
+  readonly #duplicate: Listener | undefined;
   readonly #host: HttpHost;
 
   /** Made by {@linkcode serve}. */
@@ -421,7 +445,9 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     host: HttpHost,
     options: ServeOptions | ServeUnixOptions,
     bound?: Promise<unknown>,
+    duplicate?: Listener,
   ) {
+    this.#duplicate = duplicate;
     this.#listener = listener;
     this.#host = host;
     this.addr = listener.addr as Addr;
@@ -429,7 +455,8 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
     this.port = listener.port;
     const scheme = (options as ServeOptions).tls === undefined ? "http" : "https";
     this.url = "path" in options ? "" : urlOf(scheme, listener);
-    const finished = host.finished.then(() => listener.close()).then(linesWritten);
+    const finished = host.finished.then(() => Promise.all([listener.close(), duplicate?.close()]))
+      .then(linesWritten);
     this.finished = ShutdownPromise.of(host, finished);
     const { signal } = options;
     if (signal !== undefined) {
@@ -485,6 +512,7 @@ export class HttpServer<Addr extends Deno.Addr = Deno.NetAddr> implements AsyncD
 
   #shutdown(isPatient: boolean): Promise<void> {
     void this.#listener.close();
+    void this.#duplicate?.close();
     void this.#host.shutdown(isPatient);
     return this.finished;
   }

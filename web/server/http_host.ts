@@ -30,6 +30,7 @@ import { CoarseClock, TICK_MS } from "./_server_clock.ts";
 import { ShutdownPromise } from "./shutdown_promise.ts";
 import { TakenStream } from "./taken_stream.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
+import { runStartCheck } from "../routing/start_check.ts";
 import { trackConnections } from "../request/running_requests.ts";
 import { TrustedProxies } from "../request/trusted_proxies.ts";
 import { reportCallback } from "../failures/callbacks.ts";
@@ -138,6 +139,7 @@ export class HttpHost implements ConnectionHost {
   ) {
     const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
     const plain = toHandler(handler, options.lazyRequests ?? false);
+    runStartCheck(handler);
     const meter = isDenoTracing() ? otelMeter() : undefined;
     const observed = tracer === undefined && !isDenoTracing() ? plain : traced(tracer, plain);
     this.#application = meter === undefined ? observed : measured(meter, observed);

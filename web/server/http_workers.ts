@@ -6,6 +6,7 @@ import { whole } from "../_options.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
+import { hostAddressFor, takeHostAddress, unusableAddress } from "./_host_address.ts";
 import { completeLimits } from "./http_host.ts";
 import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
@@ -23,6 +24,7 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   forwardedHeaders: "strings",
   log: "log",
   signals: "boolean",
+  fixedAddress: "boolean",
   onListen: "function",
   workers: whole(1),
   tls: "object",
@@ -38,6 +40,7 @@ export interface ServeWorkersOptions extends
   Pick<
     ServeOptions,
     | "port"
+    | "fixedAddress"
     | "hostname"
     | "signal"
     | "limits"
@@ -267,6 +270,13 @@ export async function startWorkers(
   module: string | URL,
 ): Promise<HttpWorkers> {
   options = checkOptions("serve({ workers })", options, RULES);
+  const hosted = hostAddressFor(options);
+  if (hosted !== undefined) {
+    if (hosted.isDuplicate || "path" in hosted.place) throw unusableAddress("serve({ workers })");
+    options = { ...options, ...hosted.place };
+    takeHostAddress();
+  }
+
   const { workers = navigator.hardwareConcurrency, hostname = "127.0.0.1" } = options;
   let { port = 8_000 } = options;
   const { shutdownTimeoutMs, handlerGraceMs, trustedProxies, forwardedHeaders, workerData } =

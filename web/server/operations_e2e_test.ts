@@ -1,6 +1,8 @@
 /** A server as supervisors, containers and pipes treat it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { delay } from "@std/async";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 
 function argumentsFor(program: string): string[] {
@@ -104,4 +106,37 @@ ifAllowed.test("Relative paths survive `Deno.chdir()`, and a template may have a
     .output();
   await Deno.remove(cwd, { recursive: true });
   assertEquals(new TextDecoder().decode(stdout), "file\nä\na.html,a.txt,elsewhere\n");
+});
+
+async function outputOf(args: string[], env: Record<string, string> = {}): Promise<string> {
+  const command = new Deno.Command(Deno.execPath(), { args, env: { NO_COLOR: "1", ...env } });
+  const { success, stdout, stderr } = await command.output();
+  return new TextDecoder().decode(success ? stdout : stderr);
+}
+
+ifAllowed.test("the first server listens where `DENO_SERVE_ADDRESS` says (not on Windows)", {
+  ignore: Deno.build.os === "windows",
+}, async () => {
+  using folder = temporaryFolder();
+  const path = `${folder.path}/socket`;
+  const run = (address: string, ...args: string[]) =>
+    outputOf([...argumentsFor("hosted_program.ts"), ...args], { DENO_SERVE_ADDRESS: address });
+  const withFirstAt = (hostname: string) =>
+    `${JSON.stringify(["127.0.0.1", hostname, "127.0.0.1", "first"])}\n`;
+
+  assertEquals(await run(`unix:${path}`, path), withFirstAt(path));
+  assertEquals(await run(`duplicate,unix:${path}`, path), withFirstAt("127.0.0.1"));
+  assertStringIncludes(await run("bogus"), "give app.fetch to Deno.serve");
+
+  const port = freePort();
+  assertEquals(
+    await run(`tcp:127.0.0.1:${port}`, String(port)),
+    withFirstAt("127.0.0.1"),
+  );
+});
+
+ifAllowed.test("a default server with a heap of 256 MB survives any JSON body", async () => {
+  const args = argumentsFor("dense_json_program.ts")
+    .toSpliced(1, 0, "--v8-flags=--max-old-space-size=256");
+  assertEquals(await outputOf(args), "200\n413\n");
 });

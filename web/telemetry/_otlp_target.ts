@@ -40,11 +40,28 @@ function parseHeaders(list = ""): [string, string][] {
   });
 }
 
-/** Returns the options that the variables give for a signal. An empty variable counts as unset. */
-function readVariables(signal: Signal, log: Log): TargetOptions {
-  const general = (name: string) => optionalVariable(PREFIX + name)?.trim() || undefined;
+/** An empty variable counts as unset. */
+function general(name: string): string | undefined {
+  return optionalVariable(PREFIX + name)?.trim() || undefined;
+}
+
+function warnOfIgnored(signal: Signal, name: string, log: Log): void {
+  log(logEntry("warn", "OTLP variable ignored", { kind: signal, variable: PREFIX + name }));
+}
+
+/** Whether the environment turns all telemetry off. */
+export function isSdkDisabled(): boolean {
+  return optionalVariable("OTEL_SDK_DISABLED")?.trim().toLowerCase() === "true";
+}
+
+/** Returns the options that the variables give for a signal. */
+function readVariables(signal: Signal, hasAddress: boolean, log: Log): TargetOptions {
   const specific = (name: string) => general(`${signal.toUpperCase()}_${name}`);
   const read = (name: string) => specific(name) ?? general(name);
+  if (hasAddress) {
+    if (read(VARIABLES.headers) !== undefined) warnOfIgnored(signal, VARIABLES.headers, log);
+    return {};
+  }
 
   const base = general(VARIABLES.url);
   const url = specific(VARIABLES.url) ?? (base && urlBelow(base, signal));
@@ -54,9 +71,10 @@ function readVariables(signal: Signal, log: Log): TargetOptions {
       `Cannot use OtlpExporter: ${PREFIX}${VARIABLES.protocol} is grpc, but it sends only by HTTP`,
     );
   }
-  for (const name of IGNORED_VARIABLES.filter(read)) {
-    log(logEntry("warn", "OTLP variable ignored", { kind: signal, variable: PREFIX + name }));
+  if ((read(VARIABLES.protocol) ?? "http/json") !== "http/json") {
+    warnOfIgnored(signal, VARIABLES.protocol, log);
   }
+  for (const name of IGNORED_VARIABLES.filter(read)) warnOfIgnored(signal, name, log);
 
   const headers = new Headers(parseHeaders(general(VARIABLES.headers)));
   for (const [name, value] of parseHeaders(specific(VARIABLES.headers))) headers.set(name, value);
@@ -75,7 +93,9 @@ function readVariables(signal: Signal, log: Log): TargetOptions {
  */
 export function targetOf(signal: Signal, options: TargetOptions, log: Log): Target | undefined {
   const hasAddress = (options.url ?? options.tracesUrl ?? options.metricsUrl) !== undefined;
-  const variables = hasAddress ? {} : readVariables(signal, log);
+  const variables = hasAddress && options.headers !== undefined
+    ? {}
+    : readVariables(signal, hasAddress, log);
   const url = options[`${signal}Url`] ?? variables[`${signal}Url`] ??
     (options.url === undefined ? undefined : urlBelow(options.url, signal));
   if (url === undefined) return undefined;

@@ -6,7 +6,7 @@ import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/o
 import { encodeMetrics, encodeSpans } from "./_otlp_json.ts";
 import { type OtlpReply, postBatch } from "./_otlp_reply.ts";
 import { OTLP_LIMITS, RETRYABLE_STATUSES, type Signal } from "./otlp_rules.ts";
-import { type Target, targetOf } from "./_otlp_target.ts";
+import { isSdkDisabled, type Target, targetOf } from "./_otlp_target.ts";
 import { retryDelayMs } from "../http_client/retry_delay.ts";
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import type { Metrics } from "./metrics.ts";
@@ -93,9 +93,24 @@ function gzip(text: string): Promise<ArrayBuffer> {
   return new Response(stream).arrayBuffer();
 }
 
+type Targets = { readonly [Kind in Signal]?: Target | undefined };
+
+function targetsOf(options: OtlpExporterOptions, log: Log): Targets {
+  const traces = targetOf("traces", options, log);
+  if (traces !== undefined && !options.metrics) return { traces };
+
+  const metrics = targetOf("metrics", options, log);
+  if (metrics !== undefined) return { traces, metrics };
+  throw new TypeError(
+    'Cannot use OtlpExporter: "url" is required, unless each signal has an address of its own ' +
+      "or OTEL_EXPORTER_OTLP_ENDPOINT is set and may be read",
+  );
+}
+
 /**
  * Sends spans and metrics to an OpenTelemetry collector by OTLP/HTTP with JSON, in batches and in the
- * background. It does not keep the process alive: close it to send what is left.
+ * background. It does not keep the process alive: close it to send what is left. With
+ * `OTEL_SDK_DISABLED=true`, it sends nothing and needs no address.
  *
  * @example
  * ```ts
@@ -112,12 +127,13 @@ function gzip(text: string): Promise<ArrayBuffer> {
  * @category Metrics, tracing and logs
  */
 export class OtlpExporter implements SpanExporter, AsyncDisposable {
-  readonly #targets: Readonly<Record<Signal, Target | undefined>>;
+  readonly #targets: Targets;
   readonly #resource: Attributes;
   readonly #metrics: Metrics | undefined;
   readonly #maxQueuedSpans: number;
   readonly #log: Log;
   readonly #queue: FinishedSpan[] = [];
+  readonly #isDisabled = isSdkDisabled();
   readonly #closed = new AbortController();
   #finished: Promise<void> | undefined;
   #sending: Promise<void> = Promise.resolve();
@@ -136,20 +152,9 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
     options = checkOptions(owner, options, RULES, POLICY);
     const { serviceName, intervalMs = 5_000, maxQueuedSpans = 2_048 } = options;
     this.#log = options.log ?? consoleLog();
-    const traces = targetOf("traces", options, this.#log);
-    const metrics = options.metrics || !traces
-      ? targetOf("metrics", options, this.#log)
-      : undefined;
-    if (!metrics && (options.metrics || !traces)) {
-      throw new TypeError(
-        `Cannot use ${owner}: "url" is required, unless each signal has an address of its own ` +
-          "or OTEL_EXPORTER_OTLP_ENDPOINT is set and may be read",
-      );
-    }
-
-    this.#targets = { traces, metrics };
+    this.#targets = this.#isDisabled ? {} : targetsOf(options, this.#log);
     this.#resource = { ...options.resource, "service.name": serviceName };
-    this.#metrics = options.metrics;
+    this.#metrics = this.#isDisabled ? undefined : options.metrics;
     this.#maxQueuedSpans = maxQueuedSpans;
     // On workerd, no timer outlives a request.
     if (!isWorkerd()) this.#finished = outsideTrace(() => this.#flushEvery(intervalMs));
@@ -157,6 +162,7 @@ export class OtlpExporter implements SpanExporter, AsyncDisposable {
 
   /** Queues a span. */
   export(span: FinishedSpan): void {
+    if (this.#isDisabled) return;
     const isFull = this.#queue.length >= this.#maxQueuedSpans;
     if (isFull || this.#closed.signal.aborted) this.#droppedSpans++;
     else if (this.#queue.push(span) === BATCH_SPANS) this.#flushSpans();

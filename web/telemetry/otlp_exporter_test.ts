@@ -178,3 +178,35 @@ ifAllowed.test("`OtlpExporter.close()` lets a batch under way pause as long as i
   await Promise.all([flushed, closed]);
   assertEquals(exporter.stats(), { queuedSpans: 0, exportedSpans: 1, droppedSpans: 0 });
 });
+
+ifAllowed.test("`OtlpExporter` warns of a protocol and of headers that it does not use", async () => {
+  const cases: [Record<string, string>, Partial<OtlpExporterOptions>, string[]][] = [
+    [{ ENDPOINT: "http://unused.invalid", PROTOCOL: "http/protobuf" }, {}, ["PROTOCOL"]],
+    [{ ENDPOINT: "http://unused.invalid", PROTOCOL: "http/json" }, {}, []],
+    [{ HEADERS: "x-key=secret" }, { url: "http://unused.invalid" }, ["HEADERS"]],
+  ];
+  for (const [variables, options, ignored] of cases) {
+    const named: string[] = [];
+    const log = (entry: object) => void named.push(...JSON.stringify(entry).match(/OTEL_\w+/)!);
+    await withVariables(variables, { serviceName: "shop", log, ...options }).close();
+    assertEquals(named, ignored.map((name) => `OTEL_EXPORTER_OTLP_${name}`));
+  }
+});
+
+ifAllowed.test("`OtlpExporter` sends nothing with `OTEL_SDK_DISABLED`", async () => {
+  let requests = 0;
+  await using server = serve({ port: 0 }, () => Response.json({ requests: ++requests }));
+  const metrics = new Metrics();
+  metrics.gauge("depth", { help: "Depth." }).set(1);
+
+  Deno.env.set("OTEL_SDK_DISABLED", "TRUE");
+  try {
+    for (const options of [{ url: server.url }, {}]) {
+      await using exporter = new OtlpExporter({ serviceName: "shop", metrics, ...options });
+      await new Tracer({ exporter }).run("import", () => {});
+    }
+  } finally {
+    Deno.env.delete("OTEL_SDK_DISABLED");
+  }
+  assertEquals(requests, 0);
+});

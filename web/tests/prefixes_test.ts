@@ -275,7 +275,7 @@ Deno.test("a parameter that spans segments tells an encoded slash from its escap
   ]);
   assertEquals(await texts(app, ...names.map((name) => `/wild/${name}`)), [
     "TCP/IP",
-    "TCP%2FIP",
+    "TCP/IP",
     "TCP%2FIP",
   ]);
 });

@@ -2,7 +2,6 @@
 // Needs Deno: it also hosts the application on `Deno.serve()`.
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { sleep } from "../../_internal/time.ts";
 import { App, CoreApp, FixedWindow, ipRules, rateLimit, serve } from "../mod.ts";
 
@@ -39,10 +38,9 @@ const describeClient = (c) => c.text(`${c.url.protocol} ${c.info.remoteAddr.host
 
 /** Sends a denied and another client through each pair of a host and a wrapper. */
 async function throughWrappers(pairs, options = {}) {
-  using _warnings = collectWarnings();
   const seen = [];
   for (const [host, wrapper] of pairs) {
-    const app = new App({ trustedProxies: ["loopback"], ...options })
+    const app = new App({ trustedProxies: ["loopback"], logError() {}, ...options })
       .use(ipRules({ deny: ["203.0.113.0/24"] })).get("/", describeClient);
     await using server = HOSTS[host](WRAPPERS[wrapper](app));
     seen.push(await visit(server, [DENIED, OTHER]));
@@ -51,7 +49,6 @@ async function throughWrappers(pairs, options = {}) {
 }
 
 const KNOWN = [403, `https: ${OTHER}`];
-const UNKNOWN = "http: 0.0.0.0";
 const RECOVERABLE = [["serve", "copying"], ["serve", "late"], ["deno", "plain"]];
 
 ifAllowed.test("`trustedProxies` holds behind a wrapper around `app.fetch`", async () => {
@@ -63,7 +60,7 @@ ifAllowed.test("A wrapper that passes the same request on keeps its client under
 });
 
 ifAllowed.test("A denied client stays out behind a proxy whose own address is unknown", async () => {
-  assertEquals(await throughWrappers([["deno", "copying"]]), [[403, UNKNOWN]]);
+  assertEquals(await throughWrappers([["deno", "copying"]]), [[500, 500]]);
 });
 
 const LOCAL = { fallbackAddress: "127.0.0.1" };
@@ -84,7 +81,6 @@ ifAllowed.test("Behind a wrapper, each client has its own rate limit", async () 
 });
 
 ifAllowed.test("A `CoreApp` behind a wrapper keeps denied clients out", async () => {
-  using _warnings = collectWarnings();
   const app = new CoreApp().use(ipRules({ deny: [DENIED] })).get("/", describeClient);
   await using server = HOSTS.serve(WRAPPERS.copying(app), { trustedProxies: ["loopback"] });
   assertEquals(await visit(server, [DENIED, OTHER]), KNOWN);
@@ -92,7 +88,6 @@ ifAllowed.test("A `CoreApp` behind a wrapper keeps denied clients out", async ()
 
 /** Returns the statuses that a unit test gets from an `App` and a `CoreApp` for local clients. */
 async function unitTest(options) {
-  using _warnings = collectWarnings();
   const statuses = [];
   for (const Class of [App, CoreApp]) {
     const app = new Class(options).use(ipRules({ allow: ["127.0.0.1"] }))
@@ -103,7 +98,7 @@ async function unitTest(options) {
 }
 
 Deno.test("A bare `app.fetch()` is not a local client", async () => {
-  assertEquals(await unitTest({}), [403, 403]);
+  assertEquals(await unitTest({ logError() {} }), [500, 500]);
 });
 
 Deno.test("`fallbackAddress` makes a bare `app.fetch()` a local client", async () => {

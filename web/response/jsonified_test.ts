@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { JsonSchema } from "../parser/json/mod.ts";
-import { App, client, type Delivered, type ExactJson, validate } from "./mod.ts";
+import { JsonSchema } from "../../parser/json/mod.ts";
+import { App, client, type Jsonified, validate } from "../mod.ts";
 
 /** Compiles only if each type can be assigned to the other. */
 function same<Left, Right>(isSame: [Left, Right] extends [Right, Left] ? true : false): boolean {
@@ -20,10 +20,10 @@ const app = new App()
   })
   .post("/", validate({ form: Upload }, (c, { form }) => c.json(form.photo.size)));
 
-Deno.test("`ExactJson` types a response as JSON delivers it", async () => {
+Deno.test("`client()` types a response as JSON delivers it", async () => {
   type Body = { found?: { id: number; at: string }; scores: (number | null)[] };
-  const plain = client<ExactJson<typeof app>>("http://localhost", { fetch: app.request });
-  const shared = client<ExactJson<typeof app>, { default: unknown }>("http://localhost", {
+  const plain = client<typeof app>("http://localhost", { fetch: app.request });
+  const shared = client<typeof app, { default: unknown }>("http://localhost", {
     fetch: app.request,
   });
 
@@ -39,7 +39,7 @@ Deno.test("`ExactJson` types a response as JSON delivers it", async () => {
   assertEquals(size, 3);
 });
 
-Deno.test("`Delivered` follows each rule of `JSON.stringify()`", async () => {
+Deno.test("`Jsonified` follows each rule of `JSON.stringify()`", async () => {
   const maybe = <Value>(value: Value): Value | undefined => value;
   const value = {
     gone: undefined,
@@ -64,7 +64,26 @@ Deno.test("`Delivered` follows each rule of `JSON.stringify()`", async () => {
     anything: unknown;
   };
 
-  same<Delivered<typeof value>, Expected>(true);
+  same<Jsonified<typeof value>, Expected>(true);
   const response = await new App().get("/", (c) => c.json(value)).request("/");
   assertEquals(await response.json(), expected satisfies Expected);
+});
+
+Deno.test("`client()` types an absent item as `null` at any depth", async () => {
+  type Tree = { name: string; children: (Tree | undefined)[] };
+  type Sent = { name: string; children: (Sent | null)[] };
+  const tree: Tree = { name: "a", children: [{ name: "b", children: [undefined] }] };
+  const byName: Record<string, [number, string | undefined][]> = { a: [[1, undefined]] };
+  const deep = new App().get("/", (c) => c.json({ tree, byName, rows: [[[1, undefined]]] }));
+
+  const api = client<typeof deep>("http://localhost", { fetch: deep.request });
+  const body = await (await api.get("/")).json();
+  same<typeof body.tree, Sent>(true);
+  same<typeof body.byName, Record<string, [number, string | null][]>>(true);
+  same<typeof body.rows, (number | null)[][][]>(true);
+  assertEquals(body, {
+    tree: { name: "a", children: [{ name: "b", children: [null] }] },
+    byName: { a: [[1, null]] },
+    rows: [[[1, null]]],
+  });
 });
