@@ -1,6 +1,7 @@
 import { concat } from "@std/bytes";
 import { backoffMs } from "../_internal/backoff.ts";
 import { messageOf } from "../_internal/message_of.ts";
+import { refuseLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { isSameSecret } from "../_internal/net/secret.ts";
 import { checkOptions, either, type OptionRules, pickOptions } from "../_internal/options.ts";
 import { systemClock, timeoutSignal } from "../_internal/time.ts";
@@ -266,6 +267,7 @@ export class PeerPool implements PeerDirectory {
    */
   constructor(options: PeerPoolOptions) {
     options = checkOptions("PeerPool", options, RULES, { required: ["self"], guards: ["secret"] });
+    refuseLiteralSecrets("PeerPool", { secret: options.secret });
     if (options.secret === "") {
       throw new TypeError("Cannot make a pool: its secret is empty; leave it out for none");
     }

@@ -1,8 +1,7 @@
 // @ts-nocheck: tests need no type annotations
-/** Every server warns of a password that is a hash. */
-import { assertEquals } from "@std/assert";
+/** Every server refuses a password that is a hash or a variable. */
+import { assertRejects } from "@std/assert";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { GrpcServer } from "../rpc/grpc/mod.ts";
 import { RpcRegistry, RpcServer } from "../rpc/mod.ts";
 import { Broker } from "../servers/broker/mod.ts";
@@ -36,9 +35,16 @@ const SERVERS = {
 };
 
 for (const [name, Server] of Object.entries(SERVERS)) {
-  ifAllowed.test(`${name} starts with a hash as its password, and warns`, async () => {
-    using warnings = collectWarnings();
-    await using _server = await Server.start({ port: 0, password: HASH, log() {} });
-    assertEquals(warnings.messages.some((text) => text.includes("looks like a hash")), true);
+  ifAllowed.test(`${name} refuses a hash or a variable as its password`, async () => {
+    for (const password of [HASH, "${ADMIN_PASSWORD}"]) {
+      const start = async () => {
+        await using _server = await Server.start({ port: 0, password, log() {} });
+      };
+      await assertRejects(start, Error, "it looks like a");
+    }
   });
 }
+
+ifAllowed.test("Redis's own `requirepass` is any text", async () => {
+  await using _server = await RedisServer.start({ port: 0, parameters: { requirepass: HASH } });
+});

@@ -2,7 +2,7 @@ import { importOutsideContext } from "../_internal/async_context.ts";
 import { detach } from "../_internal/detach.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 import { heapGuard } from "../_internal/memory.ts";
-import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import { ownHandler } from "../_internal/net/request_stand_in.ts";
 import type { TlsCertificate, TlsFiles } from "../_internal/net/server_tls.ts";
@@ -203,7 +203,7 @@ export class RpcRegistry implements AsyncDisposable {
     > = {},
   ) {
     options = checkOptions("RpcRegistry", options, RULES, POLICY);
-    warnOfLiteralSecrets("the registry", { password: options.password });
+    refuseLiteralSecrets("the registry", { password: options.password });
     const { password, limits, log, clock = systemClock, tracer } = options;
     this.#limits = limitsOf("RpcRegistry", DEFAULT_RPC_REGISTRY_LIMITS, limits);
     this.#clock = clock;
@@ -263,7 +263,7 @@ export class RpcRegistry implements AsyncDisposable {
     const { port = 9_999, hostname = "127.0.0.1", tls } = options;
     const shared = pickOptions(options, { log: "log", clock: "clock" });
     const server = serve(
-      { port, hostname, ...shared, ...tls !== undefined && { tls } },
+      { port, hostname, fixedAddress: true, ...shared, ...tls !== undefined && { tls } },
       registry.fetch,
     );
     registry.#server = server;

@@ -3,7 +3,6 @@ import {
   captureContext,
   importOutsideContext,
 } from "../_internal/async_context.ts";
-import { warnOfLiteralSecrets } from "../_internal/net/literal_secret.ts";
 import { authorityOf } from "../_internal/net/address.ts";
 import type { Listener } from "../_internal/net/listen.ts";
 import { ListenError } from "../_internal/net/listen_error.ts";
@@ -165,7 +164,6 @@ export class RpcServer implements AsyncDisposable {
    */
   static async start(options: RpcServerOptions & RpcListenOptions = {}): Promise<RpcServer> {
     options = checkOptions("RpcServer.start()", options, START_RULES, POLICY);
-    warnOfLiteralSecrets("the RPC server", { password: options.password });
     const server = new RpcServer(pickOptions(options, SERVER_RULES));
     await server.listen(pickOptions(options, LISTEN_RULES));
     return server;

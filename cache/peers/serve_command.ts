@@ -7,7 +7,7 @@ import {
   type ServerSettings,
 } from "../../_internal/cli/server_options.ts";
 import { logEntry } from "../../_internal/log.ts";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
@@ -41,7 +41,7 @@ export async function startGroup(
     options.port ?? DEFAULT_PORT,
     (port) =>
       serve(
-        { port, hostname, log, lazyRequests: true, ...tls && { tls } },
+        { port, hostname, log, lazyRequests: true, fixedAddress: true, ...tls && { tls } },
         (request) => handler(request),
       ),
     { tries: options.port === undefined ? undefined : 1 },
@@ -61,7 +61,7 @@ export async function startGroup(
   });
   const pool = new PeerPool({ self, peers: options.peers, ...secret && { secret } });
   pool.register(scores);
-  warnOfLiteralSecrets("the cache", { password });
+  refuseLiteralSecrets("the cache", { password });
   const secrets = new Secrets(password);
   handler = async (request) => {
     const refusal = passwordRefusal(secrets, request);

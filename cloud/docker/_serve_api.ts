@@ -69,7 +69,7 @@ export async function serveApi(
     ? `${PIPE_PREFIX}groundwork-docker-${crypto.randomUUID()}`
     : join(folder, "docker.sock");
   try {
-    const server = serve({ ...OPTIONS, path }, handler);
+    const server = serve({ ...OPTIONS, path, fixedAddress: true }, handler);
     return { address: { path }, [Symbol.asyncDispose]: () => server.close() };
   } catch (error) {
     if (!(error instanceof ListenError)) throw error;

@@ -52,7 +52,7 @@ export class ControlServer implements AsyncDisposable {
     const access = new Access({ password: this.token });
     // Without an `App`, whose code a stack without a console has no other use for.
     const serveOptions = { port: 0, shutdownTimeoutMs: CONTROL_STOP_MS, lazyRequests: true };
-    this.#server = serve(serveOptions, async (request) => {
+    this.#server = serve({ ...serveOptions, fixedAddress: true }, async (request) => {
       if (access.authenticate(request.headers.get("authorization")) === undefined) {
         return new Response("Unauthorized", { status: 401 });
       }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { BASIC_CHALLENGE, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -91,7 +91,7 @@ export class Access {
       );
     }
     this.password = password;
-    warnOfLiteralSecrets("the stack", { password });
+    refuseLiteralSecrets("the stack", { password });
     this.#secrets = new Secrets(password);
     const url = options.publicUrl === undefined ? undefined : parsePublicUrl(options.publicUrl);
     this.publicUrl = url?.href;

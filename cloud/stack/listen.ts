@@ -34,7 +34,7 @@ export function listenHttp(
     shutdownTimeoutMs: shutdownTimeoutOf(context),
     ...http2 && { http2 },
   };
-  const listen = (port: number) => serve({ ...options, port }, handler);
+  const listen = (port: number) => serve({ ...options, port, fixedAddress: true }, handler);
   return ports.claim(choice, listen, (server) => server.addr.port, portProblemOf);
 }
 

@@ -41,7 +41,7 @@ export async function setStartTime(servers: readonly Descriptor[], time: RunTime
 export function serveClock(servers: readonly Descriptor[]): { url: string } & AsyncDisposable {
   const base = `/${crypto.randomUUID()}/`;
   const options = { port: 0, hostname: HOSTNAME, limits: { bodyBytes: MAX_BODY_BYTES } };
-  const http = serve(options, async (request) => {
+  const http = serve({ ...options, fixedAddress: true }, async (request) => {
     const { pathname } = new URL(request.url);
     const action = pathname.startsWith(base) && ACTIONS.get(pathname.slice(base.length));
     if (!action) return new Response("Not Found\n", { status: 404 });

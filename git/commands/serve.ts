@@ -9,7 +9,7 @@ import type { Command, Given } from "../../_internal/cli/commands.ts";
 import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { type Arrival, SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -67,7 +67,7 @@ function rulesOf(
   if (auth !== undefined) {
     return accessRules(decodeFileText(fromByteString(cli.readArgument(encodeText(auth))), auth));
   }
-  warnOfLiteralSecrets("the Git host", { password });
+  refuseLiteralSecrets("the Git host", { password });
   const secrets = new Secrets(password);
   return ({ request }) =>
     secrets.authenticate(request.headers.get("authorization")) !== undefined || "challenge";
@@ -124,6 +124,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     (port) =>
       serve({
         ...common,
+        fixedAddress: true,
         port,
         hostname,
         limits: { bodyBytes: MAX_BODY_BYTES },

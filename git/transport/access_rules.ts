@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { warnOfLiteralSecret } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { fromHex } from "../_bytes.ts";
@@ -63,7 +63,7 @@ function parseRule(line: string, at: number): Rule[] {
   }
 
   const place = `line ${at + 1} of the access rules`;
-  if (hex === undefined) warnOfLiteralSecret(`The secret in ${place}`, secret);
+  if (hex === undefined) refuseLiteralSecret(`the secret in ${place}`, secret);
   for (const pattern of patterns.filter((pattern) => FOREIGN_PATTERN.test(pattern))) {
     warnOnce("GROUNDWORK_IDLE_GUARD")(
       `"${pattern}" in ${place} is read as a glob of repository names. ` +

@@ -33,18 +33,18 @@ Deno.test("`accessRules()` reads a SHA-256 in any case", () => {
   }
 });
 
-Deno.test("`accessRules()` warns of other hashes, and of patterns that are not globs", () => {
+Deno.test("`accessRules()` refuses other hashes, and warns of patterns that are not globs", () => {
   const secrets = [
     `SHA256:${"A".repeat(43)}`,
     `$2y$05$${"a".repeat(53)}`,
     `sha1:${"a".repeat(40)}`,
   ];
   const patterns = ["!secret", "team/:name", "team/{a,b}", "^team/.*", "team/a$", "/team/*"];
-  const lines = [
-    ...secrets.map((secret) => `ci ${secret} read *`),
-    ...patterns.map((pattern) => `ci tok read * ${pattern}`),
-  ];
-  for (const line of lines) {
+  for (const secret of [...secrets, "${PASSWORD}"]) {
+    assertThrows(() => accessRules(`ada tok read *\nci ${secret} read *`), TypeError, "line 2");
+  }
+
+  for (const line of patterns.map((pattern) => `ci tok read * ${pattern}`)) {
     using warnings = collectWarnings();
     accessRules(`ada tok write team/[ab]? "my project"\n${line}`);
     assertEquals(warnings.messages.map((message) => /line \d/.exec(message)[0]), ["line 2"], line);

@@ -1,5 +1,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
@@ -73,6 +74,7 @@ export class ServiceHost implements ServerHost {
     this.endStreamsOnClose = options.endStreamsOnClose ?? false;
     this.#log = options.log;
 
+    refuseLiteralSecrets("the RPC server", { password: options.password });
     this.secrets = new Secrets(options.password);
     const guards = this.secrets.isRequired ? [requirePassword(this.secrets)] : [];
     this.intercept = chain([...guards, ...options.interceptors ?? []]);

@@ -1,5 +1,5 @@
 import { captureContext, importOutsideContext } from "../../_internal/async_context.ts";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { urlOf } from "../../_internal/net/address.ts";
 import { passwordRefusal, Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -333,7 +333,7 @@ export class GrpcServer implements AsyncDisposable {
     others.clock = this.#host.clock = own.clock ?? this.#host.clock;
     if (own.tracer !== undefined) others.tracer = this.#host.tracer = own.tracer;
     this.#host.log = others.log ?? undefined;
-    warnOfLiteralSecrets("the gRPC server", { password: own.password });
+    refuseLiteralSecrets("the gRPC server", { password: own.password });
     const secrets = new Secrets(own.password);
     const guards = secrets.isRequired ? [requirePassword(secrets)] : [];
     this.#host.interceptors = [...guards, ...this.#interceptors];
@@ -501,7 +501,7 @@ async function listen(
     return await listenForKnown(own, clientCertificates, handler);
   }
   if (path === undefined) {
-    const server = serve(own, handler);
+    const server = serve({ ...own, fixedAddress: true }, handler);
     const { hostname, port } = server.addr;
     return {
       hostname,
@@ -512,7 +512,7 @@ async function listen(
     };
   }
   const { port: _, hostname: __, tls: ___, ...shared } = own;
-  const server = serve({ ...shared as ServeConnectionOptions, path }, handler);
+  const server = serve({ ...shared as ServeConnectionOptions, path, fixedAddress: true }, handler);
   return {
     hostname: path,
     port: 0,

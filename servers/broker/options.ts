@@ -1,7 +1,7 @@
 import { defined } from "../../_internal/defined.ts";
 import type { Log } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { isAnyAddress, isLoopback } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
@@ -218,7 +218,7 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
   const { hostname = "127.0.0.1", dataDir, password, allowAnonymous, sync, replication, tls } =
     options;
   refuseBoth(OWNER, options, "password", "users");
-  warnOfLiteralSecrets("the broker", { password, users: options.users });
+  refuseLiteralSecrets("the broker", { password, users: options.users });
   const users = password === undefined ? options.users : { [DEFAULT_USER]: password };
   const refuse = (reason: string): never => {
     throw new TypeError(`Cannot use ${OWNER}: ${reason}`);

@@ -58,11 +58,11 @@ export async function listen(
   );
   if ("path" in place) {
     if (isSecure) throw invalidOption(`TLS on a Unix socket (${url}) is not supported`);
-    const server = serve({ ...shared, ...place }, handler);
+    const server = serve({ ...shared, ...place, fixedAddress: true }, handler);
     return listening({ hostname: place.path, port: 0 }, () => server.close());
   }
   if (!isSecure) {
-    const server = serve({ ...shared, ...place }, handler);
+    const server = serve({ ...shared, ...place, fixedAddress: true }, handler);
     return listening(server.addr, () => server.close());
   }
   if (tls === undefined) throw invalidOption(`${url} needs a certificate and a key`);

@@ -5,6 +5,7 @@
  */
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import { authorityOf, urlOf } from "../../_internal/net/address.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { pickOptions } from "../../_internal/options.ts";
@@ -128,6 +129,7 @@ export class EtcdServer implements AsyncDisposable {
    */
   static async start(options: EtcdServerOptions = {}): Promise<EtcdServer> {
     options = checkServerOptions(options);
+    refuseLiteralSecrets("etcd", { password: options.password });
     const server = new EtcdServer(options);
     try {
       await outsideTrace(() => server.#start());

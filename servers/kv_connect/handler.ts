@@ -1,7 +1,7 @@
 import { concat } from "@std/bytes";
 import { createHash } from "node:crypto";
 import { type Log, logEntry } from "../../_internal/log.ts";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { SiteGuard } from "../../_internal/net/site_guard.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
@@ -127,7 +127,7 @@ export class KvConnectHandler {
     options = checkOptions("KvConnectHandler", options, HANDLER_RULES, { required: ["token"] });
     this.#backend = backend;
     this.#token = options.token;
-    warnOfLiteralSecrets("the KV Connect server", { token: options.token });
+    refuseLiteralSecrets("the KV Connect server", { token: options.token });
     this.#secrets = new Secrets(options.token);
     this.#limits = checkLimits("the limits", DEFAULT_KV_CONNECT_LIMITS, options.limits);
     this.#log = options.log;

@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { Socket } from "node:net";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { createAuthority, issue } from "../common/net/private_authority.ts";
 import { BASIC_CHALLENGE, readAuthorization } from "../../_internal/net/secret.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
@@ -76,7 +76,7 @@ export class Inbox implements AsyncDisposable {
    */
   static async open(owner: string, given: InboxOptions): Promise<Inbox> {
     const options = checkOptions(owner, given, INBOX_RULES, { guards: INBOX_GUARDS });
-    warnOfLiteralSecrets(owner, {
+    refuseLiteralSecrets(owner, {
       password: options.password,
       users: options.users,
       inboxUsers: options.inboxUsers,

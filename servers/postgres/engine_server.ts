@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { type Listener, type ListenOptions, listenSockets } from "../../_internal/net/listen.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -112,7 +112,7 @@ function withDefaults(options: EngineServerOptions, engine: Engine) {
     options.limits,
     POLICY,
   );
-  warnOfLiteralSecrets(OWNER, { password });
+  refuseLiteralSecrets(OWNER, { password });
   return { ...options, engine, cluster, port, hostname, password, hba, tls, limits, clock };
 }
 

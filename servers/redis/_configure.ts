@@ -1,6 +1,6 @@
 /** Checks the options of a server, and turns them into its parameters. */
 import { basename, dirname } from "@std/path";
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import { checkServerTls } from "../../_internal/net/server_tls.ts";
 import {
   checkLimits,
@@ -127,6 +127,7 @@ export function configure(options: RedisServerOptions): Config {
     }
     config.set("databases", "1");
   }
-  warnOfLiteralSecrets("Redis", { requirepass: config.text("requirepass") });
+  // `requirepass` is any text, as it is in Redis.
+  refuseLiteralSecrets("Redis", { password: options.password });
   return config;
 }

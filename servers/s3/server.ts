@@ -1,4 +1,4 @@
-import { warnOfLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { ApiServer, LISTEN_RULES } from "../../web/api/internal.ts";
@@ -71,7 +71,7 @@ export class S3Server implements AsyncDisposable {
    */
   static async start(options: S3ServerOptions = {}): Promise<S3Server> {
     options = checkOptions(OWNER, options, RULES, POLICY);
-    warnOfLiteralSecrets(OWNER, { password: options.password });
+    refuseLiteralSecrets(OWNER, { password: options.password });
     const { dataDir, log, clock } = options;
     const { maxMemoryBytes } = checkLimits(OWNER, DEFAULT_S3_LIMITS, options.limits);
     if (options.accessKey !== undefined && options.password === undefined) {

@@ -45,7 +45,7 @@ async function main([data, lock, ready, mode, link]: string[]): Promise<void> {
   const listen = (path: string): HttpServer<Deno.UnixAddr> => {
     const before = raw("umask", 0o177);
     try {
-      return serve({ path, limits: API_LIMITS, lazyRequests: true }, handler);
+      return serve({ path, limits: API_LIMITS, lazyRequests: true, fixedAddress: true }, handler);
     } finally {
       raw("umask", before);
     }

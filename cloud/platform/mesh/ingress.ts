@@ -140,7 +140,7 @@ export class Ingress {
     const { httpHostname: hostname, httpPort: port } = this.#options;
     const [options, handler] = this.#serverOf(this.#serve);
     this.#loadOwn();
-    this.#http = serve({ ...options, hostname, port }, handler);
+    this.#http = serve({ ...options, hostname, port, fixedAddress: true }, handler);
     return this.#http.port;
   }
 

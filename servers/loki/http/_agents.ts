@@ -1,6 +1,6 @@
 /** The senders: their tokens and their state. */
 import { detach } from "../../../_internal/detach.ts";
-import { warnOfLiteralSecrets } from "../../../_internal/net/literal_secret.ts";
+import { refuseLiteralSecrets } from "../../../_internal/net/literal_secret.ts";
 import { digestOf, readAuthorization } from "../../../_internal/net/secret.ts";
 import { checkValue } from "../../../_internal/options.ts";
 import type { Clock } from "../../../_internal/time.ts";
@@ -25,7 +25,7 @@ export class AgentTokens {
     if (agentTokens && password === undefined && token === undefined) {
       throw refuse('"agentTokens" needs a "token" too, or anyone could read the logs');
     }
-    warnOfLiteralSecrets(owner, { agentTokens });
+    refuseLiteralSecrets(owner, { agentTokens });
     for (const [name, secret] of Object.entries(agentTokens ?? {})) {
       const key = keyOf(checkValue(owner, `agentTokens.${name}`, secret, "secret"));
       if (name === "" || this.#names.has(key) || secret === password || secret === token) {
