@@ -19,7 +19,7 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
   kv: {},
   rpc: {
     // Loaded on first use: the registry's HTTP server, and the client that dials WebSockets through proxies.
-    ...{ "web": 7, "web/server": 29, "web/server/arrival": 1, "web/static": 1 },
+    ...{ "web": 7, "web/server": 30, "web/server/arrival": 1, "web/static": 1 },
     ...{ "web/routing": 8, "web/telemetry": 2 },
     ...{ "web/request": 24, "web/response": 9, "web/failures": 2 },
     ...{ "web/websocket": 18, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },

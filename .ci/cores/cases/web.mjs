@@ -21,7 +21,10 @@ const login = (authorization) => ({ headers: { authorization } });
 
 /** Sends the host's own `Request` to an app whose one route has these handlers. */
 function send(handlers, init) {
-  const app = new Application({ logError() {} }).all("/items/:id", ...handlers);
+  const app = new Application({ logError() {}, fallbackAddress: "192.0.2.1" }).all(
+    "/items/:id",
+    ...handlers,
+  );
   return Promise.resolve(app.fetch(new Request("http://localhost/items/caf%C3%A9?q=a+b", init)));
 }
 
