@@ -9,6 +9,7 @@ import { CheckedTemplate } from "./statements/foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
+import { withProperties } from "./statements/violated_rules.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
@@ -431,7 +432,12 @@ export abstract class RowChange<Row> extends Change<Row> {
     const statement = this.#toSql({ ...this.#state, set: values }, selection);
     const template = new CheckedTemplate(executor, statement).current();
     const query = (template instanceof Promise ? await template : template).bind({});
-    const result = await executor.execute(query, selection?.wide ?? false);
+    let result: DriverResult;
+    try {
+      result = await executor.execute(query, selection?.wide ?? false);
+    } catch (error) {
+      throw operation === "update" ? withProperties(error, info) : error;
+    }
     this.#refuseStale(result.changes);
     const outcome = {
       changes: result.changes,

@@ -96,6 +96,11 @@ export class DatabaseError extends CodedError {
   readonly table: string | undefined;
   /** The column, if the database reports it. */
   readonly column: string | undefined;
+  /**
+   * The model's properties that a violated rule is about, if `insert()` or `update()` can tell them.
+   * SQLite does not say which foreign key was violated.
+   */
+  readonly properties: readonly string[] = [];
   /** The violated constraint, if the database reports it. */
   readonly constraint: string | undefined;
   /** The database's own code. */

@@ -29,6 +29,7 @@ import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
+import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
 import { and } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
@@ -603,7 +604,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       statements.push((template instanceof Promise ? await template : template).bind({}));
     }
     const selection = fields && layOut(fields);
-    const result = await runAll(this.#executor, statements, selection?.wide ?? false);
+    const result = await runAll(this.#executor, statements, selection?.wide ?? false)
+      .catch((error) => Promise.reject(withProperties(error, info)));
     const outcome = {
       changes: result.changes,
       rows: selection ? selection.mapper(dialect)(result.rows) : [],

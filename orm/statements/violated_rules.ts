@@ -1,0 +1,65 @@
+/** Finds the properties behind a violated rule. A database names at most the rule and its columns. */
+import type { Column } from "../column.ts";
+import { DatabaseError } from "../errors.ts";
+import type { Sql } from "../sql.ts";
+import type { TableInfo } from "../table.ts";
+
+const VIOLATIONS: readonly string[] = ["unique", "check", "not_null", "foreign_key"];
+
+/** A string literal, a function's name, or, in the groups, the name of a column. */
+const TOKEN = /'(?:[^']|'')*'|[\p{L}\w$]+\(|"(?<quoted>(?:[^"]|"")*)"|(?<bare>[\p{L}\w$]+)/gu;
+
+function namesInText(text: string): string[] {
+  return Array.from(text.matchAll(TOKEN))
+    .flatMap(({ groups }) => groups!["quoted"]?.replaceAll('""', '"') ?? groups!["bare"] ?? []);
+}
+
+function namesIn({ chunks }: Sql): string[] {
+  return chunks.flatMap((chunk) => {
+    if (typeof chunk === "string") return namesInText(chunk);
+    return chunk.type === "identifier" ? chunk.names.slice(-1) : [];
+  });
+}
+
+/** Returns the names of the columns, perhaps among other words. */
+function columnNames(error: DatabaseError & { detail?: string }, info: TableInfo): string[] {
+  const { code, constraint = "", column, message, detail = "" } = error;
+  const { checks = {}, indexes = [] } = info.options;
+  if (code === "check" && Object.hasOwn(checks, constraint)) return namesIn(checks[constraint]!);
+
+  const index = indexes.find(({ name }) => name === constraint);
+  if (index !== undefined) return index.columns.map(({ name }) => name);
+
+  // SQLite lists a key as `table.column, …`, and PostgreSQL as `Key (column, …)=(…)`.
+  const listed = /^UNIQUE constraint failed: (?<key>.*)/s.exec(message)?.groups?.["key"];
+  if (listed !== undefined) return listed.split(", ").map((name) => name.split(".").at(-1)!);
+  const key = /^Key \((?<key>.*?)\)=\(/s.exec(detail)?.groups?.["key"];
+  if (key !== undefined) return namesInText(key);
+  if (column !== undefined) return [column];
+
+  // A rule without a name of its own: SQLite gives its text, and PostgreSQL names it after its columns.
+  if (message.startsWith("CHECK constraint failed")) return namesInText(constraint);
+  const stem = constraint.replace(/_(?:key|fkey|check)\d*$/, "");
+  const rules = [
+    ...Array.from(info.columns.values(), (one) => [one]),
+    ...info.options.uniques ?? [],
+  ];
+  return rules.map((columns) => columns.map(({ name }) => name))
+    .find((names) => [info.name, ...names].join("_") === stem) ?? [];
+}
+
+/** Adds `properties` to the error of a statement that has violated a rule of its table. */
+export function withProperties(error: unknown, info: TableInfo): unknown {
+  if (!(error instanceof DatabaseError) || !VIOLATIONS.includes(error.code)) return error;
+  if (error.table !== undefined && error.table !== info.name) return error;
+
+  const columns: Column[] = [...info.columns.values()];
+  const names = new Set(columnNames(error, info));
+  // The value of a generated column comes from others.
+  for (const { name, definition: { generated } } of columns) {
+    if (generated && names.delete(name)) namesIn(generated).forEach((other) => names.add(other));
+  }
+
+  const properties = columns.filter(({ name }) => names.has(name)).map(({ key }) => key);
+  return Object.assign(error, { properties });
+}
