@@ -327,7 +327,12 @@ function rowSchema(
     additionalProperties: false,
   });
   const jsonSchema = { input: () => source("input"), output: () => source("output") };
-  return { "~standard": { version: 1, vendor: "groundwork", validate, jsonSchema } };
+  const standard = { version: 1, vendor: "groundwork", validate, jsonSchema } as const;
+
+  // The reader of forms needs these to tell what an empty input means.
+  const nullable = [...columns].filter(([, one]) => !one.notNull).map(([key]) => key);
+  const schema = { "~standard": standard, "~columns": { isUpdate: !isInsert, nullable } };
+  return schema;
 }
 
 /**
