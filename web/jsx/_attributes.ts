@@ -1,27 +1,25 @@
 /** Writes attributes, each with the escaper that a template would use in its place. */
 import {
-  type attributeKind,
+  type AttributeKind,
   BLOCKED_URL,
   escapeMarkup,
   type Escaper,
   escaperFor,
+  isBooleanAttribute,
   isTrusted,
+  takesWords,
   TEXT,
   toText,
 } from "../template/escaping.ts";
 import { SafeContent } from "../template/safe_content.ts";
 import { type Kind, kindOf } from "./_attribute_kind.ts";
 import { warnOfHandler, warnOfName, warnOfSrcset, warnOfUrl, withWarning } from "./_blocked.ts";
-import { escapeCss } from "./_css.ts";
-import { attributeName, BOOLEAN_ATTRIBUTES } from "./_names.ts";
-
-type AttributeKind = ReturnType<typeof attributeKind>;
+import { escapeCss, isValueWithStrings, withUnit } from "./_css.ts";
+import { attributeName } from "./_names.ts";
 
 const NOT_ATTRIBUTES: ReadonlySet<string> = new Set(["children", "key", "ref"]);
 /** Also allows the prefixes of front-end libraries, as in `@click` and `:class`. */
 const VALID_NAME = /^[a-z_:@][\w:.@-]*$/i;
-/** These take the words `true` and `false`, and mean something else when they are absent. */
-const TAKES_WORDS = /^(?:aria-.*|data-.*|contenteditable|draggable|spellcheck|writingsuggestions)$/;
 /** A path on the same site with nothing to encode, which most links are. */
 const PLAIN_PATH = /^\/[\w\-.~/?=#]*$/;
 const CSS_PROPERTY = /^-{0,2}[a-z][\w-]*$/i;
@@ -30,8 +28,6 @@ const CSS_PROPERTY = /^-{0,2}[a-z][\w-]*$/i;
 const SKIPPED_IN_URL = /^[\u0000-\u0020]+|[\t\n\r]/g;
 /** Any `data:` but a bitmap can be loaded as a script or a document. */
 const RUNS_CODE = /^(?:(?:java|vb|live)script:|data:(?!image\/(?:avif|gif|jpeg|png|webp)[;,]))/i;
-/** HTML's dates and times have neither Temporal's annotations nor more than three decimals. */
-const BEYOND_HTML_TIME = /\[.*|(?<=\.\d{3})\d+/g;
 
 /** Writes one attribute of one tag. */
 export interface AttributeWriter {
@@ -63,15 +59,16 @@ export function attributeWriter(element: string, prop: string, isRefresh = false
 
   const name = attributeName(prop);
   const bare = ` ${name}`;
-  if (BOOLEAN_ATTRIBUTES.has(name)) return withoutValue((value) => value ? bare : "");
+  const lowerCase = name.toLowerCase();
+  if (isBooleanAttribute(element, lowerCase)) return withoutValue((value) => value ? bare : "");
 
   const start = `${bare}="`;
-  const whenTrue = TAKES_WORDS.test(name) ? `${start}true"` : bare;
-  const whenFalse = TAKES_WORDS.test(name) ? `${start}false"` : "";
-  const kind = kindOf(element, name.toLowerCase());
-  const escape = name === "datetime"
-    ? escapeTime
-    : valueEscaper(kind === "metaContent" && !isRefresh ? "plain" : kind, `<${element} ${name}>`);
+  const hasWords = takesWords(element, lowerCase);
+  const whenTrue = hasWords ? `${start}true"` : bare;
+  const whenFalse = hasWords ? `${start}false"` : "";
+  const kind = kindOf(element, lowerCase);
+  const place = `<${element} ${name}>`;
+  const escape = valueEscaper(kind === "metaContent" && !isRefresh ? "plain" : kind, place);
   const write = (value: unknown): string => {
     if (typeof value === "string") return start + escape(value) + '"';
     if (value === undefined || value === null) return "";
@@ -109,6 +106,8 @@ function valueEscaper(kind: Kind, place: string): Escaper {
     case "url":
       return (value) =>
         typeof value === "string" && PLAIN_PATH.test(value) ? value : escapeUrl(value);
+    case "urlList":
+      return escapeUrl;
     case "srcset":
       return withWarning(escape, warnOfSrcset, place);
     case "js":
@@ -139,11 +138,6 @@ function escapeGuess(value: unknown, isList: boolean): string {
   return runsCode ? BLOCKED_URL : escapeMarkup(text);
 }
 
-function escapeTime(value: unknown): string {
-  const text = escapePlain(value);
-  return typeof value === "object" ? text.replace(BEYOND_HTML_TIME, "") : text;
-}
-
 function escapePlain(value: unknown): string {
   if (typeof value === "string") return escapeMarkup(value);
   return typeof value === "number" ? `${value}` : escapeMarkup(toText(value));
@@ -160,8 +154,12 @@ function declarations(style: object, escape: Escaper): string {
     if (isAbsent || !CSS_PROPERTY.test(key)) continue;
 
     // Custom properties are case-sensitive.
-    const property = key.startsWith("--") ? key : key.replace(/[A-Z]/g, "-$&").toLowerCase();
-    written.push(`${property}:${escape(value)}`);
+    const isCustom = key.startsWith("--");
+    const property = isCustom ? key : key.replace(/[A-Z]/g, "-$&").toLowerCase();
+    // A custom property can end up where a string is an address, as in `image-set()`.
+    const hasStrings = !isCustom && typeof value === "string" && isValueWithStrings(value);
+    const sized = !isCustom && typeof value === "number" ? withUnit(property, value) : value;
+    written.push(`${property}:${hasStrings ? escapeMarkup(value) : escape(sized)}`);
   }
   return written.join(";");
 }

@@ -50,6 +50,46 @@ function isHarmless(text: string): boolean {
   return depth === 0;
 }
 
+/** A closed string without escapes. */
+const STRING = /"[^"\\\n\r\f]*"|'[^'\\\n\r\f]*'/g;
+
+/** Whether a value has strings, such as the names of fonts, and only harmless text between them. */
+export function isValueWithStrings(text: string): boolean {
+  const between = text.split(STRING);
+  return between.length > 1 && between.every(isHarmless);
+}
+
+/** The properties for which a bare number has a meaning, without their vendors' prefixes. */
+const TAKES_NUMBER: ReadonlySet<string> = new Set([
+  ...[
+    "animation",
+    "animation-iteration-count",
+    "aspect-ratio",
+    "order",
+    "scale",
+    "z-index",
+    "zoom",
+  ],
+  ...["border-image", "border-image-outset", "border-image-slice", "border-image-width"],
+  ...["mask-border", "mask-border-outset", "mask-border-slice", "mask-border-width"],
+  ...["mask-box-image", "mask-box-image-outset", "mask-box-image-slice", "mask-box-image-width"],
+  ...["box-flex", "box-ordinal-group", "flex", "flex-grow", "flex-shrink", "reading-order"],
+  ...["column-count", "columns", "orphans", "widows", "flex-line-count"],
+  ...["font-size-adjust", "font-weight", "hyphenate-limit-chars", "initial-letter", "line-clamp"],
+  ...["line-height", "math-depth", "max-lines", "tab-size"],
+  ...["grid-area", "grid-column", "grid-column-end", "grid-column-start"],
+  ...["grid-row", "grid-row-end", "grid-row-start"],
+  ...["fill-opacity", "flood-opacity", "opacity", "shape-image-threshold", "stop-opacity"],
+  ...["stroke-dasharray", "stroke-dashoffset", "stroke-miterlimit", "stroke-opacity"],
+  "stroke-width",
+]);
+
+/** Returns a number as a length in pixels, unless its property takes it as it is. */
+export function withUnit(property: string, value: number): string {
+  const isBare = value === 0 || TAKES_NUMBER.has(property.replace(/^-[a-z]+-/, ""));
+  return isBare ? `${value}` : `${value}px`;
+}
+
 /** Writes a value in CSS with the templates' escaper for its place, or whole if it is harmless. */
 export function escapeCss(value: unknown, escape: Escaper, place: string): string {
   const written = escape(value);

@@ -149,34 +149,6 @@ export function attributeName(prop: string): string {
   return SPELLINGS.get(lowerCase) ?? lowerCase;
 }
 
-/** The attributes that any truthy value turns on. `precompile` decides that for these itself. */
-export const BOOLEAN_ATTRIBUTES: ReadonlySet<string> = new Set([
-  "allowfullscreen",
-  "async",
-  "autofocus",
-  "autoplay",
-  "checked",
-  "controls",
-  "default",
-  "defer",
-  "disabled",
-  "formnovalidate",
-  "inert",
-  "ismap",
-  "itemscope",
-  "loop",
-  "multiple",
-  "muted",
-  "nomodule",
-  "novalidate",
-  "open",
-  "playsinline",
-  "readonly",
-  "required",
-  "reversed",
-  "selected",
-]);
-
 /** The elements without an end tag (HTML, section 13.1.2), and the obsolete `param`. */
 export const VOID_ELEMENTS: ReadonlySet<string> = new Set([
   "area",

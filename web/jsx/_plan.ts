@@ -3,6 +3,7 @@
  * through the same writers as values do, which gives both transforms the same page.
  */
 import { escapeMarkup } from "../template/escaping.ts";
+import { isTimeInput } from "../template/time_inputs.ts";
 import type { AttributeWriter } from "./_attributes.ts";
 import {
   type Attribute,
@@ -69,6 +70,16 @@ export function attributesOf(node: TagNode, values: readonly unknown[]): Attribu
   });
 }
 
+/** Whether a tag is an input whose type is, or can later be, one for dates and times. */
+function mayHoldTime(node: TagNode, values: readonly unknown[]): boolean {
+  return node.name === "input" &&
+    node.attributes.some((attribute) =>
+      "index" in attribute
+        ? (values[attribute.index] as Attribute).name === "type"
+        : attribute.name === "type" && isTimeInput(String(attribute.value))
+    );
+}
+
 class Planner {
   readonly #values: readonly unknown[];
   readonly #steps: Step[] = [];
@@ -103,7 +114,7 @@ class Planner {
 
   #addTag(node: TagNode): void {
     const tag = Tag.named(node.name);
-    const isWrittenWhole = tag.isRaw ||
+    const isWrittenWhole = tag.isRaw || tag.dropsFirstNewline || mayHoldTime(node, this.#values) ||
       attributesOf(node, this.#values).some(({ name }) => name === "children" || isHttpEquiv(name));
     if (isWrittenWhole) return this.#addStep("element", -1, undefined, node);
 

@@ -4,6 +4,7 @@ import {
   ContextError,
   escaperFor,
   isTrusted,
+  keepFirstNewline,
   scanText,
   TEXT,
 } from "../template/escaping.ts";
@@ -36,8 +37,7 @@ export function rawText(start: Context, values: readonly unknown[]): string {
     unscanned = "";
   }
 
-  // A browser drops the line break that follows the start tag.
-  return element === "textarea" && /^[\r\n]/.test(html) ? `\n${html}` : html;
+  return element === "textarea" ? keepFirstNewline(html) : html;
 }
 
 /** Returns the context that follows the start tag of a raw element. */

@@ -3,7 +3,13 @@
  * depends on the tag that it ends up in.
  */
 import { isHonoElement, renderHono } from "../response/hono_element.ts";
-import { type Context, escapeMarkup, isTrusted, toText } from "../template/escaping.ts";
+import {
+  type Context,
+  escapeMarkup,
+  isTrusted,
+  keepFirstNewline,
+  toText,
+} from "../template/escaping.ts";
 import { SafeContent } from "../template/safe_content.ts";
 import type { Attribute, TagNode, TemplateNode } from "./_parse_template.ts";
 import { attributesOf, planOf } from "./_plan.ts";
@@ -148,6 +154,9 @@ class Writer {
       const values = flatten(props["children"], context.content, depth);
       const toHtml = (ready: unknown[]) => rawText(context, joinStrings(ready));
       this.#append(values instanceof Promise ? values.then(toHtml) : toHtml(values));
+    } else if (tag.dropsFirstNewline) {
+      const html = render(props["children"], depth);
+      this.#append(typeof html === "string" ? keepFirstNewline(html) : html.then(keepFirstNewline));
     } else if (!tag.isVoid) {
       this.write(props["children"], depth);
     }

@@ -1,4 +1,5 @@
-import { toText } from "../template/escaping.ts";
+import { DROPS_FIRST_NEWLINE, toText } from "../template/escaping.ts";
+import { isTimeInput, timeInputText } from "../template/time_inputs.ts";
 import { type AttributeWriter, attributeWriter } from "./_attributes.ts";
 import { attributeName, VOID_ELEMENTS } from "./_names.ts";
 
@@ -34,6 +35,7 @@ export class Tag {
   readonly end: string;
   readonly isVoid: boolean;
   readonly isRaw: boolean;
+  readonly dropsFirstNewline: boolean;
   readonly #writers = new Map<string, AttributeWriter>();
 
   private constructor(name: string) {
@@ -47,6 +49,7 @@ export class Tag {
     this.start = this.element === "html" ? `<!DOCTYPE html><${name}` : `<${name}`;
     this.isVoid = VOID_ELEMENTS.has(this.element);
     this.isRaw = RAW_ELEMENTS.has(this.element);
+    this.dropsFirstNewline = DROPS_FIRST_NEWLINE.has(this.element);
     this.end = this.isVoid ? "" : `</${name}>`;
   }
 
@@ -62,6 +65,8 @@ export class Tag {
   /** Returns the whole start tag. */
   open(props: Props): string {
     const isRefresh = this.element === "meta" && mayRefresh(props);
+    if (this.element === "input") props = withTimeTexts(props);
+
     let html = this.start;
     for (const prop of Object.keys(props)) {
       if (prop === "children") continue;
@@ -75,6 +80,27 @@ export class Tag {
 /** Returns whether a prop decides what the `content` of a `<meta>` means. */
 export function isHttpEquiv(prop: string): boolean {
   return attributeName(prop) === "http-equiv";
+}
+
+/** Writes Temporal's values as the type of an input takes them. */
+function withTimeTexts(props: Props): Props {
+  const { type } = props;
+  if (typeof type !== "string" || !isTimeInput(type)) return props;
+
+  const written = { ...props };
+  for (const name of ["value", "min", "max"]) {
+    const value = props[name];
+    if (typeof value !== "object" || value === null) continue;
+
+    const text = toText(value);
+    if (text.endsWith("Z")) {
+      throw new TypeError(
+        `Cannot write an instant in <input type="${type}">: give it a zone with toZonedDateTimeISO()`,
+      );
+    }
+    written[name] = timeInputText(type, text);
+  }
+  return written;
 }
 
 function mayRefresh(props: Props): boolean {

@@ -15,7 +15,7 @@ export type Url = string | URL | SafeContent;
 /** An instance of a class of `Temporal`, for compilers with or without its declarations. */
 export type TemporalValue = { readonly [Symbol.toStringTag]: `Temporal.${string}` };
 
-/** CSS properties, in camel case or with hyphens. A number gets no unit. */
+/** CSS properties, in camel case or with hyphens. A number is in pixels where a length is due. */
 export type Style = Readonly<
   Record<string, string | number | SafeContent | false | null | undefined>
 >;

@@ -13,11 +13,10 @@ function assertWritten(tag, name, value, expected = value) {
 }
 
 const GUESSED = [
-  ...["action", "icon", "during", "security", "online", "once", "on", "src", "srcset", "url"]
+  ...["action", "icon", "image-url", "imgsrc", "src", "srcset", "url"]
     .map((name) => ["p", `data-${name}`]),
   ["iconify-icon", "icon"],
   ["my-button", "action"],
-  ["my-status", "online"],
   ["a", ":href"],
   ["svg", "xmlns:dc"],
   ["p", "itemid"],

@@ -16,7 +16,8 @@ const PLACES = [
   ['<button formaction="{{.}}"></button>', (formAction) => h("button", { formAction })],
   ['<img srcset="{{.}}">', (srcSet) => h("img", { srcSet })],
   ['<p style="{{.}}"></p>', (style) => h("p", { style })],
-  ['<p style="font-family:{{.}}"></p>', (fontFamily) => h("p", { style: { fontFamily } })],
+  // A standard property also takes closed strings, which generated_e2e_test.ts gives to a browser.
+  ['<p style="--font:{{.}}"></p>', (font) => h("p", { style: { "--font": font } })],
   ['<p onclick="{{.}}"></p>', (code) => h("p", { ONCLICK: code })],
   ['<iframe srcdoc="{{.}}"></iframe>', (srcdoc) => h("iframe", { srcdoc })],
   [

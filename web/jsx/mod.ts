@@ -1,8 +1,8 @@
 /**
  * JSX for pages that the server renders, escaped by the rules of the templates.
  *
- * Set `jsxImportSource` to this module, and `jsx` to `"precompile"` (Deno) or `"react-jsx"`. Then
- * `c.html(<Page />)` sends a page.
+ * Set `jsxImportSource` to this module, and `jsx` to `"react-jsx"`. Then `c.html(<Page />)` sends
+ * a page. Deno's `"precompile"` is faster, but drops the spaces at the end of an element's text.
  *
  * @module
  */

@@ -16,6 +16,7 @@ import {
 import { TemplateError, type TemplateSource } from "./_error.ts";
 import { type Escaper, escaperFor, toText } from "./_escape.ts";
 import { isTrue, lookUp, type TemplateFunction } from "./_functions.ts";
+import { keepFirstNewline } from "./html_attributes.ts";
 import type {
   ActionNode,
   BranchNode,
@@ -53,6 +54,8 @@ interface State {
   variables: unknown[];
   depth: number;
   iterations: number;
+  /** The last position in the output at which a browser would drop a line break. */
+  dropsNewlineAt: number;
 }
 
 const NORMAL = 0;
@@ -108,7 +111,7 @@ export function compile(root: Definition, environment: Environment): (data: unkn
   }
   const { maxOutputLength } = environment.limits;
   return (data) => {
-    const state: State = { output: "", variables: [], depth: 0, iterations: 0 };
+    const state: State = { output: "", variables: [], depth: 0, iterations: 0, dropsNewlineAt: -1 };
     run(state, data);
     if (state.output.length > maxOutputLength) throw tooLong(root.source, 0, maxOutputLength);
     return state.output;
@@ -239,10 +242,11 @@ class Compiler {
     { definition }: Frame,
   ): { run: Run; end: Context } {
     let { text } = node;
+    let dropsNewline = false;
     let end = context;
     if (this.#environment.escapes) {
       try {
-        ({ text, context: end } = scanText(context, text));
+        ({ text, context: end, dropsNewline } = scanText(context, text));
       } catch (error) {
         if (!(error instanceof ContextError)) throw error;
         this.#fail(definition, node.offset + error.at, error.message);
@@ -251,6 +255,7 @@ class Compiler {
     return {
       run: (state) => {
         state.output += text;
+        if (dropsNewline) state.dropsNewlineAt = state.output.length;
         return NORMAL;
       },
       end,
@@ -282,7 +287,10 @@ class Compiler {
     const run: Run = (state, dot) => {
       const value = evaluate(state, dot);
       try {
-        state.output += escape(value);
+        const html = escape(value);
+        state.output += state.output.length === state.dropsNewlineAt
+          ? keepFirstNewline(html)
+          : html;
       } catch (error) {
         throw executionError(error, source, offset);
       }

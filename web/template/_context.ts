@@ -7,6 +7,7 @@
  * Text is the template author's and trusted to mean what it says; what is refused is text of which
  * this scanner and a browser might see different structure.
  */
+import { type AttributeKind, attributeKind, DROPS_FIRST_NEWLINE } from "./html_attributes.ts";
 import { scanScript } from "./_script.ts";
 
 /** Where the HTML tokenizer is. */
@@ -27,19 +28,6 @@ export type HtmlState =
   | "bogus"
   /** Inside script, style, textarea, title and the other elements without child markup. */
   | "raw";
-
-/** The kind of an attribute's value. */
-export type AttributeKind =
-  | "plain"
-  | "url"
-  | "srcset"
-  | "js"
-  | "css"
-  | "srcdoc"
-  | "metaContent"
-  | "animation"
-  | "scriptType"
-  | "forbidden";
 
 /**
  * Where a URL is: nothing yet, maybe in its scheme, past it, in query or fragment; somewhere before
@@ -123,27 +111,6 @@ const RAW_ELEMENTS = new Set([
   "noframes",
   "plaintext",
 ]);
-const URL_ATTRIBUTES = [
-  "action",
-  "archive",
-  "background",
-  "cite",
-  "classid",
-  "codebase",
-  "data",
-  "formaction",
-  "href",
-  "icon",
-  "itemid",
-  "longdesc",
-  "manifest",
-  "ping",
-  "poster",
-  "profile",
-  "src",
-  "usemap",
-  "xmlns",
-];
 const NOT_DYNAMIC = new Set([
   "accept-charset",
   "charset",
@@ -162,58 +129,11 @@ const NOT_DYNAMIC = new Set([
   "type",
 ]);
 
-interface AttributeRule {
-  readonly kind: AttributeKind;
-  readonly name: RegExp;
-  /** The elements on which the name has that meaning; by default all. */
-  readonly element?: RegExp;
-}
-
-/** A prefix such as `xlink:` in SVG, or that of a framework's binding, if the name has one. */
-const NAMESPACE = "(?!data-)[^:]*:|(?!.*:)";
-
-/** Matches the names in any namespace. */
-function named(names: string): RegExp {
-  return new RegExp(`^(?:${NAMESPACE})(?:${names})$`);
-}
-
-/** Also matches `data-NAME`, whose value scripts tend to move to `NAME`, as lazy loaders do. */
-function namedOrDeferred(names: string): RegExp {
-  return new RegExp(`^(?:data-|${NAMESPACE})(?:${names})$`);
-}
-
-/** The attributes whose values are more than text. The first rule that matches applies. */
-const ATTRIBUTE_RULES: readonly AttributeRule[] = [
-  { kind: "url", name: /^xmlns:/ },
-  { kind: "js", name: namedOrDeferred("on.*") },
-  { kind: "css", name: namedOrDeferred("style") },
-  { kind: "srcset", name: namedOrDeferred("srcset|imagesrcset") },
-  { kind: "srcdoc", name: namedOrDeferred("srcdoc") },
-  { kind: "url", name: namedOrDeferred(URL_ATTRIBUTES.join("|")) },
-  { kind: "url", name: /^data-.*(?:src|ur[il])/ },
-  // These change what other attributes mean.
-  { kind: "forbidden", name: named("http-equiv|attributename") },
-  { kind: "metaContent", name: named("content"), element: /^meta$/ },
-  { kind: "scriptType", name: named("type|language"), element: /^script$/ },
-  {
-    kind: "animation",
-    name: named("to|from|by|values"),
-    element: /^(?:set|animate|animatemotion|animatetransform)$/,
-  },
-];
-
-/** Returns the kind of the value of `name` on `element`. Both are in lower case. */
-export function attributeKind(element: string, name: string): AttributeKind {
-  const applies = (rule: AttributeRule) =>
-    rule.name.test(name) && (rule.element?.test(element) ?? true);
-  return ATTRIBUTE_RULES.find(applies)?.kind ?? "plain";
-}
-
 /** Whether an action may write `name` as an attribute's name. */
 export function isSafeAttributeName(element: string, name: string): boolean {
   const lower = name.toLowerCase();
   return /^[a-z][a-z0-9-]{0,63}$/.test(lower) && !NOT_DYNAMIC.has(lower) &&
-    attributeKind(element, lower) === "plain";
+    ["plain", "time"].includes(attributeKind(element, lower));
 }
 
 /** The parts of a context in which all branches must agree. */
@@ -281,16 +201,27 @@ export function describe(c: Context): string {
   }
 }
 
-/** Scans `text` from `context`. Returns where it ends, and the text with quotes added to values. */
-export function scanText(context: Context, text: string): { context: Context; text: string } {
+/** The result of scanning a text. */
+export interface Scanned {
+  /** The context at its end. */
+  readonly context: Context;
+  /** The text, with quotes added to values. */
+  readonly text: string;
+  /** Whether it ends with a start tag after which a browser drops a line break. */
+  readonly dropsNewline: boolean;
+}
+
+/** Scans `text` from `context`. */
+export function scanText(context: Context, text: string): Scanned {
   const scanner = new Scanner(context, text);
   scanner.run();
-  return { context: scanner.context, text: scanner.output };
+  return { context: scanner.context, text: scanner.output, dropsNewline: scanner.dropsNewline };
 }
 
 class Scanner {
   context: Context;
   output = "";
+  dropsNewline = false;
   readonly #text: string;
   #at = 0;
 
@@ -412,6 +343,7 @@ class Scanner {
   #endTag(): void {
     const { element, scriptType } = this.context;
     this.context = TEXT;
+    this.dropsNewline = this.#at === this.#text.length && DROPS_FIRST_NEWLINE.has(element);
     if (!RAW_ELEMENTS.has(element)) return;
     let content: Context["content"] = "text";
     if (element === "style") content = "css";
@@ -482,6 +414,11 @@ class Scanner {
     switch (this.context.attribute) {
       case "url":
         return this.#set(scanUrl(this.context, value));
+      case "urlList": {
+        const urls = value.split(/[\t\n\f\r ]/);
+        if (urls.length > 1) this.#set({ urlPart: "start", prefix: "" });
+        return this.#set(scanUrl(this.context, urls.at(-1)!));
+      }
       case "js":
         return this.#scanScript(value);
       case "css":

@@ -152,13 +152,23 @@ function normalizeUrl(text: string): string {
 
 function schemeIsSafe(text: string): boolean {
   const end = text.search(/[:/?#]/);
-  return end < 0 || text[end] !== ":" || SAFE_SCHEMES.has(text.slice(0, end).trim().toLowerCase());
+  if (end < 0 || text[end] !== ":") return true;
+
+  // No scheme has these characters, so `c_fill,ar_16:9/a.jpg` is a path.
+  const scheme = text.slice(0, end);
+  return SAFE_SCHEMES.has(scheme.trim().toLowerCase()) || /[,_]/.test(scheme);
 }
 
 function urlStart(value: unknown): string {
   if (isTrusted(value, "url")) return normalizeUrl(value.text);
   const text = toText(value);
   return schemeIsSafe(text) ? normalizeUrl(text) : BLOCKED_URL;
+}
+
+function urlListStart(value: unknown): string {
+  const isVouchedFor = isTrusted(value, "url");
+  const filter = (url: string) => isVouchedFor ? normalizeUrl(url) : urlStart(url);
+  return toText(value).replace(/[^\t\n\f\r ]+/g, filter);
 }
 
 function urlInScheme(value: unknown): string {
@@ -182,21 +192,32 @@ export function queryEscape(text: string): string {
   return encodeURIComponent(text.toWellFormed()).replace(/[!'()*]/g, percentEncode);
 }
 
-/** One image of a `srcset` (WHATWG HTML, "Srcset attributes"), in which a comma would begin the next. */
-function imageCandidate(url: string, descriptors: readonly string[] = []): string {
-  return [normalizeUrl(url).replaceAll(",", "%2C"), ...descriptors].join(" ");
-}
+/**
+ * One image of a `srcset` (WHATWG HTML, "Srcset attributes"). Its address runs to the next white
+ * space, and only a comma at its end separates it from the next image.
+ */
+const IMAGE_CANDIDATE =
+  /(?<url>[^\t\n\f\r ,](?:[^\t\n\f\r ]*[^\t\n\f\r ,])?)(?<descriptors>[^,]*)/g;
 
-function filterImageCandidate(text: string): string {
-  const [url = "", ...descriptors] = text.trim().split(/\s+/);
-  const isSafe = schemeIsSafe(url) && descriptors.every((word) => /^[\d.]{1,16}[wxh]$/.test(word));
-  return isSafe ? imageCandidate(url, descriptors) : BLOCKED_URL;
+function isSafeImage(url: string, descriptors: string): boolean {
+  const isSize = (word: string) => word === "" || /^[\d.]{1,16}[wxh]$/.test(word);
+  return schemeIsSafe(url) && descriptors.split(/[\t\n\f\r ]/).every(isSize);
 }
 
 function filterSrcset(value: unknown): string {
   const text = toText(value);
-  if (isTrusted(value, "url")) return imageCandidate(text);
-  return isTrusted(value, "srcset") ? text : text.split(",").map(filterImageCandidate).join(", ");
+  if (isTrusted(value, "srcset")) return text;
+  if (isTrusted(value, "url")) return normalizeUrl(text).replace(/^,|,$/g, "%2C");
+  return text.replace(
+    IMAGE_CANDIDATE,
+    (image, url, descriptors) => isSafeImage(url, descriptors) ? image : BLOCKED_URL,
+  );
+}
+
+/** HTML's dates and times have neither Temporal's annotations nor more than three decimals. */
+function htmlTime(value: unknown): string {
+  const text = toText(value);
+  return typeof value === "object" ? text.replace(/\[.*|(?<=\.\d{3})\d+/g, "") : text;
 }
 
 function filterMetaContent(value: unknown): string {
@@ -274,7 +295,10 @@ function valueEscaper(c: Context): { escape: Escaper; context: Context } | strin
   switch (c.attribute) {
     case "plain":
       return { escape: plainText, context: c };
+    case "time":
+      return { escape: htmlTime, context: c };
     case "url":
+    case "urlList":
       return urlEscaper(c);
     case "js":
     case "css":
@@ -296,8 +320,10 @@ function valueEscaper(c: Context): { escape: Escaper; context: Context } | strin
 
 function urlEscaper(c: Context): { escape: Escaper; context: Context } | string {
   switch (c.urlPart) {
-    case "start":
-      return { escape: urlStart, context: { ...c, urlPart: "scheme", prefix: "" } };
+    case "start": {
+      const escape = c.attribute === "urlList" ? urlListStart : urlStart;
+      return { escape, context: { ...c, urlPart: "scheme", prefix: "" } };
+    }
     case "scheme":
       return { escape: urlInScheme, context: { ...c, prefix: "" } };
     case "path":

@@ -1,5 +1,13 @@
 /** The templates' rules of escaping, which JSX follows too. */
-export { attributeKind, type Context, ContextError, scanText, TEXT } from "./_context.ts";
+export {
+  type AttributeKind,
+  attributeKind,
+  DROPS_FIRST_NEWLINE,
+  isBooleanAttribute,
+  keepFirstNewline,
+  takesWords,
+} from "./html_attributes.ts";
+export { type Context, ContextError, scanText, TEXT } from "./_context.ts";
 export {
   BLOCKED_URL,
   escapeMarkup,
