@@ -13,6 +13,7 @@ import { LIMITS } from "./_options.ts";
 import { checkLimits, checkOptions } from "../_internal/options.ts";
 import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
+import type { Field } from "./request/body_readers.ts";
 import { cancellableBody } from "./request/cancellable_body.ts";
 
 const SAVE_RULES = { overwrite: "boolean" } as const;
@@ -75,20 +76,39 @@ const LF = 0x0a;
 const DASH = 0x2d;
 
 const NOTHING = new Uint8Array(0);
-const END_OF_HEAD = new Uint8Array([CR, LF, CR, LF]);
 
-/** Finds a run of bytes. `Buffer`, where there is one, is many times faster than a loop. */
-function indexOf(bytes: Uint8Array, wanted: Uint8Array): number {
-  const native = globalThis.Buffer?.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (native !== undefined) return native.indexOf(wanted);
+/** Horspool's search for a run of up to 255 bytes. On Deno, `Buffer.indexOf()` is a slow loop. */
+class ByteSearch {
+  readonly #wanted: Uint8Array;
+  /** How far the search moves on, by the byte under the end of the run. */
+  readonly #skips = new Uint8Array(256);
 
-  for (let at = bytes.indexOf(wanted[0]!); at >= 0; at = bytes.indexOf(wanted[0]!, at + 1)) {
-    let length = 1;
-    while (length < wanted.length && bytes[at + length] === wanted[length]) length++;
-    if (length === wanted.length) return at;
+  constructor(wanted: Uint8Array) {
+    this.#wanted = wanted;
+    this.#skips.fill(wanted.length);
+    for (let at = 0; at < wanted.length - 1; at++) {
+      this.#skips[wanted[at]!] = wanted.length - 1 - at;
+    }
   }
-  return -1;
+
+  /**
+   * Returns the first position of the run, or -1. It compares from the front: a delimiter has only one
+   * CR, so partial matches cannot overlap, and the time is linear for any boundary and any body.
+   */
+  findIn(bytes: Uint8Array): number {
+    const wanted = this.#wanted;
+    const skips = this.#skips;
+    const last = wanted.length - 1;
+    for (let at = 0; at + last < bytes.length; at += skips[bytes[at + last]!]!) {
+      let length = 0;
+      while (length <= last && bytes[at + length] === wanted[length]) length++;
+      if (length > last) return at;
+    }
+    return -1;
+  }
 }
+
+const END_OF_HEAD = /* @__PURE__ */ new ByteSearch(new Uint8Array([CR, LF, CR, LF]));
 
 /** Writes each byte of a text's UTF-8 as one character. */
 function toByteString(text: string): string {
@@ -104,12 +124,14 @@ function bad(why: string): never {
 class Splitter {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
   readonly #delimiter: Uint8Array;
+  readonly #search: ByteSearch;
   /** The unconsumed input. The first boundary has no line before it: it gets one. */
   #buffer: Uint8Array = new Uint8Array([CR, LF]);
 
   constructor(body: ReadableStream<Uint8Array>, boundary: string) {
     this.#reader = body.getReader();
     this.#delimiter = Uint8Array.from(`\r\n--${boundary}`, (char) => char.charCodeAt(0));
+    this.#search = new ByteSearch(this.#delimiter);
   }
 
   async #fill(): Promise<void> {
@@ -122,7 +144,7 @@ class Splitter {
   async next(): Promise<Uint8Array | undefined> {
     while (true) {
       const buffer = this.#buffer;
-      const index = indexOf(buffer, this.#delimiter);
+      const index = this.#search.findIn(buffer);
       if (index === 0) {
         this.#buffer = buffer.subarray(this.#delimiter.length);
         return undefined;
@@ -182,7 +204,7 @@ class Splitter {
         this.#buffer = buffer.subarray(2);
         return "";
       }
-      const end = indexOf(buffer, END_OF_HEAD);
+      const end = END_OF_HEAD.findIn(buffer);
       if (end > maxBytes || (end < 0 && buffer.length > maxBytes)) {
         throw new HttpError(431, "The headers of a part are too large");
       }
@@ -295,7 +317,7 @@ export class MultipartPart {
     // Each blob holds a copy outside of the heap; joining them copies nothing more.
     const blobs: Blob[] = [];
     for (let chunk = await this.#next(); chunk !== undefined; chunk = await this.#next()) {
-      blobs.push(new Blob([new Uint8Array(chunk)]));
+      blobs.push(new Blob([chunk as Uint8Array<ArrayBuffer>]));
     }
     return new File(blobs, this.filename ?? this.name, { type: this.type });
   }
@@ -446,7 +468,7 @@ function parseDisposition(head: string): Map<string, string> {
 
 /** Decodes `application/x-www-form-urlencoded` as it comes, for the same reason as files. */
 class UrlencodedDecoder {
-  readonly #form: FormData;
+  readonly #fields: Field[] = [];
   #bytes: Uint8Array = new Uint8Array(64);
   #length = 0;
   #name: string | undefined;
@@ -455,9 +477,8 @@ class UrlencodedDecoder {
   #escapeLength = 0;
   #fieldsLeft: number;
 
-  constructor(form: FormData, maxFields: number) {
+  constructor(maxFields: number) {
     this.#fieldsLeft = maxFields;
-    this.#form = form;
   }
 
   push(chunk: Uint8Array): void {
@@ -510,13 +531,14 @@ class UrlencodedDecoder {
   #pair(): void {
     if (this.#fieldsLeft-- <= 0) throw new HttpError(413, "The form has too many fields");
     const text = this.#take();
-    if (this.#name !== undefined) this.#form.append(this.#name, text);
-    else if (text !== "") this.#form.append(text, "");
+    if (this.#name !== undefined) this.#fields.push([this.#name, text]);
+    else if (text !== "") this.#fields.push([text, ""]);
     this.#name = undefined;
   }
 
-  end(): void {
+  end(): Field[] {
     this.#pair();
+    return this.#fields;
   }
 }
 
@@ -542,24 +564,44 @@ export async function readForm(
   source: MultipartSource,
   limits: Partial<MultipartLimits> = {},
 ): Promise<FormData> {
-  const form = new FormData();
-  const type = source.headers.get("content-type") ?? "";
-  if (/^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type)) {
-    const { urlencodedFields } = checkLimits(
-      "readForm()",
-      DEFAULT_MULTIPART_LIMITS,
-      limits,
-      LIMITS,
-    );
-    const decoder = new UrlencodedDecoder(form, urlencodedFields);
-    if (source.body !== null) { for await (const chunk of source.body) decoder.push(chunk); }
-    decoder.end();
-    return form;
+  return toFormData(await readFields(source, limits));
+}
+
+/** Whether a content type is that of a URL-encoded form. */
+export function isUrlencoded(type: string | null): boolean {
+  return /^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type ?? "");
+}
+
+/** Decodes a URL-encoded form whose bytes are at hand. */
+export function decodeFields(bytes: Uint8Array): Field[] {
+  const decoder = new UrlencodedDecoder(DEFAULT_MULTIPART_LIMITS.urlencodedFields);
+  decoder.push(bytes);
+  return decoder.end();
+}
+
+/** Reads a form of either type into a list, which is several times cheaper than a `FormData`. */
+export async function readFields(
+  source: MultipartSource,
+  limits: Partial<MultipartLimits> = {},
+): Promise<Field[]> {
+  if (isUrlencoded(source.headers.get("content-type"))) {
+    const all = checkLimits("readForm()", DEFAULT_MULTIPART_LIMITS, limits, LIMITS);
+    const decoder = new UrlencodedDecoder(all.urlencodedFields);
+    for await (const chunk of source.body ?? []) decoder.push(chunk);
+    return decoder.end();
   }
+
+  const fields: Field[] = [];
   // Held in memory anyway: a field is as large as the body may be.
   for await (const part of readMultipart(source, { fieldBytes: Infinity, ...limits })) {
-    if (part.filename === undefined) form.append(part.name, await part.text());
-    else form.append(part.name, await part.file());
+    fields.push([part.name, part.filename === undefined ? await part.text() : await part.file()]);
   }
+  return fields;
+}
+
+/** Puts a list of fields into a `FormData`. */
+export function toFormData(fields: readonly Field[]): FormData {
+  const form = new FormData();
+  for (const [name, value] of fields) form.append(name, value);
   return form;
 }

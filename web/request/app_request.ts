@@ -14,7 +14,12 @@ export interface ParseBodyOptions {
   all?: boolean;
   /** Makes nested objects of names with dots, such as `address.city`. @default {false} */
   dot?: boolean;
-  /** Leaves out empty strings, and file inputs without a file. @default {false} */
+  /**
+   * Leaves out a field that is an empty string, or a file input without a file. An array keeps its
+   * positions, and is left out only if all of its values are empty.
+   *
+   * @default {false}
+   */
   omitEmpty?: boolean;
 }
 

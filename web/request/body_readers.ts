@@ -4,6 +4,18 @@ import { invalidBody } from "./body_error.ts";
 /** The method that resolves to the whole body, the same bytes each time. */
 export const CONTENT = Symbol("content");
 
+/** The method that resolves to the fields of a form, without the cost of a `FormData`. */
+export const FIELDS = Symbol("fields");
+
+/** One field of a form, as it was sent. */
+export type Field = readonly [name: string, value: string | File];
+
+/** Reads the fields of a request's form, in their order. */
+export async function fieldsOf(request: Request): Promise<readonly Field[]> {
+  const read = (request as { [FIELDS]?: () => Promise<readonly Field[]> })[FIELDS];
+  return read === undefined ? [...await request.formData()] : await read.call(request);
+}
+
 const decoder = new TextDecoder();
 
 /** Reads the body of a platform's request or response. Node.js has `bytes()` only from 20.16. */

@@ -1,6 +1,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import type { ParseBodyOptions, ParsedBody } from "./app_request.ts";
+import { type Field, fieldsOf } from "./body_readers.ts";
 import { isEmptyInput } from "./empty_input.ts";
 
 const FORM_TYPE = /^(?:multipart\/form-data|application\/x-www-form-urlencoded)\s*(?:;|$)/i;
@@ -10,19 +11,21 @@ const BODY_RULES = { all: "boolean", dot: "boolean", omitEmpty: "boolean" } as c
 export async function parseBody(request: Request, options: ParseBodyOptions): Promise<ParsedBody> {
   options = checkOptions("parseBody()", options, BODY_RULES);
   if (!FORM_TYPE.test(request.headers.get("content-type") ?? "")) return {};
-  const fields = fieldsOf(await request.formData(), options);
+  const fields = byName(await fieldsOf(request), options);
   return options.dot ? nested(fields) : fields;
 }
 
-function fieldsOf(form: FormData, { all, omitEmpty }: ParseBodyOptions): ParsedBody {
+function byName(sent: readonly Field[], { all, omitEmpty }: ParseBodyOptions): ParsedBody {
   const lists = new Map<string, (string | File)[]>();
-  for (const [name, value] of form) {
-    if (!omitEmpty || !isEmptyInput(value)) getOrInsert(lists, name, () => []).push(value);
-  }
+  for (const [name, value] of sent) getOrInsert(lists, name, () => []).push(value);
 
   const fields: ParsedBody = Object.create(null);
   for (const [name, list] of lists) {
-    fields[name] = name.endsWith("[]") || (all && list.length > 1) ? list : list.at(-1)!;
+    const last = omitEmpty ? list.findLast((value) => !isEmptyInput(value)) : list.at(-1);
+    if (last === undefined) continue;
+
+    // A list keeps its empty inputs, or the values after them would move to other rows.
+    fields[name] = name.endsWith("[]") || (all && list.length > 1) ? list : last;
   }
   return fields;
 }

@@ -8,8 +8,8 @@
  * content is JSON. The platform's own requests throw at the second reading.
  */
 import { GIVEN } from "../request/request_origin.ts";
-import { readForm } from "../multipart.ts";
-import { BodyReaders, bytesOf, CONTENT } from "../request/body_readers.ts";
+import { decodeFields, isUrlencoded, readFields, readForm, toFormData } from "../multipart.ts";
+import { BodyReaders, bytesOf, CONTENT, type Field, FIELDS } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
@@ -50,6 +50,9 @@ export interface RequestSource {
   readBody(): Promise<Uint8Array<ArrayBuffer>>;
 }
 
+/** The longest URL-encoded form that is read whole. */
+const SMALL_FORM_BYTES = 65_536;
+
 export class LazyRequest {
   readonly #source: RequestSource;
   #url: string | undefined;
@@ -60,8 +63,9 @@ export class LazyRequest {
   /** The body, once it was read as a whole. */
   #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
   #bytes: Uint8Array<ArrayBuffer> | undefined;
-  /** The form, if it was read from the stream, and the bytes that it was made of. */
+  #fields: Promise<readonly Field[]> | undefined;
   #form: Promise<FormData> | undefined;
+  /** The bytes of a form that was read from the stream. */
   #recorded: RecordedBody | undefined;
 
   constructor(source: RequestSource) {
@@ -214,22 +218,35 @@ export class LazyRequest {
     return this.#content;
   }
 
-  async formData(): Promise<FormData> {
+  formData(): Promise<FormData> {
+    return this.#form ??= this[FIELDS]().then(toFormData);
+  }
+
+  [FIELDS](): Promise<readonly Field[]> {
+    return this.#fields ??= this.#readFields();
+  }
+
+  async #readFields(): Promise<readonly Field[]> {
     const { headers } = this;
+    // Streams would cost a small form more than all else. A compressed one may not be small.
+    const isSmall = Number(headers.get("content-length") ?? NaN) <= SMALL_FORM_BYTES &&
+      isUrlencoded(headers.get("content-type")) && !headers.has("content-encoding");
+    if (isSmall) return decodeFields(await this[CONTENT]());
+
     // The platform's own request keeps its body only if that is read whole.
     const base = this.#base();
     const isKept = base !== undefined && !(#source in base) && CONTENT in base;
     if (this.#content === undefined && !isKept) {
       // A body that is not a form must stay untouched, so it is recorded only if it is asked for.
       const record = () => this.#record();
-      return await (this.#form ??= readForm({
+      return await readFields({
         headers,
         get body() {
           return record();
         },
-      }));
+      });
     }
-    return await readForm({ headers, body: new Blob([await this[CONTENT]()]).stream() });
+    return await readFields({ headers, body: new Blob([await this[CONTENT]()]).stream() });
   }
 
   /** Returns the request that this is a view of. */
