@@ -54,6 +54,15 @@ export {
   type SessionRedisClient,
   type SessionStore,
 } from "./session.ts";
+export type { FormOptions } from "../forms/form_options.ts";
+export {
+  type FieldAttributes,
+  type FieldError,
+  FormState,
+  type FormStateOptions,
+  type InputAttributes,
+} from "../forms/form_state.ts";
+export { toHttpError } from "../to_http_error.ts";
 export { timeout, type TimeoutOptions } from "./timeout.ts";
 export { Timing, timing } from "./timing.ts";
 export {

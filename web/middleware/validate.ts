@@ -14,14 +14,14 @@ import type { Context, RouteHandler, StatusResponse } from "../context.ts";
 import type { JsonResponse } from "../response/types.ts";
 import { HttpError } from "../http_error.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { responseFilter, responseWriter } from "./_declared_responses.ts";
 import { ResponseWarnings } from "./_response_warnings.ts";
-import { isEmptyInput } from "../request/empty_input.ts";
-import { hasStrayEmptyInput } from "./_empty_fields.ts";
-import { fromText } from "./_from_text.ts";
+import { FieldReader, type ReadFields } from "../forms/field_reader.ts";
+import type { FormOptions } from "../forms/form_options.ts";
+import { zoneNamed } from "../forms/local_time.ts";
+import { type Complaint, refusedForm, violationsOf } from "../forms/refused_form.ts";
+import { type Field, fieldsOf } from "../request/body_readers.ts";
 import { mayBeOptional } from "./optional_body.ts";
-import { listFieldsOf } from "./schemas/list_fields.ts";
 import type {
   RequestValidators,
   ResponseSchemas,
@@ -34,7 +34,7 @@ import type {
 export type { SchemaIssue, SchemaResult, StandardSchema };
 
 const VALIDATOR = either("function", "object");
-const RULES: OptionRules<RouteDescription> = {
+const RULES: OptionRules<RouteDescription & FormOptions> = {
   json: VALIDATOR,
   form: VALIDATOR,
   query: VALIDATOR,
@@ -43,6 +43,8 @@ const RULES: OptionRules<RouteDescription> = {
   responses: "object",
   strict: "boolean",
   omitEmpty: "boolean",
+  timeZone: either("string", "function"),
+  onInvalid: "function",
   transforms: oneOf("run", "skip"),
   summary: "string",
   description: "string",
@@ -185,28 +187,15 @@ const MAX_ISSUES = 100;
 
 type Parts = Record<string, unknown>;
 
-/** Pairs as an object: one value as it is, several as a list. */
-function toObject(pairs: Iterable<readonly [string, unknown]>, omitsEmpty = false): Parts {
-  const object: Parts = Object.create(null);
-  for (const [name, value] of pairs) {
-    if (omitsEmpty && isEmptyInput(value)) continue;
-    const there = object[name];
-    if (!(name in object)) object[name] = value;
-    else if (Array.isArray(there)) there.push(value);
-    else object[name] = [there, value];
-  }
-  // Some libraries ask for an ordinary object.
-  return Object.defineProperties({}, Object.getOwnPropertyDescriptors(object));
-}
+type Part = keyof RequestValidators;
 
-const READERS: Readonly<
-  Record<keyof RequestValidators, (c: Context, omitsEmpty: boolean) => unknown>
-> = {
+/** Each returns the JSON, or a list of fields. */
+const READERS: Readonly<Record<Part, (c: Context) => unknown>> = {
   json: (c) => c.lazyReq.json(),
-  form: async (c, omitsEmpty) => toObject(await c.lazyReq.formData(), omitsEmpty),
-  query: (c, omitsEmpty) => toObject(new URL(c.lazyReq.url).searchParams, omitsEmpty),
-  params: (c) => toObject(Object.entries(c.params)),
-  headers: (c) => toObject(c.lazyReq.headers),
+  form: (c) => fieldsOf(c.lazyReq),
+  query: (c) => [...new URL(c.lazyReq.url).searchParams],
+  params: (c) => Object.entries(c.params).filter(([, value]) => value !== undefined),
+  headers: (c) => [...c.lazyReq.headers],
 };
 
 /** Reads a part of a request. A body that is malformed, or absent where it is needed, is an issue. */
@@ -214,10 +203,9 @@ async function read(
   part: keyof RequestValidators,
   validator: Validator,
   c: Context,
-  omitsEmpty: boolean,
 ): Promise<SchemaResult<unknown>> {
   try {
-    return { value: await READERS[part](c, omitsEmpty) };
+    return { value: await READERS[part](c) };
   } catch (thrown) {
     const error = toBodyError(thrown) ?? thrown;
     if (!(error instanceof HttpError) || error.status !== 400) throw thrown;
@@ -234,16 +222,8 @@ async function read(
 const ENGINES_WORDS =
   /^Cannot (?:destructure|read|convert|use)|^(?:undefined|null|object null) |is not a function/;
 
-const listFields = /* @__PURE__ */ new WeakMap<StandardSchema, string[]>();
-
-/** A list of one arrives as its item: where the schema asks for a list, it gets one. */
+/** A list of one arrives as its item. A schema that we cannot look into asks for it in an issue. */
 async function checkFields(schema: StandardSchema, fields: Parts): Promise<SchemaResult<unknown>> {
-  if (!listFields.has(schema)) listFields.set(schema, listFieldsOf(schema));
-  for (const name of listFields.get(schema)!) {
-    if (Object.hasOwn(fields, name) && !Array.isArray(fields[name])) fields[name] = [fields[name]];
-  }
-
-  // Other libraries, and unions, tell us through their issues.
   const result = await checkSchema(schema, fields);
   const lists = (result.issues ?? []).flatMap((issue: SchemaIssue & { expected?: unknown }) => {
     const name = describePath(issue.path);
@@ -261,11 +241,6 @@ async function check(
   value: unknown,
 ): Promise<SchemaResult<unknown>> {
   if ("~standard" in validator) {
-    const { vendor, jsonSchema } = validator["~standard"];
-    // Other libraries have conversions of their own, such as `z.coerce`.
-    if (vendor === "groundwork" && part !== "json") {
-      value = fromText(value, jsonSchema?.input({ target: "draft-2020-12" }));
-    }
     const hasLists = part === "query" || part === "form";
     return await (hasLists
       ? checkFields(validator, value as Parts)
@@ -293,10 +268,34 @@ function capitalizedNames(validator: Validator | undefined): string[] {
   }
 }
 
-function addSpellings(headers: Parts, names: readonly string[]): void {
-  for (const name of names) {
-    if (Object.hasOwn(headers, name.toLowerCase())) headers[name] = headers[name.toLowerCase()];
-  }
+function withSpellings(headers: readonly Field[], names: readonly string[]): Field[] {
+  const respelled = names.flatMap((name) =>
+    headers.filter(([sent]) => sent === name.toLowerCase()).map(([, value]): Field => [name, value])
+  );
+  return [...headers, ...respelled];
+}
+
+/** Adds the fields that could not be read. The schema's issues for those would only mislead. */
+function withUnread(result: SchemaResult<unknown>, { issues }: ReadFields): SchemaResult<unknown> {
+  if (issues.length === 0) return result;
+
+  const paths = new Set(issues.map(({ path }) => describePath(path)));
+  const others = [...result.issues ?? []].filter(({ path }) => !paths.has(describePath(path)));
+  return { issues: [...issues, ...others] };
+}
+
+/** The form that `onInvalid` would show again. */
+interface SentForm {
+  readonly part: Part;
+  readonly fields: readonly Field[];
+  readonly read: ReadFields;
+}
+
+/** Returns the messages for an error, or none if correcting the form would not mend it. */
+function complaintsOf(error: unknown, { part, read }: SentForm): Complaint[] {
+  if (!(error instanceof ValidationError)) return violationsOf(error, read.value);
+  if (error.issues.some((issue) => issue.in !== part)) return [];
+  return error.issues.map(({ path, message }) => ({ path: path.split("."), message }));
 }
 
 function isStrictRoute({ responses, strict, transforms }: RouteDescription): boolean {
@@ -356,13 +355,13 @@ function isStrictRoute({ responses, strict, transforms }: RouteDescription): boo
  * new App().post("/users", validate({ json: User }, (c, { json }) => c.json({ hello: json.name })));
  * ```
  *
- * @throws {TypeError} If a request part is unknown or has no validator, or if `strict` has no
- * `responses`.
+ * @throws {TypeError} If a request part is unknown or has no validator, if `strict` has no
+ * `responses`, if `onInvalid` has no form or query, or if the time zone is unknown.
  *
  * @category Start here
  */
 export function validate<
-  const Validators extends RouteDescription & { readonly responses?: undefined },
+  const Validators extends RouteDescription & FormOptions & { readonly responses?: undefined },
   // deno-lint-ignore no-explicit-any
   PathParameters = any,
   // deno-lint-ignore no-explicit-any
@@ -374,7 +373,7 @@ export function validate<
 ): ValidatedHandler<PathParameters, Variables, ClientInput<Validators>, Awaited<Result>>;
 /** Makes a handler for valid requests, which the type checker holds to the declared `responses`. */
 export function validate<
-  const Validators extends RouteDescription & { readonly responses: ResponseSchemas },
+  const Validators extends RouteDescription & FormOptions & { readonly responses: ResponseSchemas },
   // deno-lint-ignore no-explicit-any
   PathParameters = any,
   // deno-lint-ignore no-explicit-any
@@ -396,7 +395,7 @@ export function validate<
   Declared<Validators["responses"]>
 >;
 export function validate(
-  validators: RouteDescription,
+  validators: RouteDescription & FormOptions,
   handler: (context: Context, valid: never) => Response | Promise<Response>,
 ): RouteHandler {
   if (typeof validators === "string") {
@@ -421,25 +420,34 @@ export function validate(
   const filter = warnings && responseFilter(responses, transforms, warnings.onDoubt.bind(warnings));
   const write = filter && responseWriter(responses);
   const headerNames = capitalizedNames(description.headers);
-  const warn = description.omitEmpty === undefined ? warnOnce("GROUNDWORK_EMPTY_INPUT") : undefined;
+  const readers = new Map(entries.map(([part, validator]) => [part, new FieldReader(validator)]));
 
-  const validated = async (c: Context) => {
+  const { timeZone, onInvalid } = description;
+  if (typeof timeZone === "string") zoneNamed(timeZone);
+  const shownPart = readers.has("form") ? "form" : "query";
+  if (onInvalid !== undefined && !readers.has(shownPart)) {
+    throw new TypeError('Cannot use validate(): "onInvalid" needs "form" or "query"');
+  }
+
+  const run = async (c: Context, zoneName?: string, onForm?: (form: SentForm) => void) => {
     if (warnings?.isComplete === false) warnings.onRequest(`${c.method} ${c.pattern ?? "*"}`);
 
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      let result = await read(part, validator, c, omitEmpty);
-      if (result.issues === undefined) {
-        const given = result.value as Parts;
-        if (part === "headers") addSpellings(given, headerNames);
-        result = await check(part, validator, given);
-        if (warn && part === "form" && hasStrayEmptyInput(given, result)) {
-          warn(
-            `The form of ${c.pattern ?? "a route"} took an empty input for a value. ` +
-              "Give validate() omitEmpty: true to make such inputs absent, or false to keep them.",
-          );
-        }
+      let result = await read(part, validator, c);
+      if (result.issues === undefined && part === "json") {
+        result = await check(part, validator, result.value);
+      } else if (result.issues === undefined) {
+        const sent = result.value as readonly Field[];
+        const fields = part === "headers" ? withSpellings(sent, headerNames) : sent;
+        const read = await readers.get(part)!.read(fields, {
+          isForm: part === "form",
+          omitEmpty: omitEmpty && (part === "form" || part === "query"),
+          zone: zoneName === undefined ? undefined : zoneNamed(zoneName),
+        });
+        if (part === shownPart) onForm?.({ part, fields, read });
+        result = withUnread(await check(part, validator, read.value), read);
       }
       if (result.issues === undefined) {
         valid[part] = result.value;
@@ -465,7 +473,23 @@ export function validate(
     }
     return response === declared.response ? response : await filter!(response);
   };
-  return Object.assign(validated, {
+
+  const runForm = async (c: Context) => {
+    const zoneName = typeof timeZone === "function" ? await timeZone(c) : timeZone;
+    let sent: SentForm | undefined;
+    try {
+      return await run(c, zoneName, (form) => sent = form);
+    } catch (error) {
+      const complaints = onInvalid && sent ? complaintsOf(error, sent) : [];
+      if (complaints.length === 0) throw error;
+
+      c.status(422);
+      return await onInvalid!(c, refusedForm(sent!.fields, sent!.read, complaints, zoneName));
+    }
+  };
+
+  const hasFormOptions = timeZone !== undefined || onInvalid !== undefined;
+  return Object.assign(hasFormOptions ? runForm : (c: Context) => run(c), {
     "~description": description,
     "~onDefinition": (route: string) => warnings?.onDefinition(route),
   });

@@ -1,7 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { z } from "npm:zod@4.6.7";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { App, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
 
@@ -18,7 +17,6 @@ Deno.test("The body can be read after `validate()` has read its form", async () 
 
 /** Sends a form whose one input is empty, and returns the kind of value that the handler gets. */
 async function emptyInput(isFile, schema) {
-  using _warnings = collectWarnings();
   const handler = validate(
     { form: z.object({ a: schema }) },
     (c, { form }) => c.text(typeof form.a),
@@ -32,7 +30,7 @@ async function emptyInput(isFile, schema) {
   return await textOrStatus(response);
 }
 
-Deno.test("A schema runs once, and gets the empty inputs of its form", async () => {
+Deno.test("A schema runs once, and gets an empty input only if it takes text or any value", async () => {
   let runs = 0;
   const counted = z.any().refine(() => ++runs).optional();
   const ifChosen = z.preprocess((file) => file.size ? file : undefined, z.file().optional());
@@ -44,16 +42,16 @@ Deno.test("A schema runs once, and gets the empty inputs of its form", async () 
     await emptyInput(true, ifChosen),
     [await emptyInput(true, counted), runs],
   ];
-  assertEquals(actual, [400, "object", 400, 400, "undefined", ["object", 1]]);
+  assertEquals(actual, ["undefined", "undefined", "undefined", 400, "undefined", ["object", 1]]);
 });
 
-Deno.test("An empty input that its schema takes or needs stays as it is", async () => {
+Deno.test("An empty input passes for neither a number nor a file", async () => {
   assertEquals([
     await emptyInput(false, z.string().optional()),
     await emptyInput(false, z.coerce.number().optional()),
     await emptyInput(true, z.file()),
     await emptyInput(false, z.email()),
-  ], ["string", "number", "object", 400]);
+  ], ["string", "undefined", 400, 400]);
 });
 
 Deno.test("OpenAPI describes an upload as binary, and only in a multipart form", () => {

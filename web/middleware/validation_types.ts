@@ -19,11 +19,12 @@ export interface RequestValidators {
   /** The body as JSON. */
   readonly json?: Validator;
   /**
-   * The fields of a form; one that occurs several times is a list. Files are `File`s. If a schema can do
-   * without it, a file input without a file is absent, and so is an empty text that it would refuse.
+   * The fields of a form. A schema gets them as the types that it declares, with rows such as
+   * `lines[0][qty]`; an empty input is `null` or absent as it allows, or else an empty string. A
+   * function gets strings and `File`s, and a list for a name that occurs several times.
    */
   readonly form?: Validator;
-  /** The parameters of the query; one that occurs several times is a list. */
+  /** The parameters of the query, which are read like the fields of a form. */
   readonly query?: Validator;
   /** The parameters of the path. */
   readonly params?: Validator;
@@ -67,9 +68,9 @@ export interface RouteDescription extends RequestValidators {
    */
   readonly transforms?: "run" | "skip";
   /**
-   * Leaves out the empty inputs of the form and the query before they are validated. A browser sends
-   * them as `""`, or as a file without a name. If this is not set, the route warns once when an empty
-   * input fails its form, or reaches the handler as a file.
+   * Makes an empty input of the form or the query absent where it would be an empty string, or, for
+   * a function, a file without a name. It is still `null` where the schema allows that, and a list
+   * keeps its positions.
    *
    * @default {false}
    */

@@ -121,22 +121,12 @@ async function submit(description, fields) {
   return response.ok ? body : body.errors.map(({ path, message }) => `${path} ${message}`);
 }
 
-Deno.test("`validate()` names `omitEmpty` once if an empty input fails or passes for a file", async () => {
-  async function warningsFor(description, fields) {
-    using warnings = collectWarnings();
-    const app = new App().post("/", validate(description, (c) => c.text("")));
-    for (let count = 0; count < 2; count++) await app.request("/", multipart(fields));
-    return warnings.messages.map((message) => message.includes("omitEmpty"));
-  }
-
-  const form = profile();
-  for (const fields of [{ age: "" }, { photo: NO_FILE }, { scans: NO_FILE }]) {
-    assertEquals(await warningsFor({ form }, fields), [true]);
-    assertEquals(await warningsFor({ form, omitEmpty: true }, fields), []);
-    assertEquals(await warningsFor({ form, omitEmpty: false }, fields), []);
-  }
-  assertEquals(await warningsFor({ form }, { note: "", age: "old" }), []);
-  assertEquals(await warningsFor({ form: () => undefined }, { photo: NO_FILE }), []);
+Deno.test("an empty number or file input is absent, and an empty string stays", async () => {
+  using warnings = collectWarnings();
+  const fields = { note: "", age: "", photo: NO_FILE, scans: NO_FILE };
+  assertEquals(await submit({ form: profile() }, fields), { note: "" });
+  assertEquals(await submit({ form: profile("photo") }, fields), ["photo is required"]);
+  assertEquals(warnings.messages, []);
 });
 
 Deno.test("`omitEmpty` keeps a chosen file that has no content", async () => {

@@ -1,12 +1,13 @@
 /** The routes. The stores are passed in, so that each test can have its own. */
 import type { Database } from "@groundwork/orm/core";
 import { App, type Context } from "@groundwork/web/app";
-import { bodyLimit, csrf, session } from "@groundwork/web/middleware";
+import { bodyLimit, csrf, FormState, session, validate } from "@groundwork/web/middleware";
 import { rateLimit, SlidingLog } from "@groundwork/web/rate-limit";
 import { WebSocketRooms } from "@groundwork/web/websocket";
 import { logIn, signUp } from "./accounts.ts";
 import { addMessage, MAX_MESSAGE_LENGTH } from "./messages.ts";
-import { BoardPage, LoginPage, MessageItem } from "./pages.tsx";
+import { BoardPage, LoginPage, MessageItem, ProfilePage } from "./pages.tsx";
+import { findProfile, Profile, saveProfile } from "./profiles.ts";
 
 interface Login {
   user: string;
@@ -61,6 +62,22 @@ export function createApp(kv: Deno.Kv, db: Database) {
     rooms.broadcast(EVERYONE, await (<MessageItem message={message} />).toHtml());
     return c.redirect("/", 303);
   });
+
+  app.get("/profile", async (c) => {
+    const profile = await findProfile(db, c.get("session").get("user")!);
+    return c.html(<ProfilePage form={new FormState(profile)} />);
+  });
+
+  app.post(
+    "/profile",
+    validate(
+      { form: Profile, onInvalid: (c, form) => c.html(<ProfilePage form={form} />) },
+      async (c, { form }) => {
+        await saveProfile(db, c.get("session").get("user")!, form);
+        return c.redirect("/", 303);
+      },
+    ),
+  );
 
   app.ws("/live", (socket, c) => {
     rooms.join(EVERYONE, socket);

@@ -79,6 +79,23 @@ Deno.test("an account belongs to the first visitor who takes its name", async ()
   assertStringIncludes((await other.send("/")).text, "<h1>Hello, ada</h1>");
 });
 
+Deno.test("a refused profile is shown again, and a saved one can be cleared", async () => {
+  await using board = await startBoard();
+  const ada = await new Visitor(board).signUp("ada");
+  const alan = await new Visitor(board).signUp("alan");
+  const profile = { nickname: "A", about: "Hi", "skills[0][name]": "Go", "skills[0][years]": ".5" };
+  assertEquals((await ada.send("/profile", profile)).location, "/");
+  assertStringIncludes((await ada.send("/profile")).text, 'value="0.5"');
+
+  const taken = await alan.send("/profile", profile);
+  assertEquals(taken.status, 422);
+  assertStringIncludes(taken.text, "<small>is already taken</small>");
+  assertStringIncludes(taken.text, 'value=".5"');
+
+  await ada.send("/profile", { nickname: "", about: "" });
+  assertEquals((await alan.send("/profile", profile)).location, "/");
+});
+
 Deno.test("a message reaches another user as text, until that user logs out", async () => {
   await using board = await startBoard();
   const ada = await new Visitor(board).signUp("ada");

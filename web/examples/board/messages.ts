@@ -1,5 +1,6 @@
 /** The messages, in SQLite. */
 import { type Database, desc, integer, table, text } from "@groundwork/orm/core";
+import { profiles } from "./profiles.ts";
 
 export const MAX_MESSAGE_LENGTH = 500;
 export const MESSAGES_PER_PAGE = 50;
@@ -16,9 +17,11 @@ export interface Message {
   body: string;
 }
 
-/** Creates the table on the first start. An application whose tables change uses migrations. */
+/** Creates the tables on the first start. An application whose tables change uses migrations. */
 export async function prepare(db: Database): Promise<void> {
-  if (!await db.hasTable(messages)) await db.createTables(messages);
+  for (const model of [messages, profiles]) {
+    if (!await db.hasTable(model)) await db.createTables(model);
+  }
 }
 
 export function addMessage(db: Database, author: string, body: string): Promise<Message> {

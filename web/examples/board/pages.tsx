@@ -1,6 +1,7 @@
 /** The pages. Everything in braces is escaped for its place, except `safeCss()` and `safeJs()`. */
 import type { Database } from "@groundwork/orm/core";
 import { type Child, safeCss, safeJs } from "@groundwork/web/jsx";
+import type { FormState } from "@groundwork/web/middleware";
 import { MIN_PASSWORD_LENGTH, NAME_PATTERN } from "./accounts.ts";
 import { latestMessages, MAX_MESSAGE_LENGTH, type Message } from "./messages.ts";
 
@@ -8,6 +9,10 @@ const STYLE = safeCss(`
   :root { color-scheme: light dark; font: 1rem/1.5 system-ui }
   body { max-width: 36rem; margin: 2rem auto; padding: 0 1rem }
   label { display: block; margin-block: 0.5rem }
+  fieldset label { display: inline-block; margin-inline-end: 1rem; vertical-align: top }
+  textarea { display: block; width: 100%; box-sizing: border-box }
+  [aria-invalid] { outline: 2px solid crimson }
+  small { display: block; color: crimson }
   li { overflow-wrap: anywhere }
 `);
 
@@ -58,6 +63,44 @@ export function LoginPage({ name, problem }: { name?: string; problem?: string }
   );
 }
 
+/** Shows a stored profile, or a refused one as it was typed. */
+export function ProfilePage({ form }: { form: FormState }) {
+  return (
+    <Layout title="Your profile">
+      <form method="post" action="/profile">
+        <label>
+          Nickname <input {...form.input("nickname")} />
+          <small>{form.error("nickname")}</small>
+        </label>
+        <label>
+          About you <textarea {...form.field("about")}>{form.value("about")}</textarea>
+          <small>{form.error("about")}</small>
+        </label>
+        <label>{form.checkbox("isAvailable")} Available for work</label>
+        <fieldset>
+          <legend>Skills</legend>
+          {form.rows("skills", 1).map((row) => (
+            <div key={row}>
+              <label>
+                Skill <input {...form.input(`${row}[name]`)} size={12} />
+                <small>{form.error(`${row}[name]`)}</small>
+              </label>
+              <label>
+                Years <input {...form.input(`${row}[years]`, "number")} step="any" />
+                <small>{form.error(`${row}[years]`)}</small>
+              </label>
+            </div>
+          ))}
+          <small>{form.error("skills")}</small>
+        </fieldset>
+        <p>
+          <button type="submit">Save</button> <a href="/">Cancel</a>
+        </p>
+      </form>
+    </Layout>
+  );
+}
+
 export function MessageItem({ message }: { message: Message }) {
   return (
     <li>
@@ -80,7 +123,8 @@ export function BoardPage({ db, user }: { db: Database; user: string }) {
   return (
     <Layout title={`Hello, ${user}`}>
       <form method="post" action="/logout">
-        <button type="submit">Log out</button> <span id="status">Connecting</span>
+        <button type="submit">Log out</button> <a href="/profile">Edit your profile</a>{" "}
+        <span id="status">Connecting</span>
       </form>
       <form method="post" action="/messages">
         <label>

@@ -1,0 +1,83 @@
+/** Finds the shape of a JSON Schema. */
+import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
+import { isRecord } from "../../_internal/records.ts";
+import { ANY, type Input, intersect, lazyShape, literal, type ScalarType } from "./_shape.ts";
+
+/** The ORM describes its decimals and bigints as strings whose pattern begins with a sign. */
+const SIGNED_NUMBER = "^-?";
+
+function takesEmpty(pattern: unknown): boolean {
+  try {
+    return typeof pattern !== "string" || new RegExp(pattern, "u").test("");
+  } catch {
+    // The schema's own engine has a wider syntax, and will judge the text.
+    return true;
+  }
+}
+
+function stringType({ format, pattern, contentEncoding }: Keywords): ScalarType {
+  if (format === "binary") return "file";
+  if (format === "date-time") return "instant";
+  if (contentEncoding === "base64") return "base64";
+  if (String(pattern).startsWith(SIGNED_NUMBER)) return "decimal";
+
+  const hasFormat = format !== undefined && format !== "password";
+  return hasFormat || !takesEmpty(pattern) ? "formatted" : "text";
+}
+
+function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
+  const shapeOf = (inner: unknown) => lazyShape(() => jsonSchemaInputs(root, inner));
+  switch (type) {
+    case "object": {
+      const { properties, required, additionalProperties: rest } = schema;
+      const members = Object.entries(properties ?? {});
+      return {
+        type,
+        members: new Map(members.map(([name, member]) => [name, shapeOf(member)])),
+        required: new Set(required as string[] | undefined),
+        rest: isRecord(rest) ? shapeOf(rest) : undefined,
+      };
+    }
+    case "array": {
+      // Draft 7 has a tuple in `items`.
+      const { prefixItems = [], items, additionalItems } = schema;
+      const [tuple, rest] = Array.isArray(items) ? [items, additionalItems] : [prefixItems, items];
+      return { type, items: (tuple as unknown[]).map(shapeOf), rest: shapeOf(rest) };
+    }
+    case "string":
+      return { type: stringType(schema) };
+    case "integer":
+    case "number":
+      return { type: "number" };
+    default:
+      return { type: type === "boolean" || type === "null" ? type : "any" };
+  }
+}
+
+function ownInputs(root: Keywords, schema: Keywords): readonly Input[] {
+  if ("const" in schema) return [literal(schema["const"])];
+  if (Array.isArray(schema["enum"])) return schema["enum"].map(literal);
+
+  const isObject = "properties" in schema || "required" in schema;
+  const type = schema["type"] ?? (isObject ? "object" : "items" in schema ? "array" : "any");
+  return [type].flat().map((name) => inputOfType(root, schema, name));
+}
+
+/** Returns the inputs of a part of `root`. `outer` has the schemas that apply to the same value. */
+export function jsonSchemaInputs(
+  root: Keywords,
+  schema: unknown,
+  outer: readonly unknown[] = [],
+): readonly Input[] {
+  if (!isRecord(schema) || outer.includes(schema)) return ANY;
+  const inputsOf = (inner: unknown) => jsonSchemaInputs(root, inner, [...outer, schema]);
+
+  const { $ref, allOf, anyOf, oneOf, then: ifTrue, else: ifFalse } = schema;
+  const lists = [ownInputs(root, schema)];
+  if (typeof $ref === "string") lists.push(inputsOf(resolveLocalReference(root, $ref)));
+  if (Array.isArray(allOf)) lists.push(...allOf.map(inputsOf));
+  for (const union of [anyOf, oneOf, (ifTrue ?? ifFalse) && [ifTrue, ifFalse]]) {
+    if (Array.isArray(union)) lists.push(union.flatMap(inputsOf));
+  }
+  return intersect(lists);
+}

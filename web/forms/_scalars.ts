@@ -1,0 +1,109 @@
+/** Reads the text of one field as a type that its schema takes. */
+import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
+import { has, type Input } from "./_shape.ts";
+import { INSTANT, instantOf, parseLocalTime } from "./local_time.ts";
+
+/** The reason why a field has no value to give to its schema. */
+export class Unreadable {
+  readonly message: string;
+
+  constructor(message: string) {
+    this.message = message;
+  }
+}
+
+/** A checkbox without a `value` sends "on". */
+export const BOOLEANS: ReadonlyMap<unknown, boolean> = new Map([
+  ...["true", "on", "1"].map((text) => [text, true] as const),
+  ...["false", "off", "0"].map((text) => [text, false] as const),
+]);
+
+/** A valid floating-point number (HTML, section 2.3.4.3). */
+const NUMBER =
+  /^(?<sign>-?)(?=\.?\d)(?<whole>\d*)(?:\.(?<part>\d+))?(?:e(?<power>[+-]?\d{1,3}))?$/i;
+
+/** Each unit of an exponent costs a digit. */
+const MAX_DECIMAL_POWER = 99;
+
+/** Writes a number without an exponent or a leading point, and keeps all of its digits. */
+function plainDecimal(text: string): string | undefined {
+  const groups = NUMBER.exec(text)?.groups;
+  if (groups === undefined) return undefined;
+
+  const { sign, whole = "", part = "", power = "0" } = groups;
+  if (Math.abs(Number(power)) > MAX_DECIMAL_POWER) return undefined;
+
+  const point = whole.length + Number(power);
+  const digits = "0".repeat(Math.max(0, 1 - point)) + (whole + part).padEnd(point, "0");
+  const before = digits.slice(0, Math.max(1, point)).replace(/^0+(?=\d)/, "");
+  const after = digits.slice(Math.max(1, point));
+  return `${sign}${before}${after && "."}${after}`;
+}
+
+function toNumber(text: string): number | undefined {
+  const number = NUMBER.test(text) ? Number(text) : NaN;
+  // A long integer, such as an ID, would become its neighbour.
+  const isRounded = !Number.isSafeInteger(number) && /^-?\d+$/.test(text);
+  return Number.isFinite(number) && !isRounded ? number : undefined;
+}
+
+function toBigInt(text: string): bigint | undefined {
+  // Converting digits takes more than linear time.
+  const digits = /^-?\d{1,1000}(?=(?:\.0+)?$)/.exec(plainDecimal(text) ?? "")?.[0];
+  return digits === undefined ? undefined : BigInt(digits);
+}
+
+function fromLocalTime(text: string, zone: TimeZone | undefined): Date | Unreadable | undefined {
+  const localMs = parseLocalTime(text);
+  if (Number.isNaN(localMs)) return undefined;
+
+  const isDay = !text.includes(":");
+  if (isDay) return new Date(toInstant(localMs, zone ?? UTC));
+  if (zone === undefined) return new Unreadable("needs an offset, since the route has no timeZone");
+  return instantOf(localMs, zone) ?? new Unreadable("does not exist, since the clocks skip it");
+}
+
+function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown {
+  switch (input.type) {
+    case "number":
+      return toNumber(text);
+    case "bigint":
+      return toBigInt(text);
+    case "boolean":
+      return BOOLEANS.get(text);
+    case "decimal":
+      return /^-?\.|e/i.test(text) ? plainDecimal(text) : undefined;
+    case "date": {
+      const isInstant = INSTANT.test(text) && !Number.isNaN(parseLocalTime(text.slice(0, 10)));
+      return isInstant ? new Date(text) : fromLocalTime(text, zone);
+    }
+    case "instant": {
+      // Without a zone, a day is not an instant, and the schema says so.
+      const time = zone === undefined && !text.includes(":") ? text : fromLocalTime(text, zone);
+      return time instanceof Date ? time.toISOString() : time;
+    }
+    case "literal": {
+      const { value } = input;
+      const type = typeof value;
+      const isScalar = type === "number" || type === "bigint" || type === "boolean";
+      return isScalar && readAs({ type }, text, zone) === value ? value : undefined;
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Returns the value that a text spells. Any other text is left for the schema to refuse. */
+export function readText(inputs: readonly Input[], text: string, zone?: TimeZone): unknown {
+  const isListed = inputs.some((input) => input.type === "literal" && input.value === text);
+  if (isListed || has(inputs, "text")) return text;
+
+  // "1" is a number where the schema takes both a number and a boolean.
+  let asBoolean: boolean | undefined;
+  for (const input of inputs) {
+    const value = readAs(input, text, zone);
+    if (typeof value === "boolean") asBoolean = value;
+    else if (value !== undefined) return value;
+  }
+  return asBoolean ?? text;
+}

@@ -1,0 +1,92 @@
+/** One description of the input that a schema takes, as far as it decides how text is read. */
+
+/** The types without parts. A `formatted` string, such as a URL, cannot be empty, and a `text` can. */
+export type ScalarType =
+  | "any"
+  | "null"
+  | "undefined"
+  | "boolean"
+  | "number"
+  | "bigint"
+  | "date"
+  | "file"
+  | "text"
+  | "formatted"
+  // Strings that stand for a number, an instant and a file's content.
+  | "decimal"
+  | "instant"
+  | "base64";
+
+export interface ObjectInput {
+  readonly type: "object";
+  readonly members: ReadonlyMap<string, Shape>;
+  readonly required: ReadonlySet<string>;
+  /** The members that have no name of their own. */
+  readonly rest?: Shape | undefined;
+}
+
+export interface ArrayInput {
+  readonly type: "array";
+  /** The items of a tuple. */
+  readonly items: readonly Shape[];
+  readonly rest?: Shape | undefined;
+}
+
+/** One kind of value that a schema takes. */
+export type Input =
+  | { readonly type: ScalarType }
+  | { readonly type: "literal"; readonly value: unknown }
+  | ObjectInput
+  | ArrayInput;
+
+/** Returns the alternatives. It is a function because a schema may contain itself. */
+export type Shape = () => readonly Input[];
+
+export const ANY: readonly Input[] = [{ type: "any" }];
+
+/** Returns a shape that is worked out once, on first use. */
+export function lazyShape(describe: Shape): Shape {
+  let inputs: readonly Input[] | undefined;
+  return () => inputs ??= describe();
+}
+
+export function has(inputs: readonly Input[], type: Input["type"]): boolean {
+  return inputs.some((input) => input.type === type);
+}
+
+export function literal(value: unknown): Input {
+  if (value === null) return { type: "null" };
+  return value === undefined ? { type: "undefined" } : { type: "literal", value };
+}
+
+const STRINGS: readonly string[] = ["text", "formatted", "decimal", "instant", "base64", "file"];
+
+function bothShapes(a: Shape | undefined, b: Shape | undefined): Shape | undefined {
+  return a && b ? lazyShape(() => intersect([a(), b()])) : a ?? b;
+}
+
+function both(a: Input, b: Input): Input[] {
+  if (a.type === "any" || b.type === "literal") return [b];
+  if (b.type === "any" || a.type === "literal") return [a];
+
+  if (a.type === "object" && b.type === "object") {
+    const members = new Map(a.members);
+    for (const [name, shape] of b.members) members.set(name, bothShapes(members.get(name), shape)!);
+    const required = new Set([...a.required, ...b.required]);
+    return [{ type: "object", members, required, rest: bothShapes(a.rest, b.rest) }];
+  }
+  if (a.type === "array" && b.type === "array") {
+    const items = a.items.length > 0 ? a.items : b.items;
+    return [{ type: "array", items, rest: bothShapes(a.rest, b.rest) }];
+  }
+  if (STRINGS.includes(a.type) && STRINGS.includes(b.type)) return [a.type === "text" ? b : a];
+  return a.type === b.type ? [a] : [];
+}
+
+/** Returns the inputs that several schemas all take. */
+export function intersect(lists: readonly (readonly Input[])[]): readonly Input[] {
+  return lists.reduce(
+    (common, list) => [...new Set(common.flatMap((a) => list.flatMap((b) => both(a, b))))],
+    ANY,
+  );
+}

@@ -1,0 +1,59 @@
+/** The names of fields that stand for rows and objects: `lines[0][qty]`, `lines.0.qty` and `tags[]`. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import type { Field } from "../request/body_readers.ts";
+
+/** The hidden field whose values name the controls that send nothing when they are left empty. */
+export const SHOWN_FIELDS = "_fields";
+
+/** A name with more keys or more characters is not taken apart. */
+const MAX_KEYS = 32;
+const MAX_NAME_LENGTH = 500;
+
+const NESTED_NAME = /^[^[\].]+(?:\[[^[\]]*\]|\.[^[\].]+)+$/;
+const KEY = /\[(?<inBrackets>[^[\]]*)\]|[^[\].]+/g;
+const INDEX = /^(?:0|[1-9]\d{0,14})$/;
+
+/** Returns the keys of a name, from the outside in. The key of `[]` is empty. */
+export function keysOf(name: string): string[] {
+  if (name.length > MAX_NAME_LENGTH || !NESTED_NAME.test(name)) return [name];
+  const keys = Array.from(name.matchAll(KEY), (match) => match.groups!["inBrackets"] ?? match[0]);
+  return keys.length > MAX_KEYS ? [name] : keys;
+}
+
+/** Whether a key is a position in a list. */
+export function isIndex(key: string): boolean {
+  return INDEX.test(key);
+}
+
+/** All that was sent under a name, and under the names that begin with it. */
+export class FieldNode {
+  readonly values: Field[1][] = [];
+  children: Map<string, FieldNode> | undefined;
+  /** The key of each item, once the children were read as a list. */
+  itemKeys: readonly string[] | undefined;
+
+  /** Arranges fields by the keys that `split` finds in their names. */
+  static of(fields: Iterable<Field>, split: (name: string) => string[]): FieldNode {
+    const root = new FieldNode();
+    root.children = new Map();
+    for (const [name, value] of fields) root.reach(split(name)).values.push(value);
+    return root;
+  }
+
+  /** Returns the node at some keys, and adds it if it is missing. */
+  reach(keys: readonly string[], at = 0): FieldNode {
+    const isAppended = at > 0 && keys[at] === "";
+    if (at === keys.length || (isAppended && at === keys.length - 1)) return this;
+
+    const key = isAppended ? this.#rowFor(keys.slice(at + 1)) : keys[at]!;
+    return getOrInsert(this.children ??= new Map(), key, () => new FieldNode()).reach(keys, at + 1);
+  }
+
+  /** In `lines[][qty]`, a name that the last row has already begins the next row. */
+  #rowFor(keys: readonly string[]): string {
+    const count = this.children?.size ?? 0;
+    const lastRow = this.children?.get(String(count - 1));
+    const taken = keys.reduce((node, key) => node?.children?.get(key), lastRow);
+    return String(lastRow === undefined || taken !== undefined ? count : count - 1);
+  }
+}

@@ -1,0 +1,118 @@
+/** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
+import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
+import { jsonSchemaOf } from "../_json_schema_of.ts";
+import { SchemaTree } from "../middleware/schemas/schema_tree.ts";
+import type { Field } from "../request/body_readers.ts";
+import { jsonSchemaInputs } from "./_json_schema_shape.ts";
+import { libraryInputs } from "./_library_shape.ts";
+import { Reading, type ReadingOptions } from "./_reading.ts";
+import { ANY, has, type Input, lazyShape, type Shape } from "./_shape.ts";
+import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
+
+/** The ORM's schemas say this of their columns, since JSON Schema cannot. */
+interface RowSchema {
+  readonly "~columns"?: {
+    /** Whether an absent property keeps its stored value. */
+    readonly isUpdate: boolean;
+    readonly nullable: readonly string[];
+  };
+}
+
+/** The fields of one request. */
+export interface ReadFields {
+  readonly value: Record<string, unknown>;
+  /** The fields that have no value to give to the schema. */
+  readonly issues: readonly SchemaIssue[];
+  /** Returns the keys under which a part of the value was sent. Rows may have other numbers there. */
+  sentKeys(path: readonly string[]): string[];
+}
+
+function inputsOf(schema: StandardSchema): readonly Input[] {
+  const tree = SchemaTree.ofResponse(schema);
+  if (tree !== undefined) return libraryInputs(tree, schema["~standard"].vendor)(schema);
+
+  let described;
+  try {
+    described = jsonSchemaOf(schema, "input");
+  } catch {
+    // The library cannot describe this schema, so it gets the fields as they came.
+  }
+  return described === undefined ? ANY : jsonSchemaInputs(described, described);
+}
+
+/** The JSON Schema of a JSON column, or of one with a codec, takes anything. Its input is text. */
+function withNull(input: Input, nullable: readonly string[]): Input {
+  if (input.type !== "object") return input;
+
+  const members = new Map(input.members);
+  for (const name of nullable) {
+    if (has(members.get(name)!(), "any")) members.set(name, () => [...ANY, { type: "null" }]);
+  }
+  return { ...input, members };
+}
+
+function sentKeys(root: FieldNode, path: readonly string[]): string[] {
+  let node: FieldNode | undefined = root;
+  return path.flatMap((step) => {
+    const key = node?.itemKeys?.[Number(step)] ?? step;
+    node = node?.children?.get(key);
+    return keysOf(key);
+  });
+}
+
+/** The reader for one validator. A function gets the names and values as they came. */
+export class FieldReader {
+  readonly #shape: Shape;
+  readonly #isUpdate: boolean;
+
+  constructor(validator: object) {
+    const { isUpdate = false, nullable = [] } = (validator as RowSchema)["~columns"] ?? {};
+    this.#isUpdate = isUpdate;
+    this.#shape = lazyShape(() =>
+      "~standard" in validator
+        ? inputsOf(validator as StandardSchema).map((input) => withNull(input, nullable))
+        : ANY
+    );
+  }
+
+  async read(fields: readonly Field[], options: ReadingOptions): Promise<ReadFields> {
+    const root = FieldNode.of(fields, (name) => this.#split(name));
+    if (has(this.#shape(), "object")) this.#takeOwnFields(root);
+
+    const reading = new Reading(options);
+    const value = reading.root(this.#shape(), root, this.#isUpdate);
+    for (const upload of reading.uploads) await upload();
+    return { value, issues: reading.issues, sentKeys: (path) => sentKeys(root, path) };
+  }
+
+  #declares(name: string): boolean {
+    return this.#shape().some((input) => input.type === "object" && input.members.has(name));
+  }
+
+  /** A name stays whole if the schema has it so, or has no list or object for its first key. */
+  #split(name: string): string[] {
+    const keys = keysOf(name);
+    if (keys.length === 1 || this.#declares(name)) return [name];
+
+    const isNested = this.#shape().some((input) => {
+      if (input.type !== "object") return false;
+      const declared = input.members.get(keys[0]!)?.();
+      const inputs = declared ?? input.rest?.() ?? [];
+      return has(inputs, "object") || has(inputs, "array") || has(declared ?? [], "any");
+    });
+    return isNested ? keys : [name];
+  }
+
+  /** Takes out the hidden fields that are meant for the framework. */
+  #takeOwnFields(root: FieldNode): void {
+    const children = root.children!;
+    if (!this.#declares("_method")) children.delete("_method");
+    if (this.#declares(SHOWN_FIELDS)) return;
+
+    const shown = children.get(SHOWN_FIELDS)?.values ?? [];
+    children.delete(SHOWN_FIELDS);
+    for (const name of shown) {
+      if (typeof name === "string") root.reach(this.#split(name));
+    }
+  }
+}

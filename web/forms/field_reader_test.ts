@@ -1,0 +1,129 @@
+// @ts-nocheck: tests need no type annotations
+import { assertEquals, assertThrows } from "@std/assert";
+import { JsonSchema } from "../../parser/json/mod.ts";
+import { App } from "../app.ts";
+import { validate } from "../middleware/validate.ts";
+
+const [TEXT, INTEGER, NUMBER, BOOLEAN] = ["string", "integer", "number", "boolean"]
+  .map((type) => ({ type }));
+const list = (items) => ({ type: "array", items });
+const object = (properties, required = []) => ({ type: "object", properties, required });
+const post = (body) => ({ method: "POST", body: new URLSearchParams(body) });
+
+/** Returns what the handler gets, or the errors. */
+async function read(schema, body, options = {}) {
+  const handler = validate(
+    { form: JsonSchema.strict(schema), ...options },
+    (c, { form }) => c.json(form),
+  );
+  const response = await new App().post("/", handler).request("/", post(body));
+  const json = await response.json();
+  return response.ok ? json : json.errors.map(({ path, message }) => `${path} ${message}`);
+}
+
+Deno.test("`validate()` keeps the positions of repeated names, or refuses the form", async () => {
+  const order = (qty) => object({ sku: list(TEXT), qty: list(qty) });
+  const body = "sku=mug&qty=&sku=pot&qty=5";
+  for (const options of [{}, { omitEmpty: true }]) {
+    assertEquals(await read(order(INTEGER), body, options), ["qty.0 is required"]);
+    assertEquals((await read(order({ type: ["integer", "null"] }), body, options)).qty, [null, 5]);
+    assertEquals((await read(order(TEXT), body, options)).qty, ["", "5"]);
+  }
+  assertEquals(await read(object({ a: list(BOOLEAN) }), "a[2]=on"), { a: [false, false, true] });
+  assertEquals(await read(object({ a: list(TEXT) }), "a[99999999]=x"), ["a skips too many items"]);
+});
+
+Deno.test("`omitEmpty` moves no value without a schema either", async () => {
+  const app = new App()
+    .post("/a", async (c) => c.json(await c.req.parseBody({ omitEmpty: true, all: true })))
+    .post("/b", validate({ form: (form) => form, omitEmpty: true }, (c, { form }) => c.json(form)));
+  for (const path of ["/a", "/b"]) {
+    const response = await app.request(path, post("qty=&qty=5&note=&a[0][b]=1"));
+    assertEquals(await response.json(), { qty: ["", "5"], "a[0][b]": "1" });
+  }
+});
+
+Deno.test("`validate()` makes an empty input null where its schema allows that", async () => {
+  const schema = object({ title: TEXT, sale: { type: ["integer", "null"] }, age: INTEGER });
+  assertEquals(await read(schema, "title=&sale=&age="), { title: "", sale: null });
+  assertEquals(await read(schema, "title=&sale=&age=", { omitEmpty: true }), { sale: null });
+  assertEquals(await read(object({ a: { ...TEXT, format: "email" } }), "a="), {});
+});
+
+Deno.test("`validate()` takes what browsers send", async () => {
+  const cases = [
+    [NUMBER, "a=.5", 0.5],
+    [NUMBER, "a=-.5", -0.5],
+    [INTEGER, "a=1e3", 1000],
+    [BOOLEAN, "a=on", true],
+    [BOOLEAN, "a=false&a=true", true],
+    [BOOLEAN, "a=0", false],
+    [BOOLEAN, "", false],
+    [{ enum: [1, 2] }, "a=1", 1],
+    [{ enum: [1, "1"] }, "a=1", "1"],
+    [TEXT, "a=x%0D%0Ay", "x\ny"],
+    [list(TEXT), "", []],
+    [list(TEXT), "a[]=x", ["x"]],
+  ];
+  for (const [a, body, expected] of cases) {
+    assertEquals(await read(object({ a }, ["a"]), body), { a: expected }, body);
+  }
+  for (const text of ["0x10", "1,5", ".", "1e999", "9007199254740993", "1&a=2"]) {
+    assertEquals((await read(object({ a: NUMBER }), `a=${text}`)).length, 1, text);
+  }
+});
+
+Deno.test("`validate()` tells an unchecked box from one that the form lacks", async () => {
+  const schema = object({ done: BOOLEAN, tags: list(TEXT), isAdmin: BOOLEAN });
+  assertEquals(await read(schema, "_fields=done&_fields=tags"), { done: false, tags: [] });
+});
+
+Deno.test("`validate()` reads rows in each notation, and drops only the blank ones at the end", async () => {
+  const schema = object({ lines: list(object({ sku: TEXT, qty: INTEGER })) });
+  const bodies = [
+    "lines[0][sku]=mug&lines[1][sku]=pot&lines[1][qty]=5&lines[2][sku]=&lines[2][qty]=",
+    "lines[1700000000000].sku=pot&lines[1700000000000].qty=5&lines[9].sku=mug",
+    "lines.0.sku=mug&lines.1.sku=pot&lines.1.qty=5",
+    "lines[][sku]=mug&lines[][qty]=&lines[][sku]=pot&lines[][qty]=5",
+  ];
+  for (const body of bodies) {
+    assertEquals(
+      await read(schema, body),
+      { lines: [{ sku: "mug" }, { sku: "pot", qty: 5 }] },
+      body,
+    );
+  }
+  assertEquals(await read(schema, "lines[0][qty]=&lines[1][qty]=5"), { lines: [{}, { qty: 5 }] });
+  assertEquals(await read(schema, "lines[x][qty]=1"), ["lines must have items with numbers"]);
+  assertEquals(await read(object({ "a[b]": INTEGER }), "a[b]=1"), { "a[b]": 1 });
+
+  await read(schema, "lines[0][__proto__][isAdmin]=1&__proto__[isAdmin]=1");
+  assertEquals({}.isAdmin, undefined);
+});
+
+Deno.test("`validate()` reads the alternative of a union that the form names", async () => {
+  const kind = (name, value) => object({ kind: { const: name }, value }, ["kind", "value"]);
+  const schema = { oneOf: [kind("text", TEXT), kind("count", INTEGER)] };
+  assertEquals(await read(schema, "kind=text&value=1"), { kind: "text", value: "1" });
+  assertEquals(await read(schema, "kind=count&value=1"), { kind: "count", value: 1 });
+});
+
+Deno.test("`validate()` reads a local time only in the zone that the route names", async () => {
+  const schema = object({ at: { ...TEXT, format: "date-time" } });
+  const cases = [
+    ["2027-07-01T12:00", { at: "2027-07-01T10:00:00.000Z" }],
+    ["2027-10-31T02:30", { at: "2027-10-31T00:30:00.000Z" }],
+    ["2027-07-01T12:00:00Z", { at: "2027-07-01T12:00:00Z" }],
+    ["2027-03-28T02:30", ["at does not exist, since the clocks skip it"]],
+  ];
+  for (const timeZone of ["Europe/Berlin", () => "Europe/Berlin"]) {
+    for (const [at, expected] of cases) {
+      assertEquals(await read(schema, { at }, { timeZone }), expected);
+    }
+  }
+  assertEquals((await read(schema, "at=2027-02-30T12:00", { timeZone: "UTC" })).length, 1);
+  assertEquals(await read(schema, "at=2027-07-01T12:00"), [
+    "at needs an offset, since the route has no timeZone",
+  ]);
+  assertThrows(() => validate({ timeZone: "Berlin" }, () => {}), TypeError, "Europe/Berlin");
+});

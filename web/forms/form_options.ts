@@ -1,0 +1,33 @@
+import type { Context } from "../context.ts";
+import type { FormState } from "./form_state.ts";
+
+/**
+ * The options of `validate()` for a form or a query that a browser sends.
+ *
+ * @category Validation
+ */
+export interface FormOptions {
+  /**
+   * The time zone of the dates and times that have no offset, such as `"Europe/Berlin"`, or a
+   * function that returns it for a request. A time that occurs twice is the earlier one, and a time
+   * that the clocks skip is refused.
+   *
+   * @default {none: a time without an offset is refused}
+   */
+  // deno-lint-ignore no-explicit-any
+  readonly timeZone?: string | ((context: Context<any, any>) => string | Promise<string>);
+  /**
+   * Shows a refused form again, or the query if the route has no form. The status is 422 unless the
+   * response names another.
+   *
+   * It also runs if the handler throws a `ValidationError` for the form, or a `DatabaseError` for a
+   * rule that one of the form's fields has violated.
+   *
+   * @default {a problem document with status 400}
+   */
+  // deno-lint-ignore no-explicit-any
+  readonly onInvalid?: (
+    context: Context<any, any>,
+    form: FormState,
+  ) => Response | Promise<Response>;
+}

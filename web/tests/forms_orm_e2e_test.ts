@@ -1,0 +1,97 @@
+// @ts-nocheck: tests need no type annotations
+/** Forms whose schemas and rules are those of the ORM's tables. */
+import { assertEquals } from "@std/assert";
+import * as orm from "../../orm/mod.ts";
+import { App, toHttpError, validate } from "../mod.ts";
+
+const { blob, boolean, eq, integer, json, lte, numeric, sql, table, text, timestamp } = orm;
+
+const products = table("products", {
+  id: integer().primaryKey(),
+  title: text().notNull(),
+  productCode: text("code").unique(),
+  shop: text(),
+  slug: text(),
+  stock: integer().notNull().default(0).check(sql`stock >= 0`),
+  sale: integer(),
+  price: numeric(),
+  isListed: boolean().notNull().default(true),
+  endsAt: timestamp(),
+  extras: json(),
+  photo: blob(),
+}, (t) => ({ uniques: [[t.shop, t.slug]], checks: { small_sale: lte(t.sale, 100) } }));
+
+async function withShop(url, work) {
+  await using db = orm.open(url);
+  await db.createTables(products);
+  await db.insert(products).values([
+    { id: 1, title: "Tea", shop: "red", sale: 5, extras: [1], photo: Uint8Array.of(1) },
+    { id: 2, title: "Mug", shop: "red", slug: "mug", productCode: "M" },
+  ]).run();
+
+  const route = {
+    form: orm.updateSchema(products, { omit: ["id", "shop"] }),
+    timeZone: "Europe/Berlin",
+    onInvalid: (c, form) => c.json(form.errors.map(({ name, message }) => `${name} ${message}`)),
+  };
+  const first = eq(products.id, 1);
+  const app = new App()
+    .post(
+      "/",
+      validate(route, async (c, { form }) => {
+        await db.update(products).set(form).where(first).run();
+        return c.json([]);
+      }),
+    )
+    .post("/copy", () => db.insert(products).values({ id: 3, title: "x", productCode: "M" }).run())
+    .get("/", () => db.select().from(products).where(eq(products.id, 9)).firstOrThrow())
+    .get("/broken", () => db.run(sql`SELECT nothing FROM products`));
+
+  const edit = async (fields) => {
+    const body = fields instanceof FormData ? fields : new URLSearchParams(fields);
+    return await (await app.request("/", { method: "POST", body })).json();
+  };
+  await work({ app, edit, stored: () => db.select().from(products).where(first).first() });
+}
+
+for (const url of ["sqlite::memory:", "engine::memory:"]) {
+  Deno.test(`an edit form clears, unchecks and converts its columns on ${url}`, () =>
+    withShop(url, async ({ edit, stored }) => {
+      assertEquals(await edit("title=x&sale=&extras=&photo=&price=.5&endsAt=2027-07-01T12:00"), []);
+      const row = await stored();
+      assertEquals(
+        [row.sale, row.extras, row.photo, row.price, row.endsAt, row.isListed],
+        [null, null, Uint8Array.of(1), "0.5", new Date("2027-07-01T10:00Z"), true],
+      );
+
+      const body = new FormData();
+      body.set("_fields", "isListed");
+      body.set("_method", "PUT");
+      body.set("price", "1.25e1");
+      body.set("photo", new File([Uint8Array.of(2, 3)], "a.png"));
+      assertEquals(await edit(body), []);
+      const { isListed, photo, price } = await stored();
+      assertEquals([isListed, photo, price], [false, Uint8Array.of(2, 3), "12.5"]);
+
+      assertEquals(await edit("title=x&stock="), ["stock is required"]);
+    }));
+
+  Deno.test(`a violated rule becomes a field's message, or a status, on ${url}`, () =>
+    withShop(url, async ({ app, edit }) => {
+      assertEquals(await edit("title=x&productCode=M"), ["productCode is already taken"]);
+      assertEquals(await edit("title=x&slug=mug"), ["slug is already taken"]);
+      assertEquals(await edit("title=x&sale=101"), ["sale is not allowed"]);
+      assertEquals(await edit("title=x&stock=-1"), ["stock is not allowed"]);
+
+      const errors = [];
+      app.onError((error, c) => {
+        errors.push(error);
+        return c.body(null, toHttpError(error).status ?? 500);
+      });
+      const statuses = [];
+      for (const [method, path] of [["POST", "/copy"], ["GET", "/"], ["GET", "/broken"]]) {
+        statuses.push((await app.request(path, { method })).status);
+      }
+      assertEquals([statuses, errors[0].properties], [[409, 404, 500], ["productCode"]]);
+    }));
+}
