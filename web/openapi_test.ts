@@ -123,7 +123,7 @@ Deno.test("`validate()` reads a query's text as the types of a JSON Schema", asy
   const read = async (search: string) => await (await app.request(`/?${search}`)).json();
   assertEquals(await read("ids=1&all=false&zip=01"), { ids: [1], all: false, zip: "01" });
   assertEquals((await read("ids=1&ids=")).errors, [
-    { in: "query", path: "ids.1", message: 'must be an integer, not ""' },
+    { in: "query", path: "ids.1", message: "is required" },
   ]);
 });
 

@@ -58,6 +58,6 @@ export function toHttpError<Thrown>(error: Thrown): HttpError | Thrown {
   const status = sqlState === INSUFFICIENT_PRIVILEGE ? 403 : STATUSES.get(code);
   if (status === undefined) return error;
 
-  const headers = status === 503 ? { "retry-after": "1" } : {};
+  const headers: HeadersInit = status === 503 ? { "retry-after": "1" } : {};
   return new HttpError(status, undefined, { cause: error, headers });
 }

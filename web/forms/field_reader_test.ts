@@ -94,6 +94,12 @@ Deno.test("`validate()` reads rows in each notation, and drops only the blank on
     );
   }
   assertEquals(await read(schema, "lines[0][qty]=&lines[1][qty]=5"), { lines: [{}, { qty: 5 }] });
+  const removable = object({
+    lines: list({ anyOf: [object({ qty: INTEGER }), { type: "null" }] }),
+  });
+  assertEquals(await read(removable, "lines[0][qty]=&lines[1][qty]=5"), {
+    lines: [null, { qty: 5 }],
+  });
   assertEquals(await read(schema, "lines[x][qty]=1"), ["lines must have items with numbers"]);
   assertEquals(await read(object({ "a[b]": INTEGER }), "a[b]=1"), { "a[b]": 1 });
 

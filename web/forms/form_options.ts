@@ -25,8 +25,8 @@ export interface FormOptions {
    *
    * @default {a problem document with status 400}
    */
-  // deno-lint-ignore no-explicit-any
   readonly onInvalid?: (
+    // deno-lint-ignore no-explicit-any
     context: Context<any, any>,
     form: FormState,
   ) => Response | Promise<Response>;

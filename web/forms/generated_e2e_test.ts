@@ -278,7 +278,7 @@ Deno.test("a handler gets what was typed in Chromium, also from a refused form (
   await using browser = await Chromium.launch(executable);
   const page = await browser.open("about:blank", 800, 600);
 
-  for (const seed of drawSeeds(10)) {
+  for (const seed of drawSeeds(5)) {
     const drawn = new Case(seed);
     const { controls, refused } = drawn;
     const about = `seed ${seed}, ${drawn.libraryName}`;

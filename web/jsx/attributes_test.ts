@@ -1,7 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 /** The attributes in which JSX differs from the templates, since it cannot tell a literal. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { escapeMarkup } from "../template/escaping.ts";
+import { TemplateSet } from "../template/mod.ts";
 import { jsxAttr, jsxTemplate } from "./jsx_runtime.ts";
 import { createElement as h, safeCss, safeJs, safeUrl } from "./mod.ts";
 
@@ -40,6 +41,31 @@ Deno.test("JSX blocks a scheme that runs code in such an attribute", () => {
     assertWritten(tag, name, safeUrl("javascript:go"), "javascript:go");
   }
   assertWritten("p", "data-srcset", "a.png 2x, javascript:go() 1x", "about:invalid#blocked");
+});
+
+Deno.test("JSX and templates keep commas in addresses, lists of addresses, and ordinary data", () => {
+  const images = ["w_300,h_200/a.png 1x", "/a?rect=0,4,19,10 400w,/b 800w", "c_fill,ar_16:9/i.jpg"];
+  const cases = [
+    ...images.flatMap((value) => [["srcset", value], ["imagesrcset", value]]),
+    ["srcset", "a.png, javascript:go() 2x", "a.png, about:invalid#blocked"],
+    ["ping", "/a /b javascript:go()", "/a /b about:invalid#blocked"],
+    ["usemap", "#my map"],
+    ...["on-sale", "on-hand", "security", "during"].map((name) => [`data-${name}`, "data: 5 GB"]),
+  ];
+  const templates = new TemplateSet();
+  for (const [index, [name, value, expected = value]] of cases.entries()) {
+    assertWritten("a", name, value, expected);
+    templates.add(`${index}`, `<a ${name}="{{.}}">`);
+    assertEquals(templates.render(`${index}`, value), `<a ${name}="${expected}">`);
+  }
+
+  templates.add("parts", '<a srcset="{{.}} 2x" ping="/a?q={{.}} {{.}}">');
+  assertEquals(templates.render("parts", "a,b"), '<a srcset="a,b 2x" ping="/a?q=a%2Cb a,b">');
+});
+
+Deno.test("JSX refuses an instant in an input for a local time", () => {
+  const input = h("input", { type: "datetime-local", value: new Date(0) });
+  assertThrows(() => String(input), TypeError, "give it a zone");
 });
 
 Deno.test("JSX guards the handlers that libraries run", () => {

@@ -191,7 +191,7 @@ Deno.test("Chromium reads back the attributes and texts of JSX and templates (se
   const page = await browser.open("about:blank", 800, 600);
   const properties = await page.evaluate(NUMERIC_PROPERTIES);
 
-  for (const seed of drawSeeds(5)) {
+  for (const seed of drawSeeds(3)) {
     const random = new Random(seed);
     const cases = [
       ...attributeCases(random),

@@ -6,6 +6,7 @@ import { parseFragment } from "npm:parse5@8.0.0";
 import { ifAllowed, IS_ALLOWED } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { isBooleanAttribute } from "../template/escaping.ts";
 import { importJsx } from "./_test_compile.ts";
 import { HOSTILE_TEXTS } from "./_test_texts.ts";
 
@@ -64,7 +65,11 @@ function generate(seed) {
     const names = some(4, () => pick(pick([ATTRIBUTES, SPECIAL_ATTRIBUTES])));
     // Two spellings of one attribute are a mistake, which the transforms resolve differently.
     const distinct = new Map(names.map((name) => [name.toLowerCase().slice(-3), name]));
-    const attributes = [...distinct.values()].filter((name) => name !== "children").map(attribute);
+    const attributes = [...distinct.values()].filter((name) => name !== "children").map((name) => {
+      // A test below shows why a custom element gets the value of such a name in a spread.
+      const needsSpread = tag === "my-tag" && isBooleanAttribute("input", name.toLowerCase());
+      return needsSpread ? `{...{ ${name}: text }}` : attribute(name);
+    });
     if (below(6) === 0) attributes.splice(below(3), 0, "{...{ lang: text }}");
     if (below(20) === 0) return `<${tag} ${attributes.join(" ")} children={text} />`;
     const content = children(depth + 1, isInScript || tag === "script");
@@ -152,4 +157,24 @@ ifAllowed.test("a known difference: `precompile` keeps a line break in an attrib
   const source = `${HEADER}\nexport const page = <p class="a\n  b" />;`;
   assertEquals(String((await importJsx(source, "react-jsx")).page), '<p class="a b"></p>');
   assertEquals(String((await importJsx(source, "precompile")).page), '<p class="a\n  b"></p>');
+});
+
+ifAllowed.test("`precompile` drops spaces and a custom element's values, as the manual says", async () => {
+  const cases = [
+    ["<b>Total: </b>", "<b>Total: </b>", "<b>Total:</b>"],
+    ["<td>&nbsp;</td>", "<td>\u00a0</td>", "<td></td>"],
+    ['<b>10{"\\u00a0"}</b>', "<b>10\u00a0</b>"],
+    ['<Same><b>x</b>{"\\n"}<b>y</b></Same>', "<b>x</b>\n<b>y</b>", "<b>x</b><b>y</b>"],
+    ["<Same><b>x</b>{newline}<b>y</b></Same>", "<b>x</b>\n<b>y</b>"],
+    [
+      "<my-tabs selected={name} />",
+      '<my-tabs selected="a"></my-tabs>',
+      "<my-tabs selected></my-tabs>",
+    ],
+    ['<my-tabs selected="a" />', '<my-tabs selected="a"></my-tabs>'],
+  ];
+  const module = `${HEADER} const [name, newline] = ["a", "\\n"];
+    export const pages = [${cases.map(([source]) => source)}].map(String);`;
+  assertEquals((await importJsx(module, "react-jsx")).pages, cases.map((row) => row[1]));
+  assertEquals((await importJsx(module, "precompile")).pages, cases.map((row) => row.at(-1)));
 });

@@ -202,7 +202,7 @@ export function describe(c: Context): string {
 }
 
 /** The result of scanning a text. */
-export interface Scanned {
+interface Scanned {
   /** The context at its end. */
   readonly context: Context;
   /** The text, with quotes added to values. */

@@ -9,7 +9,7 @@ const STYLE = safeCss(`
   :root { color-scheme: light dark; font: 1rem/1.5 system-ui }
   body { max-width: 36rem; margin: 2rem auto; padding: 0 1rem }
   label { display: block; margin-block: 0.5rem }
-  fieldset label { display: inline-block; margin-inline-end: 1rem; vertical-align: top }
+  fieldset label { display: inline-block; width: 50%; vertical-align: top }
   textarea { display: block; width: 100%; box-sizing: border-box }
   [aria-invalid] { outline: 2px solid crimson }
   small { display: block; color: crimson }

@@ -1,8 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 /** Forms whose schemas and rules are those of the ORM's tables. */
 import { assertEquals } from "@std/assert";
-import * as orm from "../../orm/mod.ts";
-import { App, toHttpError, validate } from "../mod.ts";
+import * as orm from "../mod.ts";
+import { App, toHttpError, validate } from "../../web/mod.ts";
 
 const { blob, boolean, eq, integer, json, lte, numeric, sql, table, text, timestamp } = orm;
 
@@ -19,6 +19,9 @@ const products = table("products", {
   endsAt: timestamp(),
   extras: json(),
   photo: blob(),
+  email: text(),
+  folded: text().generatedAs(sql`lower(email)`, { stored: true }).unique(),
+  parentId: integer().references(() => products.id),
 }, (t) => ({ uniques: [[t.shop, t.slug]], checks: { small_sale: lte(t.sale, 100) } }));
 
 async function withShop(url, work) {
@@ -26,7 +29,7 @@ async function withShop(url, work) {
   await db.createTables(products);
   await db.insert(products).values([
     { id: 1, title: "Tea", shop: "red", sale: 5, extras: [1], photo: Uint8Array.of(1) },
-    { id: 2, title: "Mug", shop: "red", slug: "mug", productCode: "M" },
+    { id: 2, title: "Mug", shop: "red", slug: "mug", productCode: "M", email: "a@b" },
   ]).run();
 
   const route = {
@@ -80,6 +83,10 @@ for (const url of ["sqlite::memory:", "engine::memory:"]) {
     withShop(url, async ({ app, edit }) => {
       assertEquals(await edit("title=x&productCode=M"), ["productCode is already taken"]);
       assertEquals(await edit("title=x&slug=mug"), ["slug is already taken"]);
+      assertEquals(await edit("title=x&email=A@B"), ["email is already taken"]);
+      if (url.startsWith("engine:")) {
+        assertEquals(await edit("parentId=9"), ["parentId does not exist"]);
+      }
       assertEquals(await edit("title=x&sale=101"), ["sale is not allowed"]);
       assertEquals(await edit("title=x&stock=-1"), ["stock is not allowed"]);
 
