@@ -1,5 +1,6 @@
 /** The names of fields that stand for rows and objects: `lines[0][qty]`, `lines.0.qty` and `tags[]`. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { HttpError } from "../http_error.ts";
 import type { Field } from "../request/body_readers.ts";
 
 /** The hidden field whose values name the controls that send nothing when they are left empty. */
@@ -8,6 +9,9 @@ export const SHOWN_FIELDS = "_fields";
 /** A name with more keys or more characters is not taken apart. */
 const MAX_KEYS = 32;
 const MAX_NAME_LENGTH = 500;
+
+/** The most keys of a request after the first of each name. A key of two bytes costs hundreds. */
+const MAX_NESTED_KEYS = 50_000;
 
 const NESTED_NAME = /^[^[\].]+(?:\[[^[\]]*\]|\.[^[\].]+)+$/;
 const KEY = /\[(?<inBrackets>[^[\]]*)\]|[^[\].]+/g;
@@ -32,21 +36,43 @@ export class FieldNode {
   /** The key of each item, once the children were read as a list. */
   itemKeys: readonly string[] | undefined;
 
-  /** Arranges fields by the keys that `split` finds in their names. */
-  static of(fields: Iterable<Field>, split: (name: string) => string[]): FieldNode {
+  /**
+   * Arranges fields by the keys that `split` finds in their names. With `addsShown`, each control that
+   * {@linkcode SHOWN_FIELDS} names gets a node in place of that field.
+   */
+  static of(
+    fields: Iterable<Field>,
+    split: (name: string) => string[],
+    addsShown: boolean,
+  ): FieldNode {
     const root = new FieldNode();
     root.children = new Map();
-    for (const [name, value] of fields) root.reach(split(name)).values.push(value);
+
+    let nestedKeys = 0;
+    for (const [name, value] of fields) {
+      const isShown = addsShown && name === SHOWN_FIELDS && typeof value === "string";
+      const keys = split(isShown ? value : name);
+      nestedKeys += keys.length - 1;
+      if (nestedKeys > MAX_NESTED_KEYS) {
+        throw new HttpError(413, "The form has too many nested fields");
+      }
+
+      const node = root.#reach(keys);
+      if (!isShown) node.values.push(value);
+    }
     return root;
   }
 
   /** Returns the node at some keys, and adds it if it is missing. */
-  reach(keys: readonly string[], at = 0): FieldNode {
+  #reach(keys: readonly string[], at = 0): FieldNode {
     const isAppended = at > 0 && keys[at] === "";
     if (at === keys.length || (isAppended && at === keys.length - 1)) return this;
 
     const key = isAppended ? this.#rowFor(keys.slice(at + 1)) : keys[at]!;
-    return getOrInsert(this.children ??= new Map(), key, () => new FieldNode()).reach(keys, at + 1);
+    return getOrInsert(this.children ??= new Map(), key, () => new FieldNode()).#reach(
+      keys,
+      at + 1,
+    );
   }
 
   /** In `lines[][qty]`, a name that the last row has already begins the next row. */

@@ -76,8 +76,10 @@ export class FieldReader {
   }
 
   async read(fields: readonly Field[], options: ReadingOptions): Promise<ReadFields> {
-    const root = FieldNode.of(fields, (name) => this.#split(name));
-    if (has(this.#shape(), "object")) this.#takeOwnFields(root);
+    // These hidden fields are meant for the framework, unless the schema asks for them.
+    const isOurs = (name: string) => has(this.#shape(), "object") && !this.#declares(name);
+    const root = FieldNode.of(fields, (name) => this.#split(name), isOurs(SHOWN_FIELDS));
+    if (isOurs("_method")) root.children!.delete("_method");
 
     const reading = new Reading(options);
     const value = reading.root(this.#shape(), root, this.#isUpdate);
@@ -101,18 +103,5 @@ export class FieldReader {
       return has(inputs, "object") || has(inputs, "array") || has(declared ?? [], "any");
     });
     return isNested ? keys : [name];
-  }
-
-  /** Takes out the hidden fields that are meant for the framework. */
-  #takeOwnFields(root: FieldNode): void {
-    const children = root.children!;
-    if (!this.#declares("_method")) children.delete("_method");
-    if (this.#declares(SHOWN_FIELDS)) return;
-
-    const shown = children.get(SHOWN_FIELDS)?.values ?? [];
-    children.delete(SHOWN_FIELDS);
-    for (const name of shown) {
-      if (typeof name === "string") root.reach(this.#split(name));
-    }
   }
 }

@@ -107,6 +107,13 @@ Deno.test("`validate()` reads rows in each notation, and drops only the blank on
   assertEquals({}.isAdmin, undefined);
 });
 
+Deno.test("`validate()` limits the nested keys of a form", async () => {
+  const form = JsonSchema.strict(object({ a: list(list(TEXT)) }));
+  const app = new App().post("/", validate({ form }, (c) => c.text("")));
+  const body = `a${".0".repeat(25)}=&`.repeat(2_001);
+  assertEquals((await app.request("/", post(body))).status, 413);
+});
+
 Deno.test("`validate()` reads the alternative of a union that the form names", async () => {
   const kind = (name, value) => object({ kind: { const: name }, value }, ["kind", "value"]);
   const schema = { oneOf: [kind("text", TEXT), kind("count", INTEGER)] };

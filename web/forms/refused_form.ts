@@ -1,6 +1,6 @@
 /** Makes the state of a form that is shown again. */
 import type { Field } from "../request/body_readers.ts";
-import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
+import { FieldNode, keysOf } from "./field_names.ts";
 import type { ReadFields } from "./field_reader.ts";
 import { type FieldError, FormState } from "./form_state.ts";
 
@@ -58,12 +58,7 @@ export function refusedForm(
   complaints: readonly Complaint[],
   timeZone: string | undefined,
 ): FormState {
-  const root = FieldNode.of(fields, keysOf);
-  // A row of unchecked boxes has sent nothing else.
-  for (const [name, value] of fields) {
-    if (name === SHOWN_FIELDS && typeof value === "string") root.reach(keysOf(value));
-  }
-
+  const root = FieldNode.of(fields, keysOf, true);
   const errors = complaints.map(({ path, message }): FieldError => {
     const [first = "", ...others] = read.sentKeys(path);
     return { name: first + others.map((key) => `[${key}]`).join(""), message };
