@@ -20,7 +20,6 @@ export const SQLITE_RULES = {
   busyTimeoutMs: integer(0),
   waitTimeoutMs: integer(0),
   foreignKeys: "boolean",
-  exact: "boolean",
   functions: "object",
 } as const;
 

@@ -1,18 +1,18 @@
 import { checkOptions, oneOf } from "../_internal/options.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
+import { noteColumn } from "./columns/bare_names.ts";
 import { readColumnArguments } from "./columns/column_arguments.ts";
 import { MISSING_IN_COLUMN } from "./base/missing_members.ts";
 import { REFERENCE_RULES } from "./_options.ts";
 import { BAD_QUERY } from "./base/options.ts";
-import { UNIT_NAMES } from "./values/mappings.ts";
+import { DECLARED_MAPPINGS } from "./values/mappings.ts";
 import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
 import { DECLARED_VIEWS } from "./values/scales.ts";
-import { MAPPED_COLUMNS } from "./values/unit_warnings.ts";
 
 /**
  * The values that an insert may give a column: nothing or NULL (`optional`), always a value (`required`),
@@ -21,6 +21,14 @@ import { MAPPED_COLUMNS } from "./values/unit_warnings.ts";
  * @category Tables and columns
  */
 export type InsertMode = "optional" | "required" | "default" | "never";
+
+/**
+ * The part that a column has in keys, as far as it decides whether an insert must give a value: the
+ * database numbers it, or it refers to another column.
+ *
+ * @category Tables and columns
+ */
+export type KeyRole = "numbered" | "reference" | "none";
 
 /**
  * The action on a row when the row that it references is updated or deleted.
@@ -91,7 +99,8 @@ export interface ColumnDefinition {
 
 /**
  * The declaration of a column, immutable: each method returns a new one. `T` is the type that a
- * select gives, `M` what an insert must provide, and `Also` the other values that the column takes.
+ * select gives, `M` what an insert must provide, `Also` the other values that the column takes, and
+ * `Role` its part in keys.
  *
  * @example
  * ```ts
@@ -136,13 +145,20 @@ export interface ColumnDefinition {
  *
  * @category Tables and columns
  */
-export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMode, Also = never> {
+export class ColumnBuilder<
+  out T = unknown,
+  out M extends InsertMode = InsertMode,
+  Also = never,
+  out Role extends KeyRole = KeyRole,
+> {
   /** Never set: it carries the type only. */
   declare readonly valueType: T;
   /** Never set: it carries the type only. */
   declare readonly insertMode: M;
   /** Never set: it carries the type only. As a method's parameter, it never blocks an assignment. */
   declare readonly alsoTakes: { value(value: Also): void };
+  /** Never set: it carries the type only. */
+  declare readonly keyRole: Role;
   /** What was declared. */
   readonly definition: ColumnDefinition;
 
@@ -151,8 +167,10 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     this.definition = definition;
   }
 
-  #with<U, N extends InsertMode, A>(more: Partial<ColumnDefinition>): ColumnBuilder<U, N, A> {
-    return new ColumnBuilder<U, N, A>({ ...this.definition, ...more });
+  #with<U, N extends InsertMode, A, R extends KeyRole>(
+    more: Partial<ColumnDefinition>,
+  ): ColumnBuilder<U, N, A, R> {
+    return new ColumnBuilder<U, N, A, R>({ ...this.definition, ...more });
   }
 
   /**
@@ -167,7 +185,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(users.email.name, "mail");
    * ```
    */
-  named(name: string): ColumnBuilder<T, M, Also> {
+  named(name: string): ColumnBuilder<T, M, Also, Role> {
     return this.#with({ name });
   }
 
@@ -211,12 +229,9 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * Gives the column a type of the program's, in rows, conditions and defaults:
    * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
    *
-   * `unit` names the unit of the program's numbers, such as `"euro"`. Columns with the same unit are
-   * converted into each other, and `cast()`, `round()`, `divide()`, `value()` and range frames use it.
-   * Without it, these use the stored values, with the warning `GROUNDWORK_MIXED_UNITS`. Averages and
-   * products are in the program's unit either way, and give that warning until it is named.
-   *
-   * To find the scale of a mapped number, arithmetic calls `read` and `write` with a few samples.
+   * An expression on mapped numbers gives what JavaScript gives on the values that are read, or fails
+   * with `bad_query`. To find out how, it calls `read` and `write` with a few samples. For the stored
+   * values, use {@linkcode Sql.reads}.
    *
    * @example
    * ```ts
@@ -233,14 +248,8 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.url?.protocol, "a:");
    * ```
    */
-  mapped<U>(
-    codec: Codec<U, NonNullable<T>>,
-    options: {
-      /** The name of the unit of the program's numbers. @default {undefined} */
-      unit?: string;
-    } = {},
-  ): ColumnBuilder<U | Extract<T, null>, M> {
-    const { unit } = checkOptions("mapped()", options, { unit: "string" }, BAD_QUERY);
+  mapped<U>(codec: Codec<U, NonNullable<T>>): ColumnBuilder<U | Extract<T, null>, M, never, Role> {
+    checkOptions("mapped()", arguments[1], {}, BAD_QUERY);
     const { codec: earlier, default: preset, makeDefault } = this.definition;
     if (typeof codec?.read !== "function" || typeof codec.write !== "function") {
       throw new DatabaseError("bad_query", "mapped() takes the functions read and write");
@@ -250,7 +259,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     }
 
     const bound = { read: codec.read.bind(codec), write: codec.write.bind(codec) };
-    if (unit !== undefined) UNIT_NAMES.set(bound, [unit]);
+    DECLARED_MAPPINGS.set(bound, codec);
     return this.#with({ codec: bound });
   }
 
@@ -310,7 +319,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.title, "Tea");
    * ```
    */
-  databaseType(type: string): ColumnBuilder<T, M, Also> {
+  databaseType(type: string): ColumnBuilder<T, M, Also, Role> {
     if (typeof type !== "string" || !/^(?:[\p{L}\w\s.,()'[\]]|-(?!-)|"[^"\0]*")*$/u.test(type)) {
       throw new DatabaseError(
         "bad_query",
@@ -338,12 +347,13 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "not_null");
    * ```
    */
-  notNull(): ColumnBuilder<NonNullable<T>, M extends "optional" ? "required" : M, Also> {
+  notNull(): ColumnBuilder<NonNullable<T>, M extends "optional" ? "required" : M, Also, Role> {
     return this.#with({ notNull: true });
   }
 
   /**
-   * Makes it the primary key. An integer key auto-increments, and never reuses a number.
+   * Makes it the primary key. An integer key auto-increments, and never reuses a number, unless it
+   * is a foreign key too: an insert must then give it.
    *
    * @example
    * ```ts
@@ -360,10 +370,13 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(note?.id, 1);
    * ```
    */
-  primaryKey(): ColumnBuilder<
+  primaryKey<R extends KeyRole>(this: ColumnBuilder<T, M, Also, R>): ColumnBuilder<
     NonNullable<T>,
-    NonNullable<T> extends number | bigint ? "default" : M extends "optional" ? "required" : M,
-    Also
+    [NonNullable<T>, "numbered"] extends [number | bigint, R] ? "default"
+      : M extends "optional" ? "required"
+      : M,
+    Also,
+    M extends "default" | "never" ? R : [R] extends ["reference"] ? R : "numbered"
   > {
     // drizzle's `autoIncrement` is what an integer key does anyway.
     checkOptions("primaryKey()", arguments[0], { autoIncrement: "any" }, BAD_QUERY);
@@ -388,7 +401,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "unique");
    * ```
    */
-  unique(): ColumnBuilder<T, M, Also> {
+  unique(): ColumnBuilder<T, M, Also, Role> {
     if (arguments[1]?.nulls === "not distinct") {
       throw new DatabaseError(
         "bad_query",
@@ -486,7 +499,11 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "foreign_key");
    * ```
    */
-  references(target: () => Column, options: ReferenceOptions = {}): ColumnBuilder<T, M, Also> {
+  references<R extends KeyRole>(
+    this: ColumnBuilder<T, M, Also, R>,
+    target: () => Column,
+    options: ReferenceOptions = {},
+  ): ColumnBuilder<T, [R] extends ["numbered"] ? "required" : M, Also, "reference"> {
     options = checkOptions("references()", options, REFERENCE_RULES, BAD_QUERY);
     if (typeof target !== "function") {
       throw new DatabaseError("bad_query", "references() takes a function: () => users.id");
@@ -512,7 +529,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * assertEquals(error.code, "check");
    * ```
    */
-  check(condition: Sql): ColumnBuilder<T, M, Also> {
+  check(condition: Sql): ColumnBuilder<T, M, Also, Role> {
     return this.#with({ check: condition });
   }
 
@@ -607,7 +624,7 @@ export class Column<out T = unknown, out N extends string = string, Also = never
     const { name = key, kind, codec } = definition;
     const stored = origin && storedColumn(origin, name, definition);
     super([{ type: "identifier", names: [table, name], ...(stored && { stored }) }], kind, codec);
-    if (codec) MAPPED_COLUMNS.set(this.chunks[0] as object, this);
+    noteColumn(name, definition);
     this.origin = origin;
     this.table = table;
     this.key = key;
@@ -662,12 +679,10 @@ export function real(...given: [name?: string]): ColumnBuilder<number | null, "o
  * An exact decimal, read as text: with every digit that was stored, or, if precision and scale are
  * given, rounded to `scale` digits after the point (half away from zero) and refused with code
  * `bad_value` if it has more than `precision` in all. Comparisons, orders, groups and aggregates go
- * by the value on every database; SQLite's unique constraints go by the digits, and there `1.0` is
- * not `1.00`.
+ * by the value on every database. On SQLite, a unique key needs a scale.
  *
  * On SQLite: a decimal that hand-written SQL has left with other digits, such as
- * `10.655499999999998`, is read and compared at its column's scale. In such SQL, and in an index's
- * `where`, a bare name is just text or a double to SQLite: write `${table.price}` or use `gt()`.
+ * `10.655499999999998`, is read and compared at its column's scale.
  *
  * @throws {DatabaseError} With code `bad_query` unless `1 <= precision <= 1000` and
  * `0 <= scale <= precision`.
@@ -713,7 +728,8 @@ export function text(...given: [name?: string]): ColumnBuilder<string | null, "o
 }
 
 /**
- * One of a fixed set of strings, enforced by a check constraint.
+ * One of a fixed set of strings, enforced by a check constraint. Comparisons, orders, `min()` and
+ * `max()` follow the order in which they are listed.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *

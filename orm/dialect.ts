@@ -150,11 +150,6 @@ export interface StoredValueChecks {
 export interface Dialect {
   /** `sqlite` or `postgres`. */
   readonly name: string;
-  /**
-   * Whether the option `exact` is set: plain SQL is corrected, and `onDifference` is called even
-   * for unlikely differences.
-   */
-  readonly isExact?: boolean;
   /** The most parameters that one statement may have. */
   readonly maxParameters: number;
   /** Whether a row can be locked by a SELECT; where not, locking clauses are left out. */
@@ -245,7 +240,7 @@ export interface Dialect {
     strings: readonly string[],
     kinds: readonly (ValueKind | undefined)[],
   ): readonly string[];
-  /** Warns of SQL that may not give PostgreSQL's result, or refuses it. */
+  /** Refuses SQL that may not give PostgreSQL's result. */
   onDifference?(place: string, reason: string): void;
   /** The wrapping that aggregates an expression of this kind. */
   aggregate(name: "sum" | "avg" | "min" | "max", kind: ValueKind | undefined): Wrapping;

@@ -60,6 +60,7 @@ export {
   integer,
   interval,
   json,
+  type KeyRole,
   numeric,
   real,
   type ReferenceOptions,

@@ -7,6 +7,7 @@ import { BAD_QUERY, DEADLINE_RULES } from "./base/options.ts";
 import { requireRow } from "./statements/outcome.ts";
 import { type Key, ParentKeys, unmapped } from "./statements/relation_keys.ts";
 import { RelationLink, type Values } from "./statements/relation_link.ts";
+import { pairedInSql } from "./statements/relation_mappings.ts";
 import {
   type AnyOptions,
   asked,
@@ -154,11 +155,9 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     const here = new ParentKeys(this.#table(name), [from].flat());
     const there = columns(to, target, through?.to ?? from);
     if (through === undefined) return new RelationLink(here, this.#table(to), there);
-    const on = and(
-      ...columns(through.table, through.to, target).map((one, at) =>
-        eq(unmapped(one), unmapped(there[at]!))
-      ),
-    );
+    const links = columns(through.table, through.to, target);
+    const matches = links.map((one, at) => eq(unmapped(one), unmapped(there[at]!)));
+    const on = pairedInSql(and(...matches), links, there);
     const keys = columns(through.table, through.from, from);
     return new RelationLink(here, this.#table(to), keys, { table: this.#table(through.table), on });
   }

@@ -2,7 +2,6 @@ import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./base/missing_members.ts";
 import { isDated } from "./values/times.ts";
-import { chooseMappedValue } from "./values/unit_warnings.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
@@ -463,13 +462,11 @@ export function identifier(...names: string[]): Sql {
 export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql<T> {
   if (content instanceof SqlSource) {
     const result = queryValue<T>(content, kind);
-    if (!result.codec || chooseMappedValue(onlyFieldOf(content)!, kind !== undefined)) {
-      return result;
-    }
-
-    const stored = new Sql<T>(result.chunks, kindOfQuery(content.toSql().kind, kind));
-    if (kind === undefined) MAPPED_VALUES.set(stored, result);
-    return stored;
+    if (result.codec !== undefined || onlyFieldOf(content)?.codec === undefined) return result;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot read a mapped column as ${kind}: leave out the kind, or select it with reads()`,
+    );
   }
   if (content instanceof Sql) {
     const open = content.chunks.length === 1 ? content.chunks[0] : undefined;
@@ -517,9 +514,6 @@ function queryValue<T>(source: SqlSource, kind?: ValueKind): Sql<T> {
 
 /** The fields behind the queries that were made values. */
 export const FIELDS_OF_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
-
-/** For the queries that were made stored values, their mapped forms, by which they are converted. */
-export const MAPPED_VALUES: WeakMap<Sql, Sql> = /* @__PURE__ */ new WeakMap();
 
 /** The kind of a query as a value. Its own counts where SQLite's stored form depends on it. */
 function kindOfQuery(

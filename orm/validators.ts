@@ -1,6 +1,6 @@
 import { checkOptions } from "../_internal/options.ts";
 import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_schema.ts";
-import { columnOf, fit } from "./statements/assignments.ts";
+import { columnOf, fit, referringKeysOf } from "./statements/assignments.ts";
 import { DOUBLE_DIGITS } from "./values/decimal.ts";
 import { check, elementOf } from "./values/encode.ts";
 import { guarding } from "./base/options.ts";
@@ -315,7 +315,13 @@ function rowSchema(
     [...info.columns.values()].filter((column) =>
       !omitted.includes(column) && !column.definition.generated
     )
-      .map(({ key, definition }) => [key, definition]),
+      .map((column) => [
+        column.key,
+        // A key that refers to another row is required like any other column.
+        referringKeysOf(info).includes(column)
+          ? { ...column.definition, primaryKey: false, notNull: true }
+          : column.definition,
+      ]),
   );
   const validate = (input: unknown) => validateRow(columns, isInsert, input);
   const source = (side: "input" | "output") => ({

@@ -4,29 +4,20 @@ import { refuseExtra } from "./condition_checks.ts";
 import { markFraction, markSum, withAllDigits } from "../values/integer_sums.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import type { ValueKind } from "../dialect.ts";
-import { type Codec, expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
+import { expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";
 import { comparable, text } from "./operands.ts";
-import { writeDecimal } from "../values/decimal.ts";
-import { markDerived } from "../values/definition_constants.ts";
-import {
-  decimalCodec,
-  type Mapping,
-  mappingOf,
-  scaledCodec,
-  tidy,
-  withMapping,
-} from "../values/mappings.ts";
+import { enumerationOf, ranked, unranked } from "../values/enumerations.ts";
+import { lineCodec, mappingOf, scaledCodec } from "../values/mappings.ts";
 import {
   additiveMapping,
-  isNonlinear,
+  isReversed,
   markPlain,
-  ordered,
   refuseMapped,
   rescaled,
+  scaledMapping,
   withValuesOf,
 } from "../values/units.ts";
-import { warnOfProgramUnit } from "../values/unit_warnings.ts";
 
 /**
  * The number of rows, or of rows where the expression is not NULL.
@@ -152,27 +143,13 @@ export function avg(expression: Sql, options?: { exact?: boolean }): Sql {
   const mapping = mappingOf(expressionOf(expression));
   const mean = isExact ? exactMean(expression) : aggregate("avg", expression, "real");
   if (mapping === undefined) return mean;
-  if (mapping.line) {
-    return markDerived(new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact))));
-  }
+  if (mapping.line) return new Sql(mean.chunks, mean.kind, lineCodec(mapping, Boolean(isExact)));
 
-  if (isNonlinear(additiveMapping("average", expression))) return mean;
-  if (!isExact) return markDerived(new Sql(mean.chunks, "real", scaledCodec(mapping, "real")));
+  scaledMapping("average", expression);
+  if (!isExact) return new Sql(mean.chunks, "real", scaledCodec(mapping.perUnit, "real"));
 
-  warnOfProgramUnit(expression);
   // FILTER and OVER must follow the aggregate, so it is the terms that are converted.
-  const { chunks } = exactMean(rescaled(expression, 1 / mapping.perUnit, true));
-  return new Sql(chunks, "numeric", decimalCodec(mapping));
-}
-
-/** The codec of an average under a linear mapping, whose own functions may not take a fraction. */
-function lineCodec(mapping: Mapping, isDecimal: boolean): Codec {
-  const { slope, intercept } = mapping.line!;
-  const inType = (number: number) => isDecimal ? writeDecimal(String(tidy(number))) : number;
-  return withMapping({
-    read: (stored) => inType(intercept + slope * Number(stored)),
-    write: (given) => inType(tidy((Number(given) - intercept) / slope)),
-  }, { ...mapping, isNumber: !isDecimal });
+  return exactMean(markPlain(rescaled(expression, 1 / mapping.perUnit, true)));
 }
 
 function exactMean(expression: Sql): Sql {
@@ -186,6 +163,28 @@ function exactMean(expression: Sql): Sql {
   return markPlain(new Sql(chunks, "numeric"), [expression]);
 }
 
+/** For the extremes of enumerations, a function that puts a clause after the call within them. */
+const ENCLOSED_CALLS = new WeakMap<Sql, (clause: readonly SqlChunk[]) => Sql>();
+
+/** `min()` or `max()` of the stored values, or of the positions in an enumeration. */
+function extreme<T>(name: "min" | "max", expression: Sql): Sql<T> {
+  const enumeration = enumerationOf(expression);
+  if (enumeration === undefined) return aggregate(name, expression, expression.kind);
+
+  const valueOf = (call: readonly SqlChunk[]): Sql<T> => {
+    const result = withValuesOf<T>(expression, unranked(new Sql(call), enumeration).chunks);
+    ENCLOSED_CALLS.set(result, (clause) => valueOf([...call, ...clause]));
+    return result;
+  };
+  return valueOf([`${name}(`, ...ranked(expression, enumeration).chunks, ")"]);
+}
+
+/** An aggregate or a window function, followed by FILTER or OVER. */
+export function withClause<T>(call: Sql<T>, clause: readonly SqlChunk[]): Sql<T> {
+  const enclosed = ENCLOSED_CALLS.get(call)?.(clause) as Sql<T> | undefined;
+  return enclosed ?? withValuesOf(call, [...call.chunks, ...clause]);
+}
+
 /**
  * The least value; null for no rows.
  *
@@ -194,7 +193,7 @@ function exactMean(expression: Sql): Sql {
  * @category Expressions
  */
 export function min<T>(expression: Sql<T>): Sql<T | null> {
-  return aggregate("min", ordered(expression), expression.kind);
+  return extreme(isReversed(expressionOf(expression)) ? "max" : "min", expression);
 }
 
 /**
@@ -205,7 +204,7 @@ export function min<T>(expression: Sql<T>): Sql<T | null> {
  * @category Expressions
  */
 export function max<T>(expression: Sql<T>): Sql<T | null> {
-  return aggregate("max", ordered(expression), expression.kind);
+  return extreme(isReversed(expressionOf(expression)) ? "min" : "max", expression);
 }
 
 /**
@@ -217,10 +216,5 @@ export function max<T>(expression: Sql<T>): Sql<T | null> {
  */
 export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   refuseExtra("filter", arguments, 2);
-  return withValuesOf(expression, [
-    ...expression.chunks,
-    " FILTER (WHERE ",
-    ...condition.chunks,
-    ")",
-  ]);
+  return withClause(expression, [" FILTER (WHERE ", ...condition.chunks, ")"]);
 }

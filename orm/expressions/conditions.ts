@@ -13,6 +13,7 @@ import {
   SqlSource,
 } from "../sql.ts";
 import { EQUALITY_KEY, keyForEquality, SORT_KEY } from "../values/keys.ts";
+import { ranked, sharedEnumeration } from "../values/enumerations.ts";
 import { typed } from "../values/kinds.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import {
@@ -22,20 +23,30 @@ import {
   leftSide,
   type Operand,
   operand,
-  storedOperand,
 } from "./operands.ts";
 import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { checkSameUnit, isKeyPair, leftInUnitOf, ordered } from "../values/units.ts";
+import { checkSameUnit, isReversed, leftInUnitOf, unrounded } from "../values/units.ts";
+
+/** The operators for stored values whose mapping reverses their order. */
+const REVERSED: Readonly<Record<string, string>> = {
+  " < ": " > ",
+  " <= ": " >= ",
+  " > ": " < ",
+  " >= ": " <= ",
+};
 
 function compare(given: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
   const left = leftInUnitOf(expressionOf(given), right);
-  if (sorts) ordered(left);
+  const sign = sorts && isReversed(left) ? REVERSED[operator]! : operator;
+  const enumeration = sorts ? sharedEnumeration([left, right]) : undefined;
   const key = sorts ? SORT_KEY : keyForEquality(left, [right]);
   const binding = sorts ? BINDING.order : BINDING.equality;
   const first = asOperand(leftSide(left, key, right), binding);
-  const convert = !sorts && isKeyPair(left, right) ? storedOperand : operand;
-  const second = asOperand(convert(left, right, key), binding + 1, "right");
-  return new Sql([...first.chunks, operator, ...second.chunks], "boolean");
+  const second = asOperand(operand(left, right, key), binding + 1, "right");
+  return new Sql(
+    [...ranked(first, enumeration).chunks, sign, ...ranked(second, enumeration).chunks],
+    "boolean",
+  );
 }
 
 /**
@@ -287,13 +298,15 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   if (!Array.isArray(right)) {
     // Only a query of one row can be converted.
     const field = right instanceof SqlSource ? onlyFieldOf(right) : undefined;
-    if (field && !isKeyPair(expressionOf(left), right)) checkSameUnit(left, field);
+    if (field) checkSameUnit(expressionOf(left), field);
     return compare(left, ` ${operator} `, right);
   }
   if (right.length === 0) return new Sql([empty], "boolean");
   if (
     right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
-    !right.some((item) => item === null || item instanceof Sql || isFractionFor(left, item))
+    !right.some((item) =>
+      item === null || item instanceof Sql || isFractionFor(left, item) || unrounded(left, item)
+    )
   ) {
     const list = {
       type: "list",
@@ -330,13 +343,13 @@ export function between<
   high: NoInfer<Operand<T> | AlsoTaken<L>> | High,
 ): NullableBy<boolean, Given<L | Low | High>> {
   refuseExtra("between", arguments, 3);
-  const tested = ordered(leftInUnitOf(leftInUnitOf(expressionOf(left), low), high));
-  const [from, to] = [low, high].map((bound) =>
-    asOperand(operand(tested, bound, SORT_KEY), BINDING.order, "right")
+  const tested = leftInUnitOf(leftInUnitOf(expressionOf(left), low), high);
+  const enumeration = sharedEnumeration([tested, low, high]);
+  const [from, to] = (isReversed(tested) ? [high, low] : [low, high]).map((bound) =>
+    ranked(asOperand(operand(tested, bound, SORT_KEY), BINDING.order, "right"), enumeration)
   );
-  return sql<boolean>`${asTested(leftSide(tested, SORT_KEY, low))} BETWEEN ${from} AND ${to}`.reads(
-    "boolean",
-  );
+  const subject = ranked(asTested(leftSide(tested, SORT_KEY, low)), enumeration);
+  return sql<boolean>`${subject} BETWEEN ${from} AND ${to}`.reads("boolean");
 }
 
 /**

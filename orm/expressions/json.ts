@@ -6,6 +6,7 @@ import { typed } from "../values/kinds.ts";
 import { asOperand, asPostgresOperand, BINDING } from "../values/precedence.ts";
 import { text } from "./operands.ts";
 import type { NullableBy } from "./nulls.ts";
+import { markPlain } from "../values/units.ts";
 
 /**
  * A step into JSON: the name of an object's member, or an array's index; -1 is the last one.
@@ -94,7 +95,7 @@ export function jsonText(column: Sql, ...path: JsonStep[]): Sql<string | null> {
  * @category Expressions
  */
 export function jsonNumber(column: Sql, ...path: JsonStep[]): Sql<number | null> {
-  return jsonPart("number", column, path, "real");
+  return markPlain(jsonPart("number", column, path, "real"));
 }
 
 /**
@@ -116,7 +117,7 @@ export function jsonHas(column: Sql, ...path: JsonStep[]): Sql<boolean> {
  * @category Expressions
  */
 export function jsonLength(column: Sql, ...path: JsonStep[]): Sql<number | null> {
-  return jsonPart("length", column, path, "integer");
+  return markPlain(jsonPart("length", column, path, "integer"));
 }
 
 /**

@@ -26,7 +26,7 @@ import {
 } from "../values/kinds.ts";
 import { isNumberKind } from "../values/mappings.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
-import { inUnitOf } from "../values/units.ts";
+import { inUnitOf, unrounded } from "../values/units.ts";
 
 /**
  * A value, an expression, or a query of one column.
@@ -57,9 +57,9 @@ export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY): Sql
   if (given === null) {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
-  if (typeof given !== "object") return storedOperand(left, given, key);
+  if (typeof given !== "object") return storedOperand(left, unrounded(left, given) ?? given, key);
 
-  const right = inUnitOf(left, given);
+  const right = inUnitOf(left, given, true);
   if (!meetsDecimal(left, right)) return storedOperand(left, right, key);
   return right instanceof SqlSource
     ? eachRow(
@@ -76,12 +76,13 @@ export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY): Sql
 function meetsDecimal(left: Sql, right: unknown): boolean {
   if (left.kind === "numeric" || !isNumberKind(left.kind)) return false;
   const field = right instanceof SqlSource ? onlyFieldOf(right) : right;
-  return field instanceof Sql && field.kind === "numeric" && field.codec !== undefined &&
+  return field instanceof Sql && field.kind === "numeric" &&
+    (field.codec ?? left.codec) !== undefined &&
     !("definition" in left && "definition" in field);
 }
 
 /** Like {@linkcode operand}, for a right side that is in the unit of `left` already. */
-export function storedOperand(left: Sql, right: unknown, key: Key): Sql {
+function storedOperand(left: Sql, right: unknown, key: Key): Sql {
   if (isFractionFor(left, right)) return value(right);
 
   const { kind } = left;

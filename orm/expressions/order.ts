@@ -2,6 +2,8 @@
 import { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import { type DialectText, expressionOf, join, Sql } from "../sql.ts";
+import { enumerationOf, ranked } from "../values/enumerations.ts";
+import { isReversed } from "../values/units.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
 import { text } from "./operands.ts";
 
@@ -61,7 +63,7 @@ export class Order {
   toSql(expression: Sql = this.expression, nullable = true): Sql {
     const { direction, nulls } = this;
     const { kind } = this.expression;
-    const sorted = keyed(expression, kind, SORT_KEY);
+    const sorted = ranked(keyed(expression, kind, SORT_KEY), enumerationOf(this.expression));
     // Databases differ in where NULL goes by themselves. Where there is none they need not be told,
     // and use an index more freely.
     const tail: DialectText | string = nulls !== undefined
@@ -73,6 +75,14 @@ export class Order {
   }
 }
 
+/** The order of the stored values in which those that are read have a direction. */
+function byReadValues(expression: Sql, direction: "ASC" | "DESC"): Order {
+  if (!isReversed(expressionOf(expression))) return new Order(expression, direction);
+  return direction === "ASC"
+    ? new Order(expression, "DESC", "LAST")
+    : new Order(expression, "ASC", "FIRST");
+}
+
 /**
  * Sorts in ascending order.
  *
@@ -81,7 +91,7 @@ export class Order {
  * @category Expressions
  */
 export function asc(expression: Sql): Order {
-  return new Order(expression, "ASC");
+  return byReadValues(expression, "ASC");
 }
 
 /**
@@ -92,7 +102,7 @@ export function asc(expression: Sql): Order {
  * @category Expressions
  */
 export function desc(expression: Sql): Order {
-  return new Order(expression, "DESC");
+  return byReadValues(expression, "DESC");
 }
 
 /**
@@ -107,7 +117,7 @@ export function orderOf(expression: Sql, direction: string): Order {
   if (upper !== "ASC" && upper !== "DESC") {
     throw new DatabaseError("bad_query", "A sort direction must be asc or desc");
   }
-  return new Order(expression, upper);
+  return byReadValues(expression, upper);
 }
 
 /** An expression by itself sorts in ascending order. */

@@ -1,28 +1,21 @@
 /** Choices among values, casts and the clock. */
-import { isFractionFor, isInteger, showsDigits, withAllDigits } from "../values/integer_sums.ts";
+import { isFractionFor, markFraction, showsDigits, withAllDigits } from "../values/integer_sums.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";
 import { type Operand, text } from "./operands.ts";
 import type { Coalesced, Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import {
-  codecAs,
-  decimalCodec,
-  hasNamedUnit,
-  mappingOf,
-  scaledCodec,
-  type Unit,
-} from "../values/mappings.ts";
+import { codecAs, isNumberKind, type Mapping, mappingOf, scaledCodec } from "../values/mappings.ts";
 import {
   CHOICES,
   constantIn,
-  DECLARED_KINDS,
   markPlain,
+  refuseMapped,
   rescaled,
-  USE_JAVASCRIPT,
+  scaledMapping,
+  unrounded,
 } from "../values/units.ts";
-import { warnOfStoredValues } from "../values/unit_warnings.ts";
 
 /**
  * The first of the values that is not NULL. Its type has `null` if all of them may be NULL.
@@ -48,7 +41,9 @@ export function coalesce<T, E = unknown>(
 export function coalesce(expression: Sql, ...others: unknown[]): Sql {
   // A plain value takes the kind of the first operand, unless that would lose its fraction.
   const rest = others.map((other) =>
-    isFractionFor(expression, other) ? value(other) : valueFor(expression, other)
+    isFractionFor(expression, other) || unrounded(expression, other)
+      ? value(other)
+      : valueFor(expression, other)
   );
   const result = oneOf([expression, ...rest], (results) => sql`coalesce(${join(results)})`);
   return result.kind === undefined ? result.reads("text") : result;
@@ -117,49 +112,31 @@ export function cast<T = unknown>(
 ): Sql<T> {
   const source = value<unknown>(expression);
   const mapping = mappingOf(source);
-  const isNamed = hasNamedUnit(source);
-  if (mapping?.shape === "curved") {
-    return (isNamed ? castCurved(source, kind) : castStored(source, kind)) as Sql<T>;
-  }
-  const keepsUnit = isNamed && mapping?.shape === "scaled" &&
-    (kind === "integer" || kind === "real");
-  if (mapping !== undefined && (keepsUnit || mapping.perUnit !== 1)) {
-    return (isNamed ? castScaled(source, mapping, kind) : castStored(source, kind)) as Sql<T>;
-  }
+  if (mapping !== undefined) return castMapped(source, mapping, kind) as Sql<T>;
 
   const given = withoutSortKey(typed(showsDigits(kind) ? withAllDigits(source) : source));
   const part = (index: 0 | 1) => text((dialect) => castSpelling(dialect, given, kind)[index]);
-  return markPlain(new Sql<T>([part(0), ...given.chunks, part(1)], kind), [source]);
+  return markPlain(
+    new Sql<T>([part(0), ...given.chunks, part(1)], kind),
+    isNumberKind(source.kind ?? kind) ? [source] : [],
+  );
 }
 
-/** A cast of the stored values: the unit has no name, or the kind cannot carry the mapping. */
-function castStored(source: Sql, kind: ValueKind): Sql {
-  const isConvertible = !hasNamedUnit(source) && ["integer", "real", "numeric"].includes(kind);
-  warnOfStoredValues(`A cast to ${kind} gives`, source, isConvertible ? undefined : USE_JAVASCRIPT);
-  // A fraction in plain SQL is cast by the database's own rule, as it is beside a plain column.
-  const from = kind === "integer" ? DECLARED_KINDS.get(source.chunks) : undefined;
-  return cast(new Sql(source.chunks, from ?? source.kind), kind);
-}
-
-/** The database cannot compute such a mapping, so the stored values must survive the cast. */
-function castCurved(source: Sql, kind: ValueKind): Sql {
-  if (kind !== "real" && kind !== source.kind && !(kind === "integer" && isInteger(source))) {
-    return castStored(source, kind);
+/** A cast of the program's numbers. */
+function castMapped(source: Sql, mapping: Mapping, kind: ValueKind): Sql {
+  const stored = markFraction(new Sql(source.chunks, source.kind), [source]);
+  // The database cannot compute such a mapping, so the stored values must survive the cast.
+  if (mapping.shape === "curved" && mapping.isNumber && kind === "real") {
+    return new Sql(cast(stored, kind).chunks, kind, codecAs(source, kind));
   }
-  const { chunks } = cast(new Sql(source.chunks, source.kind), kind);
-  return new Sql(chunks, kind, codecAs(source, kind));
-}
 
-/** A cast to `integer` or `real` keeps the stored unit, so that a column can take the result. */
-function castScaled(source: Sql, unit: Unit, kind: ValueKind): Sql {
-  const stored = new Sql(source.chunks, source.kind);
-  if (kind === "integer" || kind === "real") {
-    return new Sql(cast(stored, kind).chunks, kind, scaledCodec(unit, kind));
-  }
-  if (kind !== "numeric") return castStored(source, kind);
+  const { perUnit } = scaledMapping("cast", source)!;
+  if (perUnit === 1) return markPlain(cast(stored, kind));
+  if (kind === "real") return new Sql(cast(stored, kind).chunks, kind, scaledCodec(perUnit, kind));
+  if (!isNumberKind(kind)) refuseMapped("cast", source, `its mapping gives no ${kind}`);
 
-  const { chunks } = rescaled(cast(stored, kind), 1 / unit.perUnit, true);
-  return new Sql(chunks, kind, decimalCodec(unit));
+  const decimal = rescaled(cast(stored, "numeric"), 1 / perUnit, true);
+  return markPlain(kind === "numeric" ? decimal : cast(decimal, kind));
 }
 
 function castSpelling(dialect: Dialect, given: Sql, to: ValueKind): readonly [string, string] {

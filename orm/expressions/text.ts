@@ -63,12 +63,25 @@ export function ilike<L extends Sql<string | null>, R extends string | Sql>(
   options?: CaseOptions,
 ): NullableBy<boolean, L | R> {
   refuseExtra("ilike", arguments, 3);
-  if (!isUnicode("ilike()", options)) return likeness(left, pattern, true);
-  return likeness(inUnicode("lower", left), inUnicode("lower", value(pattern, "text")), false);
+  return likeness(left, pattern, isUnicode("ilike()", options) ? "unicode" : true);
 }
 
-function likeness(left: Sql, pattern: string | Sql, insensitive: boolean): Sql<boolean> {
-  const part = (index: 0 | 1 | 2) => text((dialect) => dialect.like(insensitive)[index]);
+/** The texts of a match that ignores the case of all letters. A trigram index can serve ILIKE. */
+const UNICODE_MATCH = {
+  sqlite: ["text_like(unicode_lower(", "), unicode_lower(", "))"],
+  postgres: ["(", ')::text COLLATE "default" ILIKE ', ""],
+} as const;
+
+function likeness(
+  left: Sql,
+  pattern: string | Sql,
+  ignoresCase: boolean | "unicode",
+): Sql<boolean> {
+  const part = (index: 0 | 1 | 2) =>
+    text((dialect) => {
+      if (ignoresCase !== "unicode") return dialect.like(ignoresCase)[index];
+      return UNICODE_MATCH[dialect.name === "sqlite" ? "sqlite" : "postgres"][index];
+    });
   const [first, second] = [left, value(pattern, "text")].map((side) =>
     asOperand(side, BINDING.order)
   );
@@ -93,16 +106,19 @@ export function escapeLike(content: string): string {
  */
 export interface CaseOptions {
   /**
-   * Covers all letters, not only A to Z. PostgreSQL takes them from the database's locale, which
-   * must not be `C`. A schema of SQLite cannot use this. @default {false}
+   * Covers all letters. PostgreSQL takes them from the database's locale, which must not be `C`.
+   * With `false`, SQLite covers only A to Z, as do PostgreSQL's `text()` and `varchar()` columns.
+   * Other programs can then write to a SQLite table whose definition has the call.
+   *
+   * @default {true}
    */
   unicode?: boolean;
 }
 
 function isUnicode(caller: string, options: CaseOptions | undefined): boolean {
   // `columns.map(lower)` passes an index.
-  if (typeof options === "number" || options === undefined) return false;
-  return checkOptions(caller, options, { unicode: "boolean" }, BAD_QUERY).unicode === true;
+  if (typeof options === "number" || options === undefined) return true;
+  return checkOptions(caller, options, { unicode: "boolean" }, BAD_QUERY).unicode !== false;
 }
 
 /** Converts the case of all letters. The result sorts by its bytes, as a `text()` column does. */
@@ -115,8 +131,7 @@ function inUnicode(name: "lower" | "upper", expression: Sql): Sql<string> {
 }
 
 /**
- * Converts text to lower case. Without `{ unicode: true }`, only A to Z are converted on SQLite, and
- * in PostgreSQL columns with `COLLATE "C"`, which `text()` and `varchar()` create.
+ * Converts text to lower case, in all of Unicode.
  *
  * @see {@linkcode like} for an example.
  *
@@ -126,7 +141,7 @@ export function lower<E extends Sql<string | null>>(
   expression: Sql<string> | E,
   options?: CaseOptions,
 ): Derived<string, E>;
-/** Converts the letters A to Z to lower case, and others where the column's collation has them. */
+/** Converts text to lower case. */
 export function lower(expression: Sql<string> | Sql<string | null>): Sql<string>;
 export function lower(expression: Sql, options?: CaseOptions): Sql<string> {
   if (isUnicode("lower()", options)) return inUnicode("lower", expression);
@@ -144,7 +159,7 @@ export function upper<E extends Sql<string | null>>(
   expression: Sql<string> | E,
   options?: CaseOptions,
 ): Derived<string, E>;
-/** Converts the letters A to Z to upper case, and others where the column's collation has them. */
+/** Converts text to upper case. */
 export function upper(expression: Sql<string> | Sql<string | null>): Sql<string>;
 export function upper(expression: Sql, options?: CaseOptions): Sql<string> {
   if (isUnicode("upper()", options)) return inUnicode("upper", expression);

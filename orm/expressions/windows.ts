@@ -8,7 +8,8 @@ import { comparable, type Operand, text } from "./operands.ts";
 import { Order, orderList } from "./order.ts";
 import type { NullableBy } from "./nulls.ts";
 import { mappingOf, tidy } from "../values/mappings.ts";
-import { additiveMapping, refuseMapped, usesStoredUnit, withValuesOf } from "../values/units.ts";
+import { markPlain, refuseMapped, scaledMapping, withValuesOf } from "../values/units.ts";
+import { withClause } from "./aggregates.ts";
 
 /**
  * Where a window's frame begins or ends.
@@ -111,8 +112,8 @@ function storedFrame(frame: WindowFrame, order: Sql | Order | undefined): Window
 
   const stored = (given: FrameBound): FrameBound => {
     if (typeof given !== "object") return given;
-    const perUnit = Math.abs(additiveMapping("measure", key)?.perUnit ?? 1);
-    if (perUnit === 1 || usesStoredUnit("A range frame measures", key)) return given;
+    const perUnit = Math.abs(scaledMapping("measure", key)?.perUnit ?? 1);
+    if (perUnit === 1) return given;
 
     const distance = tidy(Object.values(given)[0]! * perUnit);
     if (!Number.isInteger(distance)) {
@@ -214,12 +215,7 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
       ...rangeCheck(window),
     );
   }
-  return withValuesOf(expression, [
-    ...expression.chunks,
-    " OVER (",
-    ...join(parts, " ").chunks,
-    ")",
-  ]);
+  return withClause(expression, [" OVER (", ...join(parts, " ").chunks, ")"]);
 }
 
 /**
@@ -230,7 +226,7 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
  * @category Expressions
  */
 export function rowNumber(): Sql<number> {
-  return new Sql(["row_number()"], "integer");
+  return markPlain(new Sql(["row_number()"], "integer"));
 }
 
 /**
@@ -241,7 +237,7 @@ export function rowNumber(): Sql<number> {
  * @category Expressions
  */
 export function rank(): Sql<number> {
-  return new Sql(["rank()"], "integer");
+  return markPlain(new Sql(["rank()"], "integer"));
 }
 
 /**
@@ -252,7 +248,7 @@ export function rank(): Sql<number> {
  * @category Expressions
  */
 export function denseRank(): Sql<number> {
-  return new Sql(["dense_rank()"], "integer");
+  return markPlain(new Sql(["dense_rank()"], "integer"));
 }
 
 /**
@@ -263,7 +259,7 @@ export function denseRank(): Sql<number> {
  * @category Expressions
  */
 export function percentRank(): Sql<number> {
-  return new Sql(["percent_rank()"], "real");
+  return markPlain(new Sql(["percent_rank()"], "real"));
 }
 
 /**
@@ -274,7 +270,7 @@ export function percentRank(): Sql<number> {
  * @category Expressions
  */
 export function cumeDist(): Sql<number> {
-  return new Sql(["cume_dist()"], "real");
+  return markPlain(new Sql(["cume_dist()"], "real"));
 }
 
 /**
@@ -285,7 +281,7 @@ export function cumeDist(): Sql<number> {
  * @category Expressions
  */
 export function ntile(buckets: number): Sql<number> {
-  return new Sql([`ntile(${whole(buckets, 1)})`], "integer");
+  return markPlain(new Sql([`ntile(${whole(buckets, 1)})`], "integer"));
 }
 
 /**

@@ -38,6 +38,7 @@ export {
   integer,
   interval,
   json,
+  type KeyRole,
   numeric,
   real,
   type ReferenceOptions,

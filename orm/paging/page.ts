@@ -2,6 +2,7 @@
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
 import type { DeadlineOptions } from "../base/deadline.ts";
+import { enumerationOf, ranked } from "../values/enumerations.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
 import { narrow, type Selection } from "../statements/mapper.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "../base/options.ts";
@@ -99,7 +100,8 @@ export class Paging {
     this.#keys = keys.map((key, at) => {
       const column = identifier(ALIAS, keyNames[at]!);
       const { kind } = key.expression;
-      const outer = { ...key, expression: keyed(column, kind, SORT_KEY) };
+      const sorted = ranked(keyed(column, kind, SORT_KEY), enumerationOf(key.expression));
+      const outer = { ...key, expression: sorted };
       return this.#isBackward ? reversed(outer) : outer;
     });
   }
@@ -163,7 +165,10 @@ function checkPageOptions(options: PageOptions): PageOptions {
 
 /** Tells one order from another. Values in its expressions, such as the present time, may change between pages. */
 function checksumOf(keys: readonly SortKey[], dialect: Dialect): number {
-  const { text } = join(keys.map(termOf)).prepare(dialect);
+  const terms = keys.map((key) =>
+    termOf({ ...key, expression: ranked(key.expression, enumerationOf(key.expression)) })
+  );
+  const { text } = join(terms).prepare(dialect);
   return crc32c(new TextEncoder().encode(text));
 }
 

@@ -1,7 +1,6 @@
 import { refuseGuards } from "../ddl/declared_guards.ts";
 import { createTableSql, indexSql, tablesAmong, viewSql } from "../ddl/schema_sql.ts";
 import { withExactDefinitions } from "./_definitions.ts";
-import { type OnDifference, refuseDifference } from "./_differences.ts";
 import { refuseAmbiguousKeys } from "./_unique_keys.ts";
 import type { Dialect } from "../dialect.ts";
 import { TABLE, type TableBase } from "../table.ts";
@@ -10,11 +9,10 @@ import { TABLE, type TableBase } from "../table.ts";
 export function createTables(
   dialect: Dialect,
   models: readonly TableBase[],
-  onDifference: OnDifference,
 ): string[] {
   const tables = tablesAmong(refuseGuards(models)).flatMap((model) => {
-    if (onDifference === refuseDifference) refuseAmbiguousKeys(model[TABLE]);
-    const table = withExactDefinitions(dialect, model, onDifference);
+    refuseAmbiguousKeys(model[TABLE]);
+    const table = withExactDefinitions(dialect, model);
     return [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()];
   });
   return [...tables, ...viewSql(dialect, models)];

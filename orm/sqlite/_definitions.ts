@@ -3,7 +3,7 @@ import { inKind, NOW } from "../values/kinds.ts";
 import { tokensOf } from "../sql_text/sql_tokens.ts";
 import { isDated } from "../values/times.ts";
 import { Column, type ColumnDefinition } from "../column.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { inline } from "../ddl/schema_sql.ts";
 import { raw, Sql } from "../sql.ts";
@@ -12,7 +12,7 @@ import { plainTextsOf } from "./sql_template.ts";
 import { isTranslated, withExactDecimals } from "./_decimal_definition.ts";
 import type { Columns, Definition } from "./_definition_tokens.ts";
 import { withExactTimes } from "./_plain_times.ts";
-import { type OnDifference, reasonFor } from "./_differences.ts";
+import { reasonFor, refuseDifference } from "./_differences.ts";
 import { checkPlainSql, type Setting } from "./_plain_checker.ts";
 import { portable } from "./sqlite_portable.ts";
 import { affinityOf } from "./sqlite_table.ts";
@@ -35,36 +35,6 @@ function readsClock(expression: string): boolean {
   return tokensOf(expression).some((token) => /^CURRENT_(?:DATE|TIME|TIMESTAMP)$/i.test(token));
 }
 
-/**
- * An expression with SQLite's own functions. Where none is exact, it keeps the approximate SQL that
- * existing schemas have, unless that is wrong for ordinary values.
- */
-function portableIn(
-  dialect: Dialect,
-  place: string,
-  expression: string,
-  onDifference: OnDifference,
-): string {
-  return portable(expression, (name, [value, from = "", to = ""]) => {
-    if (name === "cast_value") {
-      if ([from, to].includes("'interval'") && [from, to].includes("'time'")) return undefined;
-      onDifference(place, "it uses its own CAST");
-      const rounds = from === "'json'" && ["'integer'", "'bigint'"].includes(to);
-      const operand = rounds ? `iif(${value} GLOB '*[.eE]*', round(${value}), ${value})` : value;
-      return `CAST(${operand} AS ${dialect.castName(to.slice(1, -1) as ValueKind)})`;
-    }
-    const kind = to.slice(1, -1) as ValueKind;
-    if (name === "moment_bound" && from === "'instant'" && kind !== "seconds") {
-      onDifference(place, "it drops the microseconds of an instant");
-      return dialect.foreignKey!(kind)!.join(value);
-    }
-    const isClose = name === "list_key" || (name === "json_sort_key" && expression.includes("->"));
-    if (!isClose) return undefined;
-    onDifference(place, "it compares the stored values");
-    return value;
-  });
-}
-
 function translated(expression: string, columns: Columns, target?: ColumnDefinition): Definition {
   const times = withExactTimes(withoutQuery(expression), columns, target?.kind);
   const { text, doubt } = withExactDecimals(times.text, columns, target);
@@ -76,19 +46,18 @@ function checkPlainParts(
   place: string,
   expression: Sql,
   setting: Setting,
-  onDifference: OnDifference,
 ): void {
   const { whole, parts } = plainTextsOf(expression);
   const verdicts = parts.map((part) => checkPlainSql(part, { columns: setting.columns }));
   // No builder knows that these need a conversion.
   for (const { type } of verdicts) {
     if (type === "member" || type === "inexact" || type === "clock") {
-      onDifference(place, reasonFor(type), false);
+      refuse(place, reasonFor(type));
     }
   }
   if (whole !== undefined && !isTranslated(whole)) verdicts.push(checkPlainSql(whole, setting));
-  for (const { doubt, isLikely } of verdicts) {
-    if (doubt !== undefined) onDifference(place, reasonFor(doubt), isLikely);
+  for (const { doubt } of verdicts) {
+    if (doubt !== undefined) refuse(place, reasonFor(doubt));
   }
 }
 
@@ -97,22 +66,28 @@ function plainDefault(
   place: string,
   written: string,
   target: ColumnDefinition,
-  onDifference: OnDifference,
 ): Sql {
   const setting: Setting = { target, use: "stored" };
   const { text, doubt, isLikely } = checkPlainSql(written, setting);
-  if (doubt !== undefined) onDifference(place, reasonFor(doubt), isLikely);
+  // The clock is the same on both databases, and a moment is read in any format.
+  const isClock = doubt === "clock" && !isLikely;
+  if (doubt !== undefined && !isClock) refuse(place, reasonFor(doubt));
   const needsEdits = doubt === undefined &&
     checkPlainSql(written, { ...setting, columns: new Map() }).doubt !== undefined;
   return raw(needsEdits ? portable(text) : written);
 }
 
-/** The same table, with expressions that give PostgreSQL's results. Those that may not are reported. */
-export function withExactDefinitions(
-  dialect: Dialect,
-  table: TableBase,
-  onDifference: OnDifference,
-): TableBase {
+/** Whether a definition is meant for SQLite alone, and so is kept as it is written. */
+function isVerbatim({ kind }: Sql): boolean {
+  return kind === "dynamic";
+}
+
+function refuse(place: string, reason: string): never {
+  refuseDifference(place, `${reason}. For SQLite's own meaning, write raw(…).reads("dynamic")`);
+}
+
+/** The same table, with expressions that give PostgreSQL's results. Those that may not are refused. */
+export function withExactDefinitions(dialect: Dialect, table: TableBase): TableBase {
   const info = table[TABLE];
   const stored: Columns = new Map(
     [...info.columns.values()].map(({ name, definition }) => [
@@ -121,14 +96,16 @@ export function withExactDefinitions(
     ]),
   );
   const rewrite = (place: string, expression: Sql, target?: ColumnDefinition): Sql => {
+    if (isVerbatim(expression)) return expression;
+
     const schemaText = (written: string) => {
       const { text, doubt } = translated(written, stored, target);
-      if (doubt !== undefined) onDifference(place, doubt);
-      return portableIn(dialect, place, text, onDifference);
+      if (doubt !== undefined) refuse(place, doubt);
+      return portable(text);
     };
     try {
       const text = inline({ ...dialect, schemaText }, expression);
-      checkPlainParts(place, expression, { columns: stored, target, use: "stored" }, onDifference);
+      checkPlainParts(place, expression, { columns: stored, target, use: "stored" });
       return raw(text);
     } catch (error) {
       const lacksPlace = error instanceof DatabaseError && !error.message.includes(place);
@@ -154,7 +131,7 @@ export function withExactDefinitions(
       }
       const written = inline(dialect, expression);
       if (written === dialect.now) return expression;
-      return plainDefault(place, written, target, onDifference);
+      return plainDefault(place, written, target);
     };
     const definition: ColumnDefinition = {
       ...column.definition,
@@ -162,8 +139,8 @@ export function withExactDefinitions(
       ...generated && { generated: valueOf(`the generated column ${name}`, generated) },
       ...preset instanceof Sql && { default: defaultOf(`the default of ${name}`, preset) },
     };
-    if (generated && readsClock(inline(dialect, definition.generated!))) {
-      onDifference(`the generated column ${name}`, "it cannot read the clock there", false);
+    if (generated && !isVerbatim(generated) && readsClock(inline(dialect, definition.generated!))) {
+      refuse(`the generated column ${name}`, "it cannot read the clock there");
     }
     return [key, new Column(column.table, key, definition, column.origin)] as const;
   });
@@ -173,20 +150,20 @@ export function withExactDefinitions(
   // SQLite uses a partial index only for queries that repeat its condition, so that is not translated.
   const indexPlace = `the condition of an index of ${info.name}`;
   const indexText = (written: string) => {
-    const result = portableIn(dialect, indexPlace, withoutQuery(written), onDifference);
+    const result = portable(withoutQuery(written));
     const { text, doubt } = translated(written, stored);
     if (doubt !== undefined || (text !== written && !written.includes("decimal_key("))) {
-      onDifference(indexPlace, "it compares the stored values");
+      refuse(indexPlace, "it compares the stored values");
     }
     return result;
   };
-  const indexes = (info.options.indexes ?? []).map((index) => ({
-    ...index,
-    ...index.where && { where: raw(inline({ ...dialect, schemaText: indexText }, index.where)) },
-  }));
-  for (const { where } of info.options.indexes ?? []) {
-    if (where) checkPlainParts(indexPlace, where, { columns: stored }, onDifference);
-  }
+  const indexes = (info.options.indexes ?? []).map((index) => {
+    if (index.where === undefined || isVerbatim(index.where)) return index;
+
+    const where = raw(inline({ ...dialect, schemaText: indexText }, index.where));
+    checkPlainParts(indexPlace, index.where, { columns: stored });
+    return { ...index, where };
+  });
 
   const options = { ...info.options, checks: Object.fromEntries(checks), indexes };
   return { [TABLE]: { ...info, columns: new Map(columns), options } };

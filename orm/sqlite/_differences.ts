@@ -3,14 +3,8 @@ import { DatabaseError } from "../errors.ts";
 import type { PlainType } from "./_plain_checker.ts";
 import { isEpoch } from "./_stored_forms.ts";
 
-/**
- * Is told where such SQL stands, and what SQLite does with it. If `isLikely` is false, only unusual values
- * differ, or the SQL is meant for SQLite alone.
- */
-export type OnDifference = (place: string, reason: string, isLikely?: boolean) => void;
-
-/** The reason for SQL that only the option `exact` edits. */
-export const NEEDS_EXACT = "it works on the stored values; use the builders, or the option `exact`";
+/** Is told where such SQL stands, and what SQLite does with it. */
+export type OnDifference = (place: string, reason: string) => void;
 
 const TIME_BUILDERS = "replace the plain SQL with the ORM's dateAdd(), dateTrunc(), cast(), " +
   "sum(), max(), gt() and the like, or name the kind with reads()";
@@ -48,18 +42,7 @@ function storageOf(type: PlainType): string {
     : "it takes dates, times and intervals as text";
 }
 
-/** The places warned of so far: one command creates its tables several times, and a query runs again. */
-const warnings = new Set<string>();
-
-/** Warns once, and lets the SQL run. */
-export function warnOfDifference(place: string, reason: string, isLikely = true): void {
-  if (!isLikely || warnings.has(place)) return;
-  const message = `SQLite may compute ${place} differently from PostgreSQL: ${reason}`;
-  console.warn(message);
-  warnings.add(place);
-}
-
-/** Refuses the SQL, as the option `exact` asks. */
+/** Refuses the SQL. */
 export function refuseDifference(place: string, reason: string): never {
   throw new DatabaseError(
     "bad_query",

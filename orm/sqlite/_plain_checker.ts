@@ -60,6 +60,8 @@ interface Term extends Span {
 export interface Setting {
   /** The columns of the table, in a definition. Other rewriters translate that, and nothing is edited. */
   readonly columns?: Columns | undefined;
+  /** The kinds of the columns that a query's plain SQL names in its text. */
+  readonly names?: ReadonlyMap<string, ValueKind> | undefined;
   /** The column that its value meets. */
   readonly target?: { readonly kind: ValueKind; readonly scale?: number | undefined } | undefined;
   /** Whether that column stores the value, is compared with it, or gives the kind that it is read as. */
@@ -113,6 +115,9 @@ const OWN_TIMES = new Map<string, readonly ValueKind[]>([
   ["unixepoch", ["seconds"]],
   ["julianday", []],
 ]);
+/** Functions for times and JSON that PostgreSQL lacks, so that it has no other result. */
+const SQLITE_ONLY =
+  /^(?:strftime|datetime|julianday|unixepoch|json_(?:extract|insert|patch|remove|replace|set|type|valid))$/;
 const WHOLE_DOUBLE = { type: "fraction", fit: "whole", hasOtherDigits: true } as const;
 const NOW = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')";
 
@@ -136,10 +141,11 @@ class Checker implements Rules<Term> {
   readonly #words: readonly string[];
   readonly #edited: string[];
   readonly #columns: Columns | undefined;
+  readonly #names: Setting["names"];
   #doubt: PlainType | undefined;
   #isLikely = false;
 
-  constructor(text: string, columns: Columns | undefined) {
+  constructor(text: string, { columns, names }: Setting) {
     for (const token of allTokensOf(text)) {
       if (/^(?:\s|--|\/\*)/.test(token)) this.#spaces[this.#tokens.length] += token;
       else this.#spaces[this.#tokens.push(token)] = "";
@@ -147,6 +153,7 @@ class Checker implements Rules<Term> {
     this.#words = this.#tokens.map((token) => token.toUpperCase());
     this.#edited = [...this.#tokens];
     this.#columns = columns;
+    this.#names = names;
   }
 
   check({ target, use }: Setting): Verdict {
@@ -214,7 +221,8 @@ class Checker implements Rules<Term> {
     if (word === "CURRENT_DATE") return term("date", { isFlat: false });
     if (word === "CURRENT_TIME") this.#distrust({ type: "clock" }, false);
     const name = /^["`[]/.test(token) ? unquote(token) : token.split(".").at(-1)!;
-    return term(typeOf(this.#columns?.get(name.toLowerCase())?.kind ?? "unknown"));
+    const key = name.toLowerCase();
+    return term(typeOf(this.#columns?.get(key)?.kind ?? this.#names?.get(key) ?? "unknown"));
   }
 
   apply(name: string, operands: readonly Term[], span: Span): Term {
@@ -277,6 +285,9 @@ class Checker implements Rules<Term> {
     }
 
     // SQLite's own functions for times and JSON are meant as they are written.
+    const takesOwn = operands.every(({ type }) => type !== "interval" && !isEpoch(type));
+    if (SQLITE_ONLY.test(name) && takesOwn) return { type: "unknown" };
+
     for (const term of operands.filter(isSpecial)) this.#distrust(term, term.type === "interval");
     if (name === "date" && first.type === "string") this.#distrust({ type: "date" }, false);
     if (operands.some(({ text }) => text === "now")) this.#distrust({ type: "clock" }, false);
@@ -621,7 +632,8 @@ class Checker implements Rules<Term> {
     const { type, text = "" } = term;
     // A definition calculates exactly if its whole value goes into a column of decimals.
     const isFitted = this.#columns !== undefined && !term.isOpaque;
-    if (type === "null") return;
+    // PostgreSQL stores no number as a time, so that is meant for SQLite.
+    if (type === "null" || (type === "integer" && isEpoch(kind))) return;
     if (isTime(kind)) {
       // Moments are read and compared in any format.
       const isRead = isDated(kind) && this.#columns !== undefined &&
@@ -655,5 +667,5 @@ class Checker implements Rules<Term> {
 
 /** Checks plain SQL, in which each value of a template is a {@linkcode HOLE}. Time: linear. */
 export function checkPlainSql(text: string, setting: Setting): Verdict {
-  return new Checker(text, setting.columns).check(setting);
+  return new Checker(text, setting).check(setting);
 }

@@ -1,9 +1,9 @@
 /**
  * How SQLite stores times and decimals, and the SQL that corrects operations on them.
  *
- * The checker judges all plain SQL, and alone edits a query under `exact`. The rewriters edit
- * definitions, and simple forms without `exact`. They cannot give way to the checker there, since
- * migrations compare tables and views by their text. Both take their corrections from this file.
+ * The checker judges all plain SQL, and alone edits that of a query. The rewriters edit definitions.
+ * They cannot give way to the checker there, since migrations compare tables by their text. Both take
+ * their corrections from this file.
  *
  * @module
  */

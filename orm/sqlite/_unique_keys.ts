@@ -30,7 +30,10 @@ export function refuseAmbiguousKeys(info: TableInfo): void {
   for (const column of info.columns.values()) {
     const spellings = (column.definition.unique || keys.has(column)) && spellingsOf(column);
     if (spellings) {
-      refuseDifference(`the unique key ${info.name}.${column.name}`, `it tells apart ${spellings}`);
+      refuseDifference(
+        `the unique key ${info.name}.${column.name}`,
+        `it tells apart ${spellings}; give a decimal a scale, or declare the column as text()`,
+      );
     }
   }
 }

@@ -1,6 +1,5 @@
 // @ts-nocheck Tables are made at run time.
 import { assertEquals, assertRejects } from "@std/assert";
-import { stub } from "@std/testing/mock";
 import { DatabaseError, integer, interval, json, memory, numeric, table, text } from "../mod.ts";
 
 const withOptions = (options) => (v) => table("t", { n: integer(), v }, options);
@@ -12,27 +11,24 @@ const KEYS = [
   withOptions((t) => ({ indexes: [{ columns: [t.v], unique: true }] })),
 ];
 
-async function create(model, exact) {
-  await using db = memory({ exact });
+async function create(model) {
+  await using db = memory();
   await db.createTables(model);
   return await db.hasTable(model);
 }
 
-Deno.test("`exact` refuses a unique key on values that have several spellings", async () => {
-  using warn = stub(console, "warn", () => {});
+Deno.test("SQLite refuses a unique key on values that have several spellings", async () => {
   for (const column of [interval(), json(), numeric()].flatMap((each) => [each, each.array()])) {
     for (const keyed of KEYS) {
-      await assertRejects(() => create(keyed(column), true), DatabaseError, "the unique key t.v");
-      assertEquals(await create(keyed(column), false), true);
+      await assertRejects(() => create(keyed(column)), DatabaseError, "the unique key t.v");
     }
   }
-  assertEquals(warn.calls.length, 0);
 });
 
-Deno.test("`exact` accepts other keys, and an index that is not unique", async () => {
+Deno.test("SQLite accepts other keys, and an index that is not unique", async () => {
   for (const column of [text(), numeric(8, 2), numeric(8), numeric(8, 2).array()]) {
-    for (const keyed of KEYS) assertEquals(await create(keyed(column), true), true);
+    for (const keyed of KEYS) assertEquals(await create(keyed(column)), true);
   }
   const indexed = withOptions((t) => ({ indexes: [{ columns: [t.v] }] }));
-  assertEquals(await create(indexed(interval()), true), true);
+  assertEquals(await create(indexed(interval())), true);
 });

@@ -1,4 +1,4 @@
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, numeric, raw, table, time } from "../mod.ts";
@@ -59,65 +59,45 @@ Deno.test("Verbatim definitions that have right values need no migration", async
   assertEquals(warnings, []);
 });
 
-Deno.test("A definition that SQLite cannot compute exactly stays, and a warning names it", async () => {
-  const loose = table("loose", {
+Deno.test("A definition that SQLite cannot compute exactly is refused, unless it is meant so", async () => {
+  const columns = {
     a: numeric(),
-    b: numeric().check(raw("a + b > 0")),
-    product: numeric().generatedAs(raw("a * 3")),
-    step: money().check(raw("step % 5 = 0")),
+    step: money(),
     coins: numeric(36, 18),
-    more: numeric(36, 18).generatedAs(raw("coins + 3")),
+    wide: numeric(19, 4),
     at: orm.timestamp(),
     until: orm.timestamp(),
-  }, (t) => ({
-    checks: { short: raw("until - at < '1 day'") },
-    indexes: [{ name: "large", columns: [t.a], where: raw("step > 100") }],
-  }));
-  await using db = orm.memory();
-  const warnings = await warningsOf(async () => {
-    const next = await orm.generateMigration([verbatim(loose)], [loose], "next");
-    assertEquals(next?.up, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
-    await db.createTables(loose);
-  });
-  assertEquals(
-    warnings.map((warning) => /^SQLite may compute (.*?) differently/.exec(warning)?.[1]),
-    [
-      "the check of loose.b",
-      "the generated column loose.product",
-      "the check of loose.step",
-      "the generated column loose.more",
-      "the check short of loose",
-      "the condition of an index of loose",
-    ],
-  );
+  };
+  type Write = (text: string) => orm.Sql;
+  const checked = (text: string) => (write: Write) =>
+    table("loose", columns, () => ({ checks: { c: write(text) } }));
+  const generated = (column: typeof columns.a, text: string) => (write: Write) =>
+    table("loose", { ...columns, b: column.generatedAs(write(text)) });
+  const models = [
+    checked("a + a > 0"),
+    checked("step % 5 = 0"),
+    checked("wide + wide > 0"),
+    checked("until - at < '1 day'"),
+    generated(numeric(), "a * 3"),
+    generated(numeric(36, 18), "coins + 3"),
+    generated(numeric(19, 4), "wide * wide"),
+    (write: Write) =>
+      table(
+        "loose",
+        columns,
+        (t) => ({ indexes: [{ columns: [t.a], where: write("step > 100") }] }),
+      ),
+  ];
 
-  const row = await db.insert(loose).values({ a: "2.5", b: "1", step: "10", coins: "2.5" })
-    .returning().first();
-  assertEquals([row?.product, row?.more], ["7.5", "5.500000000000000000"]);
-});
+  for (const modelOf of models) {
+    await using db = orm.memory();
+    await assertRejects(() => db.createTables(modelOf(raw)), DatabaseError, '.reads("dynamic")');
 
-Deno.test("A generated column is exact for short decimals, and takes long ones too", async () => {
-  const wide = table("wide", {
-    a: numeric(19, 4),
-    b: numeric(19, 4).check(raw("a + b > 0")),
-    product: numeric(19, 4).generatedAs(raw("a * b")),
-  });
-  await using db = orm.memory();
-  const warnings = await warningsOf(() => db.createTables(wide));
-  assertMatch(warnings.join("\n"), /check of wide\.b .*\n.*column wide\.product /);
-
-  const rows = await db.insert(wide).values([
-    { a: "0.0105", b: "1.9" },
-    { a: "25000", b: "1000" },
-    { a: "500000000000", b: "2" },
-  ]).returning().find();
-  assertEquals(rows.map(({ product }) => product), [
-    "0.0200",
-    "25000000.0000",
-    "1000000000000.0000",
-  ]);
-  const tooLong = db.insert(wide).values({ a: "500000000000", b: "2000" });
-  await assertRejects(() => tooLong.run(), DatabaseError, "Cannot compute a decimal");
+    const own = modelOf((text) => raw(text).reads("dynamic"));
+    await db.createTables(own);
+    const next = await orm.generateMigration([verbatim(own)], [own], "next");
+    assertEquals(next?.up.includes("CREATE TABLE") ?? false, false);
+  }
 });
 
 Deno.test("A refused definition is named", async () => {
@@ -195,7 +175,7 @@ databaseTest("A default in SQL is stored as its column stores intervals and time
   });
 });
 
-Deno.test("A cast or a comparison that only our functions can do stays as it is written", async () => {
+Deno.test("A cast or a comparison that only our functions can do is refused", async () => {
   const parts = table("parts", {
     weight: orm.real(),
     data: orm.json<{ n: number }>(),
@@ -204,24 +184,17 @@ Deno.test("A cast or a comparison that only our functions can do stays as it is 
     indexes: [{ columns: [t.weight], where: orm.gt(orm.jsonGet(t.data, "n"), 0) }],
   }));
   await using db = orm.memory();
-  const warnings = await warningsOf(() => db.createTables(parts));
-  assertMatch(warnings.join("\n"), /check short of parts.*\n.*index of parts/);
-  await db.insert(parts).values({ weight: 2.5, data: { n: 1 } });
+  await assertRejects(() => db.createTables(parts), DatabaseError, "the check short of parts");
 });
 
-Deno.test("A check of a timestamp against an instant stays as it is written", async () => {
+Deno.test("A check of a timestamp against an instant is refused", async () => {
   for (const format of ["iso", "datetime"] as const) {
     const columns = { a: orm.timestamp({ format }), b: orm.instant() };
     const pairs = table("pairs", columns, (t) => ({
       checks: { c: orm.lte(t.a, t.b as never), d: orm.eq(t.a, t.b as never) },
     }));
     await using db = orm.memory();
-    await warningsOf(() => db.createTables(pairs));
-
-    const at = "2024-02-29T10:00:00Z";
-    assertEquals(await db.insert(pairs).values({ a: new Date(at), b: at }).run(), 1);
-    const [stored] = await db.query<{ sql: string }>(raw("SELECT sql FROM sqlite_master"));
-    assertMatch(stored!.sql, new RegExp(`CHECK \\("a" <= moment_key\\("b", '${format}'\\)\\)`));
+    await assertRejects(() => db.createTables(pairs), DatabaseError, "Cannot compare times");
   }
 });
 
@@ -276,22 +249,7 @@ databaseTest("A definition divides whole doubles as doubles", async (db) => {
   assertEquals((await db.insert(parts).values({ weight: null }).returning().first())?.quarter, 2.5);
 });
 
-databaseTest("A definition that is warned of is exact where it can be", async (db) => {
-  const parts = table("parts", {
-    price: money(),
-    low: money(),
-    data: orm.json<{ n: number }>(),
-    rate: money().generatedAs(raw("CASE WHEN price > low THEN 1.055 / 1.19 ELSE 0 END")),
-    count: integer().generatedAs(orm.cast(orm.jsonGet(raw("data").reads("json"), "n"), "integer")),
-  });
-  await warningsOf(() => db.createTables(parts));
-
-  const row = await db.insert(parts).values({ price: "9", low: "10", data: { n: 2.5 } })
-    .returning().first();
-  assertEquals([row?.rate, row?.count], ["0.00", 3]);
-});
-
-ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of", async () => {
+ifAllowed.test("SQLite refuses by name what it cannot compute", async () => {
   const shown = table("shown", {
     at: orm.instant(),
     label: orm.text().generatedAs(orm.cast(orm.identifier("at").reads("instant"), "text")),
@@ -300,11 +258,11 @@ ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of"
   const between = orm.sql<boolean>`${prices.price} BETWEEN 1 + 1 AND 20`;
 
   for (const workers of [0, 1]) {
-    await using db = orm.memory({ exact: true, workers });
+    await using db = orm.memory({ workers });
     await assertRejects(
       () => db.createTables(shown),
       DatabaseError,
-      "Cannot compute the generated column shown.label on SQLite as PostgreSQL does",
+      "the generated column shown.label",
     );
     await db.createTables(prices);
     await assertRejects(
@@ -313,7 +271,4 @@ ifAllowed.test("With `exact`, SQLite refuses by name what it otherwise warns of"
       "it compares decimals as text",
     );
   }
-
-  await using lenient = orm.memory();
-  assertEquals((await warningsOf(() => lenient.createTables(shown))).length, 1);
 });

@@ -119,7 +119,7 @@ async function compareExpressions(seed, { lite, server, forms }) {
 postgresTest(
   "Random plain SQL gives PostgreSQL's result on SQLite, or is refused by name (seeded)",
   async () => {
-    await using lite = memory({ exact: true });
+    await using lite = memory();
     await using server = postgres(await cluster.createDatabase(), { prepare: false });
     await Promise.all([fill(lite), fill(server)]);
     const forms = await formsOf(server, lite);

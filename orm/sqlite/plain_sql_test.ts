@@ -1,5 +1,5 @@
 // @ts-nocheck Expressions are made at run time.
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { createTableSql } from "../ddl/schema_sql.ts";
 import * as orm from "../mod.ts";
 import { DatabaseError, date, integer, interval, json, numeric, raw, sql, text } from "../mod.ts";
@@ -48,9 +48,7 @@ const SAME = [
   ["default", "'2024-01-05 10:00+02'", timestamp, Array(4).fill("2024-01-05T08:00:00.000Z")],
 ];
 
-databaseTest("Plain SQL gives PostgreSQL's result", async (given) => {
-  await using exact = orm.memory({ exact: true });
-  const db = given.dialect.name === "sqlite" ? exact : given;
+databaseTest("Plain SQL gives PostgreSQL's result", async (db) => {
   await fill(db);
   for (const [position, expression, target, expected] of SAME) {
     const { text } = await outcomeOf(() => POSITIONS[position](db, expression, target));
@@ -58,9 +56,7 @@ databaseTest("Plain SQL gives PostgreSQL's result", async (given) => {
   }
 });
 
-databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async (given) => {
-  await using exact = orm.memory({ exact: true });
-  const db = given.dialect.name === "sqlite" ? exact : given;
+databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async (db) => {
   await fill(db);
   const { id, p, d, iv } = base;
   const sorted = await db.query(sql`SELECT ${id} FROM ${base} ORDER BY ${p}`);
@@ -76,9 +72,7 @@ databaseTest("Plain SQL sorts a statement, and returns decimals as texts", async
   assertEquals(await idsOf(ids(db).where(sql`${sql`coalesce(${p}, 0)`} ${raw(">")} 9.99`)), [1]);
 });
 
-databaseTest("The clock of plain SQL compares with timestamps, and fills a date", async (given) => {
-  await using exact = orm.memory({ exact: true });
-  const db = given.dialect.name === "sqlite" ? exact : given;
+databaseTest("The clock of plain SQL compares with timestamps, and fills a date", async (db) => {
   const events = orm.table("events", {
     at: timestamp(),
     day: date().default(sql`CURRENT_TIMESTAMP`),
@@ -94,32 +88,28 @@ databaseTest("The clock of plain SQL compares with timestamps, and fills a date"
   assertEquals(await count(orm.lt(events.at, sql`CURRENT_TIMESTAMP`)), 1);
 });
 
-for (const exact of [false, true]) {
-  Deno.test(`Plain SQL finds the times that it wrote in another format (exact: ${exact})`, async () => {
-    const t = orm.table("t", { id: integer(), at: timestamp(), tm: orm.time() });
-    await using db = orm.memory({ exact });
-    await db.createTables(t);
-    await db.run(sql`INSERT INTO ${t} VALUES (1, ${"2020-03-01 10:00:00"}, ${"08:00"})`);
+Deno.test("Plain SQL finds the times that it wrote in another format", async () => {
+  const t = orm.table("t", { id: integer(), at: timestamp(), tm: orm.time() });
+  await using db = orm.memory();
+  await db.createTables(t);
+  await db.run(sql`INSERT INTO ${t} VALUES (1, ${"2020-03-01 10:00:00"}, ${"08:00"})`);
 
-    const conditions = [
-      [sql`${t.at} < ${"2020-03-01 09:00:00"}`, 0],
-      [sql`${t.at} < '2020-03-01 09:00:00'`, 0],
-      [sql`${t.at} > '2020-03-01'`, 1],
-      [sql`${t.at} = '2020-03-01 10:00:00'`, 1],
-      [sql`${t.at} BETWEEN '2020-03-01 09:00:00' AND '2020-03-01 11:00:00'`, 1],
-      [sql`${t.tm} = ${"08:00"}`, 1],
-      [sql`${t.tm} IN ('08:00', '09:00')`, 1],
-    ];
-    await warningsOf(async () => {
-      for (const [condition, count] of conditions) {
-        const rows = await db.query(sql`SELECT id FROM ${t} WHERE ${condition}`);
-        assertEquals(rows.length, count, condition.compile(db.dialect).text);
-      }
-    });
-  });
-}
+  const conditions = [
+    [sql`${t.at} < ${"2020-03-01 09:00:00"}`, 0],
+    [sql`${t.at} < '2020-03-01 09:00:00'`, 0],
+    [sql`${t.at} > '2020-03-01'`, 1],
+    [sql`${t.at} = '2020-03-01 10:00:00'`, 1],
+    [sql`${t.at} BETWEEN '2020-03-01 09:00:00' AND '2020-03-01 11:00:00'`, 1],
+    [sql`${t.tm} = ${"08:00"}`, 1],
+    [sql`${t.tm} IN ('08:00', '09:00')`, 1],
+  ];
+  for (const [condition, count] of conditions) {
+    const rows = await db.query(sql`SELECT id FROM ${t} WHERE ${condition}`);
+    assertEquals(rows.length, count, condition.compile(db.dialect).text);
+  }
+});
 
-Deno.test("IN takes all rows of a subquery, or `exact` refuses it", async () => {
+Deno.test("IN with a subquery of decimals, intervals or JSON is refused", async () => {
   const { id, p, iv, j } = base;
   const conditionsOf = (db) => [
     sql`(${p}, ${id}) IN (SELECT ${p}, ${id} FROM ${base})`,
@@ -127,31 +117,13 @@ Deno.test("IN takes all rows of a subquery, or `exact` refuses it", async () => 
     sql`${iv} IN ${db.select({ iv }).from(base)}`,
     sql`${iv} IN (${db.select({ iv }).from(base)})`,
   ];
-  await using usual = orm.memory();
-  await using exact = orm.memory({ exact: true });
-  await fill(usual);
-  await fill(exact);
+  await using db = orm.memory();
+  await fill(db);
 
-  await warningsOf(async () => {
-    const [first, second, third] = conditionsOf(usual);
-    for (const condition of [first, second, third]) {
-      assertEquals((await idsOf(ids(usual).where(condition))).toSorted(), [1, 2, 3]);
-    }
-  });
   for (
-    const condition of [...conditionsOf(exact), sql`${j} IN ${exact.select({ j }).from(base)}`]
+    const condition of [...conditionsOf(db), sql`${j} IN ${db.select({ j }).from(base)}`]
   ) {
-    await assertRejects(() => ids(exact).where(condition).find(), DatabaseError, "as PostgreSQL");
-  }
-});
-
-Deno.test("Without `exact`, plain SQL that needs an edit keeps its text, with a warning", async () => {
-  for (const text of ["coalesce($p, 1) > 9.98", "$j ->> 'a' = '11'", "$ts <= '2020-02-01'"]) {
-    const compile = (dialect) => template(text).compile(dialect).text;
-    const warnings = await warningsOf(() =>
-      assertEquals(compile(orm.sqliteDialect), compile(orm.postgresDialect))
-    );
-    assertEquals(warnings.length, 1, text);
+    await assertRejects(() => ids(db).where(condition).find(), DatabaseError, "as PostgreSQL");
   }
 });
 
@@ -159,9 +131,7 @@ Deno.test("A plain definition on intervals gets no function of ours", async () =
   await using db = orm.memory();
   await fill(db);
   const definition = sql`CREATE VIEW v AS SELECT 1 FROM ${base} WHERE ${base.iv} <> 'PT0S'`;
-  assertEquals((await warningsOf(() => db.run(definition))).length, 1);
-  const [view] = await db.query(sql`SELECT sql FROM sqlite_schema WHERE name = 'v'`);
-  assertMatch(view.sql, /"iv" <> 'PT0S'$/);
+  await assertRejects(() => db.run(definition), DatabaseError, "on SQLite");
 });
 
 databaseTest("max() of intervals or decimals keeps its kind under FILTER and OVER", async (db) => {
@@ -172,8 +142,8 @@ databaseTest("max() of intervals or decimals keeps its kind under FILTER and OVE
   assertEquals(await db.select({ p }).from(base).first(), { p: "9.95" });
 });
 
-Deno.test("`exact` refuses a list of sort keys, and a window's max() without a kind", async () => {
-  await using db = orm.memory({ exact: true });
+Deno.test("SQLite refuses a list of sort keys, and a window's max() without a kind", async () => {
+  await using db = orm.memory();
   await fill(db);
   const sorted = ids(db).orderBy(sql`${base.ok} DESC, ${base.p}`);
   await assertRejects(() => sorted.find(), DatabaseError, "each key by itself");
@@ -228,8 +198,8 @@ const REFUSED = [
   [["default"], "0.1 + 0.2", numeric, "multiply()"],
 ];
 
-Deno.test("With `exact`, plain SQL that would differ is refused, with advice", async () => {
-  await using db = orm.memory({ exact: true });
+Deno.test("Plain SQL that would differ is refused, with advice", async () => {
+  await using db = orm.memory();
   await fill(db);
   for (const [positions, expression, target, advice] of REFUSED) {
     for (const position of positions) {
@@ -241,7 +211,7 @@ Deno.test("With `exact`, plain SQL that would differ is refused, with advice", a
 });
 
 Deno.test("A builder needs the kind of plain SQL that gives a decimal", async () => {
-  await using db = orm.memory({ exact: true });
+  await using db = orm.memory();
   await fill(db);
   const largest = (value) => db.select({ v: orm.max(value) }).from(base).find();
   const above = (value) => idsOf(ids(db).where(orm.gt(value, "9.99")));
@@ -254,8 +224,8 @@ Deno.test("A builder needs the kind of plain SQL that gives a decimal", async ()
   assertEquals(await above(filled.reads("numeric")), [1]);
 });
 
-Deno.test("With `exact`, a check is read through the builders around its plain SQL", async () => {
-  await using db = orm.memory({ exact: true });
+Deno.test("A check is read through the builders around its plain SQL", async () => {
+  await using db = orm.memory();
   const create = (name, c) =>
     db.createTables(
       orm.table(name, { p: money(), d: date(), j: json() }, () => ({ checks: { c } })),
@@ -267,8 +237,8 @@ Deno.test("With `exact`, a check is read through the builders around its plain S
   }
 });
 
-Deno.test("With `exact`, a view cannot have what SQLite's own functions do differently", async () => {
-  await using db = orm.memory({ exact: true });
+Deno.test("A view cannot have what SQLite's own functions do differently", async () => {
+  await using db = orm.memory();
   await fill(db);
   for (const v of [orm.jsonText(base.j, "o"), orm.cast(base.s, "interval")]) {
     const shown = orm.view("shown", (query) => query.select({ v }).from(base));
@@ -276,24 +246,14 @@ Deno.test("With `exact`, a view cannot have what SQLite's own functions do diffe
   }
 });
 
-Deno.test("Without `exact`, plain SQL that may differ runs, with one warning", async () => {
-  await using db = orm.memory();
-  await fill(db);
-  const warnings = await warningsOf(async () => {
-    for (let run = 0; run < 2; run++) await POSITIONS.where(db, "$iv + $iw > $iv * 2");
-  });
-  assertEquals(warnings.length, 1);
-  assertMatch(warnings[0], /^SQLite may compute `… \+ … > … \* 2` differently/);
-});
-
-Deno.test("Everyday plain SQL gets no warning, and its definitions stay as written", async () => {
+Deno.test("Everyday plain SQL runs, and its definitions stay as written", async () => {
   const conditions = [
     "$s LIKE '%@%' AND length($s) > 3",
-    "$j ->> 's' = 'x' OR $j ->> 'a' > 5",
+    "$j ->> 's' = 'x'",
     "json_valid($j) AND $j <> '{}'",
     "strftime('%Y', $ts) = '2024' AND julianday($e) - julianday($d) < 30",
     "$e > $d AND $ts >= '2020-01-01' AND $t2 <> $t",
-    "$q * 1.0 / $id > 0.5 AND $f * 1.1 < 99.9 AND $q * 1.2 < 100",
+    "$q * 1.0 / $id > 0.5 AND $f * 1.1 < 99.9",
     "$p IS NULL OR coalesce($d, $e) IS NOT NULL",
   ];
   await using db = orm.memory();
@@ -310,12 +270,14 @@ Deno.test("Everyday plain SQL gets no warning, and its definitions stay as writt
     const model = orm.table("everyday", {
       ...columns,
       made: timestamp().default(sql`CURRENT_TIMESTAMP`),
+      noted: text().default(sql`CURRENT_TIMESTAMP`),
+      added: timestamp().default(sql`(datetime('now'))`),
       seen: timestamp({ format: "seconds" }).default(sql`(unixepoch())`),
       since: timestamp().default(sql`'2024-01-05'`),
       day: date().default(sql`CURRENT_DATE`),
       fee: money().default(sql`0.00`),
       more: json().default(sql`'{}'`),
-      name: text().generatedAs(sql`j ->> 's'`),
+      name: text().generatedAs(raw("j ->> 's'").reads("dynamic")),
     }, (t) => ({
       checks: Object.fromEntries(conditions.map((text, at) => [`c${at}`, template(text, t)])),
     }));
@@ -325,12 +287,14 @@ Deno.test("Everyday plain SQL gets no warning, and its definitions stay as writt
   assertEquals(warnings, []);
 });
 
-Deno.test("Plain SQL that is cut off or nested very deeply keeps its text", () => {
+Deno.test("A statement that is cut off or nested very deeply keeps its text", () => {
   const deep = `${"(".repeat(5_000)}1.5${")".repeat(5_000)}`;
   for (
     const text of [deep, "CASE 1.5 WHEN", ") 1.5 (", "CAST(1.5", "1.5 IN", "LIKE", "-> 1.5 ->"]
   ) {
-    assertEquals(template(text).compile(orm.sqliteDialect).text, text);
+    const statement = `SELECT ${text}, `;
+    const { text: compiled } = sql([statement, ""], base.p).compile(orm.sqliteDialect);
+    assert(compiled.startsWith(statement), text.slice(0, 20));
   }
 });
 
@@ -341,37 +305,37 @@ const stamps = orm.table("stamps", {
   ms: timestamp({ format: "milliseconds" }),
 });
 
-Deno.test("A comparison with SQLite's time functions warns if the formats differ", async () => {
+Deno.test("A comparison with SQLite's time functions is refused if the formats differ", async () => {
   await using db = orm.memory();
   await db.createTables(stamps);
-  const cases = [
-    ["$iso > datetime('now')", 1],
-    ["(DATETIME('now', '-1 hour')) <= $iso", 1],
-    ["$seconds BETWEEN datetime('now', '-1 day') AND datetime()", 1],
-    ["$seconds > date('now')", 1],
-    ["$ms > unixepoch()", 1],
-    ["$iso > julianday('now')", 1],
-    ["$spaced < datetime('now')", 0],
-    ["datetime($iso) > datetime('now')", 0],
-    ["$iso >= date('now')", 0],
-    ["$seconds < unixepoch()", 0],
-    ["$ms > unixepoch() * 1000", 0],
-  ];
-  const count = async (query) => (await warningsOf(() => query.find())).length;
   const all = db.select().from(stamps);
-
-  for (const [text, warnings] of cases) {
-    assertEquals(await count(all.where(template(text, stamps))), warnings, text);
+  const refused = [
+    "$iso > datetime('now')",
+    "(DATETIME('now', '-1 hour')) <= $iso",
+    "$seconds BETWEEN datetime('now', '-1 day') AND datetime()",
+    "$seconds > date('now')",
+    "$ms > unixepoch()",
+    "$iso > julianday('now')",
+  ];
+  const inStatement = (text) =>
+    db.query(sql`SELECT 1 FROM ${stamps} WHERE ${template(text, stamps)}`);
+  for (const text of refused) {
+    await assertRejects(() => all.where(template(text, stamps)).find(), DatabaseError, "on SQLite");
+    await assertRejects(async () => await inStatement(text), DatabaseError, "on SQLite");
   }
 
-  const clock = sql`datetime('now', '-2 hours')`;
-  assertEquals(await count(db.select({ at: clock.reads("timestamp") })), 0);
-  assertEquals(await count(db.update(stamps).set({ iso: clock }).all()), 0);
-  assertEquals(await count(all.where(orm.gt(stamps.iso, clock))), 1);
+  const accepted = [
+    "$spaced < datetime('now')",
+    "datetime($iso) > datetime('now')",
+    "$iso >= date('now')",
+    "$seconds < unixepoch()",
+    "$ms > unixepoch() * 1000",
+  ];
+  for (const text of accepted) assertEquals(await inStatement(text), [], text);
 });
 
-Deno.test("`exact` says how a time is stored, and its advice works", async () => {
-  await using db = orm.memory({ exact: true });
+Deno.test("A refusal says how a time is stored, and its advice works", async () => {
+  await using db = orm.memory();
   await db.createTables(stamps);
   const at = new Date(5_000);
   await db.insert(stamps).values({ iso: at, seconds: at, ms: at }).run();

@@ -1,6 +1,6 @@
 /**
- * The tag for a program's own SQL, which SQLite may have to report, or to edit under `exact`. The builders write SQL
- * that is right as it stands, and use the tag of `../sql.ts`.
+ * The tag for a program's own SQL, which SQLite may have to edit or to refuse. The builders write
+ * SQL that is right as it stands, and use the tag of `../sql.ts`.
  *
  * @module
  */
@@ -9,6 +9,8 @@ import { refuseMembers } from "../../_internal/refuse_members.ts";
 import { MISSING_IN_TAG } from "../base/missing_members.ts";
 import { tokensOf } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../values/times.ts";
+import { lookUpNames, mayNameSpecial, PLAIN_KIND } from "../columns/bare_names.ts";
+import { CASE_WORDS, type TemplateParts, withUnicodeCase } from "../expressions/plain_case.ts";
 import { Column } from "../column.ts";
 import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
 import {
@@ -18,10 +20,9 @@ import {
   Sql,
   sql as unchecked,
   type SqlChunk,
-  textsOf,
 } from "../sql.ts";
 import { EXTREMES } from "../values/kinds.ts";
-import { NEEDS_EXACT, reasonFor, reasonForResult } from "./_differences.ts";
+import { reasonFor, reasonForResult } from "./_differences.ts";
 import {
   checkPlainSql,
   HOLE,
@@ -33,10 +34,12 @@ import {
 
 /** The texts that need a check even if no value does. */
 const CHECKED_TEXT = /\d\.|\.\d|\de|\|\||->|CAST|CURRENT_|LIKE|'now'|date\(/i;
-const PLAIN_KIND = /^(?:integer|bigint|real|text|boolean|uuid|blob|dynamic)$/;
 const HOLES = /* @__PURE__ */ withoutGroups(HOLE);
 const AS_IT_IS: Wrapping = ["", ""];
 const ONE_KEY_EACH = "it sorts by the stored texts; give orderBy() each key by itself";
+const FOR_SQLITE =
+  'For SQLite\'s own meaning, write .reads("dynamic") after the column, or after raw() of the SQL';
+const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER)\b/i;
 const MAX_VERDICTS = 1_000;
 const MAX_CACHED_LENGTH = 10_000;
 const verdicts = new Map<string, Verdict>();
@@ -78,7 +81,8 @@ function holeOf(piece: Sql): string {
 }
 
 function verdictOf(text: string, setting: Setting): Verdict {
-  const key = `${setting.target?.kind} ${setting.target?.scale} ${setting.use} ${text}`;
+  const { target, use, names = [] } = setting;
+  const key = `${target?.kind} ${target?.scale} ${use} ${[...names]} ${text}`;
   let verdict = verdicts.get(key);
   if (verdict !== undefined) return verdict;
 
@@ -108,13 +112,6 @@ function isOneAggregate(text: string): boolean {
   return /^\[\0\w+\] (?:FILTER )?(?:OVER (?:\S+ )?)?$/i.test(outside);
 }
 
-function rendered(dialect: Dialect, texts: readonly SqlChunk[]): string {
-  return texts.map((text) =>
-    typeof text === "string" ? text : (text as DialectText).render(dialect)
-  )
-    .join("");
-}
-
 /** The text before or after a chunk, up to the nearest word or sign. */
 function neighbor(dialect: Dialect, chunks: readonly SqlChunk[], at: number, step: 1 | -1): string {
   let text = "";
@@ -128,14 +125,14 @@ function neighbor(dialect: Dialect, chunks: readonly SqlChunk[], at: number, ste
 
 /**
  * What a template's value needs where a builder has put it, since the builder does not know its kind:
- * the texts around it, or else how likely it is to differ.
+ * the texts around it, or `undefined` if it may differ all the same.
  */
 function placed(
   { type, isChoice }: Verdict,
   before: string,
   after: string,
-): Wrapping | "likely" | "unlikely" {
-  if (type === "member" || type === "inexact") return "unlikely";
+): Wrapping | undefined {
+  if (type === "member" || type === "inexact") return undefined;
   const key = SORT_KEYS[type!];
   const asText: Wrapping = type === "numeric" && isChoice ? ["CAST(", " AS TEXT)"] : AS_IT_IS;
   if (/^(?:ASC|DESC)\b/.test(after)) {
@@ -145,9 +142,9 @@ function placed(
 
   const isField = /(?:^|SELECT|DISTINCT|RETURNING|,)$/.test(before) &&
     /^(?:AS\b|FROM\b|,|$)/.test(after);
-  if (isField) return /^(?:numeric|interval|date|time)$/.test(type!) ? asText : "unlikely";
-  if (key !== undefined) return "likely";
-  return /^(?:fraction|date)$/.test(type!) ? AS_IT_IS : "unlikely";
+  if (isField) return /^(?:numeric|interval|date|time)$/.test(type!) ? asText : undefined;
+  if (key !== undefined) return undefined;
+  return /^(?:fraction|date)$/.test(type!) ? AS_IT_IS : undefined;
 }
 
 /** Plain SQL, which keeps its parts so that it can be checked again where it is used. */
@@ -172,7 +169,14 @@ class Template<T = unknown> extends Sql<T> {
     this.#needsCheck = chunks !== written;
   }
 
-  static of<T>(strings: TemplateStringsArray, values: readonly unknown[]): Sql<T> {
+  static of<T>(strings: readonly string[], values: readonly unknown[]): Sql<T> {
+    const given = { strings, values };
+    const hasCase = Array.isArray(strings) && strings.some((text) => CASE_WORDS.test(text));
+    const tag = (argument: TemplateParts) => Template.of(argument.strings, argument.values);
+    return Template.#make(hasCase ? withUnicodeCase(given, tag) : given);
+  }
+
+  static #make<T>({ strings, values }: TemplateParts): Sql<T> {
     const needsCheck = (content: unknown) =>
       content instanceof Sql
         ? content.kind === undefined
@@ -185,35 +189,31 @@ class Template<T = unknown> extends Sql<T> {
       content instanceof Template && content.kind === undefined
         ? new Sql(content.#written)
         : content;
-    const { chunks } = unchecked(strings, ...hasCheckedValue ? values.map(asWritten) : values);
+    const { chunks } = unchecked(
+      strings as TemplateStringsArray,
+      ...hasCheckedValue ? values.map(asWritten) : values,
+    );
 
     const template = new Template<T>(chunks, strings, values, chunks);
-    const isChecked = hasCheckedValue || strings.some((text) => CHECKED_TEXT.test(text));
+    const isChecked = hasCheckedValue || strings.some((text) => CHECKED_TEXT.test(text)) ||
+      mayNameSpecial(strings);
     return isChecked ? template.#checked({}) : template;
   }
 
-  /**
-   * Its text, with the texts of nested templates and of `raw()`, and a hole for each other value.
-   * `gaps` gets the unedited chunks before, between and after the holes.
-   */
-  flatten(pieces: Sql[] = [], gaps: SqlChunk[][] = [[]]): string {
-    const own = textsOf(this.#strings, this.#values);
+  /** Its text, with the texts of nested templates and of `raw()`, and a hole for each other value. */
+  flatten(pieces: Sql[] = []): string {
     let text = this.#strings[0]!;
-    gaps.at(-1)!.push(own[0]!);
     for (const [at, content] of this.#values.entries()) {
       const piece = interpolated(content);
       const isOpen = piece.kind === undefined;
-      if (isOpen && piece instanceof Template) text += piece.flatten(pieces, gaps);
+      if (isOpen && piece instanceof Template) text += piece.flatten(pieces);
       else if (isOpen && piece.chunks.every((chunk) => typeof chunk === "string")) {
         text += piece.chunks.join("");
-        gaps.at(-1)!.push(piece.chunks.join(""));
       } else {
         text += holeOf(piece);
         pieces.push(piece);
-        gaps.push([]);
       }
       text += this.#strings[at + 1];
-      gaps.at(-1)!.push(own[at + 1]!);
     }
     return text;
   }
@@ -244,59 +244,76 @@ class Template<T = unknown> extends Sql<T> {
 
   #checked<U>(setting: Setting, kind?: ValueKind): Sql<U> {
     const pieces: Sql[] = [];
-    const gaps: SqlChunk[][] = [[]];
-    const text = this.flatten(pieces, gaps);
+    const text = this.flatten(pieces);
     const texts = text.split(HOLES);
     // The least decimal or interval comes with its sort key, which only a known kind removes.
     const extreme = kind === undefined ? extremeWithClause(pieces, texts) : undefined;
     if (extreme !== undefined && isOneAggregate(text)) return this.#checked({}, extreme.kind);
 
-    const verdict = verdictOf(text, setting);
-    const { text: edited, type, doubt, isLikely } = verdict;
-    const edits = isLikely ? texts : edited.split(HOLES);
-    // Under `exact` only the checker edits or refuses a query. The gaps hold the rewriters' edits.
-    const body = texts.length !== pieces.length + 1
+    const place = `\`${texts.join("…").slice(0, 200)}\``;
+    const written = verdictOf(text, setting);
+    const hasNames = mayNameSpecial(texts);
+    const hasKinds = pieces.some(({ kind }) => kind !== undefined && !PLAIN_KIND.test(kind));
+    // A statement of its own is SQLite's SQL, except for the columns that it interpolates.
+    const isStatement = (statement: readonly SqlChunk[]) =>
+      statement.length === chunks.length && written.type === undefined;
+    const verdictIn = (dialect: Dialect, statement: readonly SqlChunk[] = []) => {
+      if (dialect.onDifference === undefined) return undefined;
+      if (isStatement(statement)) return hasKinds ? written : undefined;
+      if (!hasNames) return written;
+
+      const { kinds, ambiguous } = lookUpNames(text, statement);
+      if (ambiguous !== undefined) {
+        dialect.onDifference(
+          place,
+          `two tables have a column ${ambiguous}; interpolate the column`,
+        );
+      }
+      return verdictOf(text, { ...setting, names: kinds });
+    };
+
+    const editOf = (at: number): DialectText => ({
+      type: "dialect",
+      render: (dialect, statement) =>
+        (verdictIn(dialect, statement)?.text.split(HOLES) ?? texts)[at]!,
+    });
+    const edits = written.text.split(HOLES);
+    const body: readonly SqlChunk[] = texts.length !== pieces.length + 1
       ? this.#written
-      : texts.flatMap((own, at): SqlChunk[] => [
-        own === edits[at] && gaps[at]!.every((chunk) => typeof chunk === "string") ? own : {
-          type: "dialect",
-          render: (dialect) => dialect.isExact ? edits[at]! : rendered(dialect, gaps[at]!),
-        },
+      : texts.flatMap((own, at) => [
+        own === edits[at] && !hasNames ? own : editOf(at),
         ...pieces[at]?.chunks ?? [],
       ]);
 
-    const report = (dialect: Dialect, reason: string, isLikely: boolean) => {
-      if (!isLikely && !dialect.isExact) return;
-      dialect.onDifference!(`\`${texts.join("…").slice(0, 200)}\``, reason);
-    };
-    // A stored moment is read in any format.
-    const needsEdits = edited !== text && !(setting.use === "stored" && type === "clock");
-    const lacksEdits = (dialect: Dialect) =>
-      needsEdits && !dialect.isExact &&
-      gaps.every((gap, at) => rendered(dialect, gap) === texts[at]);
-    const isList = type === undefined && pieces.some(({ kind }) => kind! in SORT_KEYS);
-    const isPlaced = setting.target === undefined && type !== undefined &&
-      !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
-    const edge = (side: 0 | 1): DialectText["render"] => (dialect, chunks, at = 0) => {
-      if (chunks === undefined || dialect.onDifference === undefined) return "";
-      if (side === 1 && doubt !== undefined) report(dialect, reasonFor(doubt), isLikely);
-      if (side === 1 && extreme) report(dialect, reasonFor(extreme.kind!), true);
-      if (side === 1 && lacksEdits(dialect)) report(dialect, NEEDS_EXACT, true);
+    const edge = (side: 0 | 1): DialectText["render"] => (dialect, statement, at = 0) => {
+      const verdict = statement && verdictIn(dialect, statement);
+      if (statement === undefined || verdict === undefined) return "";
+
+      const { type, doubt, isLikely } = verdict;
+      const refuse = (reason: string) => dialect.onDifference!(place, `${reason}. ${FOR_SQLITE}`);
+      if (doubt !== undefined && (isLikely || !isStatement(statement))) refuse(reasonFor(doubt));
+      // Other programs could not write to a table whose definition has a function of ours.
+      if (CHANGES_SCHEMA.test(text) && verdict.text.includes("interval_key(")) {
+        refuse(reasonFor("interval"));
+      }
+      if (extreme) refuse(reasonFor(extreme.kind!));
+
+      const isList = type === undefined && pieces.some(({ kind }) => kind! in SORT_KEYS);
+      const isPlaced = setting.target === undefined && type !== undefined &&
+        !/^(?:integer|real|text|boolean|blob|string|null|unknown)$/.test(type);
       if (!isPlaced && !isList) return "";
 
       const start = at - side * (body.length + 1);
-      const before = neighbor(dialect, chunks, start, -1);
+      const before = neighbor(dialect, statement, start, -1);
       if (isList) {
-        if (side === 1 && /\bORDER BY$/.test(before)) report(dialect, ONE_KEY_EACH, true);
+        if (/\bORDER BY$/.test(before)) refuse(ONE_KEY_EACH);
         return "";
       }
 
-      const needs = placed(verdict, before, neighbor(dialect, chunks, start + body.length + 1, 1));
-      if (typeof needs !== "string" && dialect.isExact) return needs[side];
-      if (side === 0) return "";
-      if (typeof needs === "string") report(dialect, reasonForResult(type!), needs === "likely");
-      else if (needs[0].includes("_key(")) report(dialect, NEEDS_EXACT, true);
-      return "";
+      const after = neighbor(dialect, statement, start + body.length + 1, 1);
+      const needs = placed(verdict, before, after);
+      if (needs === undefined) refuse(reasonForResult(type!));
+      return needs![side];
     };
     const head: Head = {
       type: "dialect",
@@ -304,7 +321,7 @@ class Template<T = unknown> extends Sql<T> {
       template: this,
       inDefinition: { length: body.length + 2, chunks: this.#written },
     };
-    const chunks = [head, ...body, { type: "dialect", render: edge(1) } as const];
+    const chunks: SqlChunk[] = [head, ...body, { type: "dialect", render: edge(1) } as const];
     return new Template<U>(chunks, this.#strings, this.#values, this.#written, kind);
   }
 }
@@ -353,8 +370,10 @@ const makeTemplate = /* @__PURE__ */ prepareTag();
  * numbered when the whole is compiled. A table is written as in a FROM clause, with its alias;
  * soft-deleted rows are not filtered out.
  *
- * SQLite stores decimals, times and JSON as text. Where that may change the result for a
- * `${table.column}`, it warns. With the option `exact` it corrects the SQL, or refuses it.
+ * SQLite stores decimals, times and JSON as text. Where that may change the result, the SQL is
+ * corrected, or fails with `bad_query`. A bare name is looked up in the tables of the query. A whole
+ * statement is SQLite's own SQL, except for each `${table.column}` in it. On both databases, `lower()`
+ * and `upper()` cover all letters.
  *
  * @example
  * ```ts

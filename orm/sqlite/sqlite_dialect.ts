@@ -19,7 +19,7 @@ import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";
 import { ForeignValues } from "./foreign_values.ts";
 import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
-import { warnOfDifference } from "./_differences.ts";
+import { refuseDifference } from "./_differences.ts";
 import { createTables } from "./_create_tables.ts";
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
@@ -137,7 +137,7 @@ export const sqliteDialect: Dialect = {
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
-  createTables: (models) => createTables(sqliteDialect, models, warnOfDifference),
+  createTables: (models) => createTables(sqliteDialect, models),
   placeholder: () => "?",
   storedValueChecks: (database) => ForeignValues.of(database),
   fromText: (
@@ -150,11 +150,11 @@ export const sqliteDialect: Dialect = {
   ],
   kindComment: (definition, type) => kindComment(definition.kind, definition, type),
   decimalTemplate: (strings, isDecimal) =>
-    compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, warnOfDifference),
-  timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, warnOfDifference),
+    compareDecimals(strings, isDecimal, sqliteDialect.comparable("numeric")!, refuseDifference),
+  timeTemplate: (strings, kinds) => timeTemplate(strings, kinds, refuseDifference),
   kindsMark: () => kindsMark(KINDS_VERSIONS.sizes),
   identifier: quote,
-  onDifference: warnOfDifference,
+  onDifference: refuseDifference,
   typeName,
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",
@@ -178,7 +178,7 @@ export const sqliteDialect: Dialect = {
   },
   like: (insensitive) => insensitive ? ["", " LIKE ", " ESCAPE '\\'"] : ["text_like(", ", ", ")"],
 
-  schemaText: portable,
+  schemaText: viewText,
 
   arithmetic(operator, kind) {
     if (kind === "interval") return ["json_extract(interval_add(", `, '${operator}', `, "), '$')"];
@@ -307,6 +307,17 @@ export const sqliteDialect: Dialect = {
     },
   },
 };
+
+/** A view keeps SQLite's own functions for these, so that other programs can read it. */
+function viewText(query: string): string {
+  if (/\bjson_as_text\(/.test(query)) {
+    refuseDifference("jsonText() in a view", "it prints objects in its own way; select jsonGet()");
+  }
+  if (/, 'text', '(?:interval|time)'\)/.test(query)) {
+    refuseDifference("cast() from text in a view", "it keeps the text; cast it in the query");
+  }
+  return portable(query);
+}
 
 /** A part of a JSON text. SQLite's own paths have no way to write quotes within a name. */
 function step(column: string, path: readonly (string | number)[], operator: "->"): string {

@@ -19,8 +19,7 @@ import type {
 import { translate } from "./sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
-import { dialectOf } from "./_exact_dialect.ts";
-import type { sqliteDialect } from "./sqlite_dialect.ts";
+import { sqliteDialect } from "./sqlite_dialect.ts";
 import { wholeText } from "./_whole_text.ts";
 
 /** How many compiled statements are kept. */
@@ -45,15 +44,6 @@ export interface SqliteOptions {
   waitTimeoutMs?: number;
   /** Whether foreign keys are enforced; `true` by default. */
   foreignKeys?: boolean;
-  /**
-   * Corrects or refuses checks, defaults, generated columns, indexes and plain SQL whose result may
-   * differ from PostgreSQL's. By default they run, with a warning where a difference is likely.
-   *
-   * In a query's plain SQL it knows only the types of columns written as `${table.column}`: not those
-   * of bare names, positions in ORDER BY, placeholders or subqueries. It leaves the case of a UUID,
-   * `count(DISTINCT …)` and infinite bounds to SQLite, and a boolean needs `reads("boolean")`.
-   */
-  exact?: boolean;
   /** SQL functions by their names. They cannot be passed to `workers`. @default {none} */
   functions?: Readonly<
     Record<string, (...values: never[]) => string | number | bigint | Uint8Array | null>
@@ -86,7 +76,7 @@ type Rows = DriverValue[][];
  */
 export class SqliteDriver implements Driver {
   /** {@linkcode sqliteDialect}. */
-  readonly dialect: typeof sqliteDialect;
+  readonly dialect: typeof sqliteDialect = sqliteDialect;
   readonly #database: DatabaseSync;
   readonly #lane: Lane;
   /** The streams whose statements are still running. */
@@ -109,7 +99,6 @@ export class SqliteDriver implements Driver {
     options = checkOptions("SqliteDriver", options, SQLITE_RULES, GUARDS_READ_ONLY);
     const { readOnly = false, create = !readOnly, busyTimeoutMs = 5_000, foreignKeys = true } =
       options;
-    this.dialect = dialectOf(options.exact);
     this.#lane = new Lane(options.waitTimeoutMs);
     if (!create && path !== ":memory:") refuseMissing(path);
     const { DatabaseSync } = nodeSqlite();

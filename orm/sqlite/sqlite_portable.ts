@@ -88,9 +88,7 @@ const OWN: Readonly<Record<string, string>> = {
 };
 /** The names for which an expression is rewritten. */
 const NAMES = /* @__PURE__ */ new RegExp(
-  `decimal_|text_like|(?:unicode_lower|unicode_upper|without_key|json_as_text|${
-    Object.keys(OWN).join("|")
-  }) ?\\(`,
+  `decimal_|text_like|(?:without_key|json_as_text|${Object.keys(OWN).join("|")}) ?\\(`,
 );
 
 function refuse(what: string): never {
@@ -100,23 +98,16 @@ function refuse(what: string): never {
   );
 }
 
-/** Gives SQL that comes close to a function of ours, or `undefined` to have it refused. */
-export type Substitute = (name: string, args: readonly string[]) => string | undefined;
-
 /** Writes a call with SQLite's own functions. A view keeps ours where there are none. */
 function portableCall(
   name: string,
   args: readonly string[],
   isView: boolean,
-  substitute?: Substitute,
 ): string {
-  if (name === "unicode_lower" || name === "unicode_upper") refuse("use { unicode: true }");
   if (name === "without_key" && !isView) return args[0]!;
 
   const native = Object.hasOwn(PORTABLE, name) ? PORTABLE[name]!(args) : undefined;
-  if (native === undefined && Object.hasOwn(OWN, name) && !isView) {
-    return substitute?.(name, args) ?? refuse(OWN[name]!);
-  }
+  if (native === undefined && Object.hasOwn(OWN, name) && !isView) refuse(OWN[name]!);
   return native ?? `${name}(${args.join(", ")})`;
 }
 
@@ -126,7 +117,7 @@ function portableCall(
  *
  * @throws {DatabaseError} With code `bad_query` for what SQLite's own functions cannot compute.
  */
-export function portable(expression: string, substitute?: Substitute): string {
+export function portable(expression: string): string {
   if (!NAMES.test(expression)) return expression;
   const isView = /^\s*(?:SELECT|WITH)\b/i.test(expression);
   // A double has the sign of its decimal: the most frequent check needs no more.
@@ -148,7 +139,7 @@ export function portable(expression: string, substitute?: Substitute): string {
         const wrapped = token === "json_extract" && Object.hasOwn(OWN, tokens[at + 2] ?? "");
         text = wrapped && !inner.parts[0]!.startsWith(`${tokens[at + 2]}(`)
           ? inner.parts[0]!
-          : portableCall(token, inner.parts, isView, substitute);
+          : portableCall(token, inner.parts, isView);
         at = inner.end;
       } else if (token === "(") {
         const inner = read(at + 1, true);

@@ -14,8 +14,7 @@ import type {
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery } from "../sql.ts";
-import { dialectOf } from "./_exact_dialect.ts";
-import type { sqliteDialect } from "./sqlite_dialect.ts";
+import { sqliteDialect } from "./sqlite_dialect.ts";
 import { SqliteDriver, type SqliteOptions } from "./sqlite_driver.ts";
 
 /** The most workers of one database. */
@@ -160,7 +159,7 @@ class Client {
  */
 export class SqliteWorkerDriver implements Driver {
   /** {@linkcode sqliteDialect}. */
-  readonly dialect: typeof sqliteDialect;
+  readonly dialect: typeof sqliteDialect = sqliteDialect;
   readonly #path: string;
   readonly #options: SqliteOptions;
   readonly #count: number;
@@ -184,7 +183,6 @@ export class SqliteWorkerDriver implements Driver {
     }
     // The workers open it later, when the current folder may be another.
     this.#path = path === ":memory:" || path.startsWith("file:") ? path : resolve(path);
-    this.dialect = dialectOf(rest.exact);
     this.#options = rest;
     this.#lane = new Lane(rest.waitTimeoutMs);
     // Each connection to :memory: would have a database of its own.

@@ -1,3 +1,5 @@
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { isReference } from "../columns/references.ts";
 import { fitDecimal } from "../values/encode.ts";
 import { isInteger, markFraction, showsDigits, withAllDigits } from "../values/integer_sums.ts";
 import {
@@ -23,7 +25,7 @@ import {
   SqlSource,
   valueFor,
 } from "../sql.ts";
-import type { TableInfo } from "../table.ts";
+import { primaryKeyOf, type TableInfo } from "../table.ts";
 import { constantFor, inUnitOf } from "../values/units.ts";
 
 /** The column behind a property. */
@@ -47,7 +49,7 @@ export function cell(column: Column, operand: unknown): Sql {
   const { kind, precision, scale = 0 } = definition;
   const content = typeof operand === "object" ? storedIn(column, operand) : operand;
   const stored = content instanceof Sql ? forTarget(content, column, true) : content;
-  const given = stored === content
+  const given = Object.is(stored, content)
     ? valueFor(column, content, (one) => fit(one, definition))
     : stored as Sql;
   if (!(content instanceof Sql || content instanceof SqlSource)) return given;
@@ -127,6 +129,39 @@ function fitOne(content: unknown, { precision, scale = 0, length }: ColumnDefini
 /** Whether there is a value for a column, which may be named like a member of `Object.prototype`. */
 export function isSet(set: Readonly<Record<string, unknown>>, key: string): boolean {
   return Object.hasOwn(set, key) && set[key] !== undefined;
+}
+
+const REFERRING_KEYS = new WeakMap<TableInfo, readonly Column[]>();
+
+/** The columns of the primary key that refer to another column, and so are never numbered. */
+export function referringKeysOf(info: TableInfo): readonly Column[] {
+  return getOrInsert(REFERRING_KEYS, info, () => primaryKeyOf(info).filter(isReference));
+}
+
+/** Whether a column gets a value where an insert gives none. */
+export function hasDefault({ default: preset, makeDefault, generated }: ColumnDefinition): boolean {
+  return (preset ?? makeDefault ?? generated) !== undefined;
+}
+
+/**
+ * Refuses rows without their referring key, for which SQLite or an identity would make up a number.
+ *
+ * @throws {DatabaseError} With code `not_null`.
+ */
+export function checkReferringKeys(
+  info: TableInfo,
+  rows: readonly Readonly<Record<string, unknown>>[],
+): void {
+  for (const { key, name, definition } of referringKeysOf(info)) {
+    const isMissing = (row: Readonly<Record<string, unknown>>) =>
+      isSet(row, key) ? row[key] === null : !hasDefault(definition);
+    if (!rows.some(isMissing)) continue;
+    throw new DatabaseError(
+      "not_null",
+      `Cannot insert into ${info.name} without ${key}: a key that refers to another row is not numbered`,
+      { table: info.name, column: name },
+    );
+  }
 }
 
 /** Adds the values of `onUpdateWith()` for the columns that `set` leaves out. */

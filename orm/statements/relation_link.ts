@@ -25,7 +25,7 @@ import {
   type Row,
   unmapped,
 } from "./relation_keys.ts";
-import { keysForRelated, partsMappedApart } from "./relation_mappings.ts";
+import { keysForRelated, pairedInSql, partsMappedApart } from "./relation_mappings.ts";
 import {
   isOutOfRange,
   isPadded,
@@ -155,6 +155,11 @@ export class RelationLink {
       : query) as Query;
   }
 
+  /** The condition on the stored keys of both sides, which is refused if they are mapped apart. */
+  #paired(condition: Sql): Sql {
+    return pairedInSql(condition, this.from.columns, this.#related.columns);
+  }
+
   /** The condition that a parent has a related row which meets another. */
   exists(session: Executor, where: Sql | undefined): Sql<boolean> {
     // Within a query of its own, a table that is related to itself needs no alias.
@@ -162,7 +167,7 @@ export class RelationLink {
     const matches = this.from.columns.map((column, at) =>
       eq(related[PARENT_KEY + at]!, unmapped(column))
     );
-    return exists(new Select(session).from(related).where(and(...matches)));
+    return exists(new Select(session).from(related).where(this.#paired(and(...matches))));
   }
 
   /** An expression over the rows that are related to a parent. */
@@ -177,7 +182,7 @@ export class RelationLink {
     );
     const rows = new Select(session, { fields: { expression } }).from(this.#table);
     const linked = this.#through ? rows.innerJoin(this.#through.table, this.#through.on) : rows;
-    const { chunks } = sql`${linked.innerJoin(parent, on)}`;
+    const { chunks } = sql`${linked.innerJoin(parent, this.#paired(on))}`;
     return withValuesOf(expression, chunks);
   }
 

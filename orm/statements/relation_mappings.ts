@@ -6,10 +6,12 @@
  *
  * @module
  */
-import type { Column, ColumnDefinition } from "../column.ts";
+import type { Column } from "../column.ts";
+import { areTied } from "../columns/references.ts";
 import type { Dialect } from "../dialect.ts";
-import { TABLE, type TableBase } from "../table.ts";
-import { attempt, isNumberKind } from "../values/mappings.ts";
+import { DatabaseError } from "../errors.ts";
+import { dialectText, Sql } from "../sql.ts";
+import { attempt, haveOneMapping, isNumberKind, samplesOf } from "../values/mappings.ts";
 import { familyOf, identityOfPart, type Key } from "./relation_keys.ts";
 import type { Side } from "./relation_pairing.ts";
 
@@ -23,25 +25,11 @@ export interface SideKeys {
 /** Stands for a value whose type the related column does not take. */
 const REFUSED = Symbol("refused");
 
-/** The definitions of a column and of those that it refers to. An alias has the same ones. */
-function tiedTo(table: TableBase, { definition }: Column): ColumnDefinition[] {
-  const { foreignKeys = [] } = table[TABLE].options;
-  const referenced = foreignKeys.flatMap(({ columns, references }) =>
-    references().filter((_, at) => columns[at]?.definition === definition)
-  );
-  const targets = [...referenced, definition?.references?.()];
-  return [definition, ...targets.map((target) => target?.definition)]
-    .filter((each) => each !== undefined);
-}
-
 /** The positions in a key at which the models allow one value to be stored in two ways. */
 export function partsMappedApart(parent: Side, related: Side): number[] {
   return parent.columns.flatMap((own, at) => {
     const other = related.columns[at]!;
-    if (own.codec === other.codec) return [];
-
-    const tied = tiedTo(parent.table, own);
-    return tiedTo(related.table, other).some((each) => tied.includes(each)) ? [] : [at];
+    return own.codec === other.codec || areTied(own, other) ? [] : [at];
   });
 }
 
@@ -153,4 +141,54 @@ export function keysForRelated(
     };
   }
   return { side, keys };
+}
+
+/** Stored values that a column's mapping takes, and what it reads. */
+function readableSamples(column: Column): { stored: unknown; content: unknown }[] {
+  return (column.definition.values ?? samplesOf(column))
+    .map((stored) => ({ stored, content: attempt(() => read(column, stored)) }))
+    .filter(({ content }) => content !== undefined && content !== null);
+}
+
+/** Whether samples show that the stored values of two columns are the ones to pair. */
+function pairsAsStored(own: Column, related: Column, dialect: Dialect): boolean {
+  if (areTied(own, related) || haveOneMapping(own, related)) return true;
+
+  const [samples, others] = [readableSamples(own), readableSamples(related)];
+  if (samples.length === 0) return false;
+  if (samples.every(({ stored, content }) => agreeOn(own, related, stored, content))) return true;
+
+  // Values of different types, such as an object and a plain ID, are never equal in the program.
+  const parts = samples.map(({ stored }) =>
+    familyOf(own) ? stored : dialect.encode(own.kind!, stored)
+  );
+  const type = typeOf(samples[0]!.content);
+  return (type === "object" || others.every(({ content }) => typeOf(content) !== type)) &&
+    convertParts(parts, own, related, dialect) === undefined;
+}
+
+/**
+ * A condition that pairs keys by their stored values. Where that misses rows which the program's
+ * values pair, it fails with `bad_query` when it is compiled.
+ */
+export function pairedInSql(
+  condition: Sql,
+  own: readonly Column[],
+  related: readonly Column[],
+): Sql {
+  if (own.every(({ codec }, at) => codec === related[at]!.codec)) return condition;
+
+  const check = dialectText((dialect) => {
+    for (const [at, first] of own.entries()) {
+      const second = related[at]!;
+      if (first.codec === second.codec || pairsAsStored(first, second, dialect)) continue;
+      throw new DatabaseError(
+        "bad_query",
+        `Cannot pair ${first.table}.${first.name} with ${second.table}.${second.name} in SQL: ` +
+          "their mappings differ. Give both columns one mapping, or declare the foreign key",
+      );
+    }
+    return "";
+  });
+  return new Sql([...condition.chunks, ...check.chunks], condition.kind);
 }

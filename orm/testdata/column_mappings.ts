@@ -36,24 +36,25 @@ export const WRAPPERS = {
 };
 
 const plain = (step, read, write, traits) => ({ step, read, write, ...traits });
-const scaled = (step, read, write, traits) =>
-  plain(step, read, write, { isConvertible: true, ...traits });
 
 /**
  * The mappings of numbers, as functions of the stored number. The program's numbers are multiples of
  * `step`. `toNumber` and `fromNumber` convert a program's value that is not a number, and with
- * `mayRefuse` there are expressions that the database cannot compute. Two that have `isConvertible`
- * are converted into each other, if their columns name the same unit.
+ * `mayRefuse` there are expressions that the database cannot compute.
  */
 export const NUMBER_MAPPINGS = {
   same: plain(1, (n) => n, (n) => n),
-  cents: scaled(0.25, (n) => n / 100, (n) => Math.round(n * 100)),
-  hundredths: scaled(0.25, (n) => n * 0.01, (n) => Math.round(n / 0.01)),
-  thousandths: scaled(0.125, (n) => n / 1_000, (n) => Math.round(n * 1_000)),
-  minutes: scaled(0.5, (n) => n / 60, (n) => Math.round(n * 60)),
-  rounded: scaled(1, (n) => Math.round(n / 100), (n) => Math.round(n * 100), { precision: 1 }),
-  dozens: scaled(12, (n) => n * 12, (n) => Math.round(n / 12), { precision: 12 }),
-  negated: scaled(1, (n) => -n, (n) => -n, { mayRefuse: true }),
+  cents: plain(0.25, (n) => n / 100, (n) => Math.round(n * 100)),
+  hundredths: plain(0.25, (n) => n * 0.01, (n) => Math.round(n / 0.01)),
+  thousandths: plain(0.125, (n) => n / 1_000, (n) => Math.round(n * 1_000)),
+  minutes: plain(0.5, (n) => n / 60, (n) => Math.round(n * 60)),
+  rounded: plain(1, (n) => Math.round(n / 100), (n) => Math.round(n * 100), { precision: 1 }),
+  dozens: plain(12, (n) => n * 12, (n) => Math.round(n / 12), { precision: 12 }),
+  negated: plain(1, (n) => -n, (n) => -n),
+  debt: plain(0.25, (n) => -n / 100, (n) => Math.round(-n * 100)),
+  countdown: plain(1, (n) => 100 - n, (n) => 100 - n, { mayRefuse: true }),
+  root: plain(1, (n) => Math.cbrt(n), (n) => Math.round(n ** 3), { mayRefuse: true }),
+  disguised: plain(1, (n) => n ^ 5, (n) => n ^ 5, { mayRefuse: true }),
   celsius: plain(1, (n) => n - 273, (n) => n + 273, { mayRefuse: true }),
   gauge: plain(0.25, (n) => n / 8 - 5, (n) => (n + 5) * 8, { mayRefuse: true }),
   digits: plain(0.25, (n) => (n / 100).toFixed(2), (text) => Math.round(Number(text) * 100), {

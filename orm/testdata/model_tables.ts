@@ -188,7 +188,7 @@ export class Generator {
       () => on("title", lte(t.title, "ada"), (title) => title <= "ada"),
       () => on("title", like(t.title, "a_%"), (title) => /^a./.test(title)),
       () => on("title", ilike(t.title, "%A"), (title) => /a$/i.test(title)),
-      () => on("title", ilike(t.title, "éM%", { unicode: true }), (title) => /^ém/i.test(title)),
+      () => on("title", ilike(t.title, "éM%"), (title) => /^ém/i.test(title)),
       () => on("title", eq(lower(t.title), "ada"), (title) => /^ada$/i.test(title)),
       () => {
         const { sql, of } = this.integer(t);

@@ -8,6 +8,8 @@ export const ARITHMETIC_SEEDS = 120;
 /** The columns' numbers, in steps of their mappings. None is 0, since they also divide. */
 const STEPS = { a: [6, 10, -3, 41, null, 10], b: [2, 10, 7, null, 5, -9] };
 const QUANTITIES = [2, 2, 3, 1, 5, 4];
+/** The values of a column of doubles without a mapping. */
+const RATES = [1.5, 2.5, 0.07, 19.99, 6, 0.25];
 const IDS = QUANTITIES.map((_, index) => index + 1);
 const EXPRESSIONS_PER_CASE = 20;
 const NOISE = 1e-9;
@@ -18,6 +20,7 @@ const NOISE = 1e-9;
  */
 const node = (text, make, of, columns = []) => ({ text, make, of, columns });
 const QUANTITY = node("qty", (t) => t.qty, (row) => row.qty);
+const RATE = node("rate", (t) => t.rate, (row) => row.rate);
 
 /** A JavaScript function as SQL has it: NULL if an argument is NULL. */
 const strict = (compute) => (...values) => values.includes(null) ? null : compute(...values);
@@ -67,33 +70,29 @@ class Arithmetic {
     this.#choices = choices;
     const column = (name, mapping = choices.pick(Object.keys(NUMBER_MAPPINGS))) => {
       const type = choices.pick(Object.keys(NUMBER_TYPES));
-      // One column in four stores the same unit as the others, and shows another.
-      const isShared = NUMBER_MAPPINGS[mapping].isConvertible && !choices.oneIn(4);
-      return {
-        name,
-        type,
-        mapping,
-        unit: isShared ? "euro" : mapping,
-        ...NUMBER_MAPPINGS[mapping],
-      };
+      return { name, type, mapping, ...NUMBER_MAPPINGS[mapping] };
     };
     this.a = column("a");
     this.b = choices.pick([{ ...this.a, name: "b" }, column("b", this.a.mapping), column("b")]);
   }
 
   table() {
-    const { integer, table } = this.#orm;
-    const declare = (column) =>
-      this.#orm[column.type]().mapped(numberCodec(column.type, column), { unit: column.unit });
+    const { integer, real, table } = this.#orm;
+    const declare = (column) => this.#orm[column.type]().mapped(numberCodec(column.type, column));
     const mapped = { a: declare(this.a), b: declare(this.b), target: declare(this.a) };
-    return table("amounts", { id: integer().primaryKey(), qty: integer(), ...mapped });
+    return table("amounts", {
+      id: integer().primaryKey(),
+      qty: integer(),
+      rate: real(),
+      ...mapped,
+    });
   }
 
   /** The rows, with each value as a number. */
   numbers() {
     return IDS.map((id, at) => {
       const cell = ({ name, step }) => STEPS[name][at] && STEPS[name][at] * step;
-      return { id, qty: QUANTITIES[at], a: cell(this.a), b: cell(this.b) };
+      return { id, qty: QUANTITIES[at], rate: RATES[at], a: cell(this.a), b: cell(this.b) };
     });
   }
 
@@ -132,38 +131,48 @@ class Arithmetic {
   }
 
   #peerColumn() {
-    return this.#column(this.#sharesUnit() ? this.b : this.a);
+    const { a, b } = this;
+    return this.#column(a.fromNumber === b.fromNumber ? b : a);
   }
 
-  /** Whether `b` has the unit of `a`, or is converted to it. */
-  #sharesUnit() {
-    const { a, b } = this;
-    return a.mapping === b.mapping || a.unit === b.unit;
+  /** A number without a mapping beside `a`, on either side. */
+  #mixed() {
+    const column = this.#column(this.a);
+    if (this.a.fromNumber || this.a.precision) return ["select", column];
+
+    const plain = this.#choices.pick([QUANTITY, RATE]);
+    const sides = this.#choices.pick([[column, plain], [plain, column]]);
+    const between = this.#literal(this.#choices.pick([6.001, 5.999, 10.004]) * this.a.step);
+    const wholeNumber = this.#literal("integer");
+    return this.#choices.pick([
+      () => ["update", plain],
+      () => ["copy", plain],
+      () => ["select", this.#call("add", strict((x, y) => x + y), ...sides)],
+      () => ["select", this.#call("subtract", strict((x, y) => x - y), ...sides)],
+      () => ["select", this.#call("coalesce", (x, y) => x ?? y, ...sides)],
+      () => ["select", this.#comparison(...sides)],
+      () => ["select", this.#comparison(column, between)],
+      () => ["select", this.#call("add", strict((x, y) => x + y), column, between)],
+      () => ["select", this.#call("cast", strict((x) => rounded(x, 0)), column, wholeNumber)],
+      () => ["select", this.#rank()],
+    ])();
   }
 
-  /** `b` as a column that is not converted: its stored values count as those of `a`. */
-  #storedPeer() {
-    const { a, b } = this;
-    const asA = strict((number) => numberOf(a.read(b.write(programValue(b, number)))));
-    return node("b", (t) => t.b, (row) => asA(row.b), [a, b]);
+  #comparison(left, right) {
+    const name = this.#choices.pick(Object.keys(COMPARISONS));
+    return this.#call(name, strict(COMPARISONS[name]), left, right);
   }
 
-  /** An expression whose meaning is in doubt, and that therefore uses the stored values. */
-  #doubtful() {
-    const { a, b } = this;
-    const column = this.#column(a);
-    if (!this.#sharesUnit() && !a.fromNumber && !b.fromNumber) {
-      const peer = this.#storedPeer();
-      return this.#choices.pick([
-        () => ["update", peer],
-        () => ["select", this.#call("add", strict((x, y) => x + y), column, peer)],
-        () => ["select", this.#call("gt", strict(COMPARISONS.gt), column, peer)],
-        // The factors of a product keep their own units.
-        () => ["select", this.#product(column)],
-      ])();
-    }
-
-    return ["select", column];
+  /** The place of a row in the order of `a`, where NULL is last. */
+  #rank() {
+    const { over, rank } = this.#orm;
+    const isBefore = (a, b) => a !== null && (b === null || a < b);
+    return node(
+      "rank() by a",
+      (t) => over(rank(), { orderBy: [t.a] }),
+      (row, rows) => 1 + rows.filter(({ a }) => isBefore(a, row.a)).length,
+      [this.a],
+    );
   }
 
   #product(left) {
@@ -216,12 +225,8 @@ class Arithmetic {
         () => this.#call("cast", (a) => a, inner(), this.#literal("real")),
       );
     }
-    if (isFine && !this.a.mayRefuse) {
-      // A column without a mapping counts in the stored unit.
-      const plus = strict((a, stored) => a + this.a.read(stored));
-      forms.push(() => this.#call("add", plus, this.#column(this.a), QUANTITY));
-    }
-    if (this.a.isConvertible || this.#sharesUnit()) forms.push(() => this.#product(inner()));
+    if (isFine) forms.push(() => this.#call("add", strict((a, b) => a + b), inner(), QUANTITY));
+    forms.push(() => this.#product(inner()));
     return this.#choices.pick(forms)();
   }
 
@@ -231,10 +236,7 @@ class Arithmetic {
     if (this.a.step >= 1 || dividend.text.includes("cast")) return dividend;
 
     const byColumn = [this.a, this.b].every(({ precision }) => precision === undefined);
-    const hasUnit = this.a.isConvertible || this.#sharesUnit();
-    const divisor = byColumn && hasUnit && this.#choices.oneIn(3)
-      ? this.#column(this.b)
-      : this.#factor();
+    const divisor = byColumn && this.#choices.oneIn(3) ? this.#column(this.b) : this.#factor();
     return this.#call("divide", strict((a, b) => a / b), dividend, divisor);
   }
 
@@ -264,7 +266,6 @@ class Arithmetic {
   #condition(left, right) {
     const name = this.#choices.pick([...Object.keys(COMPARISONS), "between", "inArray"]);
     if (name in COMPARISONS) {
-      // An equality with a plain column is that of a key and its reference.
       right ??= name === "eq" || name === "ne" ? this.#peer() : this.#term();
       return this.#call(name, strict(COMPARISONS[name]), left, right);
     }
@@ -350,7 +351,8 @@ class Arithmetic {
       () => ["select", number()],
       () => ["subquery", number()],
       () => ["update", number()],
-      () => this.#doubtful(),
+      () => this.#mixed(),
+      () => this.#mixed(),
       () => ["union", this.#united()],
       () => ["copy", this.#choices.oneIn(2) ? this.#peerColumn() : this.scalar(1)],
       () => ["select", this.#condition(this.scalar(pick([0, 1])))],
@@ -418,7 +420,7 @@ export async function checkArithmetic(orm, db, choices) {
   const t = drawer.table();
   const copies = orm.table("copies", {
     id: orm.integer(),
-    target: orm[a.type]().mapped(numberCodec(a.type, a), { unit: a.unit }),
+    target: orm[a.type]().mapped(numberCodec(a.type, a)),
   });
   const rows = drawer.numbers();
   await db.script("DROP TABLE IF EXISTS amounts; DROP TABLE IF EXISTS copies");

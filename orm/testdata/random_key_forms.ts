@@ -62,7 +62,7 @@ export const KEY_FORMS = [
     ],
   },
 ];
-/** These are conditions in SQL, which sees only the stored values. */
+/** These are conditions in SQL, which sees only the stored values, and so may be refused. */
 const IN_SQL = ["some", "none", "every", "field"];
 
 /** The values of one part of a key, and its form on each side. At least one has a mapping. */
@@ -111,10 +111,11 @@ export async function checkKeyForms(orm, db, choices) {
 
   const faults = [];
   for (const { uses, of, read } of waysToRead(orm, db, schema, parents, children)) {
-    if (IN_SQL.includes(uses[0])) continue;
-
     const expected = groups.map(of);
     const actual = await read().catch((error) => `${error.code}: ${error.message}`);
+    const mayRefuse = IN_SQL.includes(uses[0]) && parts.some(({ sides }) => sides[0] !== sides[1]);
+    if (mayRefuse && String(actual).startsWith("bad_query: Cannot pair")) continue;
+
     if (!isDeepStrictEqual(actual, expected)) {
       faults.push({ text: `${uses} of ${forms.join(", ")}`, actual, expected });
     }

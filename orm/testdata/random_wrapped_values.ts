@@ -15,8 +15,7 @@ const always = () => true;
 
 /**
  * How a function is called: `fits(kind)` says for which columns, and `call(f, c)` makes the
- * expression from `c.orm`, the column `c.x` and values `c.one()`. With `needsUnit`, the function
- * applies only a mapping that names its unit.
+ * expression from `c.orm`, the column `c.x` and values `c.one()`.
  */
 const answer = (fits, call) => ({ fits, call, isWrapped: false });
 const valued = (fits, call) => ({ fits, call, isWrapped: true });
@@ -56,10 +55,7 @@ const CALLS = {
   notExists: existence,
   coalesce: valued(always, (f, c) => f(c.x, c.peer())),
   caseWhen: valued(always, (f, c) => f([[c.orm.gt(c.id, 4), c.orm.value(c.one())]], c.x)),
-  value: {
-    ...valued(always, (f, c) => f(c.rows.orderBy(c.id).limit(1), c.x.kind)),
-    needsUnit: true,
-  },
+  value: valued(always, (f, c) => f(c.rows.orderBy(c.id).limit(1), c.x.kind)),
   add: term,
   subtract: term,
   sum: {
@@ -111,7 +107,6 @@ export async function checkWrappedValues(orm, db, choices) {
   const declare = () => isArray ? orm[type](...args).array() : orm[type](...args);
   const tableOf = (column) => orm.table("cells", { id: orm.integer(), x: column(), y: column() });
   const [plain, mapped] = [tableOf(declare), tableOf(() => declare().mapped({ read, write }))];
-  const withUnit = tableOf(() => declare().mapped({ read, write }, { unit: "wrapped" }));
 
   const cells = [...values, null];
   await db.script("DROP TABLE IF EXISTS cells");
@@ -120,7 +115,7 @@ export async function checkWrappedValues(orm, db, choices) {
 
   const faults = [];
   for (const [called, form] of Object.entries(CALLS)) {
-    const { fits, call, isWrapped, isAggregate, needsUnit } = form;
+    const { fits, call, isWrapped, isAggregate } = form;
     if (!fits(kind)) continue;
 
     // Both runs make the same choices.
@@ -139,7 +134,7 @@ export async function checkWrappedValues(orm, db, choices) {
     const unwrap = (result) => isWrapped && result !== null ? write(result) : result;
 
     const expected = await run(plain, (content) => content);
-    const actual = await run(needsUnit ? withUnit : mapped, read)
+    const actual = await run(mapped, read)
       .then((results) => results.map(unwrap))
       .catch((error) => error.message);
     if (isDeepStrictEqual(actual, expected)) choices.cover(called, type, mapping);

@@ -158,15 +158,14 @@ databaseTest("a set operation sorts intervals by their length", async (db) => {
   }]);
 });
 
-databaseTest("`{ unicode: true }` folds the case of all letters", async (db) => {
+databaseTest("`lower()`, `upper()` and `ilike()` fold the case of all letters", async (db) => {
   await db.createTables(users);
   await db.insert(users).values({ name: "Émile ΟΔΟΣ groß é" });
-  const unicode = { unicode: true };
   const fields = {
-    low: lower(users.name, unicode),
-    high: upper(users.name, unicode),
-    fits: ilike(users.name, "éM%É", unicode),
-    none: lower(users.role, unicode),
+    low: lower(users.name),
+    high: upper(users.name),
+    fits: ilike(users.name, "éM%É"),
+    none: lower(users.role),
   };
   assertEquals<unknown>(await db.select(fields).from(users).first(), {
     low: "émile οδοσ groß é",
@@ -174,18 +173,14 @@ databaseTest("`{ unicode: true }` folds the case of all letters", async (db) => 
     fits: true,
     none: null,
   });
-  if (db.dialect.name !== "sqlite") return;
-  const checked = table("checked", { name: text() }, (t) => ({
-    checks: { low: eq(t.name, lower(t.name, unicode)) },
-  }));
-  await assertRejects(() => db.createTables(checked), DatabaseError, "other programs");
 });
 
 // The engine's `lower` ignores collations.
-databaseTest("`text()` folds the case of A to Z only", async (db) => {
+databaseTest("`{ unicode: false }` folds the case of A to Z only", async (db) => {
   await db.createTables(users);
   await db.insert(users).values({ name: "ÉMILE" });
-  const fields = { low: lower(users.name), fits: ilike(users.name, "ém%") };
+  const ascii = { unicode: false };
+  const fields = { low: lower(users.name, ascii), fits: ilike(users.name, "ém%", ascii) };
   assertEquals(await db.select(fields).from(users).first(), { low: "Émile", fits: false });
 }, { onEngine: false });
 

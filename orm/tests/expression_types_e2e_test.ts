@@ -175,7 +175,7 @@ async function checkExpressions(db, seed) {
 }
 
 ifAllowed.test("The values of random expressions fit their types (seeded)", async () => {
-  await using db = orm.memory({ exact: true });
+  await using db = orm.memory();
   await fill(db);
 
   const missed = new Set(Object.keys(FUNCTIONS));

@@ -93,7 +93,7 @@ async function compareExpressions(seed, { lite, server, unused }) {
 postgresTest(
   "Random expressions give PostgreSQL's result on SQLite, or are refused by name (seeded)",
   async () => {
-    await using lite = memory({ exact: true });
+    await using lite = memory();
     await using server = postgres(await cluster.createDatabase(), { prepare: false });
     await Promise.all([prepare(lite), prepare(server)]);
 

@@ -1,6 +1,5 @@
 // @ts-nocheck Selects of different types are combined.
 import { assertEquals, assertRejects } from "@std/assert";
-import { stub } from "@std/testing/mock";
 import * as orm from "../mod.ts";
 import { DatabaseError, eq, integer, memory, multiply, numeric, sql, table, view } from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
@@ -118,7 +117,7 @@ databaseTest("A choice between decimals keeps the digits of each", async (db) =>
 });
 
 postgresTest("Set operations on each pair of types give PostgreSQL's rows", async () => {
-  await using lite = memory({ exact: true });
+  await using lite = memory();
   await using server = orm.postgres(await cluster.createDatabase());
   const selects = await Promise.all([fill(lite), fill(server)]);
 
@@ -169,7 +168,7 @@ databaseTest("Set operations compare decimals by value wherever they are nested"
   assertEquals(await from(free).distinct().unionAll(from(price).except(from(product))).count(), 2);
 });
 
-Deno.test("Rows that SQLite compares as text get a warning, or are refused under `exact`", async () => {
+Deno.test("Rows that SQLite compares as text are refused", async () => {
   const chain = (db, v, next) => {
     const rows = orm.recursive(
       "chain",
@@ -190,22 +189,18 @@ Deno.test("Rows that SQLite compares as text get a warning, or are refused under
     "(data)": create("d", (from) => from({ data: items.data }).distinct()),
   };
 
-  await using lenient = memory();
-  await using exact = memory({ exact: true });
-  await Promise.all([fill(lenient), fill(exact)]);
+  await using db = memory();
+  await fill(db);
   for (const [place, run] of Object.entries(cases)) {
-    using warn = stub(console, "warn", () => {});
-    await run(lenient);
-    assertEquals(warn.calls.map(({ args }) => args[0].includes(`rows of ${place} `)), [true]);
-    await assertRejects(async () => await run(exact), DatabaseError, `rows of ${place} on SQLite`);
+    await assertRejects(async () => await run(db), DatabaseError, `rows of ${place} on SQLite`);
   }
 
   // One scale, or the table's key, leaves each row one spelling.
-  await chain(exact, price, (v) => v);
-  await chain(exact, price, (v) => orm.add(multiply(v, 2), "0.5"));
-  await chain(exact, price, (v) => orm.round(multiply(v, "1.05"), 2));
-  await create("e", (from) => from({ price }).union(from({ price })))(exact);
-  await create("f", (from) => from({ id, span, free }).distinct())(exact);
+  await chain(db, price, (v) => v);
+  await chain(db, price, (v) => orm.add(multiply(v, 2), "0.5"));
+  await chain(db, price, (v) => orm.round(multiply(v, "1.05"), 2));
+  await create("e", (from) => from({ price }).union(from({ price })))(db);
+  await create("f", (from) => from({ id, span, free }).distinct())(db);
 });
 
 databaseTest("`sum()` of times of day is an interval", async (db) => {
@@ -222,8 +217,8 @@ databaseTest("`count()` takes a parameter of text", async (db) => {
   assertEquals(await valuesOf(from(orm.count(orm.value("a", "text")))), [2]);
 });
 
-Deno.test("Sums and means of times that PostgreSQL lacks are refused under `exact`", async () => {
-  await using db = memory({ exact: true });
+Deno.test("Sums and means of times that PostgreSQL lacks are refused", async () => {
+  await using db = memory();
   const from = await fill(db);
   const means = [day, at, exactly, clock, span].flatMap((
     v,

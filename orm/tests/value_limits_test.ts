@@ -157,8 +157,7 @@ Deno.test("the dialects read and write only what their databases keep", () => {
     [() => postgresDialect.aggregate("sum", "boolean")[0], "sum("],
     [() => portable("(text_like(a, 'x%_*]\\%\\?'))"), "((a GLOB 'x*?[*]]%[?]'))"],
     [() => portable("text_like(a, b)"), "text_like(a, b)"],
-    [() => portable("unicode_lower(a)"), REFUSED],
-    [() => portable("unicode_upper(a)"), REFUSED],
+    [() => portable("unicode_lower(a)"), "unicode_lower(a)"],
   ]);
 });
 

@@ -1,5 +1,4 @@
 import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
-import { isDerived, markDerived } from "./definition_constants.ts";
 import {
   containsSum,
   DECIMAL_FRACTIONS,
@@ -34,8 +33,8 @@ import {
   isSurelyDouble,
   readLike,
 } from "./mapped_arithmetic.ts";
-import { isProgramValue, mappingOf, programUnit, tidy } from "./mappings.ts";
-import { additiveMapping, markPlain, rescaled, usesStoredUnit } from "./units.ts";
+import { isProgramValue, mappingOf, tidy } from "./mappings.ts";
+import { markPlain, rescaled, scaledMapping } from "./units.ts";
 
 /**
  * An arithmetic operator.
@@ -166,16 +165,13 @@ function calculate(left: Sql, operator: ArithmeticOperator, given: unknown): Sql
   const isMappedQuery = field !== undefined && hasMapping(expressionOf(left), field);
   const right = isMappedQuery ? innerValue(given, field.kind) : given;
   if (!hasMapping(expressionOf(left), right)) {
-    const operands = right instanceof Sql ? [left, right] : [left];
+    const operands = right instanceof Sql ? [left, right] : field ? [left, field] : [left];
     return markPlain(calculateStored(left, operator, right), operands);
   }
 
   const result = calculateMapped(left, operator, right, calculateStored);
   if (result.kind === "real" && [left, right].some(isSurelyDouble)) DOUBLES.add(result);
-
-  const isWidened = right instanceof Sql && kindOf(right) !== undefined &&
-    result.kind !== left.kind;
-  return left.codec === undefined || isDerived(left) || isWidened ? markDerived(result) : result;
+  return result;
 }
 
 function calculateStored<T>(given: Sql, operator: ArithmeticOperator, right: unknown): Sql<T> {
@@ -337,7 +333,7 @@ export function multiply(left: Sql, right: unknown): Sql {
 
 /**
  * `left / right`: of integers without the remainder; of decimals with as many digits as PostgreSQL gives,
- * on every database. By zero it is an error on PostgreSQL and NULL on SQLite.
+ * on every database. A mapping with a factor keeps the remainder. By zero it is an error on PostgreSQL and NULL on SQLite.
  *
  * @see {@linkcode add} for an example.
  *
@@ -400,14 +396,14 @@ export function round<T, E extends Sql<T> = Sql<T>>(
   // Adding a multiple of the last digit changes nothing about the rounding.
   const shift = mappingOf(given)?.shift ?? NaN;
   const isInStep = Number.isInteger(tidy(shift * 10 ** digits));
-  const mapping = isInStep ? undefined : additiveMapping("round", given);
-  if (mapping === undefined || mapping.perUnit === 1 || usesStoredUnit("round() rounds", given)) {
+  const mapping = isInStep ? undefined : scaledMapping("round", given);
+  if (mapping === undefined || mapping.perUnit === 1) {
     return markPlain(roundStored<T>(given, kind, digits), [given]);
   }
 
   const inUnits = rescaled(given, 1 / mapping.perUnit, kind !== "real");
   const rounded = roundStored(inUnits, inUnits.kind!, digits);
-  return readLike(given, rounded, programUnit(mapping)) as Sql<T>;
+  return readLike(given, rounded, 1) as Sql<T>;
 }
 
 function roundStored<T>(given: Sql, kind: ValueKind, digits: number): Sql<T> {

@@ -14,7 +14,7 @@ import { Interval } from "../wire/values.ts";
 import { type Derived, expressionOf, Sql, type SqlSource, value } from "../sql.ts";
 
 /**
- * Options of {@linkcode dateAdd}, {@linkcode dateSubtract} and {@linkcode dateTrunc}.
+ * Options of {@linkcode dateAdd} and {@linkcode dateSubtract}.
  *
  * @category Queries
  */
@@ -170,6 +170,15 @@ export function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOpe
   return move(start, "-", interval, options);
 }
 
+/** Truncates a moment in the zone that each row names. */
+function truncateInZones<T>(unit: DateUnit, moment: Sql<T>, zones: Sql, kind: ValueKind): Sql<T> {
+  const spellings = {
+    sqlite: ["json_extract(moment_trunc(", `, '${moment.kind}', '${unit}', `, "), '$')"],
+    postgres: [`date_trunc('${unit}', CAST(`, " AS timestamptz), CAST(", " AS text))"],
+  };
+  return new Sql(spelled(spellings, [typed(moment), zones], kind).chunks, kind, moment.codec);
+}
+
 /**
  * The start of the year, month, day or other unit that a date, a timestamp or an instant lies in, by
  * the calendar of a time zone. It returns the same type.
@@ -180,14 +189,23 @@ export function dateSubtract<T, S extends Sql<T> = Sql<T>, I extends IntervalOpe
  *
  * @category Queries
  */
-export function dateTrunc<T, S extends Sql<T> = Sql<T>>(
+export function dateTrunc<T, S extends Sql<T> = Sql<T>, Z extends Sql<string | null> = never>(
   unit: DateUnit,
   moment: Sql<T> | S,
-  options?: DateOptions,
-): Derived<T, S> {
+  options?: {
+    /** The IANA name of the zone, or a column that has one for each row. @default {"UTC"} */
+    timeZone?: string | Z;
+  },
+): Derived<T, S | Z> {
   checkOptions("dateTrunc()", { unit: String(unit) }, UNIT_RULES, BAD_QUERY);
-  const given = zoneOf("dateTrunc()", options);
+  const zones = options?.timeZone instanceof Sql ? options.timeZone : undefined;
+  const given = zoneOf(
+    "dateTrunc()",
+    (zones ? { ...options, timeZone: "UTC" } : options) as DateOptions,
+  );
   const kind = resultKind("dateTrunc()", expressionOf(moment));
+  if (zones !== undefined && kind !== "date") return truncateInZones(unit, moment, zones, kind);
+
   const zone = kind === "date" ? "UTC" : given;
 
   const { to, from } = localTime(kind, zone);

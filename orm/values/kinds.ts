@@ -16,9 +16,10 @@ import {
   type SqlChunk,
   valueFor,
 } from "../sql.ts";
+import { markEnumeration } from "./enumerations.ts";
 import { asOperand, BINDING } from "./precedence.ts";
 import { codecAs, mappingOf, scaledCodec } from "./mappings.ts";
-import { inUnitOf, isPlainNumber, markPlain } from "./units.ts";
+import { inUnitOf, isParameter, isPlainNumber, markPlain } from "./units.ts";
 
 /** The texts before, between and after the operands of an expression. */
 interface Spellings {
@@ -38,7 +39,7 @@ export function spelled<T>(
   return new Sql([...chunks, ...part(operands.length)], kind);
 }
 
-/** Adds no text, but warns on SQLite that the result may differ, or refuses the statement. */
+/** Adds no text, but refuses the statement on SQLite, where the result may differ. */
 export function difference(place: string, reason: string): Sql {
   return dialectText((dialect) => {
     dialect.onDifference?.(place, reason);
@@ -56,12 +57,6 @@ function untypedParameter({ chunks }: Sql): Parameter | undefined {
   const [only] = chunks;
   const isParameter = chunks.length === 1 && typeof only === "object" && only.type === "parameter";
   return isParameter && only.kind === undefined ? only : undefined;
-}
-
-function isParameter({ chunks }: Sql): boolean {
-  const [only] = chunks;
-  return chunks.length === 1 && typeof only === "object" &&
-    (only.type === "parameter" || only.type === "placeholder");
 }
 
 /** The kind of an expression; that of a plain `value()` follows from its type. */
@@ -251,15 +246,13 @@ function commonForm(alternatives: readonly Sql[]): Sql | undefined {
     return new Sql([], kind, model?.codec);
   }
   const isScaled = mapping.shape === "scaled" && mapping.isNumber;
-  return new Sql([], kind, isScaled ? scaledCodec(mapping, kind) : codecAs(model!, kind));
+  return new Sql([], kind, isScaled ? scaledCodec(mapping.perUnit, kind) : codecAs(model!, kind));
 }
 
 /** The alternative whose type and unit the result has: the first that is known to have any. */
 function modelOf(alternatives: readonly Sql[]): Sql | undefined {
   const declared = alternatives.filter((each) => each.kind !== undefined && !isParameter(each));
-  const scaled = declared.find((each) => (mappingOf(each)?.perUnit ?? 1) !== 1);
-  const [first] = declared;
-  return first?.codec !== undefined || (first && isPlainNumber(first)) ? first : scaled ?? first;
+  return declared.find((each) => each.codec !== undefined || isPlainNumber(each)) ?? declared[0];
 }
 
 /**
@@ -283,6 +276,7 @@ export function oneOf<T>(given: readonly Sql[], write: (results: Sql[]) => Sql):
     return inFormOf(form, typed(result));
   });
   const chosen = markPlain(new Sql<T>(write(results).chunks, form.kind, form.codec), given);
+  markEnumeration(chosen, given);
   return markFraction(chosen, computed, () => {
     const decimals = alternatives.map((alternative, at) =>
       inKind(isParameter(alternative) ? results[at]! : withAllDigits(alternative), "numeric")

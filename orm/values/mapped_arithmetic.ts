@@ -1,39 +1,31 @@
 /** Arithmetic on mapped numbers: the database computes with stored values, and the unit is kept. */
 import type { ArithmeticOperator } from "./arithmetic.ts";
 import { DECIMAL_FRACTIONS, isFractionFor, isInteger, markFraction } from "./integer_sums.ts";
-import { kindOf } from "./kinds.ts";
 import {
   attempt,
   codecAs,
-  hasNamedUnit,
-  IDENTITY,
   isProgramValue,
   type Mapping,
   mappingOf,
   numberIn,
   scaledCodec,
   tidyRatio,
-  type Unit,
   withMapping,
 } from "./mappings.ts";
 import {
   additiveMapping,
-  allowStored,
   constantFor,
-  contentFor,
-  DECLARED_KINDS,
   inUnitOf,
-  isNonlinear,
   isPlainNumber,
   leftInUnitOf,
   markPlain,
   refuseMapped,
   rescaled,
   scaledMapping,
-  usesStoredUnit,
+  unrounded,
 } from "./units.ts";
-import { warnOfProgramUnit, warnOfStoredValues } from "./unit_warnings.ts";
 import { Column } from "../column.ts";
+import type { ValueKind } from "../dialect.ts";
 import { cast } from "../expressions.ts";
 import { Sql, value, valueFor } from "../sql.ts";
 
@@ -61,24 +53,23 @@ function stored<T>(operand: T): T | Sql {
 
 const unitOf = (mapping: Mapping | undefined) => mapping?.perUnit ?? 1;
 
-/** Gives a result whose stored values are in `unit` the type of `model`. */
-export function readLike(model: Sql, result: Sql, unit: Unit): Sql {
+/** Gives a result with `perUnit` stored units in the program's 1 the type of `model`. */
+export function readLike(model: Sql, result: Sql, perUnit: number): Sql {
   const mapping = mappingOf(model);
-  const { perUnit } = unit;
   const { chunks, kind = "real" } = result;
-  if (mapping?.perUnit === perUnit && kind === model.kind) {
-    return new Sql(chunks, kind, model.codec);
+  if (unitOf(mapping) === perUnit && kind === model.kind) {
+    return markPlain(new Sql(chunks, kind, model.codec), [model]);
   }
-  if (mapping?.isNumber ?? (model.kind !== "numeric" && model.kind !== "bigint")) {
-    return markFraction(new Sql(chunks, kind, scaledCodec(unit, kind)), [result]);
+  if (mapping?.isNumber ?? model.kind !== "numeric") {
+    return markFraction(new Sql(chunks, kind, scaledCodec(perUnit, kind)), [result]);
   }
 
   // Another type can be made only of a value that the column could hold.
-  const to = model.kind!;
+  const to = model.kind as ValueKind;
   const converted = rescaled(new Sql(chunks, kind), unitOf(mapping) / perUnit, kind !== "real");
   const fits = converted.kind === to || (converted.kind === "integer" && to === "bigint");
   const fitted = fits ? converted : cast(rounding(converted, to), to);
-  return new Sql(fitted.chunks, to, model.codec);
+  return markPlain(new Sql(fitted.chunks, to, model.codec));
 }
 
 /** PostgreSQL rounds a decimal half away from zero, but a double to even. */
@@ -86,35 +77,25 @@ function rounding(number: Sql, to: string): Sql {
   return number.kind === "real" && to !== "numeric" ? cast(number, "numeric") : number;
 }
 
-/**
- * Whether a result is left as the database gives it, since no unit is named and the mapped type does
- * not suit it: a quantity times a flag is not a flag, and a mapped integer has no room for a fraction.
- */
-function staysStored(left: Sql, right: unknown, result: Sql): boolean {
-  if (!(right instanceof Sql) || hasNamedUnit(left) || hasNamedUnit(right)) return false;
-
+/** Whether a result is a decimal in the program's unit, for whose digits a double has no room. */
+function staysDecimal(left: Sql, right: unknown): boolean {
+  if (!(right instanceof Sql) || right.kind !== "numeric" || left.kind === "numeric") return false;
   const [first, second] = [mappingOf(left), mappingOf(right)];
-  if (first === undefined) return second?.isNumber === false || left.kind === "bigint";
-  if (result.kind === left.kind) return false;
-
-  // A double has no room for all digits of a decimal.
-  const isExact = right.kind === "numeric" && !second?.isNumber;
-  return !first.isNumber || (isExact && first.perUnit === 1);
+  return unitOf(first) === 1 && first?.isNumber !== false && second === undefined;
 }
 
 function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Calculate): Sql {
   const other = right instanceof Sql ? right : undefined;
-  const distance = contentFor(left, right) ?? right;
+  const distance = constantFor(left, right) ?? right;
   if (mappingOf(left)?.shift !== undefined && typeof distance === "number") {
     const { chunks, kind } = calculate(stored(left), operator, distance);
     return new Sql(chunks, kind, codecAs(left, kind!));
   }
 
-  // Two numbers with one offset are as far apart as their stored values. A named unit is
-  // refused below, since the difference could be assigned to a column that has the offset.
+  // Two numbers with one offset are as far apart as their stored values.
   const { shift, line } = mappingOf(left) ?? {};
   const hasOneShift = shift !== undefined && other && mappingOf(other)?.shift === shift;
-  if (operator === "-" && hasOneShift && !hasNamedUnit(left)) {
+  if (operator === "-" && hasOneShift) {
     return markPlain(calculate(stored(left), operator, stored(other)));
   }
   // The mapping would add its offset to the number, which is never meant.
@@ -126,24 +107,20 @@ function addMapped(left: Sql, operator: "+" | "-", right: unknown, calculate: Ca
   const isDistance = other !== undefined && other.codec === undefined &&
     constantFor(left, other) === undefined && !isPlaceholder(other) &&
     (!isPlainNumber(other) || mappingOf(left)?.shift !== undefined);
-  if (isDistance && mappingOf(left)?.shape !== "scaled") return calculate(left, operator, other);
+  if (isDistance && left.codec !== undefined && mappingOf(left)?.shape !== "scaled") {
+    const { chunks, kind } = calculate(stored(left), operator, other);
+    return new Sql(chunks, kind, codecAs(left, kind!));
+  }
 
   const [first, second] = [additiveMapping(ACTION, left), other && additiveMapping(ACTION, other)];
-  if ([first, second].some(isNonlinear)) return calculate(left, operator, right);
-
   const result = calculate(stored(left), operator, stored(termFor(left, right)));
-  if (staysStored(left, right, result)) {
-    // `termFor()` has warned of a column beside another unit.
-    return isPlainNumber(left) ? markPlain(result) : result;
-  }
-  if (first !== undefined) return readLike(left, result, first);
-  // A column without a mapping counts in the stored unit.
-  if (isPlainNumber(left) && second?.perUnit !== 1) return markPlain(result);
-  if (unitOf(second) !== 1 && usesStoredUnit("A sum that starts without a mapping has", other!)) {
-    return result;
-  }
-  const keepsType = second?.isNumber || left.kind === "numeric" || isPlainNumber(left);
-  return readLike(keepsType ? left : other!, result, second ?? IDENTITY);
+  if (first === undefined && isPlainNumber(left)) return markPlain(result, [left]);
+  if (staysDecimal(left, right)) return markPlain(result);
+  if (first !== undefined) return readLike(left, result, first.perUnit);
+
+  // Plain SQL counts in the stored unit of the other side.
+  const keepsType = second?.isNumber || left.kind === "numeric";
+  return readLike(keepsType ? left : other!, result, unitOf(second));
 }
 
 function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
@@ -154,7 +131,7 @@ function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
 function termFor(left: Sql, right: unknown): unknown {
   if (isFractionFor(left, right)) return right;
   const isValue = !(right instanceof Sql) || isPlaceholder(right);
-  return isValue ? valueFor(left, right) : inUnitOf(left, right);
+  return isValue ? unrounded(left, right) ?? valueFor(left, right) : inUnitOf(left, right);
 }
 
 /** The right side of a product. A constant is a number of times, which has no unit. */
@@ -166,9 +143,7 @@ function factorFor(left: Sql, right: unknown): unknown {
     return isOwnUnit ? valueFor(left, right) : value(right, mapping.isNumber ? "real" : left.kind);
   }
 
-  const content = contentFor(left, right);
-  // Without a named unit, a number in `value()` keeps the SQL that it has beside a plain column.
-  const given = typeof content === "number" && !hasNamedUnit(left) ? right : content ?? right;
+  const given = constantFor(left, right) ?? right;
   if (typeof given === "number" && left.kind === "numeric") {
     // A mapping that only spells the number decides its digits, on which a definition's SQL depends.
     const written = attempt(() => left.codec!.write(given));
@@ -179,18 +154,7 @@ function factorFor(left: Sql, right: unknown): unknown {
   const number = numberIn(given);
   if (!Number.isNaN(number)) return typeof given === "string" ? given : number;
 
-  allowStored(ACTION, left, "its factor must be a number");
-  return valueFor(left, given);
-}
-
-/** The unit of a product or a quotient. */
-function combinedUnit(first: Unit, operator: "*" | "/", second: Unit): Unit {
-  const combined = (a: number, b: number) => tidyRatio(operator === "*" ? a * b : a / b);
-  return {
-    perUnit: combined(first.perUnit, second.perUnit),
-    names: [...new Set([...first.names, ...second.names])],
-    rescaledBy: combined(first.rescaledBy, second.rescaledBy),
-  };
+  refuseMapped(ACTION, left, "its factor must be a number");
 }
 
 /** Whether a factor is plain SQL in which a number has digits after the point. */
@@ -207,75 +171,34 @@ function withoutTick(product: Sql): Sql {
   return new Sql(product.chunks, product.kind, codec);
 }
 
-/** Whether a number without a mapping counts in the stored unit of its divisor. */
-function dividesAsStored(divisor: Sql | undefined): boolean {
-  if (divisor === undefined || hasNamedUnit(divisor)) return false;
-  const mapping = mappingOf(divisor);
-  const changesNothing = mapping?.shape === "scaled" && mapping.perUnit === 1;
-  return !changesNothing && usesStoredUnit("A number without a mapping is divided by", divisor);
-}
-
-/** Whether a quotient is left as SQL has it, which a program may want for whole stored units. */
-function dropsRemainder(dividend: Sql, divisor: unknown): boolean {
-  if (!(divisor instanceof Sql) || isPlaceholder(divisor) || hasNamedUnit(dividend)) return false;
-  if (hasNamedUnit(divisor)) return false;
-
-  const kind = kindOf(divisor);
-  const isWhole = kind !== "real" && kind !== "numeric" && !showsFraction(divisor);
-  if (isWhole && isInteger(dividend)) {
-    warnOfStoredValues("divide() drops the remainder of", dividend);
-  }
-  return true;
-}
-
 function multiplyMapped(left: Sql, operator: "*" | "/", given: unknown, calculate: Calculate): Sql {
   const right = factorFor(left, given);
   const other = right instanceof Sql && right.codec ? right : undefined;
-  if (operator === "/" && left.codec === undefined && dividesAsStored(other)) {
-    return calculate(left, operator, stored(other));
-  }
 
-  // Two units are multiplied, and one below the line is inverted: both need their size.
-  const examine = other && (left.codec || operator === "/") ? scaledMapping : additiveMapping;
-  const [first, second] = [examine(ACTION, left), other && examine(ACTION, other)];
+  // The result has the type of the left side, so the size of the other's unit must be known.
+  const first = (other ? scaledMapping : additiveMapping)(ACTION, left);
+  const second = other && scaledMapping(ACTION, other);
   if (
     first?.shape === "opaque" && typeof right === "number" && isProgramValue(left.codec!, right)
   ) {
     scaledMapping(ACTION, left);
   }
 
-  if ([first, second].some(isNonlinear)) {
-    const { chunks, kind } = calculate(stored(left), operator, stored(right));
-    return new Sql(chunks, kind, kind === left.kind ? left.codec : undefined);
-  }
-
-  const unit = combinedUnit(first ?? IDENTITY, operator, second ?? IDENTITY);
-  // The program's numbers have fractions, so a division must not drop the remainder.
-  const hasFractions = [first, second].some((mapping) => Math.abs(unitOf(mapping)) > 1) &&
-    (first?.isNumber ?? true);
-  const isExact = operator === "/" &&
-    (hasFractions || first?.isNumber && Math.abs(unit.perUnit) < 1) &&
-    !dropsRemainder(left, given);
-  const dividend = isExact && left.kind !== "numeric" && left.kind !== "real"
+  const [one, another] = [unitOf(first), unitOf(second)];
+  const perUnit = tidyRatio(operator === "*" ? one * another : one / another);
+  // The remainder of the stored values is not that of the program's, so it must not be dropped.
+  const keepsRemainder = operator === "/" && (Math.abs(one) !== 1 || Math.abs(another) !== 1);
+  const dividend = keepsRemainder && left.kind !== "numeric" && left.kind !== "real"
     ? cast(stored(left), "real")
     : stored(left);
   let result = calculate(dividend, operator, stored(right));
-  if (staysStored(left, given, result)) {
-    if (unit.perUnit !== 1) {
-      warnOfStoredValues("A product or quotient has", unitOf(first) === 1 ? other! : left);
-    }
-    return result;
-  }
+  if (staysDecimal(left, given)) return markPlain(result);
 
   if (isInteger(result) && showsFraction(right)) {
-    DECLARED_KINDS.set(result.chunks, result.kind!);
     result = new Sql(result.chunks, "real");
     DECIMAL_FRACTIONS.set(result, undefined);
   }
-
-  // A decimal is converted in SQL, so no codec shows that its unit is the program's.
-  if (first === undefined && left.kind === "numeric") warnOfProgramUnit(other!);
-  return readLike(left, result, unit);
+  return readLike(left, result, perUnit);
 }
 
 /** Whether one of two operands is a mapped number. */

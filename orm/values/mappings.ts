@@ -11,21 +11,10 @@ import type { ValueKind } from "../dialect.ts";
 import type { Codec, Sql } from "../sql.ts";
 import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
 
-/** The unit of an expression's stored values. */
-export interface Unit {
+/** How the program's values relate to the stored numbers. */
+export interface Mapping {
   /** The stored number for the program's 1, of a scaled mapping; otherwise 1. */
   readonly perUnit: number;
-  /**
-   * The names that the mappings of its columns give to the program's unit. Without one, a number
-   * that a program writes beside the expression may as well be in the stored unit.
-   */
-  readonly names: readonly string[];
-  /** The factor that has been applied to the stored values of its columns. */
-  readonly rescaledBy: number;
-}
-
-/** How the program's values relate to the stored numbers. */
-export interface Mapping extends Unit {
   /**
    * - `scaled`: they are a multiple of the stored numbers, as euros are of cents.
    * - `curved`: they rise or fall with them in another way, as degrees Celsius do with kelvins.
@@ -43,29 +32,39 @@ export interface Mapping extends Unit {
   readonly line?: { readonly slope: number; readonly intercept: number } | undefined;
   /** The time for which a stored 1 stands, if they are `Date`s that count from 1970. */
   readonly tickMs?: number | undefined;
-  /** The samples as they were read, to tell two curved mappings apart. */
-  readonly signature: string;
 }
 
 const SAMPLES = [0, 1, 2, 3, 7, 10, 60, 100];
 /** For a mapping that refuses small numbers, as one of years may. */
 const LARGE_SAMPLES = [1_999, 2_000, 2_024, 100_000, 123_456, 1_000_000];
+/** Values of the other kinds that keys have. */
+const OTHER_SAMPLES: Partial<Record<ValueKind, readonly unknown[]>> = {
+  text: ["a", "Ab", "12", "a:b"],
+  uuid: ["0a1b2c3d-0000-4000-8000-00000000000f"],
+  date: ["2024-02-29"],
+  time: ["10:20:30"],
+  boolean: [true, false],
+  interval: ["P1D"],
+  instant: ["2024-02-29T10:20:30.123456Z"],
+  blob: [/* @__PURE__ */ Uint8Array.of(1, 2)],
+  json: [{ a: 1 }, "a"],
+  dynamic: ["a", 12n],
+};
+/** The sample of the kinds that remain, which are the formats of `timestamp()`. */
+const SAMPLE_TIME_MS = 1_709_202_030_000;
 const MIN_SAMPLES = 3;
 /** A number of the program's that is large enough for rounding to hide little of its unit. */
 const MANY_UNITS = 1e12;
 /** Fewer digits than a double has, so that the noise of `n * 0.01` does not count. */
-const COMPARED_DIGITS = 12;
+export const COMPARED_DIGITS = 12;
 
 /** That of a number without a mapping. */
 export const IDENTITY: Mapping = {
   shape: "scaled",
   perUnit: 1,
-  names: [],
-  rescaledBy: 1,
   isNumber: true,
   isFalling: false,
   shift: undefined,
-  signature: "",
 };
 
 /** The codec of an integer in the program's unit. As a plain one, it can meet fractions. */
@@ -73,13 +72,8 @@ export const INTEGER_IN_UNITS: Codec = { read: Number, write: (number) => number
 
 const MAPPINGS = new WeakMap<Codec, Mapping>();
 
-/** The names of each codec's unit, which are known without any sample. */
-export const UNIT_NAMES: WeakMap<Codec, readonly string[]> = new WeakMap();
-
-/** Whether the program has named the unit of an expression, and so always means that one. */
-export function hasNamedUnit({ codec }: Sql): boolean {
-  return codec !== undefined && Boolean(UNIT_NAMES.get(codec)?.length);
-}
+/** For the codec of each column, the mapping that `mapped()` was given. */
+export const DECLARED_MAPPINGS: WeakMap<Codec, Codec> = new WeakMap();
 
 /** Whether a kind is one of numbers. */
 export function isNumberKind(kind: ValueKind | undefined): boolean {
@@ -89,10 +83,7 @@ export function isNumberKind(kind: ValueKind | undefined): boolean {
 /** The mapping of an expression of numbers; `undefined` if it has none, or is of another kind. */
 export function mappingOf({ codec, kind }: Sql): Mapping | undefined {
   if (codec === undefined || !isNumberKind(kind)) return undefined;
-  return getOrInsert(MAPPINGS, codec, () => ({
-    ...examine(codec, kind!),
-    names: UNIT_NAMES.get(codec) ?? [],
-  }));
+  return getOrInsert(MAPPINGS, codec, () => examine(codec, kind!));
 }
 
 /** A double without the noise in its last digits. */
@@ -135,20 +126,73 @@ export function attempt<T>(run: () => T): T | undefined {
 
 function storedAs(kind: ValueKind | undefined): (number: number) => unknown {
   if (kind !== "bigint") return kind === "numeric" ? String : Number;
-  // A whole decimal may have zeros after its point.
-  return (number) => BigInt(String(number).replace(/\.0*$/, ""));
+  // A whole decimal may have zeros after its point, and more digits than a double.
+  return (number) => {
+    const digits = String(number).replace(/\.0*$/, "");
+    return BigInt(/^-?\d+$/.test(digits) ? digits : Math.round(Number(number)));
+  };
 }
 
 /** The codec of a mapped number, for its stored values in another kind of numbers. */
-export function codecAs({ codec, kind: from }: Sql, to: ValueKind): Codec | undefined {
+export function codecAs(expression: Sql, to: ValueKind): Codec | undefined {
+  const { codec, kind: from } = expression;
   if (from === to) return codec;
 
-  const converting: Codec = {
+  const mapping = mappingOf(expression)!;
+  if (mapping.line && mapping.isNumber && (to === "real" || to === "numeric")) {
+    return lineCodec(mapping, false);
+  }
+  return withMapping({
     read: (stored) => codec!.read(storedAs(from)(stored as number)),
     write: (given) => storedAs(to)(codec!.write(given) as number),
-  };
-  UNIT_NAMES.set(converting, UNIT_NAMES.get(codec!) ?? []);
-  return converting;
+  }, mapping);
+}
+
+/** The codec of a result under a linear mapping, whose own functions may not take a fraction. */
+export function lineCodec(mapping: Mapping, isDecimal: boolean): Codec {
+  const { slope, intercept } = mapping.line!;
+  const inType = (number: number) => isDecimal ? writeDecimal(String(tidy(number))) : number;
+  return withMapping({
+    read: (stored) => inType(intercept + slope * Number(stored)),
+    write: (given) => inType(tidy((Number(given) - intercept) / slope)),
+  }, { ...mapping, isNumber: !isDecimal });
+}
+
+/** Stored values with which to try the mapping of an expression. */
+export function samplesOf({ kind }: Pick<Sql, "kind">): readonly unknown[] {
+  if (kind?.endsWith("[]")) return [samplesOf({ kind: kind.slice(0, -2) as ValueKind })];
+  if (isNumberKind(kind)) return [...SAMPLES, ...LARGE_SAMPLES].map(storedAs(kind));
+  return OTHER_SAMPLES[kind!] ?? [new Date(SAMPLE_TIME_MS)];
+}
+
+/** Whether two expressions have one mapping, which `mapped()` was given for both. */
+export function haveOneMapping({ codec: first }: Sql, { codec: second }: Sql): boolean {
+  const declared = (codec: Codec | undefined) => codec && DECLARED_MAPPINGS.get(codec) || codec;
+  return declared(first) === declared(second);
+}
+
+/** Whether each number that `from` reads is stored by `to` as it was, as far as samples show. */
+export function storeAlike(to: Sql, from: Sql): boolean {
+  if (to.codec === undefined || from.codec === undefined) return false;
+  if (haveOneMapping(to, from)) return true;
+
+  const rewrite = (by: Codec, content: unknown) => Number(attempt(() => by.write(content)));
+  const contents = samplesOf(from).map((stored) => attempt(() => from.codec!.read(stored)))
+    .filter((content) => !Number.isNaN(rewrite(from.codec!, content ?? undefined)));
+  return contents.length > 0 &&
+    contents.every((content) => rewrite(to.codec!, content) === rewrite(from.codec!, content));
+}
+
+/** Whether one stored text is read as two different strings or numbers, as far as samples show. */
+export function readApart(first: Sql, second: Sql): boolean {
+  if (haveOneMapping(first, second)) return false;
+  return samplesOf(first).some((stored) => {
+    const [one, other] = [first, second].map(({ codec }) =>
+      codec ? attempt(() => codec.read(stored)) : stored
+    );
+    const isPrimitive = typeof one === "string" || typeof one === "number";
+    return isPrimitive && typeof one === typeof other && !Object.is(one, other);
+  });
 }
 
 /** The unit of a mapping that multiplies by a constant and then rounds, as `Math.round(n / 100)` does. */
@@ -212,7 +256,6 @@ function examine(codec: Codec, kind: ValueKind): Mapping {
     isNumber,
     isFalling,
     shift: points.every(([stored, number]) => isSame(number - stored, shift)) ? shift : undefined,
-    signature: points.join(";"),
   };
 }
 
@@ -220,25 +263,12 @@ function examine(codec: Codec, kind: ValueKind): Mapping {
 export function withMapping(codec: Codec, mapping: Mapping): Codec {
   const copy = { ...codec };
   MAPPINGS.set(copy, mapping);
-  UNIT_NAMES.set(copy, mapping.names);
   return copy;
 }
 
-/** The unit of an expression, once its values have been divided by its `perUnit`. */
-export function programUnit({ perUnit, names, rescaledBy }: Unit): Unit {
-  return { perUnit: 1, names, rescaledBy: tidyRatio(rescaledBy / perUnit) };
-}
-
-/** The codec of a decimal that has been brought from `unit` into the program's. It changes nothing. */
-export function decimalCodec(unit: Unit): Codec {
-  const same = (decimal: unknown) => decimal;
-  const mapping = { ...IDENTITY, ...programUnit(unit), isNumber: false };
-  return withMapping({ read: same, write: same }, mapping);
-}
-
-/** The codec of a result in `unit`, which is read as a number. */
-export function scaledCodec({ perUnit, names, rescaledBy }: Unit, kind: ValueKind): Codec {
-  const mapping = { ...IDENTITY, perUnit, names, rescaledBy, isFalling: perUnit < 0 };
+/** The codec of a result with `perUnit` stored units in the program's 1, which is read as a number. */
+export function scaledCodec(perUnit: number, kind: ValueKind): Codec {
+  const mapping = { ...IDENTITY, perUnit, isFalling: perUnit < 0 };
   if (perUnit === 1 && kind === "integer") return withMapping(INTEGER_IN_UNITS, mapping);
 
   const codec: Codec = {

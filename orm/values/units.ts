@@ -2,58 +2,62 @@
  * Keeps expressions on mapped columns in the program's unit.
  *
  * An expression's SQL always gives stored values, and its codec says how they are read. Where two
- * expressions meet, one is converted to the other's unit if their mappings name the same unit, or
- * both give `Date`s. Otherwise their stored values meet, with a warning. Plain SQL has no known unit,
- * and counts as stored values of whatever it meets.
+ * expressions meet, one is converted to the other's unit, or the pair is refused. A number without a
+ * mapping has the factor 1. Plain SQL and the result of `reads()` have no known unit, and count as
+ * stored values of whatever they meet.
  *
  * @module
  */
 import type { ColumnDefinition } from "../column.ts";
+import { areTied } from "../columns/references.ts";
 import type { ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import {
   dialectText,
   FIELDS_OF_VALUES,
   innerValue,
-  MAPPED_VALUES,
   onlyFieldOf,
+  type Parameter,
   Sql,
   sql,
   type SqlChunk,
   SqlSource,
+  value,
   valueFor,
 } from "../sql.ts";
 import { writeDecimal } from "./decimal.ts";
+import { markEnumeration } from "./enumerations.ts";
+import { isInteger } from "./integer_sums.ts";
 import {
   attempt,
-  hasNamedUnit,
+  codecAs,
+  COMPARED_DIGITS,
   IDENTITY,
   isNumberKind,
   isProgramValue,
   type Mapping,
   mappingOf,
+  readApart,
+  storeAlike,
   tidy,
   tidyRatio,
 } from "./mappings.ts";
-import { isColumn, nameOf, warnOfStoredValues } from "./unit_warnings.ts";
 
 /** A longer factor is the rounded inverse of a whole number, such as 1/60. */
 const MAX_FACTOR_LENGTH = 12;
+const MAX_DENOMINATOR = 3_600;
 
-const NAME_ONE_UNIT =
-  'To convert them, give both columns one unit: mapped(mapping, { unit: "euro" })';
-
-/** The advice where the database cannot compute the mapped values. */
-export const USE_JAVASCRIPT = "For the mapped ones, compute in JavaScript";
+/** The digits after the point that count, where a double is converted to whole stored units. */
+const CONVERTED_DIGITS = 7;
 
 /** Expressions other than columns whose numbers the program reads as they are. */
 const PLAIN_NUMBERS = new WeakSet<Sql>();
 
+/** Those of them that also have plain SQL, and so may as well be meant as stored values. */
+const PARTLY_STORED = new WeakSet<Sql>();
+
 /** The choices among plain values, each with a function that gives it in the unit of a target. */
 export const CHOICES: WeakMap<Sql, (target: Sql) => Sql | undefined> = new WeakMap();
-
-/** By their chunks, the kinds of integers that were multiplied by a fraction in plain SQL. */
-export const DECLARED_KINDS: WeakMap<readonly SqlChunk[], ValueKind> = new WeakMap();
 
 /** Gives the expression that a select is to have for one of its fields. */
 export type FieldChange = (key: string, field: Sql) => Sql;
@@ -64,30 +68,57 @@ export const INSERTED_QUERIES: WeakMap<object, (change: FieldChange) => object> 
 const definitionOf = (expression: Sql) =>
   (expression as { definition?: ColumnDefinition }).definition;
 
-/** Whether an expression is made of columns of numbers that have no mapping. */
+/** Whether an expression is a number in `value()`. */
+function isConstant(expression: Sql): boolean {
+  const [only, more] = expression.chunks;
+  if (typeof only !== "object" || only.type !== "parameter" || more !== undefined) return false;
+  // A template, or the result of `reads()`, is plain SQL even if it has nothing but a parameter.
+  return !("forTarget" in expression) && only.target === undefined &&
+    (only.kind !== undefined || !isNumberKind(expression.kind));
+}
+
+/** Whether an expression is made of numbers that have no mapping. */
 export function isPlainNumber(expression: Sql): boolean {
   const source = FIELDS_OF_VALUES.get(expression) ?? expression;
   return source.codec === undefined && isNumberKind(source.kind) &&
-    (definitionOf(source) !== undefined || PLAIN_NUMBERS.has(source));
+    (definitionOf(source) !== undefined || PLAIN_NUMBERS.has(source) || isConstant(source));
 }
 
-/** Notes that a result is a plain number, if no operands are given or one of them is. */
-export function markPlain<T extends Sql>(result: T, operands?: readonly Sql[]): T {
-  if (operands?.some(isPlainNumber) ?? true) PLAIN_NUMBERS.add(result);
+/** Notes that a result is a plain number, unless plain SQL is all that it is made of. */
+export function markPlain<T extends Sql>(result: T, operands: readonly Sql[] = []): T {
+  const isStored = (operand: Sql) =>
+    !isPlainNumber(operand) && operand.codec === undefined && !isParameter(operand);
+  const hasStored = operands.some(isStored);
+  if (hasStored && !operands.some(isPlainNumber)) return result;
+
+  PLAIN_NUMBERS.add(result);
+  if (hasStored || operands.some((operand) => PARTLY_STORED.has(operand))) {
+    PARTLY_STORED.add(result);
+  }
   return result;
+}
+
+/** Whether an expression is only a value or a placeholder. */
+export function isParameter({ chunks }: Sql): boolean {
+  const [only] = chunks;
+  return chunks.length === 1 && typeof only === "object" &&
+    (only.type === "parameter" || only.type === "placeholder");
 }
 
 /** An expression that gives values of another, such as its maximum. */
 export function withValuesOf<T>(source: Sql, chunks: readonly SqlChunk[]): Sql<T> {
-  const result = new Sql<T>(chunks, source.kind, source.codec);
-  return isPlainNumber(source) ? markPlain(result) : result;
+  const result = markEnumeration(new Sql<T>(chunks, source.kind, source.codec), [source]);
+  return isPlainNumber(source) ? markPlain(result, [source]) : result;
 }
 
-/** Whether an expression that may mean either unit is in the stored one, of which this warns. */
-export function usesStoredUnit(action: string, mapped: Sql): boolean {
-  if (hasNamedUnit(mapped)) return false;
-  warnOfStoredValues(action, mapped);
-  return true;
+/** Names an expression in a message. */
+function nameOf({ chunks }: Sql): string {
+  const columns = chunks.flatMap((chunk) =>
+    typeof chunk === "object" && chunk.type === "identifier" ? chunk.names.join(".") : []
+  );
+  return chunks.length === 1 && columns.length === 1
+    ? columns[0]!
+    : `an expression of ${[...new Set(columns)].join(", ") || "constants"}`;
 }
 
 /** Refuses what cannot be given in the program's unit. */
@@ -99,14 +130,8 @@ export function refuseMapped(action: string, expression: Sql, reason: string): n
   );
 }
 
-/** Where only the stored values can be computed: refuses if the unit is named, and otherwise warns. */
-export function allowStored(action: string, expression: Sql, reason: string): void {
-  if (hasNamedUnit(expression)) refuseMapped(action, expression, reason);
-  warnOfStoredValues(`To ${action} it, the database uses`, expression, USE_JAVASCRIPT);
-}
-
 /** Whether a mapping does more to numbers than multiply them by a constant. */
-export function isNonlinear(mapping: Mapping | undefined): boolean {
+function isNonlinear(mapping: Mapping | undefined): boolean {
   return mapping?.shape === "curved" || mapping?.shape === "scrambled";
 }
 
@@ -114,7 +139,7 @@ export function isNonlinear(mapping: Mapping | undefined): boolean {
 export function additiveMapping(action: string, expression: Sql): Mapping | undefined {
   const mapping = mappingOf(expression);
   if (isNonlinear(mapping)) {
-    allowStored(action, expression, "its mapping does more than multiply by a constant");
+    refuseMapped(action, expression, "its mapping does more than multiply by a constant");
   }
   return mapping;
 }
@@ -123,54 +148,71 @@ export function additiveMapping(action: string, expression: Sql): Mapping | unde
 export function scaledMapping(action: string, expression: Sql): Mapping | undefined {
   const mapping = additiveMapping(action, expression);
   if (mapping?.shape === "opaque") {
-    allowStored(action, expression, "its mapping does not show how large its unit is");
+    refuseMapped(action, expression, "its mapping does not show how large its unit is");
   }
   return mapping;
 }
 
-/** Returns an expression that is compared by size, unless its named unit has the reverse order. */
-export function ordered<T extends Sql>(expression: T): T {
-  const isNamed = expression instanceof Sql && hasNamedUnit(expression);
-  if (!isNamed || !mappingOf(expression)?.isFalling) return expression;
-  refuseMapped("compare", expression, "its stored values are in the opposite order");
+/** Whether the stored values have the opposite order. Refuses a mapping that keeps no order. */
+export function isReversed(expression: Sql): boolean {
+  const mapping = mappingOf(expression);
+  if (mapping?.shape === "scrambled") {
+    refuseMapped("sort or compare", expression, "its stored values are in another order");
+  }
+  return mapping?.isFalling ?? false;
+}
+
+/**
+ * The stored value of a number that lies between two values of `target`, and that its mapping would
+ * therefore round; `undefined` for any other.
+ */
+export function unrounded(target: Sql, number: unknown): Sql | undefined {
+  const mapping = Number.isFinite(number) ? mappingOf(target) : undefined;
+  if (!mapping?.isNumber || typeof number !== "number") return undefined;
+
+  const { codec } = target;
+  const written = attempt(() => codec!.write(number));
+  if (mapping.shape !== "scaled" && mapping.line === undefined) {
+    const read = Number(attempt(() => codec!.read(written)));
+    if (mapping.shape === "opaque" || tidy(read) === tidy(number)) return undefined;
+    refuseMapped("compare", target, `its mapping cannot store ${number}`);
+  }
+
+  const { slope = 1 / mapping.perUnit, intercept = 0 } = mapping.line ?? {};
+  const stored = tidy((number - intercept) / slope, COMPARED_DIGITS);
+  const fits = !isInteger(target) || Number.isInteger(Number(written));
+  if (fits && tidy(Number(written), COMPARED_DIGITS) === stored) return undefined;
+  if (target.kind === "numeric") {
+    return valueFor(new Sql([], "numeric"), writeDecimal(String(stored)));
+  }
+  return isInteger(target) && Number.isInteger(stored)
+    ? undefined
+    : asDouble(value(stored, "real"));
+}
+
+function asDouble(number: Sql): Sql {
+  const type = dialectText((dialect) => dialect.castName("real"));
+  return sql`CAST(${number} AS ${type})`.reads("real");
 }
 
 /** The content of a plain `value()`, if it has the type of the program's values for `target`. */
-export function contentFor(target: Sql, given: unknown): unknown {
-  const { codec, kind } = target;
-  if (codec === undefined || !(given instanceof Sql) || given.chunks.length !== 1) return undefined;
-  const [only] = given.chunks;
-  if (typeof only !== "object" || only.type !== "parameter" || only.kind) return undefined;
-  // A template, or the result of `reads()`, is plain SQL even if it has nothing but a parameter.
-  if ("forTarget" in given || isNumberKind(given.kind)) return undefined;
+export function constantFor(target: Sql, given: unknown): unknown {
+  const { codec } = target;
+  if (codec === undefined || !(given instanceof Sql) || !isConstant(given)) return undefined;
+  const only = given.chunks[0] as Parameter;
+  if (only.kind !== undefined) return undefined;
 
   // A fraction is in the right unit already, and an integer could not hold it.
   const isFraction = typeof only.value === "number" && !Number.isInteger(only.value);
-  const mapping = isFraction && (kind === "integer" || kind === "bigint")
-    ? mappingOf(target)
-    : undefined;
+  const mapping = isFraction && isInteger(target) ? mappingOf(target) : undefined;
   if (mapping?.shape === "scaled" && mapping.perUnit === 1) return undefined;
   return isProgramValue(codec, only.value) ? only.value ?? undefined : undefined;
 }
 
-/** Whether a value of the program's type has that of the stored ones too. */
-function couldBeStored(kind: ValueKind | undefined, content: unknown, stored: unknown): boolean {
-  if (isNumberKind(kind)) return typeof content !== "object" && !Number.isNaN(Number(content));
-  return Object.getPrototypeOf(content) === Object.getPrototypeOf(stored ?? content);
-}
-
-/** The content of a plain `value()`, if it can only be a value of the program's for `target`. */
-export function constantFor(target: Sql, given: unknown): unknown {
-  const content = contentFor(target, given);
-  if (content === undefined || hasNamedUnit(target)) return content;
-
-  const stored = attempt(() => target.codec!.write(content));
-  if (!couldBeStored(target.kind, content, stored)) return content;
-  const isAlike = isNumberKind(target.kind)
-    ? Number(stored) === Number(content)
-    : stored === content;
-  if (!isAlike) {
-    warnOfStoredValues("A value() meets", target, "For a mapped one, leave out value()");
+/** The least whole number that makes a factor whole, if it is small. */
+function denominatorOf(factor: number): number | undefined {
+  for (let number = 2; number <= MAX_DENOMINATOR; number++) {
+    if (Number.isSafeInteger(tidy(factor * number, COMPARED_DIGITS))) return number;
   }
   return undefined;
 }
@@ -186,6 +228,13 @@ export function rescaled(expression: Sql, factor: number, asDecimal: boolean): S
   const isShort = String(exact).length <= MAX_FACTOR_LENGTH;
   // A division by 100 rounds once, and a multiplication by 0.01 twice.
   const divides = !isWhole && Number.isSafeInteger(inverse) && !(asDecimal && isShort);
+  // A ratio such as 5/3 has no exact decimal, so it takes two steps.
+  const denominator = isWhole || divides || isShort ? undefined : denominatorOf(factor);
+  if (denominator !== undefined) {
+    const multiple = rescaled(expression, Math.round(factor * denominator), asDecimal);
+    return rescaled(multiple, 1 / denominator, asDecimal);
+  }
+
   const operator = divides ? "/" : "*";
   const number = writeDecimal(String(divides ? inverse : exact))!;
   const to: ValueKind = asDecimal ? "numeric" : isWhole && kind !== "numeric" ? kind! : "real";
@@ -202,24 +251,32 @@ export function rescaled(expression: Sql, factor: number, asDecimal: boolean): S
   return new Sql([...part(0), ...chunks, ...part(1)], to);
 }
 
-/** The factor from the stored values of `given` to those of `target`. */
+/** The factor from the stored values of `given` to those of `target`. Refuses if there is none. */
 function factorBetween(target: Sql, given: Sql): number {
+  if (areTied(target, given)) return 1;
+
+  const [mapped, other] = target.codec ? [target, given] : [given, target];
+  const refuse = (reason: string) => refuseMapped(`combine ${nameOf(other)} with`, mapped, reason);
   const [to, from] = [target, given].map((side) =>
     mappingOf(side) ?? (isPlainNumber(side) ? IDENTITY : undefined)
   );
-  if (to === undefined || from === undefined) return 1;
-  if (to.tickMs && from.tickMs) return tidyRatio(from.tickMs / to.tickMs);
-  const areScaled = to.shape === "scaled" && from.shape === "scaled";
-  const sharesUnit = to.names.some((name) => from.names.includes(name));
-  if (areScaled && sharesUnit) return tidyRatio(to.perUnit / from.perUnit);
-  // Without numbers to go by, one side is taken for a copy of the other, as a foreign key is.
-  if ([to, from].some(({ shape }) => shape === "opaque" || shape === "scrambled")) return 1;
+  if (to === undefined || from === undefined) {
+    const areColumns = definitionOf(target) && definitionOf(given);
+    const differs = areColumns && ((to ?? from) !== undefined || readApart(target, given));
+    return differs ? refuse("they store a value in different ways") : 1;
+  }
 
-  const factor = tidyRatio(to.rescaledBy / from.rescaledBy);
-  if (to.signature !== from.signature || factor !== tidyRatio(to.perUnit / from.perUnit)) {
-    const other = to === IDENTITY || from === IDENTITY ? "without a" : "with another";
-    const advice = areScaled ? NAME_ONE_UNIT : USE_JAVASCRIPT;
-    warnOfStoredValues(`A number ${other} mapping meets`, to === IDENTITY ? given : target, advice);
+  if (to.tickMs && from.tickMs) return tidyRatio(from.tickMs / to.tickMs);
+  if (to.shape !== "scaled" || from.shape !== "scaled") {
+    const isAlike = to.line && from.line
+      ? to.line.slope === from.line.slope && to.line.intercept === from.line.intercept
+      : storeAlike(target, given);
+    return isAlike ? 1 : refuse("no constant factor converts one into the other");
+  }
+
+  const factor = tidyRatio(to.perUnit / from.perUnit);
+  if (factor !== 1 && PARTLY_STORED.has(FIELDS_OF_VALUES.get(other) ?? other)) {
+    refuse("it mixes columns with plain SQL, so its unit is not known");
   }
   return factor;
 }
@@ -233,53 +290,41 @@ export function checkSameUnit(target: Sql, field: Sql): void {
 /** A plain `value()`, or a choice among such, in the unit of `target`; otherwise `undefined`. */
 export function constantIn(target: Sql, given: Sql): Sql | undefined {
   const constant = constantFor(target, given);
-  const result = constant === undefined
-    ? target.codec && CHOICES.get(given)?.(target)
-    : valueFor(target, constant);
-  return result && new Sql(result.chunks, target.kind, target.codec);
+  if (constant === undefined) return target.codec && CHOICES.get(given)?.(target);
+
+  const { chunks, kind } = unrounded(target, constant) ?? valueFor(target, constant);
+  return new Sql(chunks, kind, codecAs(target, kind!));
 }
 
 /** An operand in the unit of the expression that it is compared with, added to or stored in. */
-export function inUnitOf(target: Sql, given: unknown): unknown {
-  const mapped = MAPPED_VALUES.get(given as Sql);
-  if (mapped !== undefined) {
-    const inUnit = inUnitOf(target, mapped);
-    return inUnit === mapped ? given : inUnit;
-  }
-
+export function inUnitOf(target: Sql, given: unknown, isCompared = false): unknown {
   const field = given instanceof SqlSource ? onlyFieldOf(given) : given;
   if (!(field instanceof Sql) || target.codec === field.codec) return given;
 
   const constant = field === given ? constantIn(target, field) : undefined;
   if (constant !== undefined) return constant;
-  if (definitionOf(target)?.references?.() === field) return given;
 
   const factor = factorBetween(target, field);
   if (factor === 1) return given;
 
   const isDecimal = target.kind === "numeric" || field.kind === "numeric";
   const result = rescaled(innerValue(given, field.kind), factor, isDecimal);
+  if (isCompared && result.kind === "real" && isInteger(target)) return withoutNoise(result);
   if (!isDecimal || target.kind === "numeric") return result;
   // A decimal is converted first, since 19.99 * 100 is less than 1999 in doubles.
-  return sql`CAST(${result} AS ${dialectText((dialect) => dialect.castName("real"))})`.reads(
-    "real",
-  );
+  return asDouble(result);
+}
+
+/** A double that equals the integer that it stands for: 19.99 * 100 is less than 1999. */
+function withoutNoise({ chunks }: Sql): Sql {
+  const part = (sqlite: string, postgres: string) =>
+    dialectText(({ name }) => name === "sqlite" ? sqlite : postgres).chunks;
+  const head = part("round(", "CAST(CAST(");
+  const tail = part(`, ${CONVERTED_DIGITS})`, " AS numeric) AS double precision)");
+  return new Sql([...head, ...chunks, ...tail], "real");
 }
 
 /** A plain `value()` on the left of a mapped expression, in that expression's unit. */
 export function leftInUnitOf(left: Sql, right: unknown): Sql {
   return (right instanceof Sql && right.codec && constantIn(right, left)) || left;
-}
-
-function isKey(column: Sql): boolean {
-  const { primaryKey, references } = definitionOf(column) ?? {};
-  return Boolean(primaryKey || references);
-}
-
-/** Whether an equality is that of a key and its reference, which share stored values. */
-export function isKeyPair(left: Sql, right: unknown): boolean {
-  const other = right instanceof SqlSource ? onlyFieldOf(right) : right;
-  if (!(other instanceof Sql) || left.codec === other.codec) return false;
-  if (!isColumn(left) || !isColumn(other)) return false;
-  return left.codec === undefined || other.codec === undefined || isKey(left) || isKey(other);
 }
