@@ -61,12 +61,12 @@ const databaseCommand = withErrorCodes((error) =>
   error instanceof LossError ? describeRefusal(error) : error.message
 );
 
-function openDatabase(url: string | undefined, create = false, exact = false): Database {
+function openDatabase(url: string | undefined, create = false): Database {
   if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
     throw new UsageError("Give the database as sqlite:PATH or postgres://…");
   }
   if (!url.startsWith("sqlite:")) return openPostgres(url);
-  return open(url, create ? { exact } : { create, exact });
+  return open(url, create ? {} : { create });
 }
 
 /** `PGPASSWORD` keeps a password off the command line. One in the URL wins, as in `psql`. */
@@ -77,20 +77,20 @@ function openPostgres(url: string): Database {
 }
 
 /** Opens a database that is only looked at: a file that is not there is empty, and is not made. */
-function lookAt(url: string | undefined, mustExist: boolean, exact = false): Database {
+function lookAt(url: string | undefined, mustExist: boolean): Database {
   try {
-    return openDatabase(url, false, exact);
+    return openDatabase(url);
   } catch (error) {
     const isMissing = error instanceof DatabaseError &&
       error.cause instanceof Deno.errors.NotFound;
     if (!isMissing || mustExist) throw error;
-    return open(IN_MEMORY, { exact });
+    return open(IN_MEMORY);
   }
 }
 
 /** Opens the database that migrations are written for. Without one, they are for SQLite. */
-function openTarget(url: string | undefined, exact: boolean): Database | undefined {
-  return url === undefined && !exact ? undefined : lookAt(url ?? IN_MEMORY, false, exact);
+function openTarget(url: string | undefined): Database | undefined {
+  return url === undefined ? undefined : lookAt(url, false);
 }
 
 /** Opens the database of `--shadow-database`, if it is given. */
@@ -145,7 +145,6 @@ const MIGRATE_OPTIONS = {
 } as const;
 const MODELS_OPTIONS = {
   "--models <file>": "The module that exports the tables.",
-  "--exact": "Fail on a model that SQLite may treat differently from PostgreSQL.",
   "--allow-unguarded": "On SQLite, go on without the policies and view options of the models.",
 } as const;
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
@@ -251,7 +250,6 @@ async function reportBranches(
     ...text.dir === undefined ? [] : ["--dir", text.dir],
     ...database === undefined ? [] : ["--database", database],
     ...shadow === undefined ? [] : ["--shadow-database", shadow],
-    ...flags.exact ? ["--exact"] : [],
     ...flags["allow-unguarded"] ? ["--allow-unguarded"] : [],
     ...toReplace.flatMap((name) => ["--replace", name]),
   ];
@@ -367,7 +365,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const tables = await readModels(given);
         const renames = renamesOf(given);
         const isUrl = /^(?:postgres|sqlite:.)/.test(text.database ?? "");
-        await using db = openTarget(isUrl ? text.database : undefined, given.flags.exact);
+        await using db = openTarget(isUrl ? text.database : undefined);
 
         await using shadowDatabase = openShadow(given);
 
@@ -396,7 +394,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const title = checkTitle(given.words[0] ?? "merge");
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(given);
-        await using db = openTarget(text.database, given.flags.exact);
+        await using db = openTarget(text.database);
 
         const status = db === undefined ? [] : await migrationStatus(db, migrations);
         for (const name of lists.replace) {
@@ -449,7 +447,7 @@ branches of migrations that are not joined yet.`,
       async run(given) {
         const { database, models } = given.text;
         const { migrations, skipped } = await readMigrations(given, models ? undefined : "fail");
-        await using db = lookAt(database, false, given.flags.exact);
+        await using db = lookAt(database, false);
         const list = await migrationStatus(db, migrations);
         await using shadowDatabase = openShadow(given);
         await reportBranches(given, migrations, db, shadowDatabase);
@@ -511,10 +509,7 @@ branches of migrations that are not joined yet.`,
       async run(given) {
         const { database } = given.text;
         const options = changeOptionsOf(given);
-        const { exact } = given.flags;
-        await using db = options.dryRun
-          ? lookAt(database, false, exact)
-          : openDatabase(database, true, exact);
+        await using db = options.dryRun ? lookAt(database, false) : openDatabase(database, true);
         const statements = await pushSchema(db, await readModels(given), options);
         for (const statement of statements) console.log(`${statement};`);
         if (statements.length === 0) console.log("Nothing to do.");

@@ -50,7 +50,7 @@ ifAllowed.test("`main()` generates, applies, checks and takes back migrations", 
   }
 });
 
-ifAllowed.test("`--exact` refuses models that SQLite treats differently (Deno)", async () => {
+ifAllowed.test("The commands refuse models that SQLite treats differently (Deno)", async () => {
   using folder = temporaryFolder();
   const models = `${folder.path}/models.ts`;
   await Deno.writeTextFile(
@@ -69,12 +69,11 @@ ifAllowed.test("`--exact` refuses models that SQLite treats differently (Deno)",
     ["push", ...database],
   ];
   for (const words of commands) {
-    const { code, lines } = await running("migrate", ...words, "--models", models, "--exact");
+    const { code, lines } = await running("migrate", ...words, "--models", models);
     assertEquals(code, 1, words.join(" "));
     assertStringIncludes(lines.join(), "the unique key plans.term on SQLite");
   }
   assertEquals(existsSync(`${folder.path}/m`), false);
-  assertEquals((await running("migrate", ...commands[0]!, "--models", models)).code, 0);
 });
 
 ifAllowed.test("`main()` gives 2 for a wrong command line and 1 for a failure", async () => {

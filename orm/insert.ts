@@ -3,6 +3,7 @@ import {
   addOnUpdate,
   assignments,
   cell,
+  checkReferringKeys,
   columnOf,
   computed,
   fit,
@@ -390,6 +391,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const info = this.#info;
     const { dialect } = this.#executor;
     if (this.#state.query !== undefined || rows.length === 0) return undefined;
+    checkReferringKeys(info, rows);
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
@@ -437,6 +439,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const times = timeDefaults(this.#executor.dialect, info);
     if (query !== undefined) {
       const source = (query as unknown as TableBase)[TABLE];
+      checkReferringKeys(info, [Object.fromEntries(source.columns)]);
       const fields = [...source.columns, ...[...times].filter(([key]) => !source.columns.has(key))];
       const names = fields.map(([key]) => identifier(columnOf(info, key).name));
       const reads = fields.map(([key, read]) => cell(columnOf(info, key), read));
@@ -446,6 +449,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           .source!}) AS ${identifier(source.alias)} WHERE 1 = 1${tail}`,
       ];
     }
+    checkReferringKeys(info, rows);
     const most = this.#executor.dialect.maxParameters;
     const room = most - tail.chunks.filter((chunk) => typeof chunk === "object").length;
     const statements: Sql[] = [];

@@ -5,6 +5,8 @@ import { REFERENCE_RULES } from "./_options.ts";
 import { BAD_QUERY, guarding } from "./base/options.ts";
 import type { AlsoTaken } from "./values/temporal.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
+import { noteTable } from "./columns/bare_names.ts";
+import { FOREIGN_KEYS } from "./columns/references.ts";
 import { DatabaseError } from "./errors.ts";
 import { AS_SOURCE, describe, identifier, type Sql, sql } from "./sql.ts";
 import { withValuesOf } from "./values/units.ts";
@@ -283,6 +285,26 @@ export type OrUndefined<Values> =
   | Values
   | { [K in keyof Values]: Values[K] | (undefined extends Values[K] ? undefined : never) };
 
+/**
+ * The columns as the options of their table get them, each with its property's name in its type.
+ *
+ * @internal
+ */
+type KeyedColumns<N extends string, C extends ColumnMap> = {
+  readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>> & { readonly key: K };
+};
+
+/**
+ * The columns of a table whose options make those named `F` foreign keys, which are never numbered.
+ *
+ * @internal
+ */
+type WithReferences<C extends ColumnMap, F> = [F] extends [never] ? C : string extends F ? C : {
+  [K in keyof C]: [K, C[K]["keyRole"]] extends [F, "numbered"]
+    ? ColumnBuilder<C[K]["valueType"], "required">
+    : C[K];
+};
+
 const TABLE_RULES = {
   schema: "string",
   primaryKey: "array",
@@ -364,22 +386,17 @@ function checkName(what: string, name: string): void {
  * columns are translated into SQLite's own functions.
  *
  * - Decimals with a scale can be compared, added, subtracted, multiplied and rounded, up to 15
- *   digits. A quotient must be the last step, or be rounded. Beyond that, `add()` and the like fail,
- *   while plain SQL calculates with doubles, and a warning names its column. To ask for doubles,
- *   write `CAST(price AS REAL)`.
- * - Plain SQL can compare dates, times and intervals, subtract dates, and add days to a date. Other
- *   arithmetic with them, and the condition of an index, work on the stored text, with a warning.
+ *   digits. A quotient must be the last step, or be rounded. To ask for doubles, write
+ *   `CAST(price AS REAL)`.
+ * - Plain SQL can compare dates, times and intervals, subtract dates, and add days to a date.
  * - `dateAdd()` takes a constant interval, and neither it nor `dateTrunc()` takes a time zone.
- * - `add()` of intervals, the array functions, ordering arrays or JSON, and comparing times of
- *   different formats are refused when the table is created. Comparing a timestamp with an instant,
- *   and a `cast()` that SQLite does differently, get a warning.
- * - Other plain SQL with decimals, times, JSON, the clock or `LIKE` gets a warning if it is likely
- *   to differ. The option `exact` of `sqlite()` and `open()` refuses any SQL whose result could
- *   differ.
- * - Even with `exact`, `cast()` from text neither checks nor normalizes it, and `jsonText()` prints
- *   objects, arrays and huge numbers as SQLite does. In a view, `exact` refuses `jsonText()` and a
- *   cast from text to a time or an interval.
- * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`, and
+ * - What could give another result than on PostgreSQL fails with `bad_query` when the table is
+ *   created. SQL that is meant for SQLite alone is kept as written in `raw(…).reads("dynamic")`.
+ * - `cast()` from text neither checks nor normalizes it, and `jsonText()` prints objects, arrays and
+ *   huge numbers as SQLite does. A view cannot have `jsonText()`, or a cast from text to a time or an
+ *   interval.
+ * - `gt()` and the like on intervals or on timestamps in different formats, `jsonContains()`,
+ *   `lower()`, `upper()` and `ilike()` without `{ unicode: false }`, and
  *   `like()` with a computed pattern need groundwork's own SQL functions. Other programs can read
  *   such a table, but cannot write to it, run `VACUUM` or `PRAGMA integrity_check`, or restore it
  *   from a `.dump`. A check of intervals in plain SQL needs no function.
@@ -407,13 +424,15 @@ function checkName(what: string, name: string): void {
  *
  * @category Start here
  */
-export function table<const N extends string, C extends ColumnMap>(
+export function table<const N extends string, C extends ColumnMap, F = never>(
   name: N,
   columns: C,
   options?: (
-    table: { readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>> },
-  ) => TableOptions,
-): Table<N, C> {
+    table: KeyedColumns<N, C>,
+  ) => TableOptions & {
+    foreignKeys?: readonly { columns: readonly { readonly key: F & string }[] }[];
+  },
+): Table<N, WithReferences<C, F>> {
   checkName("table", name);
   const map = new Map<string, Column>();
   const names = new Set<string>();
@@ -433,16 +452,15 @@ export function table<const N extends string, C extends ColumnMap>(
     names.add(column.name.toLowerCase());
     map.set(key, column);
   }
-  const references = Object.fromEntries(map) as {
-    readonly [K in keyof C]: Column<C[K]["valueType"], N, AlsoTaken<C[K]>>;
-  };
+  const references = Object.fromEntries(map) as KeyedColumns<N, C>;
   const resolved = checkTableOptions(name, refuseList(name, options?.(references) ?? {}));
   origin.schema = resolved.schema;
+  if (resolved.foreignKeys) FOREIGN_KEYS.set(origin, resolved.foreignKeys);
   const own = [...map.values()].filter((column) => column.definition.primaryKey);
   if (own.length + (resolved.primaryKey === undefined ? 0 : 1) > 1) {
     throw new DatabaseError("bad_query", `Table ${name} has more than one primary key`);
   }
-  return makeTable<N, C>({ name, alias: name, columns: map, options: resolved });
+  return makeTable<N, WithReferences<C, F>>({ name, alias: name, columns: map, options: resolved });
 }
 
 /**
@@ -491,7 +509,7 @@ export function tableWith(conventions: TableConventions): typeof table {
     return table(
       name,
       Object.fromEntries(named) as typeof columns,
-      (own) => ({ ...shared, ...refuseList(name, options?.(own) ?? {}) }),
+      (own) => ({ ...shared, ...refuseList(name, options?.(own) ?? {}) }) as never,
     );
   };
 }
@@ -572,8 +590,9 @@ export function computedColumn(table: string, key: string, field: Sql): Column {
 }
 
 /** A table's name in the database, with its schema where it has one. */
-export function nameOf({ name, options }: TableInfo): Sql {
-  return options.schema === undefined ? identifier(name) : identifier(options.schema, name);
+export function nameOf({ name, options, columns }: TableInfo): Sql {
+  const names = options.schema === undefined ? [name] : [options.schema, name];
+  return noteTable(identifier(...names), columns);
 }
 
 const SOURCES = new WeakMap<TableInfo, Sql>();
@@ -584,7 +603,7 @@ export function sourceSql(info: TableInfo): Sql {
 }
 
 function writeSource(info: TableInfo): Sql {
-  const name = identifier(info.alias);
+  const name = noteTable(identifier(info.alias), info.columns);
   if (info.source !== undefined) return sql`(${info.source}) AS ${name}`;
   return info.alias === info.name ? nameOf(info) : sql`${nameOf(info)} AS ${name}`;
 }

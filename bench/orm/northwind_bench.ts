@@ -25,6 +25,7 @@ import {
   asc,
   count,
   eq,
+  ilike,
   integer,
   lower,
   placeholder,
@@ -376,12 +377,15 @@ group(
   },
 );
 
+/** The peers use SQLite's own `lower()` and `LIKE`, which cover A to Z. */
+const ASCII = { unicode: false };
+
 group(
   "customers: search by name, x15",
   () =>
     each(searches, (it) =>
       db.select().from(customers)
-        .where(sql`${lower(customers.companyName)} LIKE ${`%${it}%`}`).find()),
+        .where(ilike(lower(customers.companyName, ASCII), `%${it}%`, ASCII)).find()),
   {
     "node:sqlite": () =>
       each(
@@ -539,7 +543,8 @@ group(
     each(
       searches,
       (it) =>
-        db.select().from(products).where(sql`${lower(products.name)} LIKE ${`%${it}%`}`).find(),
+        db.select().from(products).where(ilike(lower(products.name, ASCII), `%${it}%`, ASCII))
+          .find(),
     ),
   {
     "node:sqlite": () =>

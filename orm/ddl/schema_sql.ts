@@ -1,5 +1,4 @@
 import { activeGuards, FORCED, ROW_SECURITY } from "./declared_guards.ts";
-import { forDefinition } from "../values/definition_constants.ts";
 import { fit } from "../statements/assignments.ts";
 import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
@@ -42,8 +41,7 @@ export function inline(dialect: Dialect, content: Sql): string {
   return withLiterals({ ...dialect, timeTemplate }, content.unqualified());
 }
 
-function withLiterals(dialect: Dialect, given: Sql): string {
-  const content = forDefinition(given);
+function withLiterals(dialect: Dialect, content: Sql): string {
   const { parameters } = content.compile(dialect);
   const placeholder = (number: number) => dialect.literal(parameters[number - 1]!);
   // Other programs evaluate a schema too, and SQLite's own functions cannot sort the keys of JSON.

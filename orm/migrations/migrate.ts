@@ -567,9 +567,7 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
 }
 
 /**
- * Applies the migrations that are pending; returns their names. Their SQL is not checked by the
- * option `exact`. For that check, pass a database opened with `exact` to
- * {@linkcode generateMigration}.
+ * Applies the migrations that are pending; returns their names.
  *
  * A generated migration preserves schema changes that were merged from other branches after it was
  * generated. If two branches conflict, nothing is applied; see {@linkcode findBranches}.

@@ -1,3 +1,4 @@
+import { CASE_WORDS } from "../expressions/plain_case.ts";
 import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import {
@@ -233,10 +234,17 @@ function sqliteFacts(table: TableDescription, schema: SchemaDescription): Facts 
   return { checks, columnChecks, uniques, references, generated, collations, kinds };
 }
 
-function defaultSource(written: string, builder: string): string {
+/** The source of a definition. It is `raw()` wherever the tag might change or refuse its SQL. */
+function sqlSource(text: string, schema: SchemaDescription): string {
+  const raw = `raw(${JSON.stringify(text)})`;
+  if (schema.types === undefined) return `${raw}.reads("dynamic")`;
+  return CASE_WORDS.test(text) ? raw : template(text);
+}
+
+function defaultSource(written: string, builder: string, schema: SchemaDescription): string {
   // SQLite takes a default in double quotes as a text.
   const content = written.replace(/^"([^'"]*)"$/, "'$1'");
-  if (builder.endsWith(".array()")) return template(content);
+  if (builder.endsWith(".array()")) return sqlSource(content, schema);
   const plain = content.replace(/^\((.*)\)$/s, "$1");
   const isNumber = /^-?\d{1,15}(?:\.\d+)?$/.test(plain) && String(Number(plain)) === plain;
   if (isNumber && (builder === "real()" || (builder === "integer()" && !plain.includes(".")))) {
@@ -250,7 +258,7 @@ function defaultSource(written: string, builder: string): string {
   if (builder === "boolean()" && /^(?:true|false|[01])$/i.test(plain)) {
     return String(/^(?:true|1)$/i.test(plain));
   }
-  return template(content);
+  return sqlSource(content, schema);
 }
 
 interface PlainIndex {
@@ -292,10 +300,13 @@ function plainIndexes(table: TableDescription): PlainIndex[] {
   return result;
 }
 
-function indexSource({ name, columns, isUnique, condition }: PlainIndex): string {
+function indexSource(
+  { name, columns, isUnique, condition }: PlainIndex,
+  schema: SchemaDescription,
+): string {
   const list = columns.map((column) => `t[${JSON.stringify(column)}]`).join(", ");
   const unique = isUnique ? ", unique: true" : "";
-  const where = condition === undefined ? "" : `, where: ${template(condition)}`;
+  const where = condition === undefined ? "" : `, where: ${sqlSource(condition, schema)}`;
   return `{ name: ${JSON.stringify(name)}, columns: [${list}]${unique}${where} }`;
 }
 
@@ -378,6 +389,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
       const source = columnSource(column, table, facts, schema, variables, choices);
       used.add(source.slice(0, source.indexOf("(")));
       if (source.includes("(sql`")) used.add("sql");
+      if (source.includes('(raw("')) used.add("raw");
       if (source.includes("): Column =>")) used.add("type Column");
       return `  ${propertyKey(column.name)}: ${source},\n`;
     });
@@ -387,11 +399,11 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     }
     const uniques = facts.uniques.filter((one) => one.length > 1);
     if (uniques.length > 0) options.push(`uniques: [${uniques.map(list).join(", ")}]`);
-    const indexes = plainIndexes(table).map(indexSource);
+    const indexes = plainIndexes(table).map((index) => indexSource(index, schema));
     if (indexes.length > 0) options.push(`indexes: [${indexes.join(", ")}]`);
     if (facts.checks.size > 0) {
       const checks = [...facts.checks].map(([name, sql]) =>
-        `${propertyKey(name)}: ${template(sql)}`
+        `${propertyKey(name)}: ${sqlSource(sql, schema)}`
       );
       options.push(`checks: { ${checks.join(", ")} }`);
     }
@@ -410,6 +422,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     options.push(...guards.get(tableKey) ?? []);
     if (options.some((option) => option.startsWith("policies:"))) used.add("policy");
     if (options.some((option) => option.includes("sql`"))) used.add("sql");
+    if (options.some((option) => option.includes('raw("'))) used.add("raw");
     const parameter = options.some((option) => option.includes("t[")) ? "t" : "";
     const tail = options.length === 0 ? "" : `, (${parameter}) => ({ ${options.join(", ")} })`;
     tables.push(
@@ -425,10 +438,11 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
       return `  ${propertyKey(column.name)}: ${builder},\n`;
     });
     const options = guards.has(name) ? `, { ${guards.get(name)!.join(", ")} }` : "";
-    used.add("view").add("sql");
+    const query = sqlSource(queryOf(sql), schema);
+    used.add("view").add(query.startsWith("raw") ? "raw" : "sql");
     tables.push(
       `export const ${variables.get(name)} = view(${JSON.stringify(name)}, {\n` +
-        `${lines.join("")}}, ${template(queryOf(sql))}${options});\n`,
+        `${lines.join("")}}, ${query}${options});\n`,
     );
   }
 
@@ -474,12 +488,12 @@ function columnSource(
   }
   if (generated !== undefined) {
     const stored = generated.stored ? ", { stored: true }" : "";
-    source += `.generatedAs(${template(generated.expression)}${stored})`;
+    source += `.generatedAs(${sqlSource(generated.expression, schema)}${stored})`;
   } else if (column.default !== null && !isSerial) {
-    source += `.default(${defaultSource(column.default, builder)})`;
+    source += `.default(${defaultSource(column.default, builder, schema)})`;
   }
   const check = facts.columnChecks.get(column.name);
-  if (check !== undefined) source += `.check(${template(check)})`;
+  if (check !== undefined) source += `.check(${sqlSource(check, schema)})`;
   const to = referenceOf(facts, column.name);
   if (to === undefined) return source;
   const how = to.actions.length === 0 ? "" : `, { ${optionsSource(to.actions)} }`;

@@ -28,6 +28,8 @@ import {
   hasSeveralSpellings,
   leadingField,
 } from "./_equal_rows.ts";
+import { SELECTED_COLUMNS } from "../columns/references.ts";
+import { enumerationOf, markEnumeration } from "../values/enumerations.ts";
 import { isKeyed } from "../values/keys.ts";
 import { difference, inFormatOf, inTypeOf, typed, withPlainList } from "../values/kinds.ts";
 import { EMPTY, type SelectState, type SetOperand } from "./_state.ts";
@@ -73,7 +75,9 @@ export function subqueryOf(state: SelectState, name: string): TableBase {
     const inner = expressions[index]!;
     if (!(inner instanceof Column)) return [key, computedColumn(name, key, inner)];
     const { kind, codec } = inner.definition;
-    return [key, new Column(name, key, { kind, ...(codec && { codec }) })];
+    const column = new Column(name, key, { kind, ...(codec && { codec }) });
+    SELECTED_COLUMNS.set(column.definition, inner);
+    return [key, markEnumeration(column, [inner])];
   }));
   const info: TableInfo = {
     name,
@@ -279,7 +283,10 @@ export function statementOf(
   const { joins, groupBy, having, orderBy, limit, offset, distinct, compounds, lock } = state;
   const keyedFields = compared ? undefined : keyedFieldsOf(state, selection);
   const comparesKeys = keyedFields !== undefined;
-  const compound = compounds.length > 0 || comparesKeys;
+  // PostgreSQL sorts distinct rows only by what they select, which a rank is not.
+  const ranksDistinct = distinct && orderBy.some(isRanked) &&
+    orderBy.every((order) => selection.expressions.includes(toOrder(order).expression));
+  const compound = compounds.length > 0 || comparesKeys || ranksDistinct;
   // PostgreSQL sees two expressions where one and the same value has two numbers.
   const grouped = groupBy.length > 0 || (distinct && orderBy.length > 0);
   const share = grouped ? sharing() : same;
@@ -357,8 +364,10 @@ export function statementOf(
   const orders = compound
     ? orderBy.map((order) => orderByName(order, selection, fieldsOfAll(state, selection)))
     : orderBy;
-  if (compound && orders.some((order) => isKeyed(toOrder(order).expression.kind))) {
-    // A compound is sorted by names only, and decimals, intervals, JSON and lists need more than that.
+  if (
+    compound && orders.some((order) => isRanked(order) || isKeyed(toOrder(order).expression.kind))
+  ) {
+    // A compound is sorted by names only, and enumerations, decimals and the like need more than that.
     const inner = parts.splice(state.with.length > 0 ? 1 : 0);
     parts.push(sql`SELECT * FROM (${join(inner, " ")}) AS ${identifier("compound")}`);
   }
@@ -424,5 +433,10 @@ function orderByName(
     throw new DatabaseError("bad_query", "A compound query is ordered by what it selects");
   }
   const name = new Sql(identifier(names[index]!).chunks, leadingField(fields[index]!).kind);
-  return new Order(name, direction, nulls);
+  return new Order(markEnumeration(name, [expression]), direction, nulls);
+}
+
+/** Whether an order is that of an enumeration. */
+function isRanked(order: Sql | Order): boolean {
+  return enumerationOf(order instanceof Order ? order.expression : order) !== undefined;
 }
