@@ -158,7 +158,7 @@ export function checkReferringKeys(
     if (!rows.some(isMissing)) continue;
     throw new DatabaseError(
       "not_null",
-      `Cannot insert into ${info.name} without ${key}: a key that refers to another row is not numbered`,
+      `${info.name}.${name} needs a value: it refers to another table, so it is not numbered`,
       { table: info.name, column: name },
     );
   }
