@@ -3,6 +3,7 @@ import {
   addOnUpdate,
   assignments,
   cell,
+  checkReferringKeys,
   columnOf,
   computed,
   fit,
@@ -391,6 +392,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const info = this.#info;
     const { dialect } = this.#executor;
     if (this.#state.query !== undefined || rows.length === 0) return undefined;
+    checkReferringKeys(info, rows);
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
@@ -438,6 +440,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const times = timeDefaults(this.#executor.dialect, info);
     if (query !== undefined) {
       const source = (query as unknown as TableBase)[TABLE];
+      checkReferringKeys(info, [Object.fromEntries(source.columns)]);
       const fields = [...source.columns, ...[...times].filter(([key]) => !source.columns.has(key))];
       const names = fields.map(([key]) => identifier(columnOf(info, key).name));
       const reads = fields.map(([key, read]) => cell(columnOf(info, key), read));
@@ -447,6 +450,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           .source!}) AS ${identifier(source.alias)} WHERE 1 = 1${tail}`,
       ];
     }
+    checkReferringKeys(info, rows);
     const most = this.#executor.dialect.maxParameters;
     const room = most - tail.chunks.filter((chunk) => typeof chunk === "object").length;
     const statements: Sql[] = [];
