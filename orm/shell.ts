@@ -15,6 +15,7 @@ import { copyInOf } from "./postgres/pool_driver.ts";
 const BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b/i;
 const ENDS = /^\s*(?:COMMIT|END|ABORT|ROLLBACK(?!\s+(?:WORK\s+|TRANSACTION\s+)?TO\b))\b/i;
 const SETS = /^\s*(?:SET|RESET|PREPARE|LISTEN|CREATE\s+(?:LOCAL\s+)?TEMP(?:ORARY)?)\b/i;
+const CHANGES_SESSION = /\b(?:set_config|pg_(?:try_)?advisory_lock(?:_shared)?)\s*\(/i;
 /** How many rows of a result are drawn. */
 const MAX_ROWS = 10_000;
 /** How much text may wait for its semicolon. */
@@ -196,7 +197,7 @@ export class Shell implements AsyncDisposable {
 
   async #execute(text: string): Promise<DriverResult> {
     const begins = BEGINS.test(text);
-    const sets = SETS.test(text);
+    const sets = SETS.test(text) || CHANGES_SESSION.test(text);
     if (begins || sets) this.#connection ??= await this.#database.reserve();
     try {
       const connection = this.#connection;

@@ -141,6 +141,8 @@ t_pkey: PRIMARY KEY (id)
       await feed("\\dt"),
       "┌──────┬───────┐\n│ Name │ Type  │\n├──────┼───────┤\n│ t    │ table │\n└──────┴───────┘\n",
     );
+    await feed("SELECT set_config('app.name', 'kept', false);");
+    assertStringIncludes(await feed("SHOW app.name;"), "kept");
     await feed("SET search_path = nowhere;");
     assertStringIncludes(await feed("SELECT * FROM t;"), "error (missing_table)");
     await feed("RESET search_path;");

@@ -60,9 +60,9 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
     get keepsStatements() {
       return pool.keepsStatements;
     },
-    check: (text) => pool.lone.check(text),
+    check: (text) => pool.check(text),
     query(text, values, how) {
-      pool.lone.check(text);
+      pool.check(text);
       return pool.shareQuery(
         text,
         (connection) => connection.query(text, values, how),

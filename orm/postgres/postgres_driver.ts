@@ -70,7 +70,7 @@ export class PostgresDriver implements Driver {
     return this.#driver.actAs(actor);
   }
 
-  /** Warns or throws if a script relies on a session that outlasts it. */
+  /** Throws if a script relies on a session that outlasts it. */
   checkScript(text: string): void {
     this.pool.check(text);
   }

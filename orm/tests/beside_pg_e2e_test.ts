@@ -4,7 +4,7 @@
  * alone from `pg` on a twin database, or an error that names the option.
  */
 import "../../_internal/testing/whole_file_if_allowed.ts";
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import pg from "npm:pg@8.16.3";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
@@ -61,7 +61,8 @@ const INSERTS = [
 ];
 
 const PREFIXES = ["", "/* job */ ", "-- job\n", "/* a /* nested */ comment */", ";"];
-const SESSION_CHANGES = [
+/** The changes that a pool sees in the text, and refuses. */
+const REFUSED_CHANGES = [
   "BEGIN",
   "START TRANSACTION READ ONLY",
   "SET search_path = tenant",
@@ -69,6 +70,9 @@ const SESSION_CHANGES = [
   "SET TIME ZONE 'Asia/Tokyo'",
   "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY",
   "SELECT set_config('search_path', 'tenant', false)",
+];
+const SESSION_CHANGES = [
+  ...REFUSED_CHANGES,
   "UPDATE pg_settings SET setting = 'tenant' WHERE name = 'search_path'",
   "SELECT enter()",
   "CALL visit()",
@@ -238,7 +242,9 @@ async function runCase(seed, { clients, admin, twin, catalog, seen }) {
 
     const ours = await Promise.all(callers.map(async (caller) => {
       const client = clients[caller.client];
-      const noise = caller.noise && client.query(caller.noise);
+      const send = () => client.query(caller.noise);
+      const isRefused = REFUSED_CHANGES.some((change) => caller.noise?.endsWith(change));
+      const noise = isRefused ? assertRejects(send, Error, "on a pool") : caller.noise && send();
       return (await Promise.all([playOurs(client, caller, seen), noise]))[0];
     }));
 

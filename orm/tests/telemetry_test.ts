@@ -55,14 +55,14 @@ ifAllowed.test("PostgresPool traces its callers' statements, not its own, and se
     onConnect: (connection) => connection.script("CREATE TABLE IF NOT EXISTS t (n int)"),
   });
   await client.tracer.run("request", async () => {
-    await pool.script("SET work_mem = '8MB'");
+    await pool.script("SET work_mem = '8MB'; SELECT 0");
     await pool.batch([{ text: "SELECT 1" }, { text: "SELECT 2" }]);
     await pool.copyIn("COPY t FROM STDIN", ["1\n"]);
     await Array.fromAsync(await pool.copyOut("COPY t TO STDOUT"));
     await pool.query("SELECT $1::int", [3]);
   });
   assertEquals(client.spans.slice(0, -1).map(textOf), [
-    "SET work_mem = '8MB'",
+    "SET work_mem = '8MB'; SELECT 0",
     "SELECT 1; SELECT 2",
     "COPY t FROM STDIN",
     "COPY t TO STDOUT",

@@ -9,8 +9,8 @@ import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./call_listen
 import { type Effects, effectsOf } from "./effects.ts";
 import { FunctionVerdicts } from "./_function_verdicts.ts";
 import { hasChangedRole } from "./hosts.ts";
-import { LoneStatements } from "./lone_statements.ts";
-import { QUICK_MS, QuickReads } from "./_quick_reads.ts";
+import { refuseLeftovers } from "./lone_statements.ts";
+import { QUICK_MS, QuickReads, type ReadHistory } from "./_quick_reads.ts";
 import type { PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
@@ -47,8 +47,8 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
   healthCheckAfterMs?: number;
   /**
    * How many queries of callers that wait may be sent together on one connection, if there are more
-   * callers than connections; 16 by default, 1 for none. A query that waits for a lock holds up
-   * those that were sent behind it.
+   * callers than connections; 16 by default, 1 for none. A query is sent only behind plain reads
+   * that have been quick, unless `max` is 1.
    */
   pipelining?: number;
   /**
@@ -154,6 +154,8 @@ class Slot<Connection> {
 interface Waiter<Connection> {
   /** The effects of its statement, unless it needs the connection to itself whatever they are. */
   readonly effects: Readonly<Effects> | undefined;
+  /** The earlier runs of its statement, if that is a plain read. */
+  readonly history: ReadHistory | undefined;
   readonly deadline: number;
   /** Gets the connection. */
   readonly take: (slot: Slot<Connection>) => void;
@@ -172,8 +174,6 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #options: PoolOptions<Connection>;
   /** Those of a connection among them. */
   readonly connectionOptions: ConnectionOptions;
-  /** Checks the statements that callers run without a session of their own. */
-  readonly lone: LoneStatements;
   /** Whether the newest connection keeps statements prepared, which it does not behind a pooler. */
   keepsStatements = true;
   readonly #connect: (options: ConnectionOptions) => Promise<Connection>;
@@ -185,6 +185,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #functions = new FunctionVerdicts();
   /** Whether the options let callers without a signal share a connection. */
   readonly #mayShare: boolean;
+  /** Missing where the options turn pipelining off. */
   readonly #quickReads: QuickReads | undefined;
   #group: Group<Connection> | undefined;
   #opening = 0;
@@ -204,10 +205,9 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.#options = options;
     this.#connect = connect;
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
-    this.lone = new LoneStatements(options.reset !== "never");
     this.#max = options.max ?? 10;
     this.#mayShare = !options.queryTimeoutMs && options.reset !== "always";
-    if (options.autoPipelining && this.#mayShare && (options.pipelining ?? PIPELINING) > 1) {
+    if (this.#mayShare && (options.pipelining ?? PIPELINING) > 1) {
       this.#quickReads = new QuickReads();
     }
   }
@@ -220,6 +220,11 @@ export class ConnectionPool<Connection extends BasicConnection> {
       idle: this.#idle.length,
       waiting: this.#waiting.length,
     };
+  }
+
+  /** Refuses a statement that needs a session of its own, for a caller who has none. */
+  check(text: string): void {
+    refuseLeftovers(text, this.#options.reset !== "never");
   }
 
   /** Waits for a connection of one's own. */
@@ -270,6 +275,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
     run: (connection: Connection) => Promise<T>,
     signal?: AbortSignal,
   ): Promise<T> {
+    const { autoPipelining } = this.#options;
+    const idle = autoPipelining || this.#waiting.length > 0 ? undefined : this.#takeIdle();
+    if (idle !== undefined) return this.#runOn(idle, run);
+
     const history = signal === undefined ? this.#quickReads?.historyOf(text) : undefined;
     if (!history) return this.share(text, run, signal);
 
@@ -281,8 +290,10 @@ export class ConnectionPool<Connection extends BasicConnection> {
       return result;
     };
     const { expectedMs } = history;
-    const slot = expectedMs === undefined ? undefined : this.#joinGroup(expectedMs);
-    return slot === undefined ? this.share(text, timed) : this.#runOn(slot, timed);
+    const mayJoin = autoPipelining && expectedMs !== undefined;
+    const slot = mayJoin ? this.#joinGroup(expectedMs) : undefined;
+    if (slot !== undefined) return this.#runOn(slot, timed);
+    return this.share(text, timed, undefined, history);
   }
 
   /** Takes a place in this turn's group, or starts a group if a connection is idle. */
@@ -325,13 +336,14 @@ export class ConnectionPool<Connection extends BasicConnection> {
     text: string,
     run: (connection: Connection) => Promise<T>,
     signal?: AbortSignal,
+    history?: ReadHistory,
   ): Promise<T> {
     const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
     if (slot !== undefined) return this.#runOn(slot, run);
 
     // Cancelling a statement may cost its connection.
     const mayShare = signal === undefined && this.#mayShare;
-    return this.#wait(mayShare ? effectsOf(text) : undefined, signal)
+    return this.#wait(mayShare ? effectsOf(text) : undefined, signal, history)
       .then((other) => this.#runOn(other, run));
   }
 
@@ -369,6 +381,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   #wait(
     effects: Waiter<Connection>["effects"],
     signal: AbortSignal | undefined,
+    history?: ReadHistory,
   ): Promise<Slot<Connection>> {
     return new Promise((resolve, reject) => {
       if (this.#closing !== undefined) return reject(closedError());
@@ -387,6 +400,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
       };
       const waiter: Waiter<Connection> = {
         effects,
+        history,
         deadline: acquireTimeoutMs === 0 ? Infinity : systemClock.now() + acquireTimeoutMs,
         take: (slot) => {
           signal?.removeEventListener("abort", abort);
@@ -457,7 +471,9 @@ export class ConnectionPool<Connection extends BasicConnection> {
       slot.users++;
       share--;
       waiter.take(slot);
-      if (!shares) break;
+      // Behind a statement that may wait, a caller would miss the next connection that is free.
+      const mayLead = this.#max === 1 || waiter.history?.expectedMs !== undefined;
+      if (!shares || !mayLead) break;
     }
     this.#disarm();
   }

@@ -192,7 +192,10 @@ function addStatement(effects: Effects, words: readonly string[]): void {
     else if (name.startsWith("pg_advisory_unlock")) effects.locks = false;
   }
   effects.copies ||= first === "copy";
-  effects.configures = first === "select" && calls[0] === "set_config" && !words.includes("from");
+  // A local setting has a use if another function of the same statement reads it.
+  const isUsed = !words.includes("false") && calls.some((name) => name !== "set_config");
+  effects.configures = first === "select" && calls[0] === "set_config" && !isUsed &&
+    !words.includes("from");
 
   effects.readsClock ||= words.some((word) => word[0] === "'" && CLOCK_LITERAL.test(word));
   addUses(effects.inferred, words);

@@ -211,7 +211,8 @@ serverTest("a session is handed on without locks and settings, whoever left them
   const clean = { tenant: "", locks: 0 };
   assertEquals(await left(), clean);
   const leave = "SELECT set_config('app.tenant', 'seven', false), pg_advisory_lock(7)";
-  await pool.query(leave);
+  await assertRejects(() => pool.query(leave), DatabaseError, "advisory lock");
+  await pool.query(`DO $$ BEGIN ${leave.replace("SELECT", "PERFORM")}; END $$`);
   assertEquals(await left(), clean);
   await using lease = await pool.acquire();
   await lease.query(leave);

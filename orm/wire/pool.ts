@@ -41,8 +41,8 @@ export type { PoolOptions, PoolStatistics };
 /**
  * Connections to one database, shared. Callers are served first come, first served.
  *
- * - A session is reset before the next caller gets it, so `BEGIN`, `SET` and advisory locks need
- *   `begin()` or `acquire()`. If a trigger or a view changes the session, use `reset: "always"`.
+ * - A session is reset before the next caller gets it, so `BEGIN`, `SET` and advisory locks
+ *   are refused without `begin()` or `acquire()`. If a trigger or a view changes the session, use `reset: "always"`.
  * - A URL that asks for GSSAPI, OAuth, revocation lists or a service file is refused.
  *
  * @example
@@ -103,31 +103,15 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     parameters?: readonly unknown[],
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
-    return this.#refusal(text) ?? this.unchecked.query<Row>(text, parameters, options);
+    return this.#refusal(text) ?? this.#timed(options, (how) => {
+      const run = (connection: PostgresConnection) => connection.query<Row>(text, parameters, how);
+      return this.#pool.shareQuery(text, run, how?.signal);
+    });
   }
-
-  /**
-   * Runs statements without {@linkcode check}, for callers that have checked them.
-   *
-   * @internal
-   */
-  readonly unchecked: Pick<Queryable, "query" | "script"> = {
-    query: (text, values, options) =>
-      this.#timed(options, (how) => {
-        return this.#pool.shareQuery(text, (connection) =>
-          connection.query(text, values, how), how?.signal);
-      }),
-    script: (text, options) =>
-      this.#timed(options, async (how) => {
-        // A script may leave a transaction or settings behind.
-        await using lease = await this.acquire(how?.signal);
-        return await lease.connection.asLast(lease.script(text, how));
-      }),
-  };
 
   /** @internal */
   check(text: string): void {
-    this.#pool.lone.check(text);
+    this.#pool.check(text);
   }
 
   /** Turns a failed check into a rejection, which spares each query an `async` function. */
@@ -157,7 +141,11 @@ export class PostgresPool implements Queryable, AsyncDisposable {
 
   /** Runs several statements without parameters; see {@linkcode PostgresConnection.script}. */
   script(text: string, options: QueryOptions = {}): Promise<QueryResult[]> {
-    return this.#refusal(text) ?? this.unchecked.script(text, options);
+    return this.#refusal(text) ?? this.#timed(options, async (how) => {
+      // A script may leave settings or temporary tables behind.
+      await using lease = await this.acquire(how?.signal);
+      return await lease.connection.asLast(lease.script(text, how));
+    });
   }
 
   /** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
@@ -181,6 +169,8 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     options: CursorOptions = {},
   ): AsyncGenerator<Row[], void, void> {
     options = checkOptions("cursor()", options, CURSOR_RULES, BAD_QUERY);
+    checkQuery(text);
+    this.check(text);
     yield* streamWithDeadline(
       { ...options, loneStatement: text },
       (signal) => this.#cursor<Row>(text, parameters, { ...options, signal, timeoutMs: 0 }),

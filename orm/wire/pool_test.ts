@@ -114,8 +114,7 @@ serverTest(
       [{ t: null, c: [] }],
     );
     // A query that opens a transaction by itself, and one whose caller did not wait for it.
-    await pool.query("BEGIN");
-    await delay(5);
+    await assertRejects(() => pool.query("BEGIN"), DatabaseError, "a transaction open");
     assertEquals((await pool.query("SELECT pg_current_xact_id_if_assigned() AS x")).rows, [{
       x: null,
     }]);

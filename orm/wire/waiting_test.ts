@@ -230,7 +230,7 @@ waitingTest(
     const cases: [pipelining: number, third: string, left: number][] = [
       [16, "SELECT", 0],
       [2, "SELECT", 2],
-      [16, "SET application_name = x", 2],
+      [16, "RESET application_name", 2],
       [16, "CREATE TEMP TABLE t ()", 2],
     ];
     for (const [pipelining, third, left] of cases) {
@@ -338,7 +338,7 @@ waitingTest("`reset` says when a pool resets a session and sets it up again", as
     let setUps = 0;
     await using pool = makePool({ max: 1, reset, onConnect: () => setUps++ });
     await pool.script("SELECT");
-    await pool.script("SET application_name = x");
+    await pool.script("SET application_name = x; SELECT");
     const { rows } = await pool.query("SHOW application_name");
     assertEquals([setUps, rows], [expected, [{ application_name: name }]], reset);
   }

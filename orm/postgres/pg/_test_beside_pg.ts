@@ -15,8 +15,6 @@ export async function settled(call) {
   try {
     return await promise;
   } catch ({ code, message }) {
-    if (message?.startsWith("Cannot roll back on a pool")) return { rejected: "late rollback" };
-
     const isServers = /^[0-9A-Z]{5}$/.test(code ?? "");
     return { rejected: isServers ? code : message === "Query read timeout" ? "timeout" : "other" };
   }

@@ -1,6 +1,5 @@
 import { EventEmitter } from "node:events";
 import { DatabaseError } from "../../errors.ts";
-import { type Leftover, LoneStatements } from "../../wire/lone_statements.ts";
 import { PostgresPool } from "../../wire/pool.ts";
 import { AdapterContext } from "./_adapter_context.ts";
 import { Checkouts } from "./_checkouts.ts";
@@ -10,42 +9,35 @@ import type { PgModule, PgPool } from "./types.ts";
 /** A statement that opens a transaction, with no other statement behind it. */
 const ONLY_BEGINS = /^\s*(?:BEGIN|START\s+TRANSACTION)\b[^;]*(?:;\s*)?$/i;
 
-const WARNINGS: Readonly<Record<Leftover, [feature: string, advice: string]>> = {
-  transaction: ["a transaction across pool.query()", "it was rolled back; call connect()"],
-  setting: ["SET or LISTEN in pool.query()", "it ends with the query; call connect()"],
-  lock: ["an advisory lock in pool.query()", "it ends with the query; call connect()"],
-};
-
 function refuse(message: string): never {
   throw new DatabaseError("bad_query", message);
 }
 
 /** Objects to what a pool's query would leave in its session, since the pool cleans that. */
-function checkSelfContained(text: string, statements: LoneStatements): void {
+function checkSelfContained(text: string, pool: PostgresPool): void {
   // The statements that follow would run on other connections, and each commit by itself.
   if (ONLY_BEGINS.test(text)) {
     refuse(
       "Cannot begin a transaction on a pool: call connect(), or give Drizzle asPgPool(pool, pg)",
     );
   }
-  statements.check(text);
+  pool.check(text);
 }
 
 /** The members of `pg.Pool`, for an object that emits its events. */
 function membersOf(pool: PostgresPool, events: EventEmitter, context: AdapterContext): object {
   const checkouts = new Checkouts(pool, events, context);
-  const statements = new LoneStatements(true, (leftover) => context.warn(...WARNINGS[leftover]));
   const state = { ending: false, ended: false };
 
   async function run(args: readonly unknown[]): Promise<unknown> {
     const query = queryOf(args, context);
     // The pool of `pg` does not call it either.
     if (Object(args[0]).callback) context.warn("a query's callback", "await the promise");
-    checkSelfContained(query.text, statements);
+    checkSelfContained(query.text, pool);
     context.checkDefaults();
     // Without a client of its own, a query may share a connection with others.
     const needsClient = events.eventNames().length > 0 || query.query_timeout !== undefined;
-    if (!needsClient) return await runQuery(pool.unchecked, query, context);
+    if (!needsClient) return await runQuery(pool, query, context);
 
     const client = await checkouts.take();
     try {
@@ -114,8 +106,8 @@ function inertOptions(options: object, context: AdapterContext): object {
  *   Database(driver)` and `asPgPool(driver.pool)`. Its sessions use UTC and ISO 8601 intervals.
  * - A `SET` or an advisory lock lasts until its connection is released. Put lasting settings in the pool's `settings`.
  *   A listener of `connect` works too, but runs again after each such reset, following a `remove`.
- * - A transaction needs `connect()`. `pool.query("BEGIN")` is refused, and any other query that
- *   leaves a transaction open is rolled back with a warning. After a write, its `ROLLBACK` throws.
+ * - A transaction, a `SET` and an advisory lock need `connect()`. `pool.query()` refuses a text
+ *   that would leave one behind.
  * - `query_timeout` works. With the second argument, so do `pg.defaults.query_timeout` and
  *   `parseInputDatesAsUTC`. The other defaults and `pool.options` have no effect: the connections
  *   are those of the `PostgresPool`.

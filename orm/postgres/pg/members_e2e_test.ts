@@ -170,7 +170,6 @@ const SAME_DEFAULTS = {
 /** Programs that the adapter warns of, each with a part of the warning. */
 const WARNED = {
   "Pool.options": ["options.max", (pool) => pool.options.max = 3],
-  "Pool.query": ["transaction", (pool) => pool.query("/* app */ BEGIN")],
   "PoolClient.release": ["second release", onClient((client) => client.release())],
   "ClientBase.on(drain)": ["drain", onClient((client) => client.on("drain", () => {}))],
   "ClientBase.on(notice)": ["notice", onClient((client) => client.on("notice", () => {}))],
@@ -235,6 +234,5 @@ postgresTest(
     assertEquals(await onAdapter(cluster.url, program, pg), { result, warnings: [] });
 
     await assertWarns("client.database", onClient((client) => client.database), pg);
-    await assertWarns("advisory lock", (pool) => pool.query("select pg_advisory_lock(5)"), pg);
   },
 );

@@ -103,17 +103,15 @@ function randomCase(pick, holder) {
   return { program, module, defaults, zone: choose(pick, ZONES), isOnClient };
 }
 
-/** Changes `pg`'s results to those of a pool on which each statement commits by itself. */
+/** Changes `pg`'s results to those of a pool that refuses to begin a transaction. */
 function withoutTransactions(results) {
   return Object.fromEntries(
     Object.entries(results).map(([step, result]) => {
       if (!step.endsWith("transaction")) return [step, result];
 
-      // The insert has committed, so a ROLLBACK that succeeded would mislead the program.
-      const [begun, inserted, ended] = result;
-      const end = ended[0].command === "ROLLBACK" ? { rejected: "late rollback" } : ended;
+      const [, inserted, ended] = result;
       const deleted = [{ command: "DELETE", rowCount: 1, oid: null, rows: [] }];
-      return [step, [begun, inserted, end, deleted]];
+      return [step, [{ rejected: "other" }, inserted, ended, deleted]];
     }),
   );
 }
@@ -137,16 +135,10 @@ postgresTest("Random programs give the results of `pg` on `asPgPool()` (seeded)"
       );
       const compare = async () => {
         const result = await onPg(pg, url.href, program);
-        const isWarned = !isOnClient &&
-          Object.keys(result).some((step) => /transaction/.test(step));
-        const warning = "asPgPool() does not support a transaction across pool.query(): " +
-          "it was rolled back; call connect()";
-        assertEquals(
-          await onAdapter(url.href, program, module),
-          isWarned
-            ? { result: withoutTransactions(result), warnings: [warning] }
-            : { result, warnings: [] },
-        );
+        assertEquals(await onAdapter(url.href, program, module), {
+          result: isOnClient ? result : withoutTransactions(result),
+          warnings: [],
+        });
         reached.add(zone).add(isOnClient ? "client" : "pool");
       };
       await inZone(zone, () => withDefaults(pg, defaults, compare));
