@@ -249,8 +249,14 @@ ifAllowed.test("A session is handed on without what the last one left open", asy
       await using db = sqlite(path, { workers });
       await db.createTables(items);
       await assertRejects(
-        () => db.script("BEGIN; INSERT INTO items (name) VALUES ('lost'); SELECT nonsense"),
+        () => db.script("BEGIN; INSERT INTO items (name) VALUES ('lost'); SELECT nonsense; END"),
         DatabaseError,
+        "nonsense",
+      );
+      await assertRejects(
+        () => db.script("BEGIN; INSERT INTO items (name) VALUES ('open')"),
+        DatabaseError,
+        "Cannot leave a transaction open",
       );
       await db.insert(items).values({ name: "kept" });
       const session = await db.reserve();

@@ -18,6 +18,7 @@ import type {
 } from "../driver.ts";
 import { translate } from "./sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
+import { refuseOpenScript } from "./_open_script.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { dialectOf } from "./_exact_dialect.ts";
 import type { sqliteDialect } from "./sqlite_dialect.ts";
@@ -202,6 +203,11 @@ export class SqliteDriver implements Driver {
     if (this.#closed || !this.#database.isTransaction) return;
     this.#detachCursors();
     this.#database.exec("ROLLBACK");
+  }
+
+  /** Refuses a script that leaves its transaction open. */
+  checkScript(text: string): void {
+    refuseOpenScript(text);
   }
 
   /** Runs one statement, at once where no transaction is in progress. */

@@ -13,6 +13,7 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
+import { refuseOpenScript } from "./_open_script.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { dialectOf } from "./_exact_dialect.ts";
 import type { sqliteDialect } from "./sqlite_dialect.ts";
@@ -223,6 +224,11 @@ export class SqliteWorkerDriver implements Driver {
 
   #endAll(): void {
     for (const client of this.#clients.splice(0)) client.end();
+  }
+
+  /** Refuses a script that leaves its transaction open. */
+  checkScript(text: string): void {
+    refuseOpenScript(text);
   }
 
   /** Waits for the writing worker's session. */
