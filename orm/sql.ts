@@ -694,7 +694,9 @@ export function encode(
     throw new DatabaseError("bad_value", "undefined is not a value: use null, or leave it out");
   }
   if (content === null) return null;
-  return dialect.encode(kind ?? inferKind(content), content);
+  const encoded = dialect.encode(kind ?? inferKind(content), content);
+  // The statement may wait for a connection while the caller fills its buffer again.
+  return encoded instanceof Uint8Array ? new Uint8Array(encoded) : encoded;
 }
 
 /** The kind of a value that was given none. */
