@@ -1,6 +1,7 @@
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
+import { filledIn, type NamedValues, snapshot, snapshotCondition } from "./statements/arguments.ts";
 import { addOnUpdate, assignments, computed, nextVersion } from "./statements/assignments.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
@@ -13,17 +14,58 @@ import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, eq } from "./expressions.ts";
-import { type CompiledQuery, type CompiledTemplate, join, type Sql, sql } from "./sql.ts";
+import { type CompiledQuery, join, type Sql, sql } from "./sql.ts";
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
 export type { Outcome };
 
 const warnOfDroppedRows = /* @__PURE__ */ warnOnce("GROUNDWORK_DROPPED_ROWS");
 
-type Template = CompiledTemplate | CheckedTemplate;
+/**
+ * The parts of a prepared change.
+ *
+ * @internal
+ */
+export interface Preparation {
+  /** The statements. */
+  readonly templates: readonly CheckedTemplate[];
+  /** The fields to return. */
+  readonly selection: Selection | undefined;
+  /** Checks the number of changed rows. */
+  readonly verify?: (changes: number) => void;
+  /** Runs the change anew if its statements depend on the values, as they do under a hook. */
+  readonly runAnew: (
+    values: NamedValues,
+    options: DeadlineOptions | undefined,
+  ) => Promise<ChangeResult> | undefined;
+}
+
+/** Whether a table has a hook for an operation. */
+export function hasHooks(
+  executor: Executor,
+  operation: "insert" | "update" | "delete",
+  info: TableInfo,
+): boolean {
+  const hooks = executor.hooks("before", operation, info) ??
+    executor.hooks("after", operation, info);
+  return hooks !== undefined;
+}
+
+/** Binds statements at once, and adapts them to the stored values. */
+export function bindTemplates(
+  templates: readonly CheckedTemplate[],
+  values: NamedValues,
+): CompiledQuery[] | Promise<CompiledQuery[]> {
+  const bound = templates.map(({ plain }) => plain.bind(values));
+  const adapted = templates.map((template, at) => template.adapt(bound[at]!));
+  return adapted.some((query) => query instanceof Promise)
+    ? Promise.all(adapted)
+    : adapted as CompiledQuery[];
+}
 
 /**
- * An insert, an update or a delete that was compiled once and runs often. No hooks run.
+ * An insert, an update or a delete that was compiled once and runs often. While its table has a
+ * hook, it is compiled for each run, and the hook gets the values of the placeholders.
  *
  * @see {@linkcode placeholder} for an example.
  *
@@ -31,33 +73,30 @@ type Template = CompiledTemplate | CheckedTemplate;
  */
 export class PreparedChange<Row> {
   readonly #executor: Executor;
-  readonly #templates: readonly Template[];
-  readonly #selection: Selection | undefined;
-  readonly #verify: ((changes: number) => void) | undefined;
+  readonly #preparation: Preparation;
 
   /** Programs call `prepare()` on an insert, an update or a delete. */
-  constructor(
-    executor: Executor,
-    templates: readonly Template[],
-    selection: Selection | undefined,
-    verify?: (changes: number) => void,
-  ) {
-    this.#verify = verify;
+  constructor(executor: Executor, preparation: Preparation) {
     this.#executor = executor;
-    this.#templates = templates;
-    this.#selection = selection;
+    this.#preparation = preparation;
   }
 
-  async #run(values: Readonly<Record<string, unknown>>, options: DeadlineOptions | undefined) {
+  #run(values: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
+    return this.#preparation.runAnew(values, options) ?? this.#runCompiled(values, options);
+  }
+
+  async #runCompiled(
+    values: NamedValues,
+    options: DeadlineOptions | undefined,
+  ): Promise<ChangeResult> {
+    const { templates, selection, verify } = this.#preparation;
     const executor = bounded(this.#executor, options);
-    const statements: CompiledQuery[] = [];
-    for (const one of this.#templates) {
-      const template = one instanceof CheckedTemplate ? one.current() : one;
-      statements.push((template instanceof Promise ? await template : template).bind(values));
-    }
-    const result = await runAll(executor, statements, this.#selection?.wide ?? false);
-    this.#verify?.(result.changes);
-    return result;
+    const bound = bindTemplates(templates, values);
+    const statements = bound instanceof Promise ? await bound : bound;
+
+    const { changes, rows } = await runAll(executor, statements, selection?.wide ?? false);
+    verify?.(changes);
+    return { changes, rows: selection?.mapper(executor.dialect)(rows) ?? [] };
   }
 
   /**
@@ -89,8 +128,7 @@ export class PreparedChange<Row> {
     values: Readonly<Record<string, unknown>> = {},
     options?: DeadlineOptions,
   ): Promise<Row[]> {
-    const { rows } = await this.#run(values, options);
-    return (this.#selection?.mapper(this.#executor.dialect)(rows) ?? []) as Row[];
+    return (await this.#run(values, options)).rows as Row[];
   }
 }
 
@@ -377,12 +415,15 @@ export abstract class RowChange<Row> extends Change<Row> {
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
     const template = new CheckedTemplate(this.#executor, this.#toSql(this.#state, selection));
-    return new PreparedChange<Row>(
-      this.#executor,
-      [template],
+    return new PreparedChange<Row>(this.#executor, {
+      templates: [template],
       selection,
-      (changes) => this.#refuseStale(changes),
-    );
+      verify: (changes) => this.#refuseStale(changes),
+      runAnew: (values, options) =>
+        hasHooks(this.#executor, this.#operation, this.#info)
+          ? this.#change(values, options)
+          : undefined,
+    });
   }
 
   #refuseStale(changes: number): void {
@@ -417,20 +458,32 @@ export abstract class RowChange<Row> extends Change<Row> {
   }
 
   /** Runs it. */
-  protected override async execute(options?: DeadlineOptions): Promise<ChangeResult> {
+  protected override execute(options?: DeadlineOptions): Promise<ChangeResult> {
+    return this.#change({}, options);
+  }
+
+  async #change(given: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
     this.#refuseAll();
     const executor = bounded(this.#executor, options);
     const [info, operation] = [this.#info, this.#operation];
     const { dialect } = executor;
-    const values = { ...this.#state.set };
+    let { set: values, where } = this.#state;
+    if (hasHooks(executor, operation, info)) {
+      // The caller may change its objects while a hook runs.
+      given = snapshot(given);
+      values = filledIn(values, given);
+      where &&= snapshotCondition(where);
+    }
     for (const hook of executor.hooks("before", operation, info) ?? []) {
       await hook({ ...event(operation, info), values: [values] });
     }
+
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
-    const statement = this.#toSql({ ...this.#state, set: values }, selection);
-    const template = new CheckedTemplate(executor, statement).current();
-    const query = (template instanceof Promise ? await template : template).bind({});
+    const statement = this.#toSql({ ...this.#state, set: values, where }, selection);
+    const template = new CheckedTemplate(executor, statement);
+    const adapted = template.adapt(template.plain.bind(given));
+    const query = adapted instanceof Promise ? await adapted : adapted;
     const result = await executor.execute(query, selection?.wide ?? false);
     this.#refuseStale(result.changes);
     const outcome = {

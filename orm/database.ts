@@ -54,12 +54,13 @@ export class Database extends Session implements AsyncDisposable {
 
   /**
    * Opens a session over a driver; programs call {@linkcode sqlite} or {@linkcode memory}. Only
-   * {@linkcode actAs} passes `root`, whose options and hooks then apply.
+   * {@linkcode actAs} passes `root`, whose options and hooks then apply, and `actor`.
    */
-  constructor(driver: Driver, options: DatabaseOptions = {}, root?: Database) {
+  constructor(driver: Driver, options: DatabaseOptions = {}, root?: Database, actor?: Actor) {
     const { hooks, options: checked } = root?.inherited() ??
       { hooks: new Map(), options: checkOptions("Database", options, DATABASE_RULES, BAD_QUERY) };
-    super(driver.dialect, checked, hooks, root !== undefined);
+    super(driver.dialect, checked, hooks, actor);
+    this.#actor = actor;
     this.#driver = driver;
     this.#timeoutMs = checked.timeoutMs;
     this.#root = root ?? this;
@@ -75,15 +76,19 @@ export class Database extends Session implements AsyncDisposable {
    * tenant's under row-level security. It shares this database's connections, options and hooks,
    * and is cheap enough to make for each request. It needs no closing, and closing it does nothing.
    *
-   * The role and the settings are sent as parameters in each statement's own round trip, and end
-   * with its transaction, so they are safe behind a pooler in transaction mode. On a handle,
-   * `actAs()` keeps whatever its options leave out.
+   * The role and the settings are sent in each statement's own round trip, and end with its
+   * transaction, so they are safe behind a pooler in transaction mode. On a handle, `actAs()` keeps
+   * the role and the settings that its options leave out.
    *
-   * The first use of a role warns with the code `GROUNDWORK_BYPASSES_POLICIES` if the role is a
-   * superuser, has `BYPASSRLS`, or owns a table whose row-level security is not forced.
+   * A statement of the handle fails with code `bad_query`, before it runs, if:
    *
-   * @throws {DatabaseError} With code `bad_query` on SQLite, and for a role or a setting that is
-   * `undefined` or `null`.
+   * - the role bypasses the policies of a table, and `bypassPolicies` is not given. That holds for
+   *   a superuser, a role with `BYPASSRLS`, and an owner where row-level security is not forced;
+   * - it contains a select of a handle with another role or other settings;
+   * - it sets the handle's role or one of its settings, which the next statement would undo.
+   *
+   * @throws {DatabaseError} With code `bad_query` on SQLite, for a role or a setting that is
+   * `undefined` or `null`, and for a setting that applies only as a transaction begins.
    *
    * @example
    * ```ts
@@ -107,11 +112,9 @@ export class Database extends Session implements AsyncDisposable {
       );
     }
 
-    this.#actor ??= { role: undefined, settings: new Map(), checkedRoles: new Set() };
+    this.#actor ??= { role: undefined, settings: new Map(), checkedRoles: new Map() };
     const actor = extendActor(this.#actor, options);
-    const handle = new Database(driver.actAs(actor), undefined, this.#root);
-    handle.#actor = actor;
-    return handle;
+    return new Database(driver.actAs(actor), undefined, this.#root, actor);
   }
 
   #withDefault({ signal, timeoutMs = this.#timeoutMs }: DeadlineOptions = {}): DeadlineOptions {
@@ -153,6 +156,9 @@ export class Database extends Session implements AsyncDisposable {
 
   /**
    * Runs several statements, written by hand and without parameters.
+   *
+   * @throws {DatabaseError} With code `bad_query` if it would leave a transaction open, or on
+   * PostgreSQL, hold an advisory lock or end with a `SET`.
    *
    * @example
    * ```ts

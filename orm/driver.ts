@@ -95,8 +95,15 @@ export interface Actor {
   readonly role: string | undefined;
   /** The values of settings, by their names in lower case. */
   readonly settings: ReadonlyMap<string, string>;
-  /** The roles that were checked for bypassing policies. All actors of a database share the set. */
-  readonly checkedRoles: Set<string>;
+  /** Whether the role may be exempt from policies; `false` by default. */
+  readonly bypassPolicies?: boolean;
+  /** The roles that were found to obey the policies. All actors of a database share the map. */
+  readonly checkedRoles: Map<string, {
+    /** The monotonic time at which the role is checked again. */
+    readonly untilMs: number;
+    /** A number that goes up when this process changes a schema, as it was at the check. */
+    readonly schemaVersion: number;
+  }>;
 }
 
 /**
@@ -118,7 +125,7 @@ export interface Driver {
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
   /** Returns a driver on the same sessions whose statements run as an actor, where it has roles. */
   actAs?(actor: Actor): Driver;
-  /** Warns or throws if a script relies on a session that outlasts it. */
+  /** Throws if a script relies on a session that outlasts it. */
   checkScript?(text: string): void;
   /** Writes a consistent copy of the database to a file, where the driver can. */
   backup?(path: string): Promise<void>;

@@ -10,11 +10,13 @@ import { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
  * - `missing_table`: the statement names a table that does not exist;
  * - `missing_column`: the statement names a column that does not exist;
  * - `syntax`: the statement is not valid SQL;
+ * - `denied`: the role lacks a privilege, or a policy refuses the row;
  * - `bad_value`: a value cannot be stored in or read from its column without loss;
  * - `bad_query`: the builder was asked for an invalid or unsafe statement;
  * - `busy`: the database is locked by another connection, or held by a transaction for too long;
  * - `serialization`: a transaction has to be repeated;
  * - `not_found`: `firstOrThrow()` found no row;
+ * - `missing_relation`: a row lacks the row of a relation that is `required`;
  * - `stale`: the row no longer has the expected version;
  * - `closed`: the database or the transaction has ended;
  * - `connection`: the server cannot be reached, or was lost before the statement was sent;
@@ -32,11 +34,13 @@ export type DatabaseErrorCode =
   | "missing_table"
   | "missing_column"
   | "syntax"
+  | "denied"
   | "bad_value"
   | "bad_query"
   | "busy"
   | "serialization"
   | "not_found"
+  | "missing_relation"
   | "stale"
   | "closed"
   | "connection"

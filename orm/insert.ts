@@ -9,6 +9,8 @@ import {
   isSet,
   nextVersion,
 } from "./statements/assignments.ts";
+import { filledIn, type NamedValues, snapshot } from "./statements/arguments.ts";
+import { refuseOtherHandles } from "./execution/rights.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { typed } from "./values/kinds.ts";
 import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
@@ -25,12 +27,18 @@ import {
 } from "./statements/mapper.ts";
 import { BAD_QUERY } from "./base/options.ts";
 import { inline } from "./ddl/schema_sql.ts";
-import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
+import {
+  bindTemplates,
+  Change,
+  type ChangeResult,
+  hasHooks,
+  PreparedChange,
+  runAll,
+} from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
 import { DatabaseError } from "./errors.ts";
-import { and } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
 import {
   type CompiledQuery,
@@ -78,8 +86,8 @@ export interface ConflictOptions<T extends TableBase> {
   constraint?: string;
   /**
    * The new values of the existing row; without them the row is left alone. As in an update, the
-   * version is incremented, `onUpdateWith()` runs, and a soft-deleted row is skipped, unless the
-   * column concerned is set here: `{ deletedAt: null }` restores a row.
+   * version is incremented and `onUpdateWith()` runs. A soft-deleted row is restored, unless its
+   * `softDelete` column is set here, or `where` excludes it.
    *
    * @default {the existing row is left alone}
    */
@@ -192,8 +200,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   /**
-   * The rows of a query, whose fields are named like the columns. The statement runs in the
-   * database, so `defaultWith()` and `onUpdateWith()` give its rows no values.
+   * Inserts the rows of a query, whose fields are named like the columns. The statement runs in the
+   * database, so it fails with code `bad_query` unless the query has a field for each column that
+   * `defaultWith()` or `onUpdateWith()` would fill.
    *
    * @example
    * ```ts
@@ -358,20 +367,60 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         `Nothing to insert into ${this.#info.name}: call values() or select()`,
       );
     }
+    if (query !== undefined && rows !== undefined && rows.length > 0) {
+      throw new DatabaseError("bad_query", "An insert takes values() or select(), not both");
+    }
     return rows ?? [];
   }
 
   /** Compiles it for repeated use, with named placeholders open. */
   prepare(): PreparedChange<Row> {
-    const { fields } = this.#state;
-    const templates = this.#templates(this.#rows());
-    return new PreparedChange<Row>(this.#executor, templates, fields && layOut(fields));
+    const { fields, conflict } = this.#state;
+    const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
+    const mayRepeatKeys = this.#keyColumns(rows) !== undefined;
+    const needsValues = () =>
+      mayRepeatKeys || hasHooks(executor, "insert", info) ||
+      (conflict?.set !== undefined && hasHooks(executor, "update", info));
+
+    return new PreparedChange<Row>(executor, {
+      templates: this.#templates(rows),
+      selection: fields && layOut(fields),
+      runAnew: (values, options) => needsValues() ? this.#runWith(values, options) : undefined,
+    });
   }
 
   /** The statements and their parameters, as they are sent. */
   compile(): CompiledQuery[] {
-    const rows = this.#rows();
-    return this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}));
+    return this.#batches(this.#rows()).flatMap((rows) =>
+      this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}))
+    );
+  }
+
+  /** The columns in which the rows of one statement must differ. Only PostgreSQL asks for that. */
+  #keyColumns(rows: readonly NamedValues[]): readonly Column[] | undefined {
+    const { conflict } = this.#state;
+    if (rows.length < 2 || conflict?.set === undefined) return undefined;
+    return this.#executor.dialect.conflictNeedsColumns ? conflict.columns : undefined;
+  }
+
+  /** Splits the rows of an upsert before each repeated key, so that they apply in their order. */
+  #batches(rows: readonly NamedValues[]): (readonly NamedValues[])[] {
+    const columns = this.#keyColumns(rows);
+    if (columns === undefined) return [rows];
+
+    const keyOf = keyReader(this.#executor.dialect, columns);
+    const batches: NamedValues[][] = [[]];
+    const seen = new Set<string>();
+    for (const row of rows) {
+      const key = keyOf(row);
+      if (key !== undefined && seen.has(key)) {
+        batches.push([]);
+        seen.clear();
+      }
+      if (key !== undefined) seen.add(key);
+      batches.at(-1)!.push(row);
+    }
+    return batches;
   }
 
   #templates(rows: readonly Readonly<Record<string, unknown>>[]): CheckedTemplate[] {
@@ -437,6 +486,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const times = timeDefaults(this.#executor.dialect, info);
     if (query !== undefined) {
       const source = (query as unknown as TableBase)[TABLE];
+      refuseUnfilled(info, source);
       const fields = [...source.columns, ...[...times].filter(([key]) => !source.columns.has(key))];
       const names = fields.map(([key]) => identifier(columnOf(info, key).name));
       const reads = fields.map(([key, read]) => cell(columnOf(info, key), read));
@@ -506,12 +556,17 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   #doUpdate(set: Record<string, unknown>, where: Sql | undefined): Sql {
     const info = this.#info;
     const { softDelete, version } = info.options;
-    if (softDelete !== undefined && !isSet(set, softDelete.key)) {
-      where = and(where, sql`${identifier(info.name, softDelete.name)} IS NULL`);
-    }
     addOnUpdate(info, set);
     if (version !== undefined) set[version.key] ??= nextVersion(info.name, version);
-    const update = sql`DO UPDATE SET ${assignments(info, set)}`;
+    let update = sql`DO UPDATE SET ${assignments(info, set)}`;
+    if (softDelete !== undefined && !isSet(set, softDelete.key)) {
+      // A deleted row comes back, unless the new row is a deleted one too.
+      const old = identifier(info.name, softDelete.name);
+      const restored = sql`CASE WHEN ${old} IS NOT NULL THEN ${
+        identifier("excluded", softDelete.name)
+      } END`;
+      update = sql`${update}, ${identifier(softDelete.name)} = ${restored}`;
+    }
     return where === undefined ? update : sql`${update} WHERE ${where}`;
   }
 
@@ -551,27 +606,53 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     );
     if (!isPlain) return undefined;
 
+    refuseOtherHandles(this.#executor, tail.chunks);
     const { text } = tail.prepare(dialect);
-    if (selection !== undefined) RETURNING_TEXTS.set(selection, { dialect, text });
+    // A select among the fields has to be checked for each handle.
+    const hasSelect = tail.chunks.some((chunk) => typeof chunk === "object" && "rights" in chunk);
+    if (selection !== undefined && !hasSelect) RETURNING_TEXTS.set(selection, { dialect, text });
     return text;
   }
 
   /** Runs it. */
   protected override execute(options?: DeadlineOptions): Promise<ChangeResult> {
+    return this.#run({}, options);
+  }
+
+  #run(given: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
     if (options !== undefined) {
-      return new Insert(bounded(this.#executor, options), this.#info, this.#state).execute();
+      const limited = new Insert(bounded(this.#executor, options), this.#info, this.#state);
+      return limited.#run(given, undefined);
     }
 
     const { conflict } = this.#state;
-    return conflict?.set === undefined ? this.#insert() : this.#upsert(conflict);
+    return conflict?.set !== undefined && hasHooks(this.#executor, "update", this.#info)
+      ? this.#filledIn(given).#upsert(given)
+      : this.#insert(given);
+  }
+
+  /** Runs it with the values of its placeholders in its rows. */
+  #runWith(values: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
+    const given = snapshot(values);
+    return this.#filledIn(given).#run(given, options);
+  }
+
+  /** A copy that keeps its rows and its `set` if the caller changes them while a hook runs. */
+  #filledIn(given: NamedValues): Insert<T, Row> {
+    const { rows, conflict } = this.#state;
+    const set = conflict?.set && filledIn(conflict.set, given) as typeof conflict.set;
+    return this.#next({
+      rows: rows?.map((row) => filledIn(row, given)),
+      conflict: set === undefined ? conflict : { ...conflict, set },
+    });
   }
 
   /** The hooks of an update get no `excluded()`, whose value those of the insert have handled. */
-  async #upsert(conflict: ConflictOptions<TableBase>): Promise<ChangeResult> {
+  async #upsert(given: NamedValues): Promise<ChangeResult> {
     const info = this.#info;
+    const conflict = this.#state.conflict!;
     const before = this.#executor.hooks("before", "update", info) ?? [];
     const after = this.#executor.hooks("after", "update", info) ?? [];
-    if (before.length + after.length === 0) return await this.#insert();
 
     const entries = Object.entries(conflict.set!);
     const passed = entries.filter(([, value]) => EXCLUDED.has(value as object));
@@ -579,28 +660,36 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     for (const hook of before) await hook({ ...event("update", info), values: [own] });
 
     const set = { ...Object.fromEntries(passed), ...own } as NonNullable<typeof conflict.set>;
-    const outcome = await this.#next({ conflict: { ...conflict, set } }).#insert();
+    const outcome = await this.#next({ conflict: { ...conflict, set } }).#insert(given);
     for (const hook of after) await hook({ ...event("update", info), values: [own], ...outcome });
     return outcome;
   }
 
-  async #insert(): Promise<ChangeResult> {
+  #insert(given: NamedValues): Promise<ChangeResult> {
+    const isHooked = hasHooks(this.#executor, "insert", this.#info);
+    return (isHooked ? this.#filledIn(given) : this).#send(given);
+  }
+
+  async #send(given: NamedValues): Promise<ChangeResult> {
     const info = this.#info;
     const { fields, query } = this.#state;
     const before = this.#executor.hooks("before", "insert", info);
     let rows = this.#rows();
     if (before !== undefined) {
-      const values = rows.map((row) => ({ ...row }));
+      const values = [...rows];
       for (const hook of before) await hook({ ...event("insert", info), values });
       rows = values;
     }
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
+
     const { dialect } = this.#executor;
-    const plain = this.#compilePlain(rows);
-    const statements = plain ?? [];
-    for (const one of plain ? [] : this.#templates(rows)) {
-      const template = one.current();
-      statements.push((template instanceof Promise ? await template : template).bind({}));
+    const statements: CompiledQuery[] = [];
+    // There are several only on PostgreSQL, where binding never waits.
+    for (const batch of this.#batches(rows)) {
+      const bound = this.#compilePlain(batch) ?? bindTemplates(this.#templates(batch), given);
+      for (const statement of bound instanceof Promise ? await bound : bound) {
+        statements.push(statement);
+      }
     }
     const selection = fields && layOut(fields);
     const result = await runAll(this.#executor, statements, selection?.wide ?? false);
@@ -613,6 +702,39 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
     return outcome;
   }
+}
+
+/** Refuses a query as the source of rows for which the program would have to compute a value. */
+function refuseUnfilled(info: TableInfo, source: TableInfo): void {
+  for (const [key, { definition }] of info.columns) {
+    if (definition.makeDefault === undefined || source.columns.has(key)) continue;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot insert a query into ${info.name}: the program computes ${key} for each row. ` +
+        `Select a field named ${key}, or pass the rows of find() to values()`,
+      { table: info.name, column: key },
+    );
+  }
+}
+
+/** Returns a function that gives the key of a row, or `undefined` if only the database knows it. */
+function keyReader(
+  dialect: Dialect,
+  columns: readonly Column[],
+): (row: NamedValues) => string | undefined {
+  const encoders = columns.map((column) => encoderOf(dialect, column));
+  return (row) => {
+    const parts: string[] = [];
+    for (const [at, { key, definition }] of columns.entries()) {
+      const content = isSet(row, key) ? row[key] : undefined;
+      // All rows are taken to get the same default, such as the tenant.
+      if (content === undefined && definition.default !== undefined) continue;
+      if (content === undefined || content === null) return undefined;
+      if (content instanceof Sql || content instanceof SqlSource) return undefined;
+      parts[at] = String(encoders[at]!(content));
+    }
+    return parts.length === 0 ? undefined : parts.join("\0");
+  };
 }
 
 function encoderOf(

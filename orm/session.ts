@@ -6,6 +6,7 @@ import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { refuseExtra } from "./expressions/condition_checks.ts";
 import { checkDeadline, type DeadlineOptions } from "./base/deadline.ts";
 import type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
+import { refuseOtherHandles, RIGHTS } from "./execution/rights.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_SESSION } from "./base/missing_members.ts";
 import { withBatchRows } from "./_options.ts";
@@ -13,7 +14,7 @@ import { BAD_QUERY } from "./base/options.ts";
 import { IS_RETRIED, type PlannedQuery } from "./execution/shortcuts.ts";
 import { inStatementSpan, withStatementSpan } from "./base/spans.ts";
 import type { Dialect, DriverValue, StoredValueChecks } from "./dialect.ts";
-import type { DriverResult, StreamQueryOptions } from "./driver.ts";
+import type { Actor, DriverResult, StreamQueryOptions } from "./driver.ts";
 import { Delete } from "./delete.ts";
 import { DatabaseError } from "./errors.ts";
 import { Insert } from "./insert.ts";
@@ -151,8 +152,8 @@ export abstract class Session implements Executor {
   readonly dialect: Dialect;
   /** By moment, operation and table; shared by a database and its transactions. */
   readonly #hooks: Map<string, Hook[]>;
-  /** Whether this is a handle from `actAs()`, or a transaction of one. */
-  readonly #isActing: boolean;
+  /** The role and settings of a handle from `actAs()`, and of its transactions. */
+  readonly #actor: Actor | undefined;
   readonly #options: DatabaseOptions;
   readonly #foreign: StoredValueChecks | undefined;
   /** The PostgreSQL driver makes the spans of its statements itself. */
@@ -163,12 +164,13 @@ export abstract class Session implements Executor {
     dialect: Dialect,
     options: DatabaseOptions,
     hooks: Map<string, Hook[]>,
-    isActing = false,
+    actor?: Actor,
   ) {
     this.dialect = dialect;
     this.#options = options;
     this.#hooks = hooks;
-    this.#isActing = isActing;
+    this.#actor = actor;
+    RIGHTS.set(this, { database: hooks, actor });
     this.#isSqlite = dialect.name === "sqlite";
     this.#foreign = dialect.storedValueChecks?.(hooks);
   }
@@ -177,9 +179,9 @@ export abstract class Session implements Executor {
   protected inherited(): {
     hooks: Map<string, Hook[]>;
     options: DatabaseOptions;
-    isActing?: boolean;
+    actor?: Actor | undefined;
   } {
-    return { hooks: this.#hooks, options: this.#options, isActing: this.#isActing };
+    return { hooks: this.#hooks, options: this.#options, actor: this.#actor };
   }
 
   /** Forgets what was seen of the values in the tables: a statement written by hand changes anything. */
@@ -337,7 +339,7 @@ export abstract class Session implements Executor {
    * to the caller's transaction and tenant.
    *
    * An upsert runs the insert hooks, and the update hooks for its `set`. Hooks do not see raw SQL,
-   * prepared changes, values that an expression computes, subqueries inside expressions, or the
+   * values that an expression computes, subqueries inside expressions, or the
    * second query of a union.
    *
    * @throws {DatabaseError} With code `bad_query` on a handle from `actAs()` and in its
@@ -386,7 +388,7 @@ export abstract class Session implements Executor {
         "A hook runs before or after select, insert, update or delete",
       );
     }
-    if (this.#isActing) {
+    if (this.#actor !== undefined) {
       throw new DatabaseError(
         "bad_query",
         "A hook runs for all tenants: add it to the database, not to a handle from actAs()",
@@ -648,6 +650,7 @@ export abstract class Session implements Executor {
         "A statement is made by sql`…`, or by raw() from trusted text",
       );
     }
+    refuseOtherHandles(this, statement.chunks);
     const query = statement.compile(this.dialect);
     if (!/^\s*SELECT\b/i.test(query.text)) this.forgetValues();
     return query;

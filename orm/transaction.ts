@@ -14,6 +14,7 @@ import { TRANSACTION_RULES } from "./_options.ts";
 import { GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type {
+  Actor,
   DriverConnection,
   DriverQueryOptions,
   DriverResult,
@@ -56,12 +57,12 @@ export class Transaction extends Session {
   /** Programs call {@linkcode Session.transaction}. */
   constructor(
     connection: DriverConnection,
-    inherited: { hooks: Map<string, Hook[]>; options: DatabaseOptions; isActing?: boolean },
+    inherited: { hooks: Map<string, Hook[]>; options: DatabaseOptions; actor?: Actor | undefined },
     dialect: Dialect,
     depth = 0,
     signal?: AbortSignal,
   ) {
-    super(dialect, inherited.options, inherited.hooks, inherited.isActing);
+    super(dialect, inherited.options, inherited.hooks, inherited.actor);
     this.#connection = connection;
     this.#depth = depth;
     this.#signal = signal;

@@ -22,10 +22,19 @@ export interface ActAsOptions {
    * @default {none}
    */
   settings?: Readonly<Record<string, string | number | bigint | boolean>>;
+  /**
+   * Whether the role may be exempt from row-level security, as an administrator's is. It grants
+   * nothing. A handle that is made from this one does not inherit it.
+   *
+   * @default {false}
+   */
+  bypassPolicies?: boolean;
 }
 
-const RULES = { role: "string", settings: "object" } as const;
+const RULES = { role: "string", settings: "object", bypassPolicies: "boolean" } as const;
 const POLICY = /* @__PURE__ */ guarding("role", "settings");
+/** The settings that count only as a transaction begins, which is before a handle makes them. */
+const OF_BEGIN = /^(?:default_transaction_\w+|transaction_(?:isolation|deferrable))$/;
 
 function refuse(reason: string): never {
   throw new DatabaseError("bad_query", `Cannot use actAs(): ${reason}`);
@@ -34,6 +43,12 @@ function refuse(reason: string): never {
 function textOf(name: string, value: unknown): string {
   if (name === "role" || name === "session_authorization") {
     refuse(`give a role as the option "role", not as the setting "${name}"`);
+  }
+  if (OF_BEGIN.test(name)) {
+    refuse(
+      `the setting "${name}" would come too late: give transaction() the option isolation or ` +
+        'readOnly, or use the setting "transaction_read_only"',
+    );
   }
   if (Number.isFinite(value) || ["string", "bigint", "boolean"].includes(typeof value)) {
     return String(value);
@@ -45,8 +60,8 @@ function textOf(name: string, value: unknown): string {
 
 /** Returns an actor that has the options, and whatever they leave out from `outer`. */
 export function extendActor(outer: Actor, options: ActAsOptions): Actor {
-  const { role = outer.role, settings = {} } = checkOptions("actAs()", options, RULES, POLICY) ??
-    {};
+  const checked = checkOptions("actAs()", options, RULES, POLICY) ?? {};
+  const { role = outer.role, settings = {}, bypassPolicies = false } = checked;
   // PostgreSQL takes "none" for the login's own role.
   if (role === "" || role === "none") refuse(`"${role}" is not the name of a role`);
   // The entries of a `Map` or of a promise would be left out in silence.
@@ -59,5 +74,5 @@ export function extendActor(outer: Actor, options: ActAsOptions): Actor {
   }
   if (role === undefined && values.size === 0) refuse("give a role or a setting");
 
-  return { role, settings: values, checkedRoles: outer.checkedRoles };
+  return { role, settings: values, bypassPolicies, checkedRoles: outer.checkedRoles };
 }

@@ -10,6 +10,7 @@ import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { CompiledQuery, StoredColumn } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
+import { RIGHTS } from "./rights.ts";
 
 /**
  * The event that a hook receives.
@@ -106,7 +107,7 @@ export function bounded(executor: Executor, options: DeadlineOptions | undefined
     return { signal, timeoutMs: leftMs };
   };
 
-  return {
+  const limited: Executor = {
     dialect: executor.dialect,
     execute: (query, wide, replica) => executor.execute(query, wide, replica, remaining()),
     stream: (query, wide, how) => executor.stream(query, wide, how),
@@ -114,6 +115,9 @@ export function bounded(executor: Executor, options: DeadlineOptions | undefined
     findForeign: (columns) => executor.findForeign?.(columns, remaining()) ?? [],
     hooks: (moment, operation, table) => executor.hooks(moment, operation, table),
   };
+  const rights = RIGHTS.get(executor);
+  if (rights !== undefined) RIGHTS.set(limited, rights);
+  return limited;
 }
 
 /** Creates the event for a hook that runs before the statement. */

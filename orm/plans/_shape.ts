@@ -2,6 +2,8 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { Column } from "../column.ts";
 import type { Dialect } from "../dialect.ts";
+import type { Executor } from "../execution/executor.ts";
+import { refuseOtherHandles } from "../execution/rights.ts";
 import { toOrder } from "../expressions/order.ts";
 import {
   inferKind,
@@ -53,12 +55,14 @@ export class Shape {
   readonly tokens: unknown[];
   readonly arguments: Argument[] = [];
   readonly root: Level;
+  readonly #session: Executor;
   readonly #dialect: Dialect;
 
   /** Throws if the options are wrong, or cannot be planned. The outermost ones have been checked. */
-  constructor(dialect: Dialect, name: string, options: AnyOptions) {
-    this.#dialect = dialect;
-    this.tokens = [dialect, name];
+  constructor(session: Executor, name: string, options: AnyOptions) {
+    this.#session = session;
+    this.#dialect = session.dialect;
+    this.tokens = [session.dialect, name];
     this.root = this.#level("", options, undefined, 1);
   }
 
@@ -179,6 +183,7 @@ export class Shape {
     }
     if (!(piece instanceof Sql)) throw UNPLANNED;
 
+    refuseOtherHandles(this.#session, piece.chunks);
     tokens.push(piece.chunks.length);
     for (const chunk of piece.chunks) {
       if (typeof chunk === "string") tokens.push(chunk);

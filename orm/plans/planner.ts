@@ -41,7 +41,7 @@ export class Planner {
   request(session: Executor, name: string, options: AnyOptions): FindRequest {
     let shape: Shape;
     try {
-      shape = new Shape(session.dialect, name, options);
+      shape = new Shape(session, name, options);
     } catch {
       return { session, name, options, planned: undefined };
     }

@@ -3,7 +3,6 @@
  * transaction, so that neither a rollback to a savepoint nor a `COMMIT` by hand can lose them.
  */
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
 import type { DriverValue } from "../dialect.ts";
 import type {
   Actor,
@@ -18,19 +17,11 @@ import { allowEarlyBegin, beginsEarly } from "../execution/shortcuts.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { effectsOf, tokenize } from "../wire/effects.ts";
 import { IDENTITY, type Identity, identityOf } from "../wire/preamble.ts";
-import { isControl } from "../wire/script_settings.ts";
-import { standsAlone } from "../wire/session_commands.ts";
+import { isControl, isEnd } from "../wire/script_settings.ts";
+import { assignedSettings, standsAlone } from "../wire/session_commands.ts";
+import { setLocal, takesNoSnapshot } from "../wire/set_local.ts";
+import { needsCheck, refuseBypass } from "./_bypass_check.ts";
 import type { LeasedConnection, PoolDriver } from "./pool_driver.ts";
-
-/** A program may take its roles from its input, so their number has a limit. */
-const MAX_CHECKED_ROLES = 1_000;
-
-/** Returns the current role, and why policies do not apply to it, if they do not. */
-const FIND_BYPASS = "SELECT rolname, CASE WHEN rolsuper THEN 'is a superuser' " +
-  "WHEN rolbypassrls THEN 'has BYPASSRLS' " +
-  "ELSE (SELECT 'owns ' || min(relname::text) || ', which lacks FORCE ROW LEVEL SECURITY' " +
-  "FROM pg_catalog.pg_class WHERE relrowsecurity AND NOT relforcerowsecurity " +
-  "AND pg_has_role(relowner, 'USAGE')) END FROM pg_catalog.pg_roles WHERE rolname = current_user";
 
 const noop = (): void => {};
 
@@ -68,26 +59,62 @@ class ActingConnection implements DriverConnection {
   readonly isShared: boolean;
   readonly processId: number;
   readonly #inner: LeasedConnection;
+  readonly #actor: Actor;
   readonly #identity: Identity;
 
-  constructor(inner: LeasedConnection, identity: Identity) {
+  constructor(inner: LeasedConnection, actor: Actor, identity: Identity) {
     this.isShared = inner.isShared;
     this.processId = inner.processId;
     this.#inner = inner;
+    this.#actor = actor;
     this.#identity = identity;
   }
 
   execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
     if (steers(query.text)) return this.#inner.execute(query, options);
-
-    const run = () => this.#inner.execute(query, withIdentity(options, this.#identity));
-    return standsAlone(query.text) ? this.#inTransaction(run, options.signal) : run();
+    if (!effectsOf(query.text).isPlain || takesNoSnapshot(query.text)) {
+      return this.#executeCommand(query, options);
+    }
+    return this.#inner.execute(query, withIdentity(options, this.#identity));
   }
 
-  /** Runs the only statement of a lease. */
-  executeLast(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    const result = this.execute(query, options);
-    return standsAlone(query.text) ? result : this.#inner.connection.asLast(result);
+  /** Runs a statement that may change settings, or must find the snapshot still open. */
+  async #executeCommand(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
+    this.#refuseOverride(query.text, query.parameters);
+    if (this.#isInTransaction && takesNoSnapshot(query.text)) {
+      // Both are queued at once, so that no other statement of the caller's comes between them.
+      const identified = this.#setLocal(options.signal);
+      return (await Promise.all([identified, this.#inner.execute(query, options)]))[1];
+    }
+
+    const run = () => this.#inner.execute(query, withIdentity(options, this.#identity));
+    return await (standsAlone(query.text) ? this.#inTransaction(run, options.signal) : run());
+  }
+
+  get #isInTransaction(): boolean {
+    return this.#inner.connection.transactionStatus !== "idle";
+  }
+
+  /** Takes on the identity without a query. Its values are in the text, so that gets no span. */
+  #setLocal(signal: AbortSignal | undefined): Promise<void> {
+    const { role, settings } = this.#actor;
+    const commands = setLocal(role === undefined ? settings : [...settings, ["role", role]]);
+    return outsideTrace(() => this.#inner.script(commands.join(""), signal));
+  }
+
+  /** Refuses a change of the identity, which the next statement would undo. */
+  #refuseOverride(text: string, parameters?: readonly unknown[]): void {
+    const { role, settings } = this.#actor;
+    const name = assignedSettings(text, parameters)
+      .find((name) => name === "role" ? role !== undefined : settings.has(name));
+    if (name === undefined) return;
+
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot change ${name} on a handle that sets it for each statement: ` +
+        "make another handle with actAs()",
+      { query: text },
+    );
   }
 
   stream(
@@ -105,8 +132,13 @@ class ActingConnection implements DriverConnection {
 
     for (const [at, statements] of runs.entries()) {
       const endsLease = isLast && at === runs.length - 1;
+      const [nextStep] = effectsOf(runs[at + 1] ?? "").steps;
+      const endsTransaction = !this.#isInTransaction || (nextStep !== undefined && isEnd(nextStep));
+      if (!endsTransaction) this.#refuseOverride(statements);
+
       const run = async () => {
-        await this.#inner.execute({ text, parameters }, { wide: false, signal });
+        if (takesNoSnapshot(statements)) await this.#setLocal(signal);
+        else await this.#inner.execute({ text, parameters }, { wide: false, signal });
         await this.#inner.script(statements, signal);
       };
       if (steers(statements)) await this.#inner.script(statements, signal, endsLease);
@@ -121,7 +153,7 @@ class ActingConnection implements DriverConnection {
 
   /** Within a transaction, a procedure cannot commit and then go on as the login. */
   async #inTransaction<T>(run: () => Promise<T>, signal?: AbortSignal, isLast = true): Promise<T> {
-    if (this.#inner.connection.transactionStatus !== "idle") return await run();
+    if (this.#isInTransaction) return await run();
 
     await this.#inner.script("BEGIN", signal);
     try {
@@ -136,7 +168,7 @@ class ActingConnection implements DriverConnection {
   }
 
   async openAnother(): Promise<DriverConnection> {
-    return new ActingConnection(await this.#inner.openAnother(), this.#identity);
+    return new ActingConnection(await this.#inner.openAnother(), this.#actor, this.#identity);
   }
 
   restoreSetting(name: string, value: string): Promise<void> {
@@ -161,41 +193,37 @@ function refuseToStream({ text }: CompiledQuery): void {
   throw new DatabaseError("bad_query", "Cannot stream this statement with actAs(): use query()");
 }
 
-/** Warns if policies do not apply to a session's role. Its next statement need not wait for this. */
-async function warnOfBypass(session: DriverConnection): Promise<void> {
-  const { rows } = await session.execute({ text: FIND_BYPASS, parameters: [] }, { wide: false });
-  const [role, reason] = rows[0]!;
-  if (reason === null) return;
-
-  warnOnce("GROUNDWORK_BYPASSES_POLICIES")(
-    `The role ${role} ${reason}, so it bypasses row-level security: give actAs() another role`,
-  );
-}
-
 /** Returns a driver on the same pool whose statements run as an actor. */
 export function actingDriver(
   driver: PoolDriver,
   actor: Actor,
 ): Driver {
-  const { role = "", checkedRoles } = actor;
   const identity = identityOf(actor);
-  const needsCheck = () => !checkedRoles.has(role) && checkedRoles.size < MAX_CHECKED_ROLES;
 
   async function acquire(signal?: AbortSignal): Promise<ActingConnection> {
-    const session = new ActingConnection(await driver.acquire(signal), identity);
-    if (needsCheck()) {
-      checkedRoles.add(role);
-      // A role that cannot be taken fails the caller's own statement too.
-      outsideTrace(() => warnOfBypass(session)).catch(noop);
+    const session = new ActingConnection(await driver.acquire(signal), actor, identity);
+    if (!needsCheck(actor)) return session;
+
+    try {
+      await refuseBypass(actor, (query) => session.execute(query, { wide: false, signal }));
+      return session;
+    } catch (error) {
+      session.release();
+      throw error;
     }
-    return session;
+  }
+
+  async function executeChecked(query: CompiledQuery, options: DriverQueryOptions) {
+    const how = withIdentity({ wide: false, replica: true, signal: options.signal }, identity);
+    await refuseBypass(actor, (check) => driver.execute(check, how));
+    return await driver.execute(query, withIdentity(options, identity));
   }
 
   async function executeAlone(query: CompiledQuery, options: DriverQueryOptions) {
     driver.checkScript?.(query.text);
     const session = await acquire(options.signal);
     try {
-      return await session.executeLast(query, options);
+      return await session.execute(query, options);
     } finally {
       session.release();
     }
@@ -206,7 +234,8 @@ export function actingDriver(
     acquire,
     checkScript: (text) => driver.checkScript?.(text),
     execute(query, options) {
-      if (needsCheck() || standsAlone(query.text)) return executeAlone(query, options);
+      if (standsAlone(query.text)) return executeAlone(query, options);
+      if (needsCheck(actor)) return executeChecked(query, options);
       return driver.execute(query, withIdentity(options, identity));
     },
     async *stream(query, options) {

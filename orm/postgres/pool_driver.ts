@@ -18,6 +18,7 @@ import type { IsRetried } from "../base/spans.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "../wire/effects.ts";
+import { ConnectionLostError } from "../wire/errors.ts";
 import type { QueryResult } from "../wire/operations.ts";
 import { IDENTITY, type WithIdentity, withoutWaiting } from "../wire/preamble.ts";
 import {
@@ -85,6 +86,17 @@ function resultOf(result: QueryResult<DriverValue[]>): DriverResult {
   };
 }
 
+/** A select that a replica could serve has no effect, unless it calls a function that may write. */
+function errorOfRead(error: unknown, query: string): unknown {
+  if (!(error instanceof DatabaseError) || error.code !== "unknown_outcome") return error;
+  if (!effectsOf(query).steps.every((step) => step === "read")) return error;
+
+  const { cause, sqlState } = error;
+  if (cause instanceof DatabaseError && cause.code === "aborted") return cause;
+  const details = { sent: true, inCommit: false, maybeCommitted: false, cause, sqlState, query };
+  return new ConnectionLostError("The connection was lost during a select", details);
+}
+
 /** The ORM's driver on a pool. */
 export interface PoolDriver extends Driver {
   acquire(signal?: AbortSignal): Promise<LeasedConnection>;
@@ -102,7 +114,11 @@ export function poolDriver(pool: Pool, dialect: Dialect): PoolDriver {
     checkScript: (text) => pool.check(text),
     async execute({ text, parameters, [IS_RETRIED]: isRetried }: PlannedQuery, options) {
       const how = queryOptions(options, isRetried);
-      return resultOf(await pool.query<DriverValue[]>(text, parameters, how));
+      try {
+        return resultOf(await pool.query<DriverValue[]>(text, parameters, how));
+      } catch (error) {
+        throw options.replica ? errorOfRead(error, text) : error;
+      }
     },
     async *stream({ text, parameters }, options) {
       pool.check(text);

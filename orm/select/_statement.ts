@@ -2,6 +2,7 @@
 import { temporalKindOf } from "../values/temporal.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { DETACHED } from "../execution/executor.ts";
+import { marked } from "../execution/rights.ts";
 import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../values/integer_sums.ts";
 import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../statements/mapper.ts";
 import { noteSubquery } from "../statements/select_hooks.ts";
@@ -203,6 +204,12 @@ function firstOfEach(
       "Name a query with distinctOn() by as() before combining it",
     );
   }
+  if (state.distinct && !distinctOn.every((expression) => expressions.includes(expression))) {
+    throw new DatabaseError(
+      "bad_query",
+      "Name a query with distinctOn() by as() before removing its duplicates with distinct()",
+    );
+  }
   const orders = orderBy.map(toOrder);
   const place = over(rowNumber(), { partitionBy: distinctOn, orderBy });
   const all = [...expressions, ...orders.map(({ expression }) => expression), place];
@@ -308,9 +315,9 @@ export function statementOf(
     parts.push(sql`${new Sql([recursive ? "WITH RECURSIVE " : "WITH "])}${join(common)}`);
   }
 
-  let body: Sql[] = [
-    clause(distinct ? "SELECT DISTINCT " : "SELECT ", share(list)),
-  ];
+  const keyword = distinct ? "SELECT DISTINCT " : "SELECT ";
+  // Only a select with named fields can be a part of another statement.
+  let body: Sql[] = [clause(named ? marked(keyword, state.executor) : keyword, share(list))];
   // Where rows of a table may come back as NULL, what is deleted must go before the join.
   const early = joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
   const read = (info: TableInfo) =>
@@ -386,7 +393,7 @@ export function statementOf(
 }
 
 /** A keyword and what follows it, without the cost of a template. */
-const clause = (keyword: string, { chunks }: Sql): Sql => new Sql([keyword, ...chunks]);
+const clause = (keyword: SqlChunk, { chunks }: Sql): Sql => new Sql([keyword, ...chunks]);
 
 const same = (piece: Sql): Sql => piece;
 

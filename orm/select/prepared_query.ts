@@ -15,6 +15,7 @@ import {
 } from "../statements/select_hooks.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
+import type { CompiledQuery } from "../sql.ts";
 
 /** A select that is ready to run. */
 export interface Compiled {
@@ -140,10 +141,11 @@ export class PreparedQuery<Row> {
     options: StreamOptions = {},
   ): AsyncIterableIterator<Row> {
     const { template, selection, shape, map, replica } = this.#compiled;
+    const query = template.plain.bind(values);
     const hasHooks = hasSelectHooks(this.#executor, shape);
     if (hasHooks) await runBeforeSelect(this.#executor, shape);
 
-    const batches = this.#executor.stream((await template.current()).bind(values), selection.wide, {
+    const batches = this.#executor.stream(await template.adapt(query), selection.wide, {
       ...withBatchRows(options),
       replica,
     });
@@ -160,12 +162,12 @@ refuseMembers("prepared", PreparedQuery.prototype, MISSING_IN_PREPARED);
 function execute(
   executor: Executor,
   { template, selection, replica }: Compiled,
-  values: Readonly<Record<string, unknown>>,
+  query: CompiledQuery,
 ): DriverResult | Promise<DriverResult> {
-  const current = template.current();
+  const current = template.adapt(query);
   return current instanceof Promise
-    ? current.then((late) => executor.execute(late.bind(values), selection.wide, replica))
-    : executor.execute(current.bind(values), selection.wide, replica);
+    ? current.then((late) => executor.execute(late, selection.wide, replica))
+    : executor.execute(current, selection.wide, replica);
 }
 
 /** Runs a select with its hooks, and returns its rows. */
@@ -176,10 +178,11 @@ export async function read(
   maxRows = Infinity,
 ): Promise<unknown[]> {
   const { shape, map } = compiled;
+  const query = compiled.template.plain.bind(values);
   const hasHooks = hasSelectHooks(executor, shape);
   if (hasHooks) await runBeforeSelect(executor, shape);
 
-  const result = execute(executor, compiled, values);
+  const result = execute(executor, compiled, query);
   const { rows: cells } = result instanceof Promise ? await result : result;
   const rows = map(cells.length > maxRows ? cells.slice(0, maxRows) : cells);
   if (hasHooks) await runAfterSelect(executor, shape, rows);

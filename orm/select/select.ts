@@ -93,6 +93,17 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return new Select<G, T, K>(this.#executor, change, this.#state);
   }
 
+  /** Refuses a clause that would apply only to the first select of a set operation. */
+  #refuseCombined(clause: string): void {
+    const [first] = this.#state.compounds;
+    if (first === undefined) return;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot use ${clause} after ${first.operator}: give it to each select, ` +
+        "or name the result with as() and select from that",
+    );
+  }
+
   /**
    * Sets the table or subquery to read.
    *
@@ -111,6 +122,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    */
   from<T extends TableBase>(source: T): Select<F, { [K in NameOf<T>]: RowOfSource<T> }, false> {
     refuseExtra("from", arguments, 1);
+    this.#refuseCombined("from()");
     return this.#next({ source: infoOf(source) });
   }
 
@@ -120,6 +132,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     on: Sql | undefined,
     lateral = false,
   ): readonly Joined[] {
+    this.#refuseCombined("a join");
     const info = infoOf(source);
     if (
       [this.#state.source, ...this.#state.joins.map((one) => one.source)]
@@ -247,6 +260,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   where(condition: Sql | undefined): Select<F, S, J> {
     refuseExtra("where", arguments, 1);
     if (condition === undefined) return this;
+    this.#refuseCombined("where()");
     const { where } = this.#state;
     const given = conditionOf(condition, "where()");
     return this.#next({ where: where === undefined ? given : and(where, given) });
@@ -270,6 +284,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * ```
    */
   groupBy(...expressions: Sql[]): Select<F, S, J> {
+    this.#refuseCombined("groupBy()");
     return this.#next({ groupBy: expressions });
   }
 
@@ -292,6 +307,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    */
   having(condition: Sql): Select<F, S, J> {
     refuseExtra("having", arguments, 1);
+    this.#refuseCombined("having()");
     const { having } = this.#state;
     const given = conditionOf(condition, "having()");
     return this.#next({ having: having === undefined ? given : and(having, given) });
@@ -381,6 +397,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    */
   distinct(): Select<F, S, J> {
     refuseExtra("distinct", arguments, 0);
+    const last = this.#state.compounds.at(-1);
+    if (last !== undefined && last.operator !== "UNION ALL") return this;
+    this.#refuseCombined("distinct()");
     return this.#next({ distinct: true });
   }
 
@@ -408,6 +427,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     if (expressions.length === 0) {
       throw new DatabaseError("bad_query", "distinctOn() needs an expression");
     }
+    this.#refuseCombined("distinctOn()");
     return this.#next({ distinctOn: expressions });
   }
 
@@ -448,6 +468,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
    * ```
    */
   withDeleted(): Select<F, S, J> {
+    this.#refuseCombined("withDeleted()");
     return this.#next({ deleted: true });
   }
 
@@ -507,7 +528,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /**
    * Returns the rows of both queries, without duplicates. In all set operations, fields are matched by name if both sides have
-   * the same names, and otherwise by position.
+   * the same names, and otherwise by position. `orderBy()`, `limit()` and `offset()` then apply to
+   * the whole result. To filter, join or group it, name it with `as()` and select from that.
    *
    * @example
    * ```ts
@@ -809,9 +831,6 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   async count(options?: DeadlineOptions): Promise<number> {
     refuseAllButOptions("count", arguments);
     if (options !== undefined) return await this.#bounded(options).count();
-    if (hasSelectHooks(this.#executor, this.#state)) {
-      await runBeforeSelect(this.#executor, this.#state);
-    }
 
     // Where the fields cannot change the number of rows, their values need no check.
     const { fields, distinct, compounds, primary } = this.#state;
@@ -819,9 +838,15 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       this.#state.source !== undefined;
     const inner = this.#next({ orderBy: [], ...(isPlain && { fields: { one: sql`1` } }) });
     const query = sql`SELECT ${count()} FROM (${inner.toSql()}) AS ${identifier("counted")}`;
-    const template = new CheckedTemplate(this.#executor, query).current();
-    const bound = (template instanceof Promise ? await template : template).bind({});
-    const result = this.#executor.execute(bound, false, !primary);
+    const template = new CheckedTemplate(this.#executor, query);
+    const bound = template.plain.bind({});
+    if (hasSelectHooks(this.#executor, this.#state)) {
+      await runBeforeSelect(this.#executor, this.#state);
+    }
+
+    const adapted = template.adapt(bound);
+    const current = adapted instanceof Promise ? await adapted : adapted;
+    const result = this.#executor.execute(current, false, !primary);
     return readCount((result instanceof Promise ? await result : result).rows[0]?.[0]);
   }
 

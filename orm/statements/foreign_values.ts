@@ -1,7 +1,14 @@
 /** Adapts statements to the values that `sqlite/foreign_values.ts` finds in a database. */
 import type { Executor } from "../execution/executor.ts";
+import { refuseOtherHandles } from "../execution/rights.ts";
 import type { Dialect } from "../dialect.ts";
-import { type CompiledTemplate, Sql, type SqlChunk, type StoredColumn } from "../sql.ts";
+import {
+  type CompiledQuery,
+  type CompiledTemplate,
+  Sql,
+  type SqlChunk,
+  type StoredColumn,
+} from "../sql.ts";
 
 const storedOf = (chunk: SqlChunk) =>
   typeof chunk === "object" && chunk.type === "identifier" ? chunk.stored : undefined;
@@ -35,29 +42,34 @@ export class CheckedTemplate {
   constructor(executor: Executor, statement: Sql) {
     const { dialect } = executor;
     const { chunks } = statement;
+    refuseOtherHandles(executor, chunks);
     this.plain = statement.prepare(dialect);
     this.#executor = executor;
     this.#chunks = chunks;
     this.#columns = comparedColumns(dialect, chunks);
   }
 
-  /** The statement to run now; a promise only where the database has to be asked. */
-  current(): CompiledTemplate | Promise<CompiledTemplate> {
+  /**
+   * The statement to run now, for a result of `plain.bind()`. It is a promise only where the
+   * database has to be asked; the arguments are bound before that, so that they cannot change.
+   */
+  adapt(query: CompiledQuery): CompiledQuery | Promise<CompiledQuery> {
     const found = this.#columns && this.#executor.findForeign?.(this.#columns);
-    if (found === undefined) return this.plain;
+    if (found === undefined) return query;
     return found instanceof Promise
-      ? found.then((late) => this.#normalizing(late))
-      : this.#normalizing(found);
+      ? found.then((late) => this.#normalizing(query, late))
+      : this.#normalizing(query, found);
   }
 
-  #normalizing(foreign: readonly StoredColumn[]): CompiledTemplate {
-    if (foreign.length === 0) return this.plain;
+  #normalizing(query: CompiledQuery, foreign: readonly StoredColumn[]): CompiledQuery {
+    if (foreign.length === 0) return query;
     const { dialect } = this.#executor;
-    return new Sql(this.#chunks.flatMap((chunk) => {
+    const { text } = new Sql(this.#chunks.flatMap((chunk) => {
       const stored = storedOf(chunk);
       if (stored === undefined || !foreign.includes(stored)) return [chunk];
       const [before, after] = dialect.foreignKey!(stored.kind, stored.scale)!;
       return [before, chunk, after];
     })).prepare(dialect);
+    return { text, parameters: query.parameters };
   }
 }

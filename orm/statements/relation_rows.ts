@@ -5,7 +5,12 @@ import type { Row } from "./relation_keys.ts";
 /** Refuses a parent that lacks the row of a required relation. */
 export function requireRelated(groups: readonly Row[][], table: string, relation: string): void {
   if (groups.every((group) => group.length > 0)) return;
-  throw new DatabaseError("bad_value", `A row of ${table} lacks its required ${relation}`);
+  throw new DatabaseError(
+    "missing_relation",
+    `A row of ${table} lacks its required ${relation}: if that is soft-deleted, read it with ` +
+      `${relation}: { withDeleted: true }`,
+    { table },
+  );
 }
 
 export function attachRows(

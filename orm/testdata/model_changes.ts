@@ -64,9 +64,8 @@ const upsert: MakeChange = (db, model, random, t) => {
     const old = model.all(t).find((other) => row[target] !== null && other[target] === row[target]);
     if (old !== undefined) {
       if (!updates || (where !== undefined && !where.of(old))) continue;
-      if (old.deletedAt !== null && !("deletedAt" in overrides)) continue;
     }
-    const changed = { [copied]: row[copied], ...overrides, hooked: clock.tick };
+    const changed = { [copied]: row[copied], deletedAt: null, ...overrides, hooked: clock.tick };
     rows.push(old ? model.updated(t, old, changed) : row);
     model.replace(t, [...model.all(t).filter((other) => other !== old), rows.at(-1)!]);
   }
@@ -83,9 +82,10 @@ const insertSelect: MakeChange = (db, model, random, t) => {
   const where = random.condition(from);
   const rows = model.visible(from).filter(where.of)
     .filter((row) => !model.all(t).some(({ id }) => id === row.id))
-    .map(({ id, data, price }) => ({ ...DEFAULTS, id, data, price }));
+    .map(({ id, data, price, touched }) => ({ ...DEFAULTS, id, data, price, touched }));
   model.replace(t, [...model.all(t), ...rows]);
-  const query = db.select({ price: from.price, data: from.data, id: from.id }).from(from);
+  const { price, data, id, touched } = from;
+  const query = db.select({ price, data, id, touched }).from(from);
   return { statement: db.insert(t).select(query.where(where.sql)).onConflict(), rows };
 };
 

@@ -2,10 +2,11 @@
 /** `db.actAs()`: directly, behind PgBouncer, and on the engine. */
 import { assertEquals, assertRejects, assertStrictEquals, assertThrows } from "@std/assert";
 import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import {
   DatabaseError,
   eq,
+  exists,
+  inArray,
   integer,
   many,
   memory,
@@ -97,7 +98,7 @@ tenantTest("a tenant changes only its own rows", async ({ db, a, b }) => {
   const remove = b.delete(notes).where(eq(notes.id, placeholder("id"))).prepare();
   assertEquals(await remove.run({ id: 1 }), 0);
   const error = await assertRejects(() => b.insert(notes).values({ id: 4, tenant: "a" }).run());
-  assertEquals(error.sqlState, "42501");
+  assertEquals([error.code, error.kind, error.sqlState], ["denied", "denied", "42501"]);
 
   // Bytes are bound only once the server has described the statement.
   const bytes = new TextEncoder().encode("bytes");
@@ -252,29 +253,169 @@ tenantTest("tenants with a schema each do not share prepared statements", async 
   assertEquals(await read("y"), [{ word: "one", n: 2 }]);
 });
 
-tenantTest("a role that bypasses policies is warned of once", async ({ db, a, login }) => {
-  const [owner, member, forced, bypasser] = Array.from({ length: 4 }, newRole);
-  await db.script(`
+tenantTest(
+  "a role that bypasses policies is refused before its first statement",
+  async ({ db, a, login }) => {
+    const [owner, member, forced, bypasser] = Array.from({ length: 4 }, newRole);
+    await db.script(`
     CREATE ROLE ${owner}; CREATE ROLE ${member} IN ROLE ${owner};
     CREATE ROLE ${forced}; CREATE ROLE ${bypasser} BYPASSRLS;
     ALTER TABLE notes OWNER TO ${owner};
     ALTER TABLE audit OWNER TO ${forced}; ALTER TABLE audit FORCE ROW LEVEL SECURITY`);
 
-  using warnings = collectWarnings();
-  for (let round = 0; round < 2; round++) {
     await a.ping();
     await db.actAs({ role: forced }).ping();
-    await db.actAs({ role: owner }).ping();
-    await db.actAs({ role: member }).transaction((tx) => tx.ping());
-    await Array.fromAsync(db.actAs({ role: bypasser }).queryStream(WHO));
-    await db.actAs({ settings: { "app.tenant": round } }).ping();
+    const refusals = [
+      [{ role: owner }, `${owner} bypasses the policies of notes, since it is its owner`],
+      [{ role: member }, `${member} bypasses the policies of notes, since it is its owner`],
+      [{ role: bypasser }, "since it has BYPASSRLS"],
+      [{ settings: { "app.tenant": "a" } }, `${login.role} bypasses the policies of audit`],
+    ];
+    const ways = [
+      (handle) => handle.delete(notes).all().run(),
+      (handle) => handle.transaction((tx) => tx.delete(notes).all().run()),
+      (handle) => handle.script("DELETE FROM notes"),
+      (handle) => handle.run(raw("DO $$ BEGIN DELETE FROM notes; END $$")),
+      (handle) => Array.fromAsync(handle.select().from(notes).stream()),
+      (handle) => handle.reserve(),
+    ];
+    for (const [options, message] of refusals) {
+      for (const way of ways) {
+        const error = await assertRejects(() => way(db.actAs(options)), DatabaseError, message);
+        assertEquals(error.code, "bad_query");
+      }
+    }
+
+    const admin = db.actAs({ role: owner, bypassPolicies: true });
+    assertEquals(await admin.select().from(notes).count(), 3);
+    assertEquals(
+      await outcomeOf(admin.actAs({ settings: { "app.tenant": "a" } }).ping()),
+      "bad_query",
+    );
+    assertEquals(await outcomeOf(db.actAs({ role: owner }).ping()), "bad_query");
+  },
+);
+
+Deno.test("a privileged role needs no option until the database has a policy", async () => {
+  await using db = open("engine::memory:");
+  const handle = db.actAs({ settings: { "app.tenant": "a" } });
+  assertEquals((await whoIs(handle)).tenant, "a");
+
+  await setUp(db);
+  assertEquals(await outcomeOf(handle.ping()), "bad_query");
+});
+
+tenantTest("a missing privilege has the code `denied`", async ({ db, a }) => {
+  await db.script("CREATE TABLE secrets (n int)");
+  assertEquals(await outcomeOf(a.query(sql`TABLE secrets`)), "denied");
+});
+
+tenantTest("a statement refuses a select of another handle", async ({ db, a, b, as }) => {
+  const idsBy = (handle) => handle.select({ note: notes.id }).from(notes);
+  const ways = [
+    (outer, ids) => outer.insert(audit).select(ids).prepare(),
+    (outer, ids) => outer.select().from(ids.as("m")).find(),
+    (outer, ids) => outer.select().from(ids.as("m")).count({ timeoutMs: 60_000 }),
+    (outer, ids) => outer.with(ids.as("m")).select().from(notes).find(),
+    (outer, ids) => idsBy(outer).union(ids).find(),
+    (outer, ids) => outer.select().from(notes).where(exists(ids)).page({ limit: 1 }),
+    (outer, ids) => outer.query(sql`SELECT * FROM ${ids} AS m`),
+    (outer, ids) => outer.transaction((tx) => tx.select().from(ids.as("m")).find()),
+    (outer, ids) => outer.update(notes).set({ body: "x" }).where(inArray(notes.id, ids)).run(),
+    (outer, ids) => outer.insert(audit).values({ note: 1 }).returning({ has: exists(ids) }).find(),
+    (outer, ids) => schema.find(outer, "notes", { where: inArray(notes.id, ids) }),
+    (outer, ids) => schema.find(outer, "notes", { with: { entries: { where: exists(ids) } } }),
+    (outer, ids) => outer.delete(audit).where(inArray(audit.note, ids)).run(),
+  ];
+  for (const way of ways) {
+    // What is accepted first must not let a kept plan or text pass the others.
+    await way(a, idsBy(as("a")));
+    for (const [outer, inner] of [[db, b], [a, b], [a, db]]) {
+      const run = async () => await way(outer, idsBy(inner));
+      assertEquals((await assertRejects(run, DatabaseError, "another role")).code, "bad_query");
+    }
   }
-  assertEquals(warnings.messages.map((message) => message.split(", so ")[0]), [
-    `The role ${owner} owns notes, which lacks FORCE ROW LEVEL SECURITY`,
-    `The role ${member} owns notes, which lacks FORCE ROW LEVEL SECURITY`,
-    `The role ${bypasser} has BYPASSRLS`,
-    `The role ${login.role} is a superuser`,
-  ]);
+  assertEquals(await db.transaction((tx) => tx.select().from(idsBy(db).as("m")).count()), 3);
+});
+
+tenantTest("a transaction refuses to set what its handle sets", async ({ a, role }) => {
+  const overrides = [
+    sql`SET LOCAL app.tenant = 'b'`,
+    sql`set "app"."tenant" to 'b'`,
+    sql`RESET app.tenant`,
+    sql`SELECT set_config('app.tenant', 'b', true)`,
+    sql`SELECT set_config(${"app.tenant"}, ${"b"}, true)`,
+    raw(`SET LOCAL ROLE ${role}`),
+    raw(`SET SESSION AUTHORIZATION ${role}`),
+    sql`RESET ROLE`,
+  ];
+  await a.transaction(async (tx) => {
+    await tx.run(sql`SET LOCAL transaction_isolation = 'serializable'`);
+    for (const override of overrides) {
+      await assertRejects(() => tx.run(override), DatabaseError, "make another handle");
+    }
+    await tx.run(sql`SET LOCAL app.name = 'ada'`);
+    assertEquals(await tx.query(sql`SHOW app.name`), [{ "app.name": "ada" }]);
+    assertEquals(await whoIs(tx), { role, tenant: "a" });
+  });
+
+  const script = "BEGIN; SET LOCAL app.tenant = 'b'; SAVEPOINT s; DELETE FROM notes; COMMIT";
+  await assertRejects(() => a.script(script), DatabaseError, "make another handle");
+});
+
+tenantTest("a command without a snapshot gets the role and the settings", async (tenants) => {
+  const { db, role } = tenants;
+  await db.script(`CREATE SCHEMA "A, b"; CREATE TABLE "A, b".seats (); CREATE TABLE secrets ();
+    GRANT USAGE ON SCHEMA "A, b" TO ${role}; GRANT ALL ON "A, b".seats TO ${role}`);
+  const odd = `'; RESET ROLE; --\\ "é" $1`;
+  const handle = db.actAs({ role, settings: { search_path: 'PUBLIC, "A, b"', "app.tenant": odd } });
+
+  await handle.transaction(async (tx) => {
+    await tx.run(sql`LOCK TABLE seats, notes`);
+    assertEquals(await tx.query(sql`SHOW app.tenant`), [{ "app.tenant": odd }]);
+  });
+  assertEquals(await outcomeOf(handle.transaction((tx) => tx.run(sql`LOCK secrets`))), "denied");
+});
+
+directAndPooledTest(
+  "a transaction reads what was committed while it waited for `LOCK`",
+  async (url, own) => {
+    // PgBouncer does not pass this setting on, so the driver makes it in each transaction.
+    await using db = open(url, { postgres: { settings: { "app.region": "north" } } });
+    await using gate = await Gate.close(own);
+    const { a, role } = await setUp(db);
+    await db.script(`CREATE TABLE seats (n int); CREATE TABLE seen (n int);
+    GRANT ALL ON seats, seen TO ${role}`);
+
+    const [lock, note] = [
+      "LOCK seats IN SHARE MODE",
+      "INSERT INTO seen SELECT count(*) FROM seats",
+    ];
+    const inTransaction = (handle) =>
+      handle.transaction(async (tx) => {
+        await tx.run(raw(lock));
+        await tx.run(raw(note));
+      }, { isolation: "repeatable read" });
+    const inScript = (handle) =>
+      handle.script(`BEGIN ISOLATION LEVEL SERIALIZABLE; ${lock}; ${note}; COMMIT`);
+
+    for (const way of [inTransaction, inScript]) {
+      for (const handle of [a, db]) {
+        await gate.connection.script("BEGIN; INSERT INTO seats VALUES (1)");
+        const running = way(handle);
+        await gate.untilWaiting();
+        await gate.connection.script("COMMIT");
+        await running;
+      }
+    }
+    assertEquals((await db.query(sql`TABLE seen`)).map(({ n }) => n), [1, 2, 3, 4]);
+  },
+);
+
+tenantTest("`transaction_read_only` makes a handle read-only", async ({ a }) => {
+  const reader = a.actAs({ settings: { transaction_read_only: true } });
+  assertEquals((await assertRejects(() => reader.delete(notes).all().run())).sqlState, "25006");
+  assertEquals(await reader.select().from(notes).count(), 2);
 });
 
 directAndPooledTest("nothing stays after a cancel, a timeout or an early end", async (url, own) => {
@@ -353,6 +494,8 @@ Deno.test("actAs() refuses SQLite, and options that would leave a guard out", as
     [{ role: "" }, "not the name of a role"],
     [{ rol: "app" }, 'Did you mean "role"'],
     [{ role: "app", settings: new Map([["app.tenant", 1]]) }, "plain object"],
+    [{ settings: { default_transaction_read_only: true } }, "would come too late"],
+    [{ settings: { default_transaction_isolation: "serializable" } }, "would come too late"],
     [{ settings: { ROLE: "none" } }, 'as the option "role"'],
     ...[undefined, null, NaN, {}, [1]].map((value) => [
       { role: "app", settings: { "app.tenant": value } },

@@ -87,7 +87,9 @@ databaseTest("an upsert follows the rules of an update", async (db) => {
   const stale = db.update(notes).set({ body: "lost" }).where(eq(notes.id, 1)).ifVersion(1);
   assertEquals((await assertRejects(() => stale.run(), DatabaseError)).code, "stale");
   await db.delete(notes).all();
-  assertEquals(await upsert("c").run(), 0);
+  assertEquals(await upsert("c").run(), 1);
+  assertEquals(await read(), { body: "c", edit: 1, version: 4 });
+  await db.delete(notes).all();
   assertEquals(await upsert("d", { deletedAt: null, edit: 0, version: 9 }).run(), 1);
   assertEquals(await read(), { body: "d", edit: 0, version: 9 });
 });

@@ -1,5 +1,5 @@
 // @ts-nocheck Selects of different types are combined.
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import * as orm from "../mod.ts";
 import { DatabaseError, eq, integer, memory, multiply, numeric, sql, table, view } from "../mod.ts";
@@ -231,4 +231,32 @@ Deno.test("Sums and means of times that PostgreSQL lacks are refused under `exac
   for (const v of [...means, ...[day, at, exactly].map(orm.sum)]) {
     await assertRejects(() => from(v).find(), DatabaseError, "on SQLite");
   }
+});
+
+databaseTest("a clause that would miss the second select of a union is refused", async (db) => {
+  const docs = table("docs", { shop: orm.text(), state: orm.text() });
+  const shops = table("shops", { name: orm.text() });
+  await db.createTables(docs);
+  const states = ["open", "late"];
+  await db.insert(docs)
+    .values(["red", "blue"].flatMap((shop) => states.map((state) => ({ shop, state }))));
+  const of = (state: string) =>
+    db.select({ shop: docs.shop }).from(docs).where(eq(docs.state, state));
+  const both = of("open").unionAll(of("late"));
+
+  const clauses = [
+    () => both.where(eq(docs.shop, "red")),
+    () => both.innerJoin(shops, eq(shops.name, docs.shop)),
+    () => both.groupBy(docs.shop),
+    () => both.having(eq(docs.shop, "red")),
+    () => both.distinct(),
+    () => both.distinctOn(docs.shop),
+    () => both.withDeleted(),
+    () => both.from(shops),
+  ];
+  for (const clause of clauses) assertThrows(clause, DatabaseError, "after UNION ALL");
+
+  const named = both.where(undefined).as("named");
+  assertEquals(await db.select().from(named).where(eq(named.shop, "red")).count(), 2);
+  assertEquals(await of("open").union(of("late")).distinct().count(), 2);
 });

@@ -1,19 +1,27 @@
 // @ts-nocheck: tests need no type annotations
 /** Callers that share a pool get what they would get alone. */
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { stub } from "@std/testing/mock";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { until } from "../../_internal/testing/until.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { LruCache } from "../../cache/mod.ts";
-import { DatabaseError, open, raw, sql } from "../mod.ts";
+import {
+  Database,
+  DatabaseError,
+  integer,
+  open,
+  postgresDialect,
+  PostgresDriver,
+  raw,
+  sql,
+  table,
+} from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
 import { outcomeOf } from "../postgres/_test_pooled.ts";
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
 import { postgres } from "../postgres/database.ts";
 import { asPgPool, PostgresConnection, PostgresListener, PostgresPool } from "../postgres/mod.ts";
 
-serverTest("`BEGIN`, `SET` and locks on a pool warn, and a late `ROLLBACK` throws", async () => {
+serverTest("`BEGIN`, `SET` and locks on a pool are refused before they run", async () => {
   const url = await cluster.createDatabase();
   await using db = open(url);
   await using small = postgres(url);
@@ -27,32 +35,102 @@ serverTest("`BEGIN`, `SET` and locks on a pool warn, and a late `ROLLBACK` throw
     (text) => pool.query(text),
     (text) => adapter.query(text),
   ];
+  const refusals = [
+    ["/* job */ BEGIN", "a transaction open"],
+    ["INSERT INTO w VALUES (1); START TRANSACTION", "a transaction open"],
+    ["SET ROLE postgres", "SET or LISTEN"],
+    ["INSERT INTO w VALUES (1); SET search_path = other", "SET or LISTEN"],
+    ["SELECT set_config('app.tenant', 'a', false)", "SET or LISTEN"],
+    ["LISTEN news", "SET or LISTEN"],
+    ["SELECT pg_try_advisory_lock(42)", "advisory lock"],
+  ];
   for (const run of ways) {
-    using warnings = collectWarnings();
-    using _log = stub(console, "warn", (line) => warnings.messages.push(line));
     await run("SELECT 'BEGIN; pg_advisory_lock(1)', pg_advisory_xact_lock(1)");
+    await run("SELECT set_config('app.tenant', 'a', true), current_setting('app.tenant')");
     await run("ROLLBACK");
-    assertEquals(warnings.messages, []);
 
-    for (const text of ["/* job */ BEGIN", "TABLE w", "ROLLBACK"]) await run(text);
-    for (const text of ["/* job */ BEGIN", "DELETE FROM w", "COMMIT", "ROLLBACK"]) await run(text);
-    for (const text of ["/* job */ BEGIN", "INSERT INTO w VALUES (1)"]) await run(text);
-    await assertRejects(() => run("ROLLBACK"), DatabaseError, "Cannot roll back");
-
-    await run("SET ROLE postgres");
-    await run("SELECT pg_try_advisory_lock(42)");
-    const subjects = warnings.messages.map((message) => /rolled back|SET|lock/.exec(message)[0]);
-    assertEquals(subjects, ["rolled back", "SET", "lock"]);
+    for (const [text, message] of refusals) {
+      const error = await assertRejects(() => run(text), DatabaseError, message);
+      assertEquals(error.code, "bad_query");
+    }
   }
+  assertEquals(await db.query(sql`TABLE w`), []);
+
+  await db.script("BEGIN; SET LOCAL lock_timeout = '5s'; INSERT INTO w VALUES (2); COMMIT");
+  await db.script("SET lock_timeout = '5s'; INSERT INTO w VALUES (3)");
+  assertEquals(await db.query(sql`TABLE w`), [{ n: 2 }, { n: 3 }]);
 });
 
+postgresTest("no statement is queued behind another caller's wait for a lock", async () => {
+  const url = await cluster.createDatabase();
+  await using holder = await PostgresConnection.connect(url);
+  await using pool = new PostgresPool(url, { max: 2 });
+  await holder.script("CREATE TABLE w AS SELECT 1 AS n");
+  await holder.script("BEGIN; UPDATE w SET n = 2");
+
+  const leases = [await pool.acquire(), await pool.acquire()];
+  const update = pool.query("UPDATE w SET n = n + 1");
+  const reads = [1, 2, 3, 4].map(() => pool.query("SELECT 1"));
+  for (const lease of leases) await lease.release();
+  // The lock's holder awaits the reads, so one that is behind the update would never end.
+  await Promise.all(reads);
+
+  await holder.script("COMMIT");
+  await update;
+  assertEquals((await pool.query("TABLE w")).rows, [{ n: 3 }]);
+});
+
+postgresTest("callers that wait are queued behind a read that has been quick", async () => {
+  using _clock = new StoppedClock();
+  await using pool = new PostgresPool(cluster.url, { max: 2 });
+  const leases = [await pool.acquire(), await pool.acquire()];
+  const burst = () => Array.from({ length: 8 }, () => pool.query("SELECT 1"));
+
+  for (const expected of [7, 4]) {
+    const reads = burst();
+    await leases[0].release();
+    assertEquals(pool.statistics.waiting, expected);
+    await Promise.all(reads);
+    leases[0] = await pool.acquire();
+  }
+  for (const lease of leases) await lease.release();
+});
+
+postgresTest(
+  "a select whose connection is lost has had no effect, unless it may write",
+  async () => {
+    const url = await cluster.createDatabase();
+    await using holder = await PostgresConnection.connect(url);
+    await using db = open(url);
+    const numbers = table("numbers", { n: integer() });
+    await db.createTables(numbers);
+    await holder.script("CREATE SEQUENCE s");
+    await holder.script("BEGIN; LOCK numbers");
+
+    for (
+      const [field, code] of [[numbers.n, "connection"], [sql`nextval('s')`, "unknown_outcome"]]
+    ) {
+      const driver = new PostgresDriver(url, postgresDialect);
+      await using lost = new Database(driver);
+      const lease = await driver.pool.acquire();
+      const { connection } = lease;
+      await lease.release();
+
+      const outcome = outcomeOf(lost.select({ field }).from(numbers).find());
+      const waits = "SELECT FROM pg_locks WHERE NOT granted AND pid = $1";
+      await until(async () => (await holder.query(waits, [connection.processId])).rowCount > 0);
+      connection.destroy();
+      assertEquals(await outcome, code);
+    }
+  },
+);
+
 serverTest("a `BEGIN` behind a comment does not take in another caller's insert", async () => {
-  using _warnings = collectWarnings();
   await using db = open(await cluster.createDatabase(), { maxConnections: 1 });
   await db.script("CREATE TABLE w (n int)");
   await Promise.all([
     db.ping(),
-    db.run(sql`/* job */ BEGIN`),
+    assertRejects(() => db.run(sql`/* job */ BEGIN`), DatabaseError),
     db.run(sql`INSERT INTO w VALUES (7)`),
   ]);
   assertEquals(await db.query(sql`TABLE w`), [{ n: 7 }]);
@@ -76,12 +154,14 @@ serverTest("settings that functions and views make do not reach the next caller"
 });
 
 serverTest("a failed `SET` does not cost the next caller the settings of `onConnect`", async () => {
-  using _warnings = collectWarnings();
   const onConnect = (connection) => connection.query("SET app.t = 'none'");
   await using pool = new PostgresPool(cluster.url, { max: 1, prepare: false, onConnect });
 
   const read = () => pool.query("SELECT current_setting('app.t') AS tenant");
-  const [, { rows }] = await Promise.all([assertRejects(() => pool.query("SET typo = 1")), read()]);
+  const [, { rows }] = await Promise.all([
+    assertRejects(() => pool.script("SET typo = 1; SELECT"), DatabaseError, "typo"),
+    read(),
+  ]);
   assertEquals(rows, [{ tenant: "none" }]);
 });
 

@@ -47,7 +47,9 @@ databaseTest("`Update.withDeleted()` restores a row", async (db) => {
 databaseTest("`withDeleted` in `Schema.find()` reaches relations and counts", async (db) => {
   await seed(db);
   const columns = ["id"] as const;
-  await assertRejects(() => schema.find(db, "bookings", { with: { room: true } }), DatabaseError);
+  const read = () => schema.find(db, "bookings", { with: { room: true } });
+  const error = await assertRejects(read, DatabaseError, "room: { withDeleted: true }");
+  assertEquals([error.code, error.kind], ["missing_relation", "other"]);
   assertEquals(
     await schema.find(db, "bookings", { columns, with: { room: { columns, withDeleted: true } } }),
     [{ id: 1, room: { id: 1 } }],

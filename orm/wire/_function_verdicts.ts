@@ -1,7 +1,7 @@
 /** Learns from a database's catalog which of its functions may leave something in a session. */
 import { systemClock } from "../../_internal/time.ts";
 import { FIRST_USER_OID, type Operation, ScriptOperation, Settle } from "./operations.ts";
-import { currentSchemaVersion } from "./_statement_cache.ts";
+import { currentSchemaVersion } from "./schema_version.ts";
 import type { PostgresError } from "./errors.ts";
 
 /** Another process may replace a function, so a verdict expires. */

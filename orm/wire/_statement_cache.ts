@@ -1,22 +1,10 @@
 import { systemClock } from "../../_internal/time.ts";
 import { Statement, writeClose } from "./operations.ts";
+import { currentSchemaVersion } from "./schema_version.ts";
 import type { MessageWriter } from "./writer.ts";
 
 /** The server does not report changes of the schema, so a statement is parsed again this often. */
 const MAX_AGE_MS = 1_000;
-
-/** Goes up whenever a connection of this process learns that a schema has changed. */
-let schemaVersion = 0;
-
-/** Makes all connections parse their statements again. */
-export function noteSchemaChange(): void {
-  schemaVersion++;
-}
-
-/** Returns a number that differs after each {@linkcode noteSchemaChange}. */
-export function currentSchemaVersion(): number {
-  return schemaVersion;
-}
 
 interface Entry {
   readonly statement: Statement;
@@ -48,7 +36,7 @@ export class StatementCache {
     if (entry === undefined) return undefined;
 
     const ageMs = Math.abs(systemClock.now() - entry.createdMs);
-    if (entry.schemaVersion !== schemaVersion || ageMs > MAX_AGE_MS) {
+    if (entry.schemaVersion !== currentSchemaVersion() || ageMs > MAX_AGE_MS) {
       this.drop(entry.statement);
       return undefined;
     }
@@ -64,7 +52,12 @@ export class StatementCache {
 
     const used = ++this.#uses;
     const statement = new Statement(`${this.#prefix}${used}`, key);
-    this.#entries.set(key, { statement, schemaVersion, createdMs: systemClock.now(), used });
+    this.#entries.set(key, {
+      statement,
+      schemaVersion: currentSchemaVersion(),
+      createdMs: systemClock.now(),
+      used,
+    });
     return statement;
   }
 

@@ -30,7 +30,8 @@ import {
 import type { LocalSettings } from "./local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
 import { IDENTITY, preambleOf, type WithIdentity } from "./preamble.ts";
-import { noteSchemaChange, StatementCache } from "./_statement_cache.ts";
+import { noteSchemaChange } from "./schema_version.ts";
+import { StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
 import {
   type CursorBatch,

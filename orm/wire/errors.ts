@@ -143,6 +143,7 @@ const CODES: Readonly<Record<string, DatabaseErrorCode>> = {
   "23502": "not_null",
   "23514": "check",
   "23P01": "check",
+  "42501": "denied",
   "42P01": "missing_table",
   "42703": "missing_column",
   "40001": "serialization",
@@ -163,11 +164,17 @@ const CLASSES: Readonly<Record<string, DatabaseErrorCode>> = {
   "42": "syntax",
 };
 
+/** The server's functions that refuse a row lock on groups, set operations and outer joins. */
+const REFUSES_LOCKS = ["CheckSelectLocking", "transformSetOperationStmt", "make_outerjoininfo"];
+
 function codeOf({ sqlState, routine }: ServerFields): DatabaseErrorCode {
   // A wrong number of parameters is a protocol violation to the server.
   if (sqlState === "08P01" && routine === "exec_bind_message") return "bad_query";
   // The schema changed under a prepared statement: the transaction succeeds when it is repeated.
   if (sqlState === "0A000" && routine === "RevalidateCachedQuery") return "serialization";
+  if (sqlState === "0A000" && REFUSES_LOCKS.includes(routine!)) return "bad_query";
+  // One statement of an upsert has a key twice.
+  if (sqlState === "21000" && routine === "ExecOnConflictUpdate") return "bad_query";
   return codeOfState(sqlState);
 }
 

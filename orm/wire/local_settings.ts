@@ -5,7 +5,6 @@
  */
 import { warnOnce } from "../../_internal/warn_once.ts";
 import type { DeadlineOptions } from "../base/deadline.ts";
-import { quoteText } from "../sql_text/sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import { writeCommand } from "./_commands.ts";
@@ -25,6 +24,7 @@ import {
   standsAlone,
   undoneSettings,
 } from "./session_commands.ts";
+import { literal, setLocal, takesNoSnapshot } from "./set_local.ts";
 import type { BasicConnection } from "./basic_connection.ts";
 import { ConnectError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -37,7 +37,6 @@ const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, "
 const NONE: SettingValues = new Map();
 
 const noop = (): void => {};
-const literal = (text: string): string => `E${quoteText(text).replaceAll("\\", "\\\\")}`;
 
 function adviceFor(names: readonly string[]): string {
   return `the pooler does not pass ${names.join(", ")} on to the server. ` +
@@ -55,6 +54,12 @@ function configure(settings: Iterable<[string, string | null]>, isLocal: boolean
     return `set_config(${literal(name)}, ${value === null ? "NULL" : literal(value)}, ${isLocal})`;
   });
   return `SELECT ${calls.join(", ")};`;
+}
+
+/** Returns the statements that make settings for the transaction of a text, ahead of it. */
+function configureBefore(text: string, settings: SettingValues): string[] {
+  if (settings.size === 0) return [];
+  return takesNoSnapshot(text) ? setLocal(settings) : [configure(settings, true)];
 }
 
 function trailerOf(text: string, onRow: (row: string[]) => void = noop): Operation {
@@ -131,7 +136,7 @@ export class LocalSettings {
     }
 
     if (!steps.every(isControl)) {
-      if (missing.size > 0) this.#writeCommand(writer, configure(missing, true));
+      for (const command of configureBefore(text, missing)) this.#writeCommand(writer, command);
       missing = undoneSettings(text, this.#initial);
       if (missing.size > 0 && steps.length > 1) {
         this.#warnOfReset(`A batch loses settings at a RESET: ${adviceFor([...missing.keys()])}`);
@@ -143,7 +148,7 @@ export class LocalSettings {
   /** PostgreSQL 18 would not commit a script that follows an Execute. */
   #addToScript(operation: Operation, missing: SettingValues): void {
     const settings = { initial: this.#initial, values: this.values, missing };
-    const added = addSettings(operation.text, settings, (some) => configure(some, true));
+    const added = addSettings(operation.text, settings, configureBefore);
 
     operation.script = added.pieces.map(({ text }) => text).join("");
     this.#pieces = added.pieces;

@@ -38,7 +38,7 @@ interface Settings {
 export function addSettings(
   script: string,
   { initial, values, missing }: Settings,
-  configure: (settings: SettingValues) => string,
+  configure: (before: string, settings: SettingValues) => string[],
 ): { pieces: Piece[]; missing: SettingValues } {
   const names = [...initial.keys()];
   const pieces: Piece[] = [];
@@ -49,7 +49,7 @@ export function addSettings(
   for (const text of split(script, initial)) {
     const { steps } = effectsOf(text);
     if (!steps.every(isControl)) {
-      if (missing.size > 0) pieces.push({ text: configure(missing), isAdded: true });
+      for (const added of configure(text, missing)) pieces.push({ text: added, isAdded: true });
       missing = undoneSettings(text, initial);
     }
     pieces.push({ text, isAdded: false });

@@ -8,6 +8,16 @@ const SET = /^set (?:session )?(?<name>[\w.]+) (?:=|to) (?<isDefault>default$)?/
 const SET_CONFIG = /^select (?:pg_catalog\.)?set_config \( '(?<name>[\w.]+)' , .*, false \)$/;
 const RESET = /^(?:reset|discard) (?<name>[\w.]+)$/;
 const SET_DEFAULT = /^set (?:session |local )?(?<name>[\w.]+) (?:=|to) default$/;
+const ASSIGNMENT =
+  /^(?:set|reset) (?:local |session (?!authorization))?(?<name>session authorization|time zone|[\w.$]+)/;
+const SET_CONFIG_NAME = /set_config \( (?:'(?<name>[^']*)'|\$(?<number>\d+))/g;
+/** The settings that have a command of their own. */
+const SPELLINGS: ReadonlyMap<string, string> = new Map([
+  ["session authorization", "role"],
+  ["session_authorization", "role"],
+  ["time zone", "timezone"],
+  ["schema", "search_path"],
+]);
 
 const commandOf = (words: string[]) => words.join(" ").replaceAll(" . ", ".").replaceAll('"', "");
 
@@ -41,6 +51,24 @@ export function changedSettings(
     }
   }
   return changes;
+}
+
+/** Returns the settings that a text assigns, for its transaction or its session. */
+export function assignedSettings(text: string, parameters: readonly unknown[] = []): string[] {
+  if (effectsOf(text).isPlain) return [];
+
+  const names: string[] = [];
+  for (const words of tokenize(text)) {
+    const command = commandOf(words);
+    const assigned = ASSIGNMENT.exec(command)?.groups?.name;
+    if (assigned !== undefined) names.push(assigned);
+    if (words[0] !== "select" || words.includes("from")) continue;
+
+    for (const { groups } of command.matchAll(SET_CONFIG_NAME)) {
+      names.push(groups!.name ?? String(parameters[Number(groups!.number) - 1]).toLowerCase());
+    }
+  }
+  return names.map((name) => SPELLINGS.get(name) ?? name);
 }
 
 /** Values of settings, by name. */
