@@ -334,7 +334,7 @@ postgresTest("A setting that a domain would cut or round matches no row", async 
     await db.insert(rows).values({ tenant: own }).run();
 
     const countFor = (tenant: string) =>
-      db.actAs({ settings: { "app.tenant": tenant } }).select().from(rows)
+      db.actAs({ settings: { "app.tenant": tenant }, bypassPolicies: true }).select().from(rows)
         .where(matchesSetting(rows.tenant, "app.tenant")).count();
     assertEquals([await countFor(own!), await countFor(other!)], [1, 0]);
     assertEquals((await checkSchema(db, [rows])).statements, []);
