@@ -95,11 +95,11 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** Refuses a clause that would apply only to the first select of a set operation. */
   #refuseCombined(clause: string): void {
-    const [first] = this.#state.compounds;
-    if (first === undefined) return;
+    const last = this.#state.compounds.at(-1);
+    if (last === undefined) return;
     throw new DatabaseError(
       "bad_query",
-      `Cannot use ${clause} after ${first.operator}: give it to each select, ` +
+      `Cannot use ${clause} after ${last.operator}: give it to each select, ` +
         "or name the result with as() and select from that",
     );
   }
