@@ -65,6 +65,7 @@ const STEPS = {
   insert: {
     returning,
     values(draft) {
+      if (draft.copies && draft.chain.avoidsRefusal()) return;
       const { random, handle } = draft.chain;
       const draw = () => drawDoc(random, random.pick(handle.tenants), 3 + random.below(9));
       const rows = Array.from({ length: 1 + random.below(3) }, draw);
@@ -75,6 +76,7 @@ const STEPS = {
     },
     select(draft) {
       const { chain } = draft;
+      if (draft.rows.length > 0 && chain.avoidsRefusal()) return;
       const handle = chain.innerHandle();
       const [price, priceOf] = chain.amount();
       const fields = {

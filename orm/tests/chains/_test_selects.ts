@@ -130,6 +130,7 @@ function join(draft, method) {
 
 function joinLateral(draft, method) {
   const { chain, fields } = draft;
+  if (chain.world.isSqlite && chain.avoidsRefusal()) return;
   if (chain.world.isSqlite) chain.excuses.add("LATERAL on SQLite");
   const handle = chain.innerHandle();
   const tag = alias(tags, chain.newName());
@@ -145,8 +146,10 @@ function lock(draft, method) {
 }
 
 function combine(draft, method) {
-  const { chain, model, depth } = draft;
+  const { chain, depth } = draft;
+  if ((draft.model.order || draft.isLocked) && chain.avoidsRefusal()) STEPS.as(draft);
   draft.complete();
+  const { model } = draft;
   if (model.order || draft.isLocked) chain.excuses.add("an order or a lock before a set operation");
   const steps = depth < 2 ? chain.random.below(3) : 0;
   const other = new Draft(chain, chain.innerHandle(), depth + 1).takeSteps(steps);

@@ -168,6 +168,11 @@ export class Chain {
     return builder[method](...args);
   }
 
+  /** Whether to steer clear of a step that is always refused, and so tests little. */
+  avoidsRefusal() {
+    return this.random.chance(0.8);
+  }
+
   newName() {
     return `x${++this.#names}`;
   }
