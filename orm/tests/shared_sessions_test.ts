@@ -63,15 +63,19 @@ serverTest("`BEGIN`, `SET` and locks on a pool are refused before they run", asy
 
 postgresTest("no statement is queued behind another caller's wait for a lock", async () => {
   const url = await cluster.createDatabase();
-  await using holder = await PostgresConnection.connect(url);
   await using pool = new PostgresPool(url, { max: 2 });
+  await using holder = await PostgresConnection.connect(url);
   await holder.script("CREATE TABLE w AS SELECT 1 AS n");
   await holder.script("BEGIN; UPDATE w SET n = 2");
 
-  const leases = [await pool.acquire(), await pool.acquire()];
+  await using first = await pool.acquire();
+  await using second = await pool.acquire();
   const update = pool.query("UPDATE w SET n = n + 1");
   const reads = [1, 2, 3, 4].map(() => pool.query("SELECT 1"));
-  for (const lease of leases) await lease.release();
+  await first.release();
+  assertEquals(pool.statistics.waiting, 4);
+
+  await second.release();
   // The lock's holder awaits the reads, so one that is behind the update would never end.
   await Promise.all(reads);
 
@@ -83,17 +87,16 @@ postgresTest("no statement is queued behind another caller's wait for a lock", a
 postgresTest("callers that wait are queued behind a read that has been quick", async () => {
   using _clock = new StoppedClock();
   await using pool = new PostgresPool(cluster.url, { max: 2 });
-  const leases = [await pool.acquire(), await pool.acquire()];
+  await using _busy = await pool.acquire();
   const burst = () => Array.from({ length: 8 }, () => pool.query("SELECT 1"));
 
   for (const expected of [7, 4]) {
+    const lease = await pool.acquire();
     const reads = burst();
-    await leases[0].release();
+    await lease.release();
     assertEquals(pool.statistics.waiting, expected);
     await Promise.all(reads);
-    leases[0] = await pool.acquire();
   }
-  for (const lease of leases) await lease.release();
 });
 
 postgresTest(
