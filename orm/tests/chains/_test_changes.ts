@@ -84,6 +84,7 @@ const STEPS = {
         id: add(docs.id, 4),
         shop: docs.shop,
         n: docs.n,
+        fee: docs.fee,
         price,
       };
       draft.call("select", handle.session.select(fields).from(docs));

@@ -12,6 +12,7 @@ export const docs = table("docs", {
   shop: text(),
   n: integer(),
   price: per(100),
+  fee: per(1_000),
   version: integer().notNull().default(1),
   deletedAt: timestamp(),
 }, (t) => ({ primaryKey: [t.tenant, t.id], softDelete: t.deletedAt, version: t.version }));
@@ -52,6 +53,7 @@ export function drawDoc(random, tenant, id) {
     shop: random.pick(SHOPS),
     n: random.pick([1, 2, 3, null]),
     price: random.pick(AMOUNTS),
+    fee: random.pick(AMOUNTS),
   };
 }
 
@@ -222,7 +224,14 @@ export class Chain {
 
   /** Draws an expression on mapped columns of `docs`, as SQL and as a function of a row. */
   amount() {
-    return [docs.price, (row) => row.price];
+    if (this.random.chance(0.7)) return [docs.price, (row) => row.price];
+
+    this.excuses.add("mixed mappings");
+    return this.random.pick([
+      [docs.fee, (row) => row.fee],
+      [orm.add(docs.price, docs.fee), (row) => row.price + row.fee],
+      [orm.add(docs.price, docs.id), (row) => row.price + row.id],
+    ]);
   }
 }
 
