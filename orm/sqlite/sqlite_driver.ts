@@ -18,6 +18,7 @@ import type {
 } from "../driver.ts";
 import { translate } from "./sqlite_errors.ts";
 import { DatabaseError } from "../errors.ts";
+import { refuseOpenScript } from "./_open_script.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { sqliteDialect } from "./sqlite_dialect.ts";
 import { wholeText } from "./_whole_text.ts";
@@ -191,6 +192,11 @@ export class SqliteDriver implements Driver {
     if (this.#closed || !this.#database.isTransaction) return;
     this.#detachCursors();
     this.#database.exec("ROLLBACK");
+  }
+
+  /** Refuses a script that leaves its transaction open. */
+  checkScript(text: string): void {
+    refuseOpenScript(text);
   }
 
   /** Runs one statement, at once where no transaction is in progress. */
