@@ -151,7 +151,7 @@ const MODELS_OPTIONS = {
 const SCHEMA_OPTION = { "--schema <name>...": "A further schema of PostgreSQL." } as const;
 const CHANGE_OPTIONS = {
   ...MIGRATE_OPTIONS,
-  "--allow-loss": "Allow whatever loses data or weakens a guard.",
+  "--allow-loss": "Allow whatever loses data, weakens a guard or drops a rule.",
   "--allow-loss-of <loss>...": 'Allow this loss alone, as it is named: "column users.age".',
   "--dry-run": "Run everything, then roll back.",
 } as const;

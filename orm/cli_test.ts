@@ -412,16 +412,16 @@ ifAllowed.test("`migrate up --allow-newer` accepts the database of a newer relea
   assertStringIncludes(lines[0]!, "0002_a");
 });
 
-ifAllowed.test("`migrate up` lists what it applied before a refusal, and names the flag", async () => {
+ifAllowed.test("`migrate up` refuses a loss before it applies anything, and names the flag", async () => {
   using folder = temporaryFolder();
   await running("migrate", "generate", "start", ...projectWith(folder.path, "name: orm.text()"));
   const flags = projectWith(folder.path, "");
   await running("migrate", "generate", "drop", ...flags);
 
   const { code, lines } = await running("migrate", "up", ...flags);
-  assertEquals([code, lines[0]], [1, "applied 0001_start"]);
-  assertStringIncludes(lines[1]!, "0002_drop");
-  assertStringIncludes(lines[1]!, '--allow-loss-of "column users.name"');
+  assertEquals([code, lines.length], [1, 1]);
+  assertStringIncludes(lines[0]!, "0002_drop");
+  assertStringIncludes(lines[0]!, '--allow-loss-of "column users.name"');
 });
 
 ifAllowed.test("`migrate check` introduces the statements that the models need", async () => {

@@ -281,6 +281,7 @@ export { sql } from "./sqlite/sql_template.ts";
 export type {
   ColumnDescription,
   ConstraintDescription,
+  GrantDescription,
   OtherDescription,
   ReferenceDescription,
   Renames,
@@ -304,6 +305,7 @@ export {
   type ColumnMap,
   type ColumnsOf,
   type ForeignKeyDefinition,
+  type Grants,
   type IndexDefinition,
   type InferInsert,
   type InferSelect,

@@ -6,7 +6,8 @@ import { BAD_QUERY, guarding } from "./base/options.ts";
 import type { AlsoTaken } from "./values/temporal.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { AS_SOURCE, describe, identifier, type Sql, sql } from "./sql.ts";
+import type { Order } from "./expressions/order.ts";
+import { AS_SOURCE, describe, identifier, type Sql, sql, type SqlChunk } from "./sql.ts";
 import { withValuesOf } from "./values/units.ts";
 
 /**
@@ -29,15 +30,50 @@ export type ColumnMap = { [name: string]: ColumnBuilder<unknown, InsertMode> };
  * @category Tables and columns
  */
 export interface IndexDefinition {
-  /** Its name; made of the table's and the columns' where it is left out. */
+  /**
+   * Its name. An index on an expression needs one.
+   *
+   * @default {made of the names of the table and the columns}
+   */
   name?: string;
-  /** Its columns, in order. */
-  columns: readonly Column[];
+  /**
+   * Its columns or expressions, each with an order if it needs one: `desc(t.createdAt)`. On
+   * PostgreSQL, plain SQL may end in an operator class: ``sql`${t.title} gin_trgm_ops` ``.
+   */
+  columns: readonly (Sql | Order)[];
   /** Whether it is a unique index. */
   unique?: boolean;
   /** The condition of a partial index. */
   where?: Sql;
+  /**
+   * PostgreSQL's index method, such as `gin` or `brin`. SQLite makes an ordinary index.
+   *
+   * @default {"btree"}
+   */
+  using?: string;
+  /** Further columns that PostgreSQL stores in the index. SQLite leaves them out. @default {none} */
+  include?: readonly Column[];
+  /**
+   * Makes a generated migration build it without blocking writes to an existing table of
+   * PostgreSQL, after the migration's other changes are committed.
+   *
+   * @default {false}
+   */
+  concurrently?: boolean;
 }
+
+/**
+ * The privileges of PostgreSQL's roles on a table or a view, by the roles' names. `public` is every
+ * role.
+ *
+ * @category Tables and columns
+ */
+export type Grants = Readonly<
+  Record<
+    string,
+    readonly ("select" | "insert" | "update" | "delete" | "truncate" | "references" | "trigger")[]
+  >
+>;
 
 /**
  * A foreign key of several columns.
@@ -70,7 +106,8 @@ export interface Policy {
 
 /**
  * Options of a view on PostgreSQL. If one is left out, migrations keep what the database has, unless
- * an earlier model turned it on. SQLite refuses them; see {@linkcode allowUnguarded}.
+ * an earlier model turned it on. SQLite ignores `grants` and refuses the others; see
+ * {@linkcode allowUnguarded}.
  *
  * @category Tables and columns
  */
@@ -79,7 +116,7 @@ export interface ViewOptions {
    * Applies the privileges and policies of the role that reads the view. Otherwise those of its
    * owner apply, who usually sees every row. Needs PostgreSQL 15.
    *
-   * @default {as the database has it}
+   * @default {on if the view reads a table with row-level security, also through another view}
    */
   securityInvoker?: boolean;
   /**
@@ -95,6 +132,8 @@ export interface ViewOptions {
    * @default {as the database has it}
    */
   checkOption?: "local" | "cascaded" | false;
+  /** The privileges to grant; see {@linkcode TableOptions.grants}. @default {none} */
+  grants?: Grants;
 }
 
 /**
@@ -148,6 +187,13 @@ export interface TableOptions {
   forceRowSecurity?: boolean;
   /** The table's policies. Migrations keep further ones that were written by hand. @default {none} */
   policies?: readonly Policy[];
+  /**
+   * The privileges to grant on PostgreSQL: `{ app: ["select", "insert"] }`. The roles must exist.
+   * Migrations revoke only what a model once granted. SQLite has no roles, and ignores this.
+   *
+   * @default {none}
+   */
+  grants?: Grants;
 }
 
 /**
@@ -283,6 +329,18 @@ export type OrUndefined<Values> =
   | Values
   | { [K in keyof Values]: Values[K] | (undefined extends Values[K] ? undefined : never) };
 
+const PRIVILEGES = ["select", "insert", "update", "delete", "truncate", "references", "trigger"];
+
+/** The rule of the option `grants`. */
+export const GRANTS_RULE = {
+  expected: 'lists of privileges by role, such as { app: ["select", "insert"] }',
+  test: (grants: unknown): boolean =>
+    typeof grants === "object" && grants !== null && !Array.isArray(grants) &&
+    Object.values(grants).every((list) =>
+      Array.isArray(list) && list.every((privilege) => PRIVILEGES.includes(privilege))
+    ),
+} as const;
+
 const TABLE_RULES = {
   schema: "string",
   primaryKey: "array",
@@ -294,6 +352,7 @@ const TABLE_RULES = {
   version: "object",
   rowSecurity: "boolean",
   forceRowSecurity: "boolean",
+  grants: GRANTS_RULE,
   policies: {
     expected: "a list of what policy() returns",
     test: (list: unknown) =>
@@ -312,6 +371,9 @@ const INDEX_RULES = {
   columns: "array",
   unique: "boolean",
   where: "object",
+  using: "string",
+  include: "array",
+  concurrently: "boolean",
 } as const;
 const FOREIGN_KEY_RULES = { columns: "array", references: "function", options: "object" } as const;
 
@@ -576,6 +638,13 @@ export function nameOf({ name, options }: TableInfo): Sql {
   return options.schema === undefined ? identifier(name) : identifier(options.schema, name);
 }
 
+const NAMED_TABLES = new WeakMap<SqlChunk & object, TableInfo>();
+
+/** The models that a query reads. Those that it names in plain text are not among them. */
+export function tablesReadBy({ chunks }: Sql): TableInfo[] {
+  return chunks.flatMap((chunk) => typeof chunk === "object" && NAMED_TABLES.get(chunk) || []);
+}
+
 const SOURCES = new WeakMap<TableInfo, Sql>();
 
 /** A table, or the query behind it, as a FROM names it. */
@@ -586,7 +655,10 @@ export function sourceSql(info: TableInfo): Sql {
 function writeSource(info: TableInfo): Sql {
   const name = identifier(info.alias);
   if (info.source !== undefined) return sql`(${info.source}) AS ${name}`;
-  return info.alias === info.name ? nameOf(info) : sql`${nameOf(info)} AS ${name}`;
+
+  const stored = nameOf(info);
+  NAMED_TABLES.set(stored.chunks[0] as SqlChunk & object, info);
+  return info.alias === info.name ? stored : sql`${stored} AS ${name}`;
 }
 
 /** The columns of a table's primary key; empty where it has none. */

@@ -8,6 +8,7 @@ import type { Session } from "./session.ts";
 import { Sql } from "./sql.ts";
 import {
   type ColumnMap,
+  GRANTS_RULE,
   makeTable,
   TABLE,
   type Table,
@@ -31,13 +32,14 @@ function checkViewOptions(name: string, options: ViewOptions | undefined): ViewO
     securityBarrier: "boolean",
     checkOption: oneOf("local", "cascaded", false),
   } as const;
-  return checkOptions(`the view ${name}`, options, rules, guarding(...Object.keys(rules)));
+  const guards = guarding(...Object.keys(rules));
+  return checkOptions(`the view ${name}`, options, { ...rules, grants: GRANTS_RULE }, guards);
 }
 
 /**
  * Declares a view by its query. It is read like a table; `createTables()` and migrations create it, and
- * migrations replace it when the query changes. Over a table with policies, give it
- * `securityInvoker`: see {@linkcode ViewOptions}.
+ * migrations replace it when the query changes. Over a table with policies, it shows each role only
+ * that role's rows: see {@linkcode ViewOptions}.
  *
  * On SQLite, a view calculates with the stored values. If plain SQL has stored decimals with more digits
  * than their column's scale, it does not round them first, whereas a select does.

@@ -1,4 +1,5 @@
 import type { ValueKind } from "../dialect.ts";
+import type { TableName } from "../sql.ts";
 
 /**
  * A column as the database describes it.
@@ -96,6 +97,25 @@ export interface TableDescription {
   readonly indexes: ReadonlyMap<string, string>;
   /** Its constraints by their names; empty on SQLite, where they are in the statement. */
   readonly constraints: ReadonlyMap<string, ConstraintDescription>;
+  /**
+   * Set in the target of a diff to drop every index that it lacks. Otherwise an index with a method,
+   * an expression or an order stays.
+   */
+  readonly listsAllIndexes?: boolean;
+}
+
+/**
+ * A privilege that a model grants.
+ *
+ * @category Migrations
+ */
+export interface GrantDescription {
+  /** The table or the view. */
+  readonly table: TableName;
+  /** The role that gets it. */
+  readonly role: string;
+  /** `select`, `insert` and so on. */
+  readonly privilege: string;
 }
 
 /**
@@ -133,6 +153,10 @@ export interface SchemaDescription {
    * of a table or view and a name, such as `["tickets","policy own"]`. A diff leaves others alone.
    */
   readonly guards?: ReadonlySet<string>;
+  /** In a description of models for PostgreSQL, the privileges that they grant. */
+  readonly grants?: readonly GrantDescription[];
+  /** In a description of models for PostgreSQL, the names of the indexes to build concurrently. */
+  readonly concurrentIndexes?: readonly string[];
 }
 
 /**

@@ -1,10 +1,13 @@
+import { borrowedKeyOf } from "./borrowed_key.ts";
 import { activeGuards, FORCED, ROW_SECURITY } from "./declared_guards.ts";
+import { relationsIn } from "./relations_in.ts";
 import { forDefinition } from "../values/definition_constants.ts";
 import { fit } from "../statements/assignments.ts";
 import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
-import type { Column, ColumnDefinition, ReferenceOptions } from "../column.ts";
+import { Column, type ColumnDefinition, type ReferenceOptions } from "../column.ts";
 import type { Dialect, ValueKind } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
+import type { Order } from "../expressions/order.ts";
 import { Sql } from "../sql.ts";
 import {
   type IndexDefinition,
@@ -14,6 +17,7 @@ import {
   TABLE,
   type TableBase,
   type TableInfo,
+  tablesReadBy,
 } from "../table.ts";
 
 /** PostgreSQL cuts a longer name off. */
@@ -28,8 +32,8 @@ function names(dialect: Dialect, columns: readonly Column[]): string {
   if (columns.some((column) => typeof column?.name !== "string")) {
     throw new DatabaseError(
       "bad_query",
-      "An index or a key takes only columns, without desc(). For an expression, add a column " +
-        "with generatedAs(), or write the index in a migration.",
+      "A key takes only columns, and so does `include`. For an expression or an order, declare " +
+        "an index, with unique: true if it is a key.",
     );
   }
   return columns.map((column) => dialect.identifier(column.name)).join(", ");
@@ -112,18 +116,22 @@ function collatedType(dialect: Dialect, definition: ColumnDefinition): string {
 }
 
 /** The definition of one column. */
-export function columnSql(dialect: Dialect, column: Column, references: boolean): string {
+function columnSql(dialect: Dialect, info: TableInfo, column: Column, references: boolean): string {
   const { definition } = column;
-  const type = collatedType(dialect, definition);
+  const isBorrowed = borrowedKeyOf(info)?.key === column.key;
+  // SQLite numbers every key whose type is spelled INTEGER.
+  const needsOtherType = isBorrowed && dialect.name === "sqlite" && !definition.databaseType;
+  const type = needsOtherType ? "INT" : collatedType(dialect, definition);
   const parts = [
     dialect.identifier(column.name),
     dialect.kindComment?.(definition, type) ?? "",
     type,
   ];
-  const numbered = (definition.kind === "integer" || definition.kind === "bigint") &&
+  const numbered = !isBorrowed && (definition.kind === "integer" || definition.kind === "bigint") &&
     (definition.databaseType === undefined || dialect.numbersItself(definition.databaseType));
   if (definition.primaryKey) parts.push(numbered ? dialect.identity : "PRIMARY KEY");
-  if (definition.notNull && !(definition.primaryKey && numbered)) parts.push("NOT NULL");
+  const isNotNull = definition.notNull || needsOtherType;
+  if (isNotNull && !(definition.primaryKey && numbered)) parts.push("NOT NULL");
   if (definition.unique) parts.push("UNIQUE");
   if (definition.default !== undefined) {
     const { kind, default: given } = definition;
@@ -164,7 +172,9 @@ export function createTableSql(
 ): string {
   const info = table[TABLE];
   const { options } = info;
-  const lines = [...info.columns.values()].map((column) => columnSql(dialect, column, references));
+  const lines = [...info.columns.values()].map((column) =>
+    columnSql(dialect, info, column, references)
+  );
   if (options.primaryKey) lines.push(`PRIMARY KEY (${names(dialect, primaryKeyOf(info))})`);
   for (const unique of options.uniques ?? []) lines.push(`UNIQUE (${names(dialect, unique)})`);
   for (const [constraint, condition] of Object.entries(options.checks ?? {})) {
@@ -199,7 +209,49 @@ export function referenceSql(dialect: Dialect, table: TableBase): string[] {
 
 /** An index's own name, or else one made of the names of its table and its columns. */
 export function indexName(info: TableInfo, { name, columns }: IndexDefinition): string {
-  return name ?? [info.name, ...columns.map((column) => column.name), "index"].join("_");
+  if (name !== undefined) return name;
+
+  const keys = columns.map(expressionIn);
+  if (keys.every((key) => key instanceof Column)) {
+    return [info.name, ...keys.map((column) => column.name), "index"].join("_");
+  }
+  throw new DatabaseError("bad_query", `An index of ${info.name} on an expression needs a name`);
+}
+
+function expressionIn(key: Sql | Order): Sql {
+  const expression = key instanceof Sql ? key : key?.expression;
+  if (expression instanceof Sql) return expression;
+  throw new DatabaseError("bad_query", "An index takes columns, expressions, asc() and desc()");
+}
+
+/** What may follow an expression in plain SQL: an operator class, and an order. */
+const KEY_OPTIONS =
+  /(?:\s+[\w.]+_ops(?:\s*\([^()]*\))?)?(?:\s+(?:ASC|DESC))?(?:\s+NULLS\s+(?:FIRST|LAST))?\s*$/i;
+
+/** One key of an index. It puts NULL where a query with the same order does, which can then use it. */
+function indexKey(dialect: Dialect, key: Sql | Order): string {
+  const expression = expressionIn(key);
+  const isColumn = expression instanceof Column;
+  const text = isColumn ? dialect.identifier(expression.name) : inline(dialect, expression);
+  const { index: end } = KEY_OPTIONS.exec(text)!;
+  const written = isColumn ? text : `(${text.slice(0, end)})${text.slice(end)}`;
+  if (key instanceof Sql) return written;
+
+  const { direction, nulls } = key;
+  const isNotNull = isColumn && expression.definition.notNull;
+  const usual = isNotNull ? "" : dialect.nullOrder(direction);
+  // SQLite's indexes have no choice.
+  const place = dialect.name === "sqlite" ? "" : nulls === undefined ? usual : ` NULLS ${nulls}`;
+  return `${written} ${direction}${place}`;
+}
+
+/** The part of a `CREATE INDEX` between its table and its condition. */
+function indexContent(dialect: Dialect, { columns, using, include = [] }: IndexDefinition): string {
+  const keys = `(${columns.map((key) => indexKey(dialect, key)).join(", ")})`;
+  if (dialect.name === "sqlite") return keys;
+
+  const method = using === undefined ? "" : `USING ${dialect.identifier(using.toLowerCase())} `;
+  return method + keys + (include.length === 0 ? "" : ` INCLUDE (${names(dialect, include)})`);
 }
 
 /** The names and the statements of a table's indexes. `shorten` may change a default name. */
@@ -217,7 +269,7 @@ export function indexSql(
     const place = dialect.name === "sqlite"
       ? `${qualified({ name, schema: info.options.schema })} ON ${dialect.identifier(info.name)}`
       : `${dialect.identifier(name)} ON ${nameText(dialect, info)}`;
-    result.set(name, `CREATE ${unique}INDEX ${place} (${names(dialect, index.columns)})${where}`);
+    result.set(name, `CREATE ${unique}INDEX ${place} ${indexContent(dialect, index)}${where}`);
   }
   return result;
 }
@@ -241,6 +293,33 @@ export function tablesAmong(models: readonly TableBase[]): TableBase[] {
   return models.filter((model) => infoOf(model).view === undefined);
 }
 
+/** Whether a model is a table with row-level security, or a view that reads one. */
+function isGuarded(
+  dialect: Dialect,
+  info: TableInfo,
+  models: readonly TableInfo[],
+  visited: Set<TableInfo>,
+): boolean {
+  if (visited.has(info)) return false;
+  visited.add(info);
+  const query = info.view?.query;
+  if (query === undefined) return activeGuards(info).has(ROW_SECURITY);
+
+  const named = relationsIn(withLiterals(dialect, query));
+  return [...tablesReadBy(query), ...models.filter(({ name }) => named.includes(name))]
+    .some((other) => isGuarded(dialect, other, models, visited));
+}
+
+/** Whether a view needs `security_invoker`, since its owner's rights would bypass the policies. */
+function impliesInvoker(dialect: Dialect, info: TableInfo, models: readonly TableBase[]): boolean {
+  return dialect.name === "postgres" && info.view?.options?.securityInvoker === undefined &&
+    isGuarded(dialect, info, models.map(infoOf), new Set());
+}
+
+const REQUIRE_INVOKER = `DO $$ BEGIN IF current_setting('server_version_num')::int < 150000 THEN
+  RAISE 'A view over a table with policies needs PostgreSQL 15. To let it show every row, give it securityInvoker: false';
+END IF; END $$`;
+
 /** The statements that create the views among the models, each after those that it reads. */
 export function viewSql(dialect: Dialect, models: readonly TableBase[]): string[] {
   const left = new Map(
@@ -255,10 +334,13 @@ export function viewSql(dialect: Dialect, models: readonly TableBase[]): string[
       dialect.identifier(column.name ?? key)
     );
     const guards = dialect.name === "sqlite" ? [] : [...activeGuards(info)];
+    const isInvoker = impliesInvoker(dialect, info, models);
+    if (isInvoker) guards.unshift(["security_invoker", true]);
     const options = guards.map((option) => option.join("=")).join(", ");
     const head = `${nameText(dialect, info)} (${columns.join(", ")})`;
     return [
       ...namesIn(query).flatMap(create),
+      ...isInvoker ? [REQUIRE_INVOKER] : [],
       `CREATE VIEW ${head}${options && ` WITH (${options})`} AS ${query}`,
     ];
   };

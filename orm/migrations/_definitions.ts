@@ -1,4 +1,5 @@
 /** Reads what a generated statement does. Statements in any other form are not interpreted. */
+import { withoutConcurrently } from "./_concurrent_indexes.ts";
 import { withoutCasts } from "./_printed_text.ts";
 import { itemsOf, namesIn, normalize, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 
@@ -22,7 +23,8 @@ const ADD_CONSTRAINT = alter(
   `ADD (?:CONSTRAINT (?<name>${QUOTED}) )?(?<type>CHECK|UNIQUE|PRIMARY KEY|FOREIGN KEY) (?<value>.*?)`,
 );
 const CREATE_INDEX = pattern(
-  `CREATE (?:UNIQUE )?INDEX (?<name>${RELATION}) ON (?<table>${RELATION}) (?<value>.*?)`,
+  `CREATE (?:UNIQUE )?INDEX (?:CONCURRENTLY )?(?<name>${RELATION}) ` +
+    `ON (?<table>${RELATION}) (?<value>.*?)`,
 );
 const CREATE_VIEW = pattern(`CREATE VIEW (?<name>${RELATION}) .*?`);
 const CREATE_POLICY = pattern(
@@ -129,7 +131,7 @@ export function readDefinition(statement: string): Definition | undefined {
     return {
       type: "index",
       subject: indexSubject(index.name!),
-      value: normalize(statement),
+      value: normalize(withoutConcurrently(statement)),
       statement,
       table: keyIn(index.table!),
       columns: columnsIn(index.value!),

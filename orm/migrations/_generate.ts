@@ -1,20 +1,28 @@
 /** Generates a migration and its way back. */
+import { buildingConcurrently } from "./_concurrent_indexes.ts";
 import { diffManaged } from "./_diff_guards.ts";
 import { recordedGuards, renameGuards } from "./_guard_history.ts";
 import { guardRecords } from "./_guard_records.ts";
+import { diffGrants } from "./_grants.ts";
 import { guardsOf } from "./_guards.ts";
+import { withInvokerViews } from "./_invoker_views.ts";
+import { keepRules, listingAllIndexes } from "./_kept_rules.ts";
 import { nextNumber } from "./_order.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { inDatabaseSpelling } from "./_rename_spelling.ts";
+import { declaredRules, originsOf } from "./_rule_origins.ts";
+import { readRuleRecords, ruleRecords } from "./_rule_records.ts";
+import { seenRecords } from "./_table_events.ts";
 import { stepOf } from "./_step.ts";
 import { describeHistory, describeSteps } from "./_trial.ts";
-import { invert, migrationText } from "./schema_diff.ts";
+import { invert, migrationText, renameStatements } from "./schema_diff.ts";
 import { withKinds } from "../sqlite/sqlite_kinds.ts";
 import { declaredIn, viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
 import { partlyModelled } from "./_underscore_tables.ts";
 import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts";
 import type { TrialSite } from "./_trial_site.ts";
+import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Migration } from "./migrate.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
@@ -26,27 +34,39 @@ export async function migrationTo(
   title: string,
   given: Renames,
   db: TrialSite,
-): Promise<Migration | undefined> {
+): Promise<Required<Migration> | undefined> {
   const history = await describeHistory(migrations, db);
   const renames = inDatabaseSpelling(given, history, models);
   const partial = partlyModelled(history, models, migrations);
   const unmanaged = [...unmanagedTables(history, models, renames), ...partial];
   const present = withoutTables(history, unmanaged);
   const outside = madeOutside(migrations, history, models, db?.dialect.name ?? "sqlite");
+  const recorded = recordedGuards(migrations, renames.tables);
+  const modelled = withoutTables(models, [...outside, ...partial]);
+
+  const steps = migrations.map((one) => stepOf(one));
+  const renaming = renameStatements(db?.dialect ?? sqliteDialect, history, modelled, renames);
+  const renamed = renaming.length === 0
+    ? history
+    : await describeSteps(steps, [migrationText({ statements: renaming, losses: [] })], db);
+  const origins = await originsOf(migrations, history, db);
+  const kept = keepRules(history, modelled, origins, renamed, renames.tables);
   const target = withKeyCollations(
     present,
-    withoutTables(models, [...outside, ...partial]),
+    withInvokerViews(renamed, kept.target, recorded.declared),
     renames,
   );
 
   const texts = migrations.map(({ up }) => up);
   const views = [...viewKeys(target), ...declaredIn(texts)];
   const declared = target.guards ?? new Set<string>();
-  const recorded = recordedGuards(migrations, renames.tables);
   const guards = new Set([...declared, ...recorded.declared]);
   const wanted = { ...target, guards: declared };
   const up = await diffManaged(history, wanted, { views, guards, ignored: unmanaged }, renames, db);
-  if (up.statements.length === 0) return undefined;
+  const recordedRules = readRuleRecords(texts);
+  const grants = diffGrants(recordedRules, history, models, renames.tables);
+  if (up.statements.length + grants.up.length === 0) return undefined;
+
   const back = {
     tables: invert(renames.tables ?? {}),
     columns: Object.fromEntries(
@@ -60,10 +80,19 @@ export async function migrationTo(
   };
   const name = `${nextNumber(migrations)}_${title}`;
   const oldGuards = guardsOf(present);
-  const records = guardRecords(recorded, renameGuards(oldGuards.keys(), renames.tables), target);
-  const made = { name, up: records + migrationText(up), down: "" };
+  // An option that a view gets by default is not recorded, so it stays if its table is opened.
+  const implied = [...declared].filter((key) => !models.guards?.has(key));
+  const unrecorded = new Set([...renameGuards(oldGuards.keys(), renames.tables), ...implied]);
+  const records = guardRecords(recorded, unrecorded, target);
+  const text = migrationText({
+    statements: buildingConcurrently([...up.statements, ...grants.up], renamed, models),
+    losses: [...up.losses, ...kept.losses],
+  });
   // The way back starts from what the step makes, which keeps what models cannot say.
-  const after = await describeSteps(migrations.map((one) => stepOf(one)), [made.up], db);
+  const after = await describeSteps(steps, [text], db);
+  const rules = ruleRecords(recordedRules, declaredRules(after, models));
+  const seen = seenRecords(migrations, records + text, history);
+  const made = { name, up: records + seen + rules + text };
   const before = (db?.dialect.name ?? "sqlite") === "sqlite"
     ? withKinds(present, renames)
     : present;
@@ -76,7 +105,16 @@ export async function migrationTo(
     guards: new Set([...renameGuards(guards, back.tables), ...returning]),
     ignored: unmanaged,
   };
-  const diffBack = (to: SchemaDescription) => diffManaged(after, to, managed, back, db);
+  const diffBack = async (to: SchemaDescription) => {
+    const { statements, losses } = await diffManaged(
+      after,
+      listingAllIndexes(to),
+      managed,
+      back,
+      db,
+    );
+    return { statements: [...statements, ...grants.down], losses };
+  };
   try {
     return { ...made, down: migrationText(await diffBack(before)) };
   } catch (error) {

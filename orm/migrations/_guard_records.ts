@@ -30,7 +30,7 @@ export const isSwitch = (key: string): boolean =>
   [ROW_SECURITY, FORCED].includes(readGuardKey(key)[1]);
 
 /** The rest of each line that begins with `mark`. */
-function recordsIn(text: string, mark: string): string[] {
+export function recordsIn(text: string, mark: string): string[] {
   if (!text.includes(mark)) return [];
   return text.trimStart().split(/\r?\n/).filter((line) => line.startsWith(mark))
     .map((line) => line.slice(mark.length).trim());

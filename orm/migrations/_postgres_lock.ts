@@ -31,8 +31,12 @@ const SESSION = `SELECT pg_backend_pid(), coalesce(hashtext(current_schema()), 0
   version() LIKE '%linux%' AND current_setting('client_connection_check_interval', true) = '0'`;
 /** Makes the server notice within a long statement that its client has been killed. */
 const CHECK_CLIENT = "SET LOCAL client_connection_check_interval = 1000";
-/** At this level, an idle transaction has no snapshot. */
-const BEGIN_HOLDING = `BEGIN ISOLATION LEVEL READ COMMITTED;
+/**
+ * At a stricter level, the snapshot would be older than the lock, and miss what its last holder has
+ * committed. At this one, an idle transaction has no snapshot either.
+ */
+export const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
+const BEGIN_HOLDING = `${BEGIN};
   SELECT set_config(name, '0', true) FROM pg_settings
   WHERE name IN ('idle_in_transaction_session_timeout', 'transaction_timeout')`;
 
@@ -72,7 +76,7 @@ export class PostgresLock {
     this.#log = safeLog(log);
     this.#schemaKey = schemaKey;
     this.#maxWaitMs = maxWaitMs ?? Infinity;
-    this.#begin = canCheck ? `BEGIN; ${CHECK_CLIENT}` : "BEGIN";
+    this.#begin = canCheck ? `${BEGIN}; ${CHECK_CLIENT}` : BEGIN;
   }
 
   async begin(): Promise<void> {

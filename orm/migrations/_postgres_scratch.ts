@@ -228,7 +228,8 @@ class Scratch extends PostgresTrial implements TrialRules {
     reported.add(statement);
     console.warn(
       `The replay left out a statement that is not safe in the live database: ${statement}\n` +
-        "If it changes tables, add --shadow-database.",
+        "To replay it, give a shadow database: the option shadowDatabase, or --shadow-database " +
+        "on the command line.",
     );
   }
 

@@ -13,6 +13,7 @@ import { checkGuards } from "./_guard_history.ts";
 import { rebaseSqlite } from "./_rebase_sqlite.ts";
 import { rebaseStatements } from "./_rebase_statements.ts";
 import { checkTargets } from "./_sqlite_targets.ts";
+import { checkTableEvents } from "./_table_events.ts";
 import type { RebasedStep, Step } from "./_step.ts";
 import { REBUILD } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
@@ -29,7 +30,7 @@ export async function rebase(
   steps: readonly Step[],
 ): Promise<RebasedStep[]> {
   const rebased = rebaseStatements(steps, dialect.name);
-  if (dialect.name !== "sqlite") return checkGuards(rebased);
+  if (dialect.name !== "sqlite") return checkTableEvents(checkGuards(rebased));
 
   const dropsTables = steps.some(({ text }) =>
     text.includes(REBUILD) || text.includes("DROP TABLE")

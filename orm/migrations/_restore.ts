@@ -6,8 +6,8 @@
  *
  * @module
  */
+import type { RunStatement } from "./_all_rows.ts";
 import { findDrifted, statementFor } from "./_drift.ts";
-import { seeingAllRows } from "./_key_validation.ts";
 import {
   type Address,
   dependentsOf,
@@ -18,7 +18,6 @@ import {
 import { type Privileges, readPrivileges, restorePrivileges } from "./_privileges.ts";
 import { objectNameOf } from "./_postgres_names.ts";
 import { creationsOf, type Recreation, type Recreations } from "./_recreations.ts";
-import { runStatement } from "./_run_statement.ts";
 import { statementsOf } from "./_step.ts";
 import { lockViews } from "./_view_locks.ts";
 import { read } from "./schema_diff.ts";
@@ -37,6 +36,8 @@ const HAS_PLAIN_TYPE = `SELECT 1 FROM pg_attribute JOIN pg_type t ON t.oid = att
 const IN_THE_WAY = ["0A000", "2BP01"];
 const UNDEFINED_COLUMN = "42703";
 const HAS_ROW_SECURITY = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
+const OWNS_GUARDED = `SELECT 1 FROM pg_class v, pg_class t
+  WHERE v.oid = to_regclass($1) AND t.relrowsecurity AND pg_has_role(v.relowner, t.relowner, 'USAGE')`;
 const IS_PRESENT = "SELECT 1 WHERE to_regclass($1) IS NOT NULL";
 
 /** The way a statement takes an object's dependents along. */
@@ -58,6 +59,7 @@ interface Found {
 
 class Restoration {
   readonly #connection: DriverConnection;
+  readonly #run: RunStatement;
   /** By their ids, each before whatever it depends on. */
   readonly #saved = new Map<string, Saved>();
   readonly #droppedColumns: readonly string[];
@@ -65,10 +67,12 @@ class Restoration {
 
   constructor(
     connection: DriverConnection,
+    run: RunStatement,
     { droppedColumns }: Recreations,
     history: readonly string[],
   ) {
     this.#history = history;
+    this.#run = run;
     this.#connection = connection;
     this.#droppedColumns = droppedColumns;
   }
@@ -157,11 +161,7 @@ class Restoration {
       namesIn(definition).some((name) => this.#droppedColumns.includes(name));
     if (mayGo) await this.#connection.script("SAVEPOINT _restore");
     try {
-      await seeingAllRows(
-        this.#connection,
-        [definition],
-        () => this.#connection.script(definition),
-      );
+      await this.#run({ text: definition });
     } catch (error) {
       const lacksColumn = error instanceof DatabaseError && error.sqlState === UNDEFINED_COLUMN;
       if (!mayGo || !lacksColumn) throw error;
@@ -189,15 +189,14 @@ class Restoration {
       object.properties.emptiness === null;
     if (!isFilled || await readObject(this.#connection, object) === undefined) return;
     if ((await read(this.#connection, HAS_ROW_SECURITY)).length === 0) return;
-    await this.#connection.script(`REFRESH MATERIALIZED VIEW ${object.relation}`);
-  }
 
-  /** The definitions of the saved constraints that PostgreSQL rebuilds by itself. */
-  get rebuilt(): string[] {
-    return [...this.#saved.values()].filter(({ object, isLifted }) =>
-      object.kind === "constraint" && !isLifted
-    )
-      .flatMap(({ object }) => object.definition ?? []);
+    // A refresh runs as the view's owner, who must not get rows of a table that is not theirs.
+    const refresh = `REFRESH MATERIALIZED VIEW ${object.relation}`;
+    const ownsTables = (await read(this.#connection, OWNS_GUARDED, object.relation)).length > 0;
+    if (ownsTables) return await this.#run({ text: refresh });
+    await this.#connection.script(
+      `SET LOCAL row_security = on; ${refresh}; SET LOCAL row_security = off`,
+    );
   }
 
   /** Restores all that was saved. */
@@ -233,13 +232,14 @@ function withObstacle(error: unknown): never {
 /** Runs a step's text, within its transaction. */
 export async function runRestoring(
   connection: DriverConnection,
+  run: RunStatement,
   text: string,
   recreations: Recreations,
   history: readonly string[],
 ): Promise<void> {
   await lockViews(connection, recreations);
   const drifted = await findDrifted(connection, recreations);
-  const restoration = new Restoration(connection, recreations, history);
+  const restoration = new Restoration(connection, run, recreations, history);
   const definitions = new Map<Recreation, string | null | undefined>();
   const drops = new Map(recreations.objects.map((object) => [object.dropAt, object]));
   const creates = new Map(recreations.objects.map((object) => [object.createAt, object]));
@@ -259,12 +259,9 @@ export async function runRestoring(
     const live = created && definitions.get(created);
     if (typeof live === "string") {
       const sql = statementFor(created!, live, drifted.has(created!));
-      const create = () => seeingAllRows(connection, [sql], () => connection.script(sql));
-      await naming(created!.address, "restore", create);
+      await naming(created!.address, "restore", () => run({ text: sql }));
     } else {
-      const validated = retyped === undefined ? [statement.text] : restoration.rebuilt;
-      await seeingAllRows(connection, validated, () => runStatement(connection, statement))
-        .catch(withObstacle);
+      await run(statement).catch(withObstacle);
     }
   }
   await restoration.finish();

@@ -5,6 +5,8 @@
  *
  * @module
  */
+import { needsAllRows, runAlone, seeingAllRows } from "./_all_rows.ts";
+import { withoutConcurrently } from "./_concurrent_indexes.ts";
 import { editStatements } from "./_edit_statements.ts";
 import type { MigrationLock } from "./_lock.ts";
 import { runStatement } from "./_run_statement.ts";
@@ -75,7 +77,7 @@ export async function rehearseParts({ dialect, step, progress, apply }: StepRun)
       `Migration ${step.name} runs without a transaction: it cannot be tried`,
     );
   }
-  for (const part of partsOf(step.text, dialect)) await apply(part);
+  for (const part of partsOf(step.text, dialect)) await apply(withoutConcurrently(part));
 }
 
 /** The number of statements that an earlier attempt has run. */
@@ -109,6 +111,7 @@ async function dropInvalidIndex(connection: DriverConnection, statement: string)
 export async function runInParts(run: StepRun): Promise<void> {
   const { dialect, connection, lock, table, migration, step, settings } = run;
   const statements = statementsIn(step.text, dialect.name);
+  const isPostgres = dialect.name === "postgres";
   const controls = statements.map(({ text }) => transactionControlOf(text));
   const parts = partsOf(step.text, dialect);
   const start = startOf(run, statements);
@@ -137,7 +140,7 @@ export async function runInParts(run: StepRun): Promise<void> {
   for (const { text } of statements.slice(0, start)) {
     if (SETS_SESSION.test(text)) await connection.script(text);
   }
-  if (run.progress !== null && !isOpen && dialect.name === "postgres") {
+  if (run.progress !== null && !isOpen && isPostgres) {
     await dropInvalidIndex(connection, statements[start]?.text ?? "");
   }
 
@@ -163,14 +166,17 @@ export async function runInParts(run: StepRun): Promise<void> {
     } else if (isOpen) {
       await run.apply(parts[controls.slice(0, at).filter(Boolean).length]!);
       while (at + 1 < statements.length && controls[at + 1] === undefined) at++;
-    } else if (CHANGES_ROWS.test(statement.text)) {
+    } else if (
+      CHANGES_ROWS.test(statement.text) || (isPostgres && await needsAllRows(connection, statement))
+    ) {
       await lock.begin();
-      await runStatement(connection, statement);
+      if (isPostgres) await seeingAllRows(connection, statement.text, (run) => run(statement));
+      else await runStatement(connection, statement);
       await record(at + 1);
       await connection.script("COMMIT");
     } else {
       // After a kill, only this statement is in doubt.
-      await runStatement(connection, statement);
+      await (isPostgres ? runAlone : runStatement)(connection, statement);
       await outsideTransaction(() => record(at + 1));
     }
   }

@@ -32,10 +32,16 @@ export function keyOfPart({ type, table, words }: SchemaPart): string {
   return JSON.stringify([type, table, ...words]).toLowerCase();
 }
 
+/** The column of an enumeration's check; `undefined` for any other constraint. */
+export function labelledColumn(sql: string): string | undefined {
+  if (!LABEL_CHECK.test(sql.replaceAll(LITERAL, "'").replaceAll("::text", ""))) return undefined;
+  return namesIn(sql.slice(sql.search(/CHECK \(/i))).slice(1).find((word) => word !== "(");
+}
+
 /** The parts of an enumeration's check; `undefined` for any other constraint. */
 function labelParts(table: string, sql: string): SchemaPart[] | undefined {
-  if (!LABEL_CHECK.test(sql.replaceAll(LITERAL, "'").replaceAll("::text", ""))) return undefined;
-  const column = namesIn(sql.slice(sql.search(/CHECK \(/i))).slice(1).find((word) => word !== "(")!;
+  const column = labelledColumn(sql);
+  if (column === undefined) return undefined;
   const labels = (sql.match(LITERAL) ?? []).map((label): SchemaPart => ({
     type: "label",
     table,

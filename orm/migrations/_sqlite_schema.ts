@@ -377,14 +377,13 @@ function hasOwnRowid(source: ParsedTable, target: ParsedTable): boolean {
   });
 }
 
-/** What an index is about, whatever its name. */
-function indexMeaning(sql: string): { meaning: string; columns: string; isPlain: boolean } {
+/** The meaning of an index, whatever its name. */
+export function indexMeaning(sql: string): { meaning: string; columns: string; isPlain: boolean } {
   const tokens = tokensOf(sql);
   const start = tokens.indexOf("(");
   const unique = tokens[1]?.toUpperCase() === "UNIQUE";
   const rest = normalize(portable(writeTokens(tokens.slice(start)))).replaceAll(" asc", "");
   const columns = /^\( ([^()]*) \)$/.exec(rest)?.[1]?.replaceAll(" , ", ",") ?? "";
-  // Models know indexes on columns alone, with a condition.
   const isPlain = /^\( [^()]* \)(?: where .*)?$/.test(rest) &&
     !/ (?:desc|collate) /.test(rest.split(")")[0]!);
   return {
@@ -395,8 +394,8 @@ function indexMeaning(sql: string): { meaning: string; columns: string; isPlain:
 }
 
 /**
- * The indexes that go and come: those that models cannot say stay, and so do those that say the same
- * under another name. `uniques` is what unique indexes see to, `all` what a table that was built anew
+ * The indexes that go and come: those stay that say the same under another name; see also
+ * `listsAllIndexes`. `uniques` is what unique indexes see to, `all` what a table that was built anew
  * needs.
  */
 function diffIndexes(
@@ -426,7 +425,8 @@ function diffIndexes(
     const clause: Clause = { kind: "unique", meaning: one.columns, written: "" };
     const isUnique = one.columns !== "" && isAmong(clause, wanted);
     const usesGone = tokensOf(one.sql).some((token) => names.has(unquote(token).toLowerCase()));
-    if ((isUnique || !one.isPlain) && !usesGone && !target.indexes.has(one.name)) kept.push(one);
+    const isLeftAlone = !one.isPlain && !target.listsAllIndexes;
+    if ((isUnique || isLeftAlone) && !usesGone && !target.indexes.has(one.name)) kept.push(one);
     else dropped.push(`DROP INDEX ${quote(one.name)}`);
   }
   for (const { columns } of kept) {

@@ -42,11 +42,14 @@ export function checkUp({ name, up }: { readonly name: string; readonly up: stri
 
 /** Makes the step that applies a migration, or reverts it. */
 export function stepOf(
-  { name, up, down }: { readonly name: string; readonly up: string; readonly down: string },
+  { name, up, down }: {
+    readonly name: string;
+    readonly up: string;
+    readonly down?: string | undefined;
+  },
   isUp = true,
 ): Step {
   checkUp({ name, up });
-  // JavaScript may leave it out.
   down ??= NO_DOWN_FILE;
   return isUp ? { name, text: up, inverse: down, isUp } : { name, text: down, inverse: up, isUp };
 }

@@ -1,10 +1,13 @@
 /** Runs models and migrations in an empty schema. */
+import { withoutConcurrently } from "./_concurrent_indexes.ts";
 import { guardKey } from "./_guards.ts";
 import { withoutOutsideTables } from "./_outside_tables.ts";
 import { rebase } from "./_rebase.ts";
 import { type Step, stepOf } from "./_step.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
+import { declaredGrants } from "../ddl/declared_grants.ts";
+import { concurrentIndexes } from "../postgres/postgres_create.ts";
 import { declaredGuards } from "../ddl/declared_guards.ts";
 import { keyOf, NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
 import { DatabaseError } from "../errors.ts";
@@ -29,7 +32,9 @@ export async function onConnection<T>(
 export function trialTexts(texts: readonly string[]): string[] {
   // A schema without rows needs no index to be built beside its use.
   return withLabelsFromStart(texts).map((text) =>
-    NO_TRANSACTION.test(text) ? text.replaceAll(/\bCONCURRENTLY\b/gi, "") : text
+    NO_TRANSACTION.test(text)
+      ? text.replaceAll(/\bCONCURRENTLY\b/gi, "")
+      : withoutConcurrently(text)
   );
 }
 
@@ -89,7 +94,14 @@ export function describeTables(
         const relation = keyOf({ name: info.name, schema: info.options.schema });
         return [...declaredGuards(info).keys()].map((name) => guardKey(relation, name));
       });
-      return guards.length === 0 ? description : { ...description, guards: new Set(guards) };
+      const grants = tables.map(infoOf).flatMap(declaredGrants);
+      const concurrent = concurrentIndexes(tables);
+      return {
+        ...description,
+        ...guards.length > 0 && { guards: new Set(guards) },
+        ...grants.length > 0 && { grants },
+        ...concurrent.length > 0 && { concurrentIndexes: concurrent },
+      };
     });
   });
 }

@@ -4,8 +4,8 @@
  *
  * @module
  */
+import { messageOf } from "../../_internal/message_of.ts";
 import type { Rule } from "../../_internal/options.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
 import { findOutsideTables } from "./_outside_tables.ts";
 import { createdIn, rolesCreatedIn } from "./_postgres_names.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
@@ -63,13 +63,14 @@ const MAY_CREATE_SCHEMA = "SELECT 1 WHERE has_database_privilege(current_databas
 /** Stops a trial. A `DatabaseError` would be taken for the failure of a migration. */
 class TrialRefusal extends Error {}
 
-const warnOfNoTrial = /* @__PURE__ */ warnOnce("GROUNDWORK_MIGRATIONS_NOT_TRIED");
+/** The error of a command that needs a trial, and has no place for it. */
+export class NoTrialError extends DatabaseError {}
 
 /** Runs a function with trials in the live database, and calls `onDenied` if the role may run none. */
 async function inLiveDatabase<T>(
   dialect: Dialect,
   migrations: readonly Pick<Migration, "name" | "up">[],
-  onDenied: () => void,
+  onDenied: () => never,
   run: (dialect: Dialect) => Promise<T>,
 ): Promise<T> {
   const scratch: SchemaDialect["scratch"] = async (live, trial) => {
@@ -81,7 +82,7 @@ async function inLiveDatabase<T>(
     return await run(withScratch(dialect, scratch));
   } catch (error) {
     if (!(error instanceof TrialRefusal)) throw error;
-    throw new DatabaseError("bad_query", error.message);
+    throw new NoTrialError("bad_query", error.message);
   }
 }
 
@@ -92,16 +93,12 @@ function refuseTrial(lastResort: string): never {
   );
 }
 
-/** Says why no trial can run, given the reason why the engine has run none. */
-function reportNoTrial(failure: unknown): void {
-  if (failure instanceof EngineUnavailable) {
-    refuseTrial(`make the SQL engine available. ${failure.message}`);
-  }
-  // No import would help here, and the server may well run these migrations.
-  warnOfNoTrial(
-    "Cannot replay the migrations to check them: the SQL engine cannot run them, and the role " +
-      "may not create a schema. Grant it CREATE on the database, or give a shadowDatabase",
-  );
+/** Refuses a trial, given the reason why the engine has run none. */
+function refuseAfter(failure: unknown): never {
+  const remedy = failure instanceof EngineUnavailable
+    ? "make the SQL engine available"
+    : "change what the SQL engine cannot run";
+  refuseTrial(`${remedy}. ${messageOf(failure)}`);
 }
 
 /** The options of a command's trials. */
@@ -115,7 +112,7 @@ export interface TrialPlaces extends TrialOptions {
  * engine. If the engine cannot run them, the function runs again, with trials in the live database. It
  * must therefore change nothing.
  *
- * @throws {DatabaseError} If a trial is needed, there is no engine, and the role may not run one.
+ * @throws {DatabaseError} If a trial is needed, the engine cannot run it, and the role may not run one.
  */
 export async function withTrialDialect<T>(
   dialect: Dialect,
@@ -139,7 +136,7 @@ export async function withTrialDialect<T>(
     return await run(withScratch(dialect, scratch));
   } catch (error) {
     if (!(error instanceof EngineLimit) && !failures.has(error)) throw error;
-    return await inLiveDatabase(dialect, migrations, () => reportNoTrial(error), run);
+    return await inLiveDatabase(dialect, migrations, () => refuseAfter(error), run);
   }
 }
 

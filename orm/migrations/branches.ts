@@ -10,12 +10,13 @@ import {
 } from "./_conflicts.ts";
 import { checkTitle, migrationTo } from "./_generate.ts";
 import { restatedSwitches } from "./_guard_records.ts";
-import { dropsAnything, withBranchObjects } from "./_branch_objects.ts";
+import { dropsAnything } from "./_branch_objects.ts";
 import { areTwins, compareNames, nextNumber } from "./_order.ts";
 import { namePairsIn, repeatRenames } from "./_replaced_renames.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { StateTable } from "./_state_table.ts";
 import { JOINS, stepOf } from "./_step.ts";
+import { inAnyOrder } from "./_table_events.ts";
 import { describeHistory, describeTables, onConnection } from "./_trial.ts";
 import { TRIAL_RULES, type TrialSite, withTrialSite } from "./_trial_site.ts";
 import type { Database } from "../database.ts";
@@ -202,9 +203,6 @@ function withStepsAdvice(error: unknown): unknown {
  * row-level security and the other adds a policy. Under `migrate merge --replace`, the replaced
  * files get the ending `.replaced`, and the merge repeats their renames.
  *
- * A merge keeps an index that a branch added by hand. Declare it in the models, or the next
- * `generate` drops it.
- *
  * A hand-written or edited rebuild of a table runs as it is written. If it would drop another
  * branch's column, index, constraint, trigger or label, the two conflict: add those to its SQL, and
  * give it the next number. Do not just renumber a hand-written migration, since it then counts as
@@ -247,7 +245,7 @@ export async function mergeMigrations(
     /** The migrations to leave out, whose changes the merge then makes itself. @default {none} */
     replace?: readonly string[];
   } = {},
-): Promise<Migration | undefined> {
+): Promise<Required<Migration> | undefined> {
   const { replace = [], ...trial } = checkOptions(
     "mergeMigrations()",
     options,
@@ -277,7 +275,7 @@ async function joinBranches(
   title: string,
   renames: Renames,
   db: TrialSite,
-): Promise<Migration | undefined> {
+): Promise<Required<Migration> | undefined> {
   const replaced = migrations.filter(({ name }) => replace.includes(name));
   const kept = migrations.filter(({ name }) => !replace.includes(name));
 
@@ -299,19 +297,15 @@ async function joinBranches(
 
   if (made !== undefined && branches?.conflicts.length === 0 && replaced.length === 0) {
     if (await dropsAnything(kept, made, db)) made = undefined;
-  } else if (made !== undefined) {
-    const forked = (replaced.length === 0 ? branches : await branchesOf(migrations, db))
-      ?.migrations;
-    const extended = await withBranchObjects(target, kept, forked ?? [], made, db);
-    if (extended !== undefined) made = await migrationTo(kept, extended, title, renames, db);
   }
 
   if (branches === undefined) return made;
 
-  const up = made?.up ?? "";
-  const joined = kept.filter(({ name }) => branches.migrations.includes(name));
-  const statements = restatedSwitches(joined.map((migration) => migration.up), target)
-    .filter((statement) => !up.includes(statement));
+  const joined = kept.filter(({ name }) => branches.migrations.includes(name))
+    .map((migration) => migration.up);
+  const { text: up, restated } = inAnyOrder(made?.up ?? "", joined, target);
+  const switches = restatedSwitches(joined, target).filter((statement) => !up.includes(statement));
+  const statements = [...new Set([...switches, ...restated])];
   return {
     name: made?.name ?? `${nextNumber(kept)}_${title}`,
     up: `${JOINS}${branches.migrations.join(", ")}\n${up}${

@@ -2,11 +2,16 @@
 import { diffManaged } from "./_diff_guards.ts";
 import { migrationTo } from "./_generate.ts";
 import { type Guard, guardKey, guardsOf } from "./_guards.ts";
+import { missingGrants } from "./_grants.ts";
+import { withInvokerViews } from "./_invoker_views.ts";
+import { keepRules } from "./_kept_rules.ts";
+import { originsOf, unknownOrigins } from "./_rule_origins.ts";
+import { type Origins, rulesOf } from "./_rules.ts";
 import { withKeptPolicies } from "./_kept_policies.ts";
 import { intendedOptions } from "./_lost_options.ts";
 import { printedForm, withoutCasts } from "./_printed_text.ts";
 import { describeHistory, describeTables, onConnection } from "./_trial.ts";
-import { type TrialSite, withModelSite, withTrialSite } from "./_trial_site.ts";
+import { NoTrialError, type TrialSite, withModelSite, withTrialSite } from "./_trial_site.ts";
 import { schemasOf } from "./schema_diff.ts";
 import { viewKeys } from "./views.ts";
 import { withKeyCollations } from "../adoption/key_collations.ts";
@@ -44,8 +49,36 @@ export async function compareWithModels(
   const present = db.dialect.name === "sqlite"
     ? await db.exclusive((connection) => withHeldSizes(connection, found, target))
     : found;
-  const managed = { views: viewKeys(target), guards: target.guards ?? new Set<string>() };
-  return await diffManaged(present, withKeyCollations(present, target), managed, {}, db);
+
+  let kept = keepRules(present, target, unknownOrigins);
+  if (migrations !== undefined && kept.hasSurplus) {
+    const origins = await unlessFailing(() => liveOrigins(db, migrations, options));
+    if (!(origins instanceof DatabaseError)) kept = keepRules(present, target, origins);
+  }
+
+  const wanted = withKeyCollations(present, withInvokerViews(present, kept.target));
+  const managed = { views: viewKeys(wanted), guards: wanted.guards ?? new Set<string>() };
+  const { statements, losses } = await diffManaged(present, wanted, managed, {}, db);
+  return {
+    statements: [...statements, ...await missingGrants(db, all.grants ?? [])],
+    losses: [...losses, ...kept.losses],
+  };
+}
+
+/** The origins of a database's rules. One that no migration makes is as unknown as in a push. */
+function liveOrigins(
+  db: Database,
+  migrations: readonly Migration[],
+  options: TrialOptions,
+): Promise<Origins> {
+  return withTrialSite(db, migrations, options, async (site): Promise<Origins> => {
+    const history = await describeHistory(migrations, site);
+    const origins = await originsOf(migrations, history, site);
+    return (table, rule) => {
+      const isMade = rulesOf(history, table).some(({ key }) => key === rule.key);
+      return (isMade ? origins : unknownOrigins)(table, rule);
+    };
+  });
 }
 
 /** How a database's guards differ from those that its migrations make, in sentences. */
@@ -118,6 +151,7 @@ export async function compareGuards(
     withTrialSite(db, migrations, options, (site) => guardDifferences(db, migrations, site))
   );
   if (!(found instanceof DatabaseError)) return found;
+  if (found instanceof NoTrialError) throw found;
   return { faults: [], notes: [`The guards were not compared: ${found.message}`] };
 }
 

@@ -220,3 +220,96 @@ postgresTest("A branch cannot drop a table that another guards", async () => {
   await migrateUp(db, [...start, ...guarded, ...later], { allowLoss: true });
   assertEquals((await checkSchema(db, [tags])).statements, []);
 });
+
+const tags = table("tags", { name: text() });
+const archiveWith = (policies: string[]) =>
+  table("archive", { owner: text() }, (t) => ({
+    policies: policies.map((name) => policy(name, { using: matchesSetting(t.owner, "app.user") })),
+  }));
+const owners = orm.view("owners", { owner: text() }, orm.sql`SELECT owner FROM notes`);
+const RENAME = { tables: { notes: "archive" } };
+const REPLACE = "ALTER TABLE notes RENAME TO archive; CREATE TABLE notes (owner text);";
+
+/** Ways around the guard of another branch, each with the merged models. */
+const OPENINGS: {
+  name: string;
+  base?: string[];
+  open(
+    db: Database,
+    history: Migration[],
+    extra: TableBase[],
+  ): Promise<Migration | undefined> | string;
+  merged: TableBase[];
+}[] = [
+  {
+    name: "replaces the table",
+    open: (db, history, extra) =>
+      generateMigration(history, [archiveWith([]), ...notesWith([]), ...extra], "b", RENAME, db),
+    merged: [archiveWith([]), ...notesWith(["shared"])],
+  },
+  {
+    name: "replaces the table by hand",
+    open: () => REPLACE,
+    merged: [archiveWith(["shared"]), ...notesWith([])],
+  },
+  {
+    name: "adds a view of the table",
+    open: (db, history, extra) =>
+      generateMigration(history, [...notesWith([]), owners, ...extra], "b", {}, db),
+    merged: [...notesWith(["shared"]), owners],
+  },
+  {
+    name: "turns it off by hand",
+    base: ["own"],
+    open: () => "ALTER TABLE notes DISABLE ROW LEVEL SECURITY;",
+    merged: notesWith(["own", "shared"]),
+  },
+];
+
+for (const { name, base = [], open: opening, merged } of OPENINGS) {
+  postgresTest(`A branch that adds a policy conflicts with one that ${name}`, async () => {
+    await using generator = open(await cluster.createDatabase());
+    const start = await generateEach(generator, [], "start", [notesWith(base)]);
+    const ours = await generateEach(generator, start, "a", [notesWith([...base, "shared"])]);
+
+    // With a further migration, the two have different numbers.
+    for (const extra of [[], [tags]]) {
+      const theirs = await generateEach(
+        generator,
+        start,
+        "b",
+        extra.map((one) => [...notesWith(base), one]),
+      );
+      const up = await opening(generator, [...start, ...theirs], extra);
+      theirs.push(typeof up === "string" ? { name: `000${theirs.length + 2}_b`, up } : up!);
+      const both = [...start, ...ours, ...theirs];
+      const merge =
+        (await orm.mergeMigrations(both, [...merged, ...extra], "merge", {}, generator))!;
+
+      const options = { allowLoss: true };
+      for (const first of [ours, theirs]) {
+        await using db = open(await cluster.createDatabase());
+        await migrateUp(db, [...start, ...first], options);
+        await assertRejects(() => migrateUp(db, both, options), DatabaseError, "conflict: one ");
+        await migrateUp(db, [...both, merge], options);
+        assertEquals((await checkSchema(db, [...merged, ...extra])).statements, []);
+      }
+    }
+  });
+}
+
+postgresTest("A migration may replace a table whose guards it has all seen", async () => {
+  await using db = open(await cluster.createDatabase());
+  const start = await generateEach(db, [], "start", [notesWith([])]);
+  const history = [
+    ...start,
+    ...await generateEach(db, start, "a", [notesWith(["own"])]),
+    ...await generateEach(db, start, "b", [[...notesWith([]), tags]]),
+  ];
+  const replaced = [archiveWith(["own"]), ...notesWith([]), tags];
+  history.push((await generateMigration(history, replaced, "replace", RENAME, db))!);
+  const guarded = [archiveWith(["own"]), ...notesWith(["own"]), tags];
+  history.push(...await generateEach(db, history, "guard", [guarded]));
+  await migrateUp(db, history);
+  assertEquals((await checkSchema(db, guarded)).statements, []);
+});

@@ -101,6 +101,7 @@ postgresTest(
   async () => {
     await using db = open(await cluster.createDatabase());
     const history = await extend(db, await extend(db, [], {}), { isGuarded: false });
+    await migrateUp(db, history, { steps: 1 });
     await assertRejects(
       () => migrateUp(db, history),
       DatabaseError,

@@ -4,6 +4,7 @@ import { BAD_QUERY } from "../base/options.ts";
 
 import { compareWithModels } from "./check_database.ts";
 import { diffManaged } from "./_diff_guards.ts";
+import { withInvokerViews } from "./_invoker_views.ts";
 import { withViewColumns } from "./_postgres_catalog.ts";
 import { checkRenames } from "./_rename_spelling.ts";
 import { describeHistory, describeTables, diffDescriptions } from "./_trial.ts";
@@ -181,7 +182,7 @@ export async function diffSchemas(
 ): Promise<SchemaDiff> {
   checkRenames(renames);
   const present = withoutTables(from, unmanagedTables(from, to, renames));
-  const target = withKeyCollations(present, to, renames);
+  const target = withKeyCollations(present, withInvokerViews(present, to), renames);
   const { guards } = target;
   return await withModelSite(
     db,
@@ -194,7 +195,8 @@ export async function diffSchemas(
 }
 
 /**
- * Compares a database with the models, and returns the statements that it still needs, if any.
+ * Compares a database with the models, and returns the statements that it still needs, if any. They
+ * are those of {@linkcode pushSchema}, with its losses.
  *
  * @see {@linkcode introspect} for an example.
  *

@@ -294,7 +294,7 @@ Deno.test("`adoptDatabase()` notes migrations that make what is there, and no ot
   const first = await generateMigration([], [users], "start");
   await using db = memory();
   await db.createTables(users);
-  assertEquals(await adoptDatabase(db, [first!]), [first]);
+  assertEquals(await adoptDatabase(db, [first!]), [first!]);
   assertEquals(await migrateUp(db, [first!]), []);
   await assertRejects(() => adoptDatabase(db, [first!]), DatabaseError, "already");
   await using other = memory();

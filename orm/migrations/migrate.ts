@@ -16,7 +16,7 @@ import { checkRenames } from "./_rename_spelling.ts";
 import { checkTitle, migrationTo, noWayBack, whyNoWayBack } from "./_generate.ts";
 import { restoresSwitch } from "./_guard_records.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
-import { refuseLosses } from "./losses.ts";
+import { refusedLosses, refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
 import { readSettings, restoreSettings } from "./_session_settings.ts";
@@ -61,8 +61,8 @@ export interface Migration {
   readonly name: string;
   /** The statements that apply it. */
   readonly up: string;
-  /** The statements that revert it. */
-  readonly down: string;
+  /** The statements that revert it. @default {it cannot be reverted} */
+  readonly down?: string;
 }
 
 /**
@@ -365,7 +365,8 @@ function withLock(
         if (name !== undefined) {
           await withTrials((tried) => checkRevertible(tried, connection, applied, name));
         }
-        await prepare(found, true);
+        const first = await prepare(found, true);
+        if (first !== undefined) refuseNamedLosses(prepared.slice(first.history.length), options);
       }
 
       for (;;) {
@@ -432,6 +433,13 @@ function withLock(
       await settle(() => lock.release());
     }
   });
+}
+
+/** Refuses, before any step runs, the losses that the steps name. */
+function refuseNamedLosses(steps: readonly Step[], options: MigrateOptions): void {
+  const refused = steps.filter(({ text }) => refusedLosses(lossesOf(text), options).length > 0);
+  const losses = new Set(refused.flatMap(({ text }) => lossesOf(text)));
+  refuseLosses([...losses], options, refused.map(({ name }) => name).join(", "));
 }
 
 /**
@@ -700,8 +708,8 @@ export function migrateDown(
  * Generates the next migration from the difference between the models and the migrations so far. It
  * is for SQLite, or for the given database, which is not changed; see {@linkcode TrialOptions}.
  *
- * Migrations keep triggers, functions, PostgreSQL's `UNIQUE … DEFERRABLE`, and the policies and view
- * options that no model has declared. To remove one, write the migration by hand. In a rename, both
+ * It removes only what a model once declared. Indexes, constraints, defaults, policies, grants,
+ * triggers and functions that were written by hand stay; remove them by hand too. In a rename, both
  * `hourlyRate` and `hourly_rate` name a column in snake case.
  *
  * SQLite stores many types as `INTEGER` or `TEXT`, so generated tables record the real types in
@@ -720,7 +728,7 @@ export async function generateMigration(
   renames: Renames = {},
   db?: Database,
   options: TrialOptions = {},
-): Promise<Migration | undefined> {
+): Promise<Required<Migration> | undefined> {
   options = checkOptions("generateMigration()", options, TRIAL_RULES, BAD_QUERY);
   checkTitle(title);
   checkRenames(renames);
@@ -894,8 +902,11 @@ export async function adoptDatabase(
  * Brings a development database straight to what the models say, without migrations; returns the
  * statements that it ran. All of them happen or none.
  *
- * @throws {DatabaseError} With code `bad_query` if data would be lost without `allowLoss`, or rows have no
- * value for a new column.
+ * It has no history, so it cannot tell whether a constraint, a default or an index that the models
+ * lack was written by hand. Dropping one is a loss, such as `rule variants: check no_oversell`.
+ *
+ * @throws {DatabaseError} With code `bad_query` if data or a rule would be lost without `allowLoss`, or
+ * rows have no value for a new column.
  *
  * @example
  * ```ts

@@ -25,7 +25,7 @@ const readText = async (path: string) => decodeText(await Deno.readFile(path), p
 /** The contents of a folder of migrations. */
 export interface MigrationFolder {
   /** The migrations, in order. */
-  readonly migrations: Migration[];
+  readonly migrations: Required<Migration>[];
   /** The files that look like migrations but are not named like them. */
   readonly misnamed: readonly string[];
   /** These files, those with another extension, and the SQL files in numbered folders. */
@@ -65,7 +65,7 @@ export async function scanMigrations(folder: string): Promise<MigrationFolder> {
   const unread = new Set(listed);
   const names = [...unread].filter((file) => file.endsWith(UP))
     .map((file) => file.slice(0, -UP.length)).sort(compareNames);
-  const migrations: Migration[] = [];
+  const migrations: Required<Migration>[] = [];
   for (const name of names) {
     unread.delete(name + UP);
     migrations.push({
@@ -110,7 +110,7 @@ export async function readMigrations(
     /** Fails if the folder has no migrations. @default {false} */
     required?: boolean;
   } = {},
-): Promise<Migration[]> {
+): Promise<Required<Migration>[]> {
   const { required } = checkOptions(
     "readMigrations()",
     options,
@@ -131,7 +131,7 @@ export async function setAside(folder: string, { name, down }: Migration): Promi
 }
 
 /**
- * Writes a migration's two files; neither may exist yet.
+ * Writes a migration's up file, and its down file if it has `down`. Neither may exist yet.
  *
  * @example
  * ```ts
@@ -155,6 +155,7 @@ export async function setAside(folder: string, { name, down }: Migration): Promi
 export async function writeMigration(folder: string, migration: Migration): Promise<void> {
   await Deno.mkdir(folder, { recursive: true });
   const options = { createNew: true };
-  await Deno.writeTextFile(`${folder}/${migration.name}${DOWN}`, migration.down, options);
-  await Deno.writeTextFile(`${folder}/${migration.name}${UP}`, migration.up, options);
+  const { name, up, down } = migration;
+  if (down !== undefined) await Deno.writeTextFile(`${folder}/${name}${DOWN}`, down, options);
+  await Deno.writeTextFile(`${folder}/${name}${UP}`, up, options);
 }

@@ -10,6 +10,7 @@ import { TIMESTAMP_FORMATS } from "../values/times.ts";
 import type { TimestampOptions } from "../column.ts";
 import { postgresType, sqliteType, type TypeSource } from "../adoption/column_sources.ts";
 import { guardOptions, template } from "./_guard_source.ts";
+import { bypassingViews } from "./_invoker_views.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
 import { queryOf } from "./views.ts";
@@ -260,7 +261,7 @@ interface PlainIndex {
   readonly condition: string | undefined;
 }
 
-/** The indexes that models can declare. Migrations leave the others as they are. */
+/** The indexes on plain columns. Migrations leave the others as they are. */
 function plainIndexes(table: TableDescription): PlainIndex[] {
   const real = (name: string) =>
     (table.columns.find((one) => one.name === name) ??
@@ -334,8 +335,8 @@ function ownKey(
 /**
  * Writes a description as the source of a module of models: columns, keys, defaults, checks,
  * uniques, indexes and foreign keys, as they are, so that {@linkcode checkSchema} then finds no
- * difference. What models cannot say (indexes on expressions, views, triggers) is left out, and
- * migrations leave it as it is. For SQLite describe the database with
+ * difference. Triggers, and indexes with a method, an expression or an order, are left out, and
+ * migrations leave them as they are. For SQLite describe the database with
  * `introspect(db, { values: true })`: SQLite does not enforce declared types. PostgreSQL's views
  * get models if it was described with `{ views: true }`.
  *
@@ -418,13 +419,18 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
     );
   }
 
+  const bypassing = bypassingViews(schema);
   for (const { table: name, columns, sql } of views) {
     const lines = columns!.map((column) => {
       const { builder } = postgresType(column.type, schema, choices);
       used.add(builder.slice(0, builder.indexOf("(")));
       return `  ${propertyKey(column.name)}: ${builder},\n`;
     });
-    const options = guards.has(name) ? `, { ${guards.get(name)!.join(", ")} }` : "";
+    const listed = [
+      ...guards.get(name) ?? [],
+      ...bypassing.includes(name) ? ["securityInvoker: false"] : [],
+    ];
+    const options = listed.length > 0 ? `, { ${listed.join(", ")} }` : "";
     used.add("view").add("sql");
     tables.push(
       `export const ${variables.get(name)} = view(${JSON.stringify(name)}, {\n` +
@@ -459,7 +465,12 @@ function columnSource(
   const own: TypeSource = schema.types === undefined
     ? sqliteType(column, facts.collations.get(column.name), facts.kinds?.get(column.name), choices)
     : postgresType(column.type, schema, choices);
-  const { builder, databaseType } = own;
+  const { builder } = own;
+  // Without its type, the model would describe a key that SQLite does not number.
+  const isRowid = schema.types === undefined && /^INTEGER$/i.test(column.type) &&
+    ownKey(table, column, schema) !== undefined;
+  const refers = facts.references.some(({ columns }) => columns.includes(column.name));
+  const databaseType = isRowid && refers ? column.type : own.databaseType;
   const generated = facts.generated.get(column.name);
   const ownKeySource = ownKey(table, column, schema);
   const isSerial = ownKeySource?.includes("serial") ?? false;

@@ -160,7 +160,7 @@ const CONSTRAINT_OPTIONS =
   /(?: DEFERRABLE| INITIALLY DEFERRED| NO INHERIT| NOT VALID| NOT ENFORCED)+$/;
 
 /** A constraint without what models cannot say: it stays as it is. */
-const constraintMeaning = ({ sql, type }: ConstraintDescription) =>
+export const constraintMeaning = ({ sql, type }: ConstraintDescription): string =>
   (type === "check" ? flattenCondition(sql) : sql).replace(
     / MATCH FULL\b| NULLS NOT DISTINCT| INCLUDE \(.*?\)|(?<=SET NULL|SET DEFAULT) \(.*?\)/g,
     "",
@@ -193,7 +193,7 @@ const keysOf = (table: TableDescription | undefined) =>
   new Set([...table?.constraints.values() ?? []].map(constraintMeaning));
 
 /** Whether a constraint's name was chosen by a person, not by PostgreSQL. */
-const isNamed = (name: string) => !/_(?:check|pkey|fkey|key)\d*$/.test(name);
+export const isNamed = (name: string): boolean => !/_(?:check|pkey|fkey|key)\d*$/.test(name);
 
 /** Whether the target has a constraint of the source, and gives its name no other meaning. */
 function staysIn(
@@ -206,8 +206,8 @@ function staysIn(
   return keysOf(target).has(meaning) && constraintMeaning(namesake ?? constraint) === meaning;
 }
 
-/** What an index is about, whatever its name; whether models can say it; the columns if it is unique. */
-function indexMeaning(
+/** The meaning of an index, whatever its name; whether it has only columns; those if it is unique. */
+export function indexMeaning(
   sql: string,
 ): { meaning: string; isPlain: boolean; unique: string | undefined } {
   const tokens = tokensOf(sql);
@@ -233,12 +233,13 @@ function indexMeaning(
 
 const spaceless = (name: string) => name.replaceAll(/[ ()]/g, "\0");
 
-const columnsKey = (columns: readonly string[]) =>
+/** Some columns in the form of a unique index's. */
+export const columnsKey = (columns: readonly string[]): string =>
   columns.map((name) => spaceless(name).toLowerCase()).join(" , ");
 
 /**
- * The indexes that stay, go and come. What models cannot say stays, and so does what says the same
- * under another name, or sees to a column that is to be unique.
+ * The indexes that stay, go and come. One stays if it says the same under another name, or sees to a
+ * column that is to be unique. See also `listsAllIndexes`.
  */
 function diffIndexes({ source, target, anew }: TableChange): {
   kept: Set<string>;
@@ -273,7 +274,8 @@ function diffIndexes({ source, target, anew }: TableChange): {
     const isWanted = unique !== undefined && wanted.has(unique);
     const usesGone = tokensOf(source.indexes.get(name)!)
       .some((token) => gone.some((one) => one.name === unquote(token)));
-    if ((isWanted || !isPlain) && !usesGone && !target?.indexes.has(name)) kept.add(name);
+    const isLeftAlone = !isPlain && !target?.listsAllIndexes;
+    if ((isWanted || isLeftAlone) && !usesGone && !target?.indexes.has(name)) kept.add(name);
   }
   for (const name of kept) {
     const sql = source.indexes.get(name)!;

@@ -1,9 +1,9 @@
 import { introspect as readCatalog } from "./_postgres_catalog.ts";
 import { diff, ownSequences } from "./postgres_diff.ts";
 import { scratch as liveScratch } from "./_postgres_scratch.ts";
-import { LOCK_CLASS, PostgresLock } from "./_postgres_lock.ts";
+import { BEGIN, LOCK_CLASS, PostgresLock } from "./_postgres_lock.ts";
 import { PostgresTrial } from "./_postgres_trial.ts";
-import { addsForeignKey } from "./_key_validation.ts";
+import { seeingAllRows } from "./_all_rows.ts";
 import { findRecreations } from "./_recreations.ts";
 import { runRestoring } from "./_restore.ts";
 import { withLabelsFromStart } from "./schema_diff.ts";
@@ -14,8 +14,6 @@ import type { Dialect } from "../dialect.ts";
 import type { SchemaDialect } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
-import { runStatement } from "./_run_statement.ts";
-import { copyInOf } from "../postgres/pool_driver.ts";
 
 function introspect(
   connection: DriverConnection,
@@ -82,12 +80,12 @@ async function apply(
   if (connection instanceof PostgresTrial) return await connection.script(text);
 
   const recreations = findRecreations(text, inverse, history);
-  if (recreations.objects.length > 0 || recreations.retyped.size > 0 || addsForeignKey(text)) {
-    return await runRestoring(connection, text, recreations, history);
-  }
-
-  if (copyInOf(connection) === undefined) return await connection.script(text);
-  for (const statement of statementsIn(text, "postgres")) await runStatement(connection, statement);
+  await seeingAllRows(connection, text, async (run) => {
+    if (recreations.objects.length > 0 || recreations.retyped.size > 0) {
+      return await runRestoring(connection, run, text, recreations, history);
+    }
+    for (const statement of statementsIn(text, "postgres")) await run(statement);
+  });
 }
 
 /** `default(now())` in both of its stored forms: plain, and cut to milliseconds. */
@@ -131,6 +129,6 @@ export const postgresSchema = (
     return () => lock.release();
   },
   // Behind a pooler only a transaction can hold the lock.
-  begin: `BEGIN; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
+  begin: `${BEGIN}; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
   apply,
 });

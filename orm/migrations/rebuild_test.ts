@@ -106,11 +106,12 @@ Deno.test("A table that is built anew keeps everything that it had", async () =>
   await assertRejects(() => db.script("UPDATE users SET age = 3"), DatabaseError, "adult");
 });
 
-Deno.test("What a model says no more goes, what it cannot say stays", async () => {
-  const next = await generateMigration([FIRST], [teams, users("10", false)], "index");
-  assertEquals(next!.up, 'DROP INDEX "users_team";\n');
+Deno.test("An index that was written by hand stays, though no model has it", async () => {
+  assertEquals(await generateMigration([FIRST], [teams, users("10", false)], "index"), undefined);
+  const next = await generateMigration([FIRST], [teams, users("20", false)], "rebuild");
   const schema = await describeMigrations([FIRST, next!]);
-  assertEquals([...schema.tables.get("users")!.indexes.keys()], ["users_age", "users_lower"]);
+  const indexes = [...schema.tables.get("users")!.indexes.keys()];
+  assertEquals(indexes.sort(), ["users_age", "users_lower", "users_team"]);
 });
 
 ifAllowed.test("A table in a file that is built anew, and `checkSchema()` on it", async () => {

@@ -179,6 +179,7 @@ export {
   type ColumnMap,
   type ColumnsOf,
   type ForeignKeyDefinition,
+  type Grants,
   type IndexDefinition,
   type InferInsert,
   type InferSelect,
@@ -240,6 +241,7 @@ export type { ConflictOptions, Insert } from "../insert.ts";
 export type {
   ColumnDescription,
   ConstraintDescription,
+  GrantDescription,
   OtherDescription,
   ReferenceDescription,
   Renames,

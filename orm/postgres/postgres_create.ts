@@ -1,5 +1,6 @@
 /** The statements that create models on PostgreSQL. */
 import { textCrc32 } from "../../_internal/bytes/crc32.ts";
+import { declaredGrants, grantSql } from "../ddl/declared_grants.ts";
 import {
   createTableSql,
   indexName,
@@ -59,6 +60,15 @@ function shortenerOf(models: readonly TableBase[], schema: string | undefined) {
   };
 }
 
+/** The names, as PostgreSQL stores them, of the indexes that models ask to build concurrently. */
+export function concurrentIndexes(models: readonly TableBase[]): string[] {
+  return models.map((model) => model[TABLE]).flatMap((info) => {
+    const shorten = shortenerOf(models, info.options.schema);
+    return (info.options.indexes ?? []).filter(({ concurrently }) => concurrently)
+      .map((index) => cut(index.name ?? shorten(indexName(info, index)), MAX_NAME_BYTES));
+  });
+}
+
 /** Returns the statements that create tables and views, in an order that works. */
 export function createStatements(dialect: Dialect, models: readonly TableBase[]): string[] {
   const tables = tablesAmong(models);
@@ -77,5 +87,6 @@ export function createStatements(dialect: Dialect, models: readonly TableBase[])
     ...viewSql(dialect, models),
     // A policy may read any of them.
     ...tables.flatMap((table) => rowSecuritySql(dialect, table[TABLE])),
+    ...grantSql("GRANT", models.flatMap((model) => declaredGrants(model[TABLE]))),
   ];
 }

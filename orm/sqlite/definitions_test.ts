@@ -76,7 +76,8 @@ Deno.test("A definition that SQLite cannot compute exactly stays, and a warning 
   await using db = orm.memory();
   const warnings = await warningsOf(async () => {
     const next = await orm.generateMigration([verbatim(loose)], [loose], "next");
-    assertEquals(next?.up, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
+    const statements = next?.up.replace(/^-- declares rules.*\n/, "");
+    assertEquals(statements, 'CREATE INDEX "large" ON "loose" ("a") WHERE step > 100;\n');
     await db.createTables(loose);
   });
   assertEquals(

@@ -401,6 +401,8 @@ const EDITS: Record<Declaration, ((e: Editor, dialect: string) => void) | "not i
   rowSecurity: unlessSqlite((e) => e.toggle("rowSecurity")),
   forceRowSecurity: unlessSqlite((e) => e.toggle("forceRowSecurity")),
   policies: unlessSqlite((e) => e.declare("policies", 4)),
+  // A description of a database has no privileges; `owner_e2e_test.ts` reads them from the catalog.
+  grants: "not in the schema",
 };
 
 const sortedLabels = (labels: readonly string[]) => [

@@ -127,11 +127,19 @@ databaseTest("an error's `cause` has the database's own code", async (db) => {
   assertStringIncludes(cause.stack, "violates unique constraint");
 });
 
-databaseTest("an index on an expression is refused with what to write", async (db) => {
-  for (const expression of [orm.lower, orm.desc]) {
-    const people = table("people", { email: text() }, (t) => ({
-      indexes: [{ columns: [expression(t.email)] }],
+databaseTest("an index takes an order, and an expression if it has a name", async (db) => {
+  const peopleWith = (key: typeof orm.lower | typeof orm.desc, name?: string) =>
+    table("people", { email: text() }, (t) => ({
+      indexes: [{ columns: [key(t.email)], ...name && { name } }],
     }));
-    await assertRejects(() => db.createTables(people), orm.DatabaseError, "generatedAs()");
+  await assertRejects(
+    () => db.createTables(peopleWith(orm.lower)),
+    orm.DatabaseError,
+    "needs a name",
+  );
+  for (const people of [peopleWith(orm.desc), peopleWith(orm.lower, "by_email")]) {
+    await db.createTables(people);
+    assertEquals((await orm.introspect(db)).tables.get("people")!.indexes.size, 1);
+    await db.script("DROP TABLE people");
   }
 });

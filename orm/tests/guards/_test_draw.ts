@@ -49,7 +49,10 @@ function drawGuards(random: Random, { way, isOwner }: Case, declarable: Guard[])
     );
     if (possible.length === 0) continue;
 
-    const origin = random.chance(0.5) ? possible[0]! : random.pick(possible);
+    const picked = random.chance(0.5) ? possible[0]! : random.pick(possible);
+    // A migration would declare this option too, and its way back would then take it off.
+    const isImplied = Object.values(INVOKERS).includes(guard.name) && possible.includes("models");
+    const origin = picked === "hand" && isImplied ? "migration" : picked;
     placed.set(guard.name, { guard, origin, sql: drawSql(guard, random) });
   }
   return [...placed.values()];
@@ -126,6 +129,16 @@ export function guardsAfter({ guards, changes }: Case): Placed[] {
   ];
 }
 
+/** The guards that set `security_invoker`, by their views. */
+const INVOKERS = { all_tickets: "security_invoker", top_tickets: "options of the outer view" };
+
+/** Those of them that no guard sets. The models must turn them off, since the default is on. */
+function bypassingIn(guards: readonly Placed[]): string[] {
+  const isSet = (view: string) =>
+    guards.some(({ guard, sql }) => guard.object === view && /security_invoker = true/.test(sql));
+  return Object.entries(INVOKERS).flatMap(([view, name]) => isSet(view) ? [] : name);
+}
+
 /** The designs before and after the changes of a case. */
 export function designsOf(drawn: Case): { before: Design; after: Design } {
   const { way, guards, changes } = drawn;
@@ -135,7 +148,7 @@ export function designsOf(drawn: Case): { before: Design; after: Design } {
       .map(({ name }) => name);
   const guarded = (present: readonly Placed[]) => ({
     declared: declaredIn(present),
-    turnedOff: lackedBy(present),
+    turnedOff: [...lackedBy(present), ...bypassingIn(present)],
   });
 
   const before = Object.assign({ ...FIRST_DESIGN }, ...changes.map(({ from }) => from));

@@ -63,15 +63,23 @@ const FUNCTION = `CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql
 /**
  * PostgreSQL can fill a materialized view only by running its query, so a migration that re-creates it
  * refreshes it. A case therefore begins with current rows, not with those from before its policies.
+ * As in a migration, forced row-level security hides none of them from the table's owner.
  */
-const REFRESH = `DO $$ BEGIN
+const REFRESH = `DO $$ DECLARE forced text[]; name text; BEGIN
     IF (SELECT ispopulated FROM pg_matviews WHERE matviewname = 'totals') THEN
+      forced := ARRAY(SELECT oid::regclass::text FROM pg_class WHERE relforcerowsecurity);
+      FOREACH name IN ARRAY forced LOOP
+        EXECUTE format('ALTER TABLE %s NO FORCE ROW LEVEL SECURITY', name);
+      END LOOP;
       REFRESH MATERIALIZED VIEW totals;
+      FOREACH name IN ARRAY forced LOOP
+        EXECUTE format('ALTER TABLE %s FORCE ROW LEVEL SECURITY', name);
+      END LOOP;
     END IF;
   END $$`;
 
-/** The losses of data that a case consents to. */
-const DATA_LOSS = /^(?:column \w+\.remark|table labels|type of .*)$/;
+/** The losses that a case consents to. A push cannot know that a model has declared the index. */
+const DATA_LOSS = /^(?:column \w+\.remark|table labels|type of .*|rule \w+: index by_score)$/;
 /** The losses that a case consents to only if it changes a guard of the models. */
 const GUARD_LOSS = /^guard (?!.*outside the migrations)/;
 
