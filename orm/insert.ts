@@ -28,6 +28,7 @@ import { inline } from "./ddl/schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
+import { refuseMissingKey } from "./ddl/borrowed_key.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
 import { DatabaseError } from "./errors.ts";
 import { and } from "./expressions.ts";
@@ -393,6 +394,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
+    refuseMissingKey(info, rows);
     const keys = keysOf(info, rows);
     for (const key of timeDefaults(dialect, info).keys()) if (!keys.includes(key)) return undefined;
 
@@ -446,6 +448,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           .source!}) AS ${identifier(source.alias)} WHERE 1 = 1${tail}`,
       ];
     }
+    refuseMissingKey(info, rows);
     const most = this.#executor.dialect.maxParameters;
     const room = most - tail.chunks.filter((chunk) => typeof chunk === "object").length;
     const statements: Sql[] = [];

@@ -314,5 +314,5 @@ function isUnique(info: TableInfo, key: Column): boolean {
   const whole = indexes.filter(({ unique, where }) => unique && where === undefined);
   return key.definition.unique === true ||
     [primaryKeyOf(info), ...uniques, ...whole.map(({ columns }) => columns)]
-      .some((columns) => columns.length === 1 && columns[0]!.key === key.key);
+      .some((columns) => columns.length === 1 && (columns[0] as Column).key === key.key);
 }
