@@ -90,6 +90,16 @@ postgresTest("A migration reaches the rows that forced row-level security hides"
   assertEquals([await titles(), await valuesOf(admin, IS_FORCED)], [[], [false]]);
 });
 
+postgresTest("A migration can ask for the policies to limit it", async () => {
+  await using owned = await ownedDatabase();
+  const history: Migration[] = [];
+  await advance(owned.db, history, [BOTH_NAMES]);
+  await owned.admin.script(ROWS);
+  const up = "SET LOCAL row_security = on; SET LOCAL app.seller = 'a'; DELETE FROM products;";
+  await migrateUp(owned.db, [...history, { name: "0002_one_seller", up }]);
+  assertEquals(await valuesOf(owned.admin, "SELECT name FROM products"), ["Pot"]);
+});
+
 postgresTest("A migration fails where it cannot see every row, also on the engine", async () => {
   await using owned = await ownedDatabase();
   await using engine = orm.open("engine::memory:");
