@@ -282,6 +282,7 @@ export { sql } from "./sqlite/sql_template.ts";
 export type {
   ColumnDescription,
   ConstraintDescription,
+  GrantDescription,
   OtherDescription,
   ReferenceDescription,
   Renames,
@@ -305,6 +306,7 @@ export {
   type ColumnMap,
   type ColumnsOf,
   type ForeignKeyDefinition,
+  type Grants,
   type IndexDefinition,
   type InferInsert,
   type InferSelect,

@@ -180,6 +180,7 @@ export {
   type ColumnMap,
   type ColumnsOf,
   type ForeignKeyDefinition,
+  type Grants,
   type IndexDefinition,
   type InferInsert,
   type InferSelect,
@@ -241,6 +242,7 @@ export type { ConflictOptions, Insert } from "../insert.ts";
 export type {
   ColumnDescription,
   ConstraintDescription,
+  GrantDescription,
   OtherDescription,
   ReferenceDescription,
   Renames,
