@@ -28,7 +28,9 @@ function columnNames(error: DatabaseError & { detail?: string }, info: TableInfo
   if (code === "check" && Object.hasOwn(checks, constraint)) return namesIn(checks[constraint]!);
 
   const index = indexes.find(({ name }) => name === constraint);
-  if (index !== undefined) return index.columns.map(({ name }) => name);
+  if (index !== undefined) {
+    return index.columns.flatMap((key) => namesIn("chunks" in key ? key : key.expression));
+  }
 
   // SQLite lists a key as `table.column, …`, and PostgreSQL as `Key (column, …)=(…)`.
   const listed = /^UNIQUE constraint failed: (?<key>.*)/s.exec(message)?.groups?.["key"];
