@@ -1,18 +1,20 @@
-import { BACKEND, Publisher } from "../_internal/channels/publisher.ts";
+import { Backlog, type Delivery } from "../_internal/channels/backlog.ts";
+import { CHANNEL_RULES, DEFAULT_HISTORY, Publisher } from "../_internal/channels/publisher.ts";
 import type {
   ChannelBackend,
   ChannelEntry,
   ChannelSubscriber,
 } from "../_internal/channels/types.ts";
-import { checkOptions, type OptionRules } from "../_internal/options.ts";
+import { checkOptions, integer, type OptionRules } from "../_internal/options.ts";
+import { onAbort } from "../_internal/sync/wait_list.ts";
+import { privateChannel } from "./memory_channel_backend.ts";
 import { dataText, formatSseEvent, type SseEvent, type SseStream } from "./sse.ts";
 
 const RULES: OptionRules<EventChannelOptions> = {
-  backend: BACKEND,
-  name: "string",
-  history: "nonNegative",
-  maxQueued: "nonNegative",
+  ...CHANNEL_RULES,
+  maxQueuedBytes: /* @__PURE__ */ integer(0),
 };
+const DEFAULT_MAX_QUEUED_BYTES = 16_777_216;
 const SEND_RULES = { signal: "signal" } as const;
 
 /**
@@ -24,7 +26,7 @@ export interface EventChannelOptions {
   /**
    * Shares the events with other processes. It needs a `name`.
    *
-   * @default {none}
+   * @default {one in this process's memory}
    */
   backend?: ChannelBackend;
   /**
@@ -35,23 +37,34 @@ export interface EventChannelOptions {
    */
   name?: string;
   /**
-   * How many events are kept for clients that connect again. With a backend, it also limits how far
-   * a process can fall behind without a gap.
-   *
-   * @default {100, or 1000 with a backend}
-   */
-  history?: number;
-  /**
-   * How many events may wait for a client that reads slowly; beyond, its stream ends, and it connects
-   * again.
+   * How many events are kept for clients that connect again, and for a process that falls behind.
    *
    * @default {1000}
    */
+  history?: number;
+  /**
+   * How many bytes of events are kept.
+   *
+   * @default {16777216}
+   */
+  historyBytes?: number;
+  /**
+   * How many events may wait for a client that reads slowly. Beyond that its stream ends, and it
+   * connects again.
+   *
+   * @default {as many as fit into `maxQueuedBytes`}
+   */
   maxQueued?: number;
+  /**
+   * How many bytes of events may wait for such a client.
+   *
+   * @default {16777216}
+   */
+  maxQueuedBytes?: number;
 }
 
-/** Returns an event whose payload is text, so that later changes to a value do not reach it. */
-function serialize({ event, retryMs, data }: Omit<SseEvent, "id">): SseEvent {
+/** Returns the payload of an event, which later changes to its data do not reach. */
+function toPayload({ event, retryMs, data }: Omit<SseEvent, "id">): string {
   const fixed: SseEvent = {};
   if (event !== undefined) fixed.event = event;
   if (retryMs !== undefined) fixed.retryMs = retryMs;
@@ -59,177 +72,200 @@ function serialize({ event, retryMs, data }: Omit<SseEvent, "id">): SseEvent {
   formatSseEvent(fixed);
 
   if (data !== undefined) fixed.data = dataText(data);
-  return fixed;
+  return JSON.stringify(fixed);
 }
 
 /** All listeners get the same entry object, so it is parsed once. */
 const parsed = new WeakMap<ChannelEntry, SseEvent>();
 
+function toEvent(delivery: Delivery): SseEvent {
+  if (!("payload" in delivery)) return delivery;
+
+  let event = parsed.get(delivery);
+  if (event === undefined) {
+    parsed.set(delivery, event = { ...JSON.parse(delivery.payload) as SseEvent, id: delivery.id });
+  }
+  return event;
+}
+
 /** One client that listens. */
 class Listener implements ChannelSubscriber {
-  queue: SseEvent[] = [];
-  wake: () => void = () => {};
-  /** Whether its stream ends after the queue. */
-  isEnding = false;
-  readonly #maxQueued: number;
+  readonly #backlog: Backlog;
+  #wake: () => void = () => {};
+  #isClosed = false;
 
-  constructor(maxQueued: number) {
-    this.#maxQueued = maxQueued;
-  }
-
-  push(event: SseEvent): void {
-    // Once one was left out none may follow: the client asks for them when it connects again.
-    this.isEnding ||= this.queue.length >= this.#maxQueued;
-    if (!this.isEnding) this.queue.push(event);
-    this.wake();
+  constructor(backlog: Backlog) {
+    this.#backlog = backlog;
   }
 
   onReady(id: string): void {
-    this.push({ event: "ready", id });
+    this.#push({ event: "ready", id });
   }
 
   onGap(id: string): void {
-    this.push({ event: "gap", id });
+    this.#push({ event: "gap", id });
   }
 
   onEntry(entry: ChannelEntry): void {
-    if (!parsed.has(entry)) parsed.set(entry, { ...JSON.parse(entry.payload), id: entry.id });
-    this.push(parsed.get(entry)!);
+    this.#push(entry);
   }
 
   onClose(): void {
-    this.isEnding = true;
-    this.wake();
+    this.#isClosed = true;
+    this.#wake();
+  }
+
+  /** Sends the events as they come, until no more can. */
+  async sendAll(stream: SseStream): Promise<void> {
+    while (!stream.signal.aborted) {
+      const delivery = this.#backlog.shift();
+      if (delivery !== undefined) await stream.send(toEvent(delivery));
+      else if (this.#isClosed || this.#backlog.isLate) return;
+      else await new Promise<void>((resolve) => this.#wake = resolve);
+    }
+  }
+
+  #push(delivery: Delivery): void {
+    this.#backlog.push(delivery);
+    this.#wake();
   }
 }
 
 /**
- * Broadcasts server-sent events to all subscribed clients. Each event gets a number as its id, so
- * that a client that was away for a moment gets what it has missed, as far as it is kept.
+ * Broadcasts server-sent events to all subscribed clients. With a `backend`, the events have one order
+ * and one id in all processes.
  *
- * Those numbers mean nothing to another process. With a `backend`, events have one order and one id
- * in all processes. A new client then first gets an event of the type `ready`, and a client whose
- * events cannot be replayed gets an event of the type `gap`.
+ * A new client first gets an event of the type `ready`. One that connects again gets what it has
+ * missed, or an event of the type `gap` if that is no longer kept.
  *
  * @example
  * ```ts
  * import { App, EventChannel } from "@groundwork/std/web";
- * import { assertEquals } from "@std/assert";
+ * import { assertStringIncludes } from "@std/assert";
  *
  * const news = new EventChannel();
  * const app = new App();
  * app.get("/news", (c) => c.sse((stream) => news.sendTo(stream)));
  *
- * news.publish({ data: "missed" });
- * const response = await app.request("/news", { headers: { "last-event-id": "0" } });
+ * const response = await app.request("/news");
  * const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
- * assertEquals((await reader.read()).value, "id: 1\ndata: missed\n\n");
+ * assertStringIncludes((await reader.read()).value!, "event: ready\n");
+ * news.publish({ data: "Open" });
+ * assertStringIncludes((await reader.read()).value!, "data: Open\n");
  * await reader.cancel();
  * ```
  *
  * @category Streams and events
  */
 export class EventChannel {
-  readonly #history: SseEvent[] = [];
-  readonly #listeners = new Set<Listener>();
-  readonly #maxHistory: number;
-  readonly #maxQueued: number;
-  readonly #publisher: Publisher | undefined;
+  readonly #publisher: Publisher;
   readonly #channel: string;
-  #lastId = 0;
+  readonly #maxQueued: number;
+  readonly #maxQueuedBytes: number;
+  #listeners = 0;
 
   /** Makes a channel without subscribers. */
   constructor(options: EventChannelOptions = {}) {
     options = checkOptions("EventChannel", options, RULES);
-    this.#maxHistory = options.history ?? 100;
-    this.#maxQueued = options.maxQueued ?? 1_000;
-
-    const { backend, name, history } = options;
-    if (backend !== undefined && name === undefined) {
+    if (options.backend !== undefined && options.name === undefined) {
       throw new TypeError('Cannot use EventChannel: "name" is required with a backend');
     }
-    if (backend === undefined && name !== undefined) {
+    if (options.backend === undefined && options.name !== undefined) {
       throw new TypeError('Cannot use EventChannel: "name" needs a backend');
     }
-    this.#publisher = backend && new Publisher("EventChannel", backend, history);
+
+    const { backend, name } = options.backend === undefined ? privateChannel() : options;
+    this.#publisher = new Publisher(backend!, {
+      messages: options.history ?? DEFAULT_HISTORY.messages,
+      bytes: options.historyBytes ?? DEFAULT_HISTORY.bytes,
+    });
     this.#channel = `events:${name}`;
+    this.#maxQueued = options.maxQueued ?? Infinity;
+    this.#maxQueuedBytes = options.maxQueuedBytes ?? DEFAULT_MAX_QUEUED_BYTES;
   }
 
   /** How many clients listen to this instance. Others of the same name count their own. */
   get listeners(): number {
-    return this.#listeners.size;
+    return this.#listeners;
   }
 
   /**
-   * Sends an event to all subscribers, without waiting for them. Its data is serialized at once.
+   * Sends an event to the clients that listen now, without waiting. Its data is serialized at once.
+   * If it cannot be stored, the next {@linkcode EventChannel.flush} rejects.
    *
-   * @throws {TypeError} If its type or id has a line break or a NUL, its data has no JSON form, or
-   * its retry time is not a whole number.
+   * @throws {TypeError} If its type has a line break or a NUL, its data has no JSON form, or its retry
+   * time is not a whole number.
    *
    * @example
    * ```ts
-   * import { App, EventChannel } from "@groundwork/std/web";
-   * import { assertEquals } from "@std/assert";
+   * import { EventChannel } from "@groundwork/std/web";
    *
    * const news = new EventChannel();
-   * const app = new App().get("/news", (c) => c.sse((stream) => news.sendTo(stream)));
-   * news.publish({ data: "Open" });
-   *
-   * const { body } = await app.request("/news", { headers: { "last-event-id": "0" } });
-   * const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
-   * assertEquals((await reader.read()).value, "id: 1\ndata: Open\n\n");
-   * await reader.cancel();
+   * news.publish({ event: "ticket", data: { id: 7, status: "open" } });
    * ```
    */
   publish(event: Omit<SseEvent, "id">): void {
-    const fixed = serialize(event);
-    if (this.#publisher !== undefined) {
-      return this.#publisher.publish(this.#channel, JSON.stringify(fixed));
-    }
-
-    const numbered: SseEvent = { ...fixed, id: String(++this.#lastId) };
-    this.#history.push(numbered);
-    if (this.#history.length > this.#maxHistory) this.#history.shift();
-    for (const listener of this.#listeners) listener.push(numbered);
+    this.#publisher.publish(this.#channel, toPayload(event));
   }
 
   /**
-   * Waits until the backend has stored the events that are on their way to it. Call it right after
-   * {@linkcode EventChannel.publish}. Without a backend, it resolves at once.
+   * Like {@linkcode EventChannel.publish}, and waits until the backend has stored the event. A loop
+   * that awaits it never runs ahead of the backend.
    *
-   * @throws The backend's error. The event may have been stored, and clients are told of a gap.
+   * @throws The errors of `publish()`, or the backend's. After the latter the event may have been
+   * stored, and clients are told of a gap.
    *
    * @example
    * ```ts
-   * import { EventChannel, MemoryChannelBackend } from "@groundwork/std/web";
+   * import { EventChannel } from "@groundwork/std/web";
    *
-   * await using backend = new MemoryChannelBackend();
-   * const news = new EventChannel({ backend, name: "news" });
-   * news.publish({ data: "Open" });
+   * const progress = new EventChannel();
+   * for (const percent of [0, 50, 100]) await progress.send({ data: percent });
+   * ```
+   */
+  async send(event: Omit<SseEvent, "id">): Promise<void> {
+    await this.#publisher.send(this.#channel, toPayload(event));
+  }
+
+  /**
+   * Waits until the backend has stored the events of {@linkcode EventChannel.publish}.
+   *
+   * @throws The backend's error, if an event has failed since `flush()` last threw. The event may have
+   * been stored, and clients are told of a gap.
+   *
+   * @example
+   * ```ts
+   * import { EventChannel } from "@groundwork/std/web";
+   *
+   * const news = new EventChannel();
+   * for (const data of ["Open", "Sold out"]) news.publish({ data });
    * await news.flush();
    * ```
    */
-  async flush(): Promise<void> {
-    await this.#publisher?.flush();
+  flush(): Promise<void> {
+    return this.#publisher.flush();
   }
 
   /**
    * Sends a client the events that it has missed and all new ones, until it disconnects or the
-   * signal aborts.
+   * signal aborts. It still gets the events that were published before the abort.
    *
    * @example
    * ```ts
    * import { App, EventChannel } from "@groundwork/std/web";
-   * import { assertEquals } from "@std/assert";
+   * import { assertStringIncludes } from "@std/assert";
    *
    * const news = new EventChannel();
-   * const app = new App().get("/news", (c) => c.sse((stream) => news.sendTo(stream)));
-   * news.publish({ data: "Open" });
+   * const logout = new AbortController();
+   * const app = new App()
+   *   .get("/news", (c) => c.sse((stream) => news.sendTo(stream, { signal: logout.signal })));
    *
-   * const { body } = await app.request("/news", { headers: { "last-event-id": "0" } });
-   * const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
-   * assertEquals((await reader.read()).value, "id: 1\ndata: Open\n\n");
-   * await reader.cancel();
+   * const { body } = await app.request("/news");
+   * const events = body!.pipeThrough(new TextDecoderStream()).values();
+   * await events.next();
+   * news.publish({ data: "Bye" });
+   * logout.abort();
+   * assertStringIncludes((await Array.fromAsync(events)).join(""), "data: Bye\n");
    * ```
    */
   async sendTo(
@@ -240,42 +276,21 @@ export class EventChannel {
     } = {},
   ): Promise<void> {
     const { signal } = checkOptions("sendTo()", options, SEND_RULES);
-    const listener = new Listener(this.#maxQueued);
-    const signals = signal === undefined ? [stream.signal] : [stream.signal, signal];
-    if (signals.some(({ aborted }) => aborted)) return;
+    if (stream.signal.aborted || signal?.aborted) return;
 
-    const subscription = this.#publisher?.backend.subscribe(
-      this.#channel,
-      listener,
-      stream.lastEventId || undefined,
-    );
-    if (subscription === undefined) listener.queue = this.#missedAfter(stream.lastEventId);
+    const listener = new Listener(new Backlog(this.#maxQueued, this.#maxQueuedBytes));
+    using subscription = this.#publisher.backend
+      .subscribe(this.#channel, listener, stream.lastEventId || undefined);
+    const close = (): void => listener.onClose();
+    const end = (): void => void Promise.resolve(subscription.end()).then(close);
+    const unwatch = [onAbort(stream.signal, close), signal && onAbort(signal, end)];
 
-    // The callback may be held up by a client that does not read.
-    const stop = (): void => {
-      subscription?.[Symbol.dispose]();
-      listener.queue = [];
-      listener.onClose();
-    };
-    for (const each of signals) each.addEventListener("abort", stop, { once: true });
-    this.#listeners.add(listener);
+    this.#listeners++;
     try {
-      while (true) {
-        const event = listener.queue.shift();
-        if (event !== undefined) await stream.send(event);
-        else if (listener.isEnding) return;
-        else await new Promise<void>((resolve) => listener.wake = resolve);
-      }
+      await listener.sendAll(stream);
     } finally {
-      stop();
-      this.#listeners.delete(listener);
-      for (const each of signals) each.removeEventListener("abort", stop);
+      this.#listeners--;
+      for (const stop of unwatch) stop?.();
     }
-  }
-
-  #missedAfter(lastEventId: string | undefined): SseEvent[] {
-    const after = lastEventId === undefined ? this.#lastId : Number(lastEventId);
-    // After a restart numbers begin anew: one that was never given says nothing.
-    return this.#history.filter(({ id }) => Number(id) > (after <= this.#lastId ? after : 0));
   }
 }

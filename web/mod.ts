@@ -173,9 +173,12 @@ export {
   type Resolver,
 } from "./http_client/mod.ts";
 export {
+  type BroadcastOptions,
   type ChannelBackend,
   type ChannelEntry,
+  type ChannelHistory,
   type ChannelSubscriber,
+  type ChannelSubscription,
   connectWebSocket,
   DEFAULT_WEBSOCKET_LIMITS,
   ReconnectingWebSocket,

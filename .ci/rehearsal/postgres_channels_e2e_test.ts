@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 // Needs Deno: it starts PostgreSQL and PgBouncer as the rehearsal does.
 import { assertEquals, assertRejects } from "@std/assert";
-import { checkChannelContract, record } from "../../_internal/testing/channel_contract.ts";
+import { checkChannelContract, keep, record } from "../../_internal/testing/channel_contract.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { findProgram } from "../../_internal/testing/programs.ts";
 import { until } from "../../_internal/testing/until.ts";
@@ -42,6 +42,29 @@ Deno.test(`\`PostgresChannelBackend\`${missing ? ` (needs ${missing})` : ""}`, {
     await checkChannelContract({ backends: [a, b] });
   });
 
+  for (const isolation of ["repeatable read", "serializable"]) {
+    await t.step(`loses nothing if the database's default is ${isolation}`, async () => {
+      const database = isolation.replace(" ", "_");
+      await psql(postgres, `CREATE DATABASE ${database}`);
+      await psql(
+        postgres,
+        `ALTER DATABASE ${database} SET default_transaction_isolation = '${isolation}'`,
+      );
+
+      const url = urlOf(postgres).replace("/postgres?", `/${database}?`);
+      const backends = await Promise.all([connect(url), connect(url)]);
+      await using a = backends[0];
+      await using _b = backends[1];
+      const recorder = record(a, "strict");
+      await recorder.upTo("<ready>");
+      await Promise.all(backends.map(async (backend) => {
+        for (let count = 0; count < 100; count++) await backend.publish("strict", "x", keep(1_000));
+      }));
+      await a.publish("strict", "end", keep(1_000));
+      assertEquals(recorder.seen, ["<ready>", ...Array(200).fill("x"), "end"]);
+    });
+  }
+
   await t.step("needs no right to create once the tables exist", async () => {
     await psql(
       postgres,
@@ -50,13 +73,13 @@ Deno.test(`\`PostgresChannelBackend\`${missing ? ` (needs ${missing})` : ""}`, {
     );
     await using backend = await connect(urlOf(postgres, "plain"));
     const recorder = record(backend, "plain");
-    await backend.publish("plain", "works", 10);
+    await backend.publish("plain", "works", keep(10));
     assertEquals(await recorder.upTo("works"), ["<ready>", "works"]);
   });
 
   await t.step("deletes the channels that have expired", async () => {
     await using backend = await connect(urlOf(postgres), { ttlMs: 1 });
-    await backend.publish("brief", "x", 10);
+    await backend.publish("brief", "x", keep(10));
     await until(() => count("groundwork_channels.heads WHERE expires_at < now()"));
 
     await (await connect(urlOf(postgres))).close();

@@ -1,19 +1,27 @@
-import { backoffMs } from "../backoff.ts";
-import { sleep } from "../time.ts";
+import type { Jobs } from "./_jobs.ts";
 import type { ChannelLog } from "./channel_log.ts";
-
-const BACKOFF = { baseMs: 50, maxMs: 1_000, jitter: 0.5 };
 
 /** A backend as its feeds and outboxes see it. */
 export interface Store {
   readonly log: ChannelLog;
-  /** Aborts when the backend begins to close. */
-  readonly closing: AbortSignal;
+  readonly ttlMs: number;
+  /** They take turns apart, since an outbox waits for its feed. */
+  readonly reads: Jobs;
+  readonly appends: Jobs;
+  /** The size of the messages that wait in all outboxes. */
+  waitingBytes: number;
+  /** Returns a channel's subscribers in this process. */
+  readersOf(channel: string): LocalReaders | undefined;
+  /** Returns the ordinal of a message of this process. A feed asks once for each message, in order. */
+  ordinalOf(channel: string, id: string): number | undefined;
+  /** Reports the first failure of an outage. */
   onFailure(error: unknown): void;
-  onSuccess(): void;
 }
 
-/** Waits before another attempt, unless the backend closes. */
-export function pause(store: Store, attempt: number): Promise<void> {
-  return sleep(backoffMs(attempt, BACKOFF), { signal: store.closing });
+/** The subscribers of a channel in this process. */
+export interface LocalReaders {
+  /** Resolves when they will get what is appended from then on; `undefined` if that is so now. */
+  readonly starting: Promise<void> | undefined;
+  /** Resolves when they have what is in the log, or a read has failed. */
+  catchUp(): Promise<void>;
 }

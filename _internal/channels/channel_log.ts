@@ -19,6 +19,15 @@ export const Kind = {
   Start: "s",
 } as const;
 
+/** The size at which a read or an append takes no further entry. */
+export const PAGE_BYTES = 1_048_576;
+
+/** How long a read keeps a log alive. Subscribers cause reads far more often. */
+export const HOLD_MS = 600_000;
+
+/** The sequence to read from for the newest entry alone. */
+export const NEWEST: number = Number.MAX_SAFE_INTEGER;
+
 /**
  * Entries for the end of a log.
  *
@@ -29,8 +38,12 @@ export interface Append {
   readonly texts: readonly string[];
   /** The second part of their ids. */
   readonly token: number;
-  /** How many entries to keep at least. Older ones are dropped. */
+  /** How many entries to keep. It exceeds the number of texts, unless the log is empty. */
   readonly keep: number;
+  /** How many bytes to keep after the oldest entry. The new entries and the one before them stay. */
+  readonly keepBytes: number;
+  /** How long the log lives at least, in milliseconds. */
+  readonly ttlMs: number;
   /** An id to look for, before anything is dropped. */
   readonly earlierId: string;
 }
@@ -43,7 +56,23 @@ export interface Append {
 export interface Appended {
   /** The sequence of the last new entry. */
   readonly sequence: number;
-  readonly hasEarlier: boolean;
+  /**
+   * Whether the log lacked `earlierId`, although it had entries up to that sequence. If it is gone or
+   * has dropped that place, every older id gives a gap anyway.
+   */
+  readonly hasLostEarlier: boolean;
+}
+
+/**
+ * Consecutive entries of a log.
+ *
+ * @internal
+ */
+export interface Page {
+  /** The first one's payload may be left out. */
+  readonly entries: readonly ChannelEntry[];
+  /** Whether the log goes on after them. */
+  readonly hasMore: boolean;
 }
 
 /**
@@ -55,10 +84,11 @@ export interface ChannelLog {
   /** Appends atomically, and announces the channel to all who listen. */
   append(channel: string, entries: Append): Promise<Appended>;
   /**
-   * Returns the entry with an id and all after it, or only the newest entry if it lacks that id. The
-   * first one's payload may be left out.
+   * Returns the entries from a sequence on, or the newest entry if there are none. It stops once those
+   * after the first have {@linkcode PAGE_BYTES}, and keeps the log for at least half of
+   * {@linkcode HOLD_MS}.
    */
-  read(channel: string, fromId: string): Promise<ChannelEntry[]>;
+  read(channel: string, fromSequence: number): Promise<Page>;
   /** Stops listening. */
   close(): Promise<void>;
 }

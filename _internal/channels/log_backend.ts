@@ -1,22 +1,28 @@
-import { setMaxListeners } from "node:events";
 import { callSafely } from "../call_safely.ts";
 import { getOrInsert } from "../get_or_insert.ts";
 import { messageOf } from "../message_of.ts";
 import { integer, type OptionRules } from "../options.ts";
 import { deadline, systemClock, type Timer } from "../time.ts";
 import { outsideTrace } from "../trace/active_trace.ts";
-import { Feed } from "./_feed.ts";
+import { Feed, type Subscription } from "./_feed.ts";
+import { Jobs } from "./_jobs.ts";
 import { Outbox } from "./_outbox.ts";
 import type { Store } from "./_store.ts";
 import type { ChannelLog } from "./channel_log.ts";
-import type { ChannelBackend, ChannelBackendOptions, ChannelSubscriber } from "./types.ts";
+import type {
+  ChannelBackend,
+  ChannelBackendOptions,
+  ChannelHistory,
+  ChannelSubscriber,
+  ChannelSubscription,
+} from "./types.ts";
 
 export const BACKEND_RULES: OptionRules<ChannelBackendOptions> = {
   ttlMs: integer(1),
   onError: "function",
 };
 
-export const DEFAULT_TTL_MS = 86_400_000;
+const DEFAULT_TTL_MS = 86_400_000;
 
 /** How often logs are read unasked, in case the announcements have stopped without an error. */
 const POLL_MS = 30_000;
@@ -26,7 +32,7 @@ const POLL_MS = 30_000;
  */
 const MAX_IDLE_CHECKS = 12;
 const CHECK_MS = 250;
-/** For how many channels the last append is remembered. */
+/** For how many idle channels the last append is remembered, at least. */
 const MAX_OUTBOXES = 10_000;
 /** Keeps a name within the limits of PostgreSQL's indexes and notifications. */
 const MAX_NAME_LENGTH = 512;
@@ -53,52 +59,55 @@ function checkName(channel: string): void {
  */
 export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposable {
   readonly #store: Store;
+  readonly #report: (error: unknown) => void;
   readonly #feeds = new Map<string, Feed>();
   /** The least recently used comes first. */
   readonly #outboxes = new Map<string, Outbox>();
-  readonly #closing = new AbortController();
-  readonly #poll: Timer;
-  readonly #report: (error: unknown) => void;
-  #idleChecks = 0;
+  /** The number of outboxes at which idle ones are dropped. */
+  #outboxLimit = 2 * MAX_OUTBOXES;
+  /** Counts the messages of all channels, which orders them among the subscriptions. */
+  #nextOrdinal = 0;
+  #poll: Timer | undefined;
+  #isClosing = false;
   #closed: Promise<void> | undefined;
 
   /** @internal */
-  protected constructor(log: ChannelLog, { onError = printError }: ChannelBackendOptions) {
+  protected constructor(log: ChannelLog, options: ChannelBackendOptions) {
+    const { onError = printError, ttlMs = DEFAULT_TTL_MS } = options;
+    this.#report = (error) => callSafely(() => onError(error));
+
     let isFailing = false;
-    const closing = this.#closing.signal;
-    setMaxListeners(0, closing);
-    this.#report = (error) => void callSafely(() => onError(error));
+    const onOutcome = (failure?: { error: unknown }): void => {
+      if (failure !== undefined && !isFailing) this.#report(failure.error);
+      isFailing = failure !== undefined;
+    };
     this.#store = {
       log,
-      closing,
-      onFailure: (error) => {
-        if (!isFailing) this.#report(error);
-        isFailing = true;
-      },
-      onSuccess: () => {
-        isFailing = false;
-        this.#idleChecks = 0;
-      },
+      ttlMs,
+      reads: new Jobs(onOutcome),
+      appends: new Jobs(onOutcome),
+      waitingBytes: 0,
+      readersOf: (channel) => this.#feeds.get(channel),
+      ordinalOf: (channel, id) => this.#outboxes.get(channel)?.ordinalOf(id),
+      onFailure: (error) => onOutcome({ error }),
     };
-    this.#poll = systemClock.every(POLL_MS, () => this.#wakeFeeds()).unref();
   }
 
   /**
    * Adds a message to a channel; see {@linkcode ChannelBackend.publish}. It rejects if the store
-   * fails, or if 10,000 messages of the channel are waiting for it.
+   * fails, or if 16 MiB of the channel's messages are waiting for it, or 64 MiB in all.
    *
    * @throws {TypeError} If the backend is closed, or the name is too long or not valid text.
    */
-  publish(channel: string, payload: string, history: number): Promise<void> {
+  publish(channel: string, payload: string, history: ChannelHistory): Promise<void> {
     checkName(channel);
-    if (this.#closing.signal.aborted) throw new TypeError("Cannot publish: the backend is closed");
+    if (this.#isClosing) throw new TypeError("Cannot publish: the backend is closed");
 
-    const outbox = this.#outboxes.get(channel) ??
-      new Outbox(this.#store, channel, () => this.#feeds.get(channel)?.tried);
+    const outbox = this.#outboxes.get(channel) ?? new Outbox(this.#store, channel);
     this.#outboxes.delete(channel);
-    this.#forgetIdleOutbox();
+    if (this.#outboxes.size >= this.#outboxLimit) this.#forgetIdleOutboxes();
     this.#outboxes.set(channel, outbox);
-    return outsideTrace(() => outbox.add(payload, history));
+    return outsideTrace(() => outbox.add(payload, this.#nextOrdinal++, history));
   }
 
   /**
@@ -106,20 +115,18 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
    *
    * @throws {TypeError} If the name is too long or not valid text.
    */
-  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): Disposable {
+  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): ChannelSubscription {
     checkName(channel);
-    if (this.#closing.signal.aborted) {
+    if (this.#isClosing) {
       subscriber.onClose();
-      return { [Symbol.dispose]() {} };
+      return { end: () => undefined, [Symbol.dispose]() {} };
     }
 
     const feed = getOrInsert(this.#feeds, channel, () => new Feed(this.#store, channel));
-    const subscription = outsideTrace(() => feed.add(subscriber, lastId));
+    const subscription = outsideTrace(() => feed.add(subscriber, lastId, this.#nextOrdinal));
     return {
-      [Symbol.dispose]: () => {
-        feed.delete(subscription);
-        if (feed.isEmpty && this.#feeds.get(channel) === feed) this.#feeds.delete(channel);
-      },
+      end: () => this.#end(channel, feed, subscription),
+      [Symbol.dispose]: () => this.#unsubscribe(channel, feed, subscription),
     };
   }
 
@@ -137,6 +144,24 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
   }
 
   /**
+   * Whether a channel has subscribers in this process.
+   *
+   * @internal
+   */
+  protected isWatched(channel: string): boolean {
+    return this.#feeds.has(channel);
+  }
+
+  /**
+   * Begins to read the logs now and then, for a store that other processes write too.
+   *
+   * @internal
+   */
+  protected startPolling(): void {
+    this.#poll = systemClock.every(POLL_MS, () => this.#pollFeeds()).unref();
+  }
+
+  /**
    * Takes the announcement of an append.
    *
    * @internal
@@ -151,7 +176,7 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
    * @internal
    */
   protected onRestored(): void {
-    this.#wakeFeeds();
+    for (const feed of this.#feeds.values()) feed.wake();
     for (const outbox of this.#outboxes.values()) outbox.verify();
   }
 
@@ -161,28 +186,45 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
    * @internal
    */
   protected onFailure(error: unknown): void {
-    if (!this.#closing.signal.aborted) this.#store.onFailure(error);
+    if (!this.#isClosing) this.#store.onFailure(error);
   }
 
-  #wakeFeeds(): void {
-    for (const feed of this.#feeds.values()) feed.wake();
+  #end(channel: string, feed: Feed, subscription: Subscription): Promise<void> | undefined {
+    const unsubscribe = (): undefined => void this.#unsubscribe(channel, feed, subscription);
+    const latest = this.#outboxes.get(channel)?.latest;
+    if (latest === undefined || latest.ordinal < subscription.firstOrdinal) return unsubscribe();
+
+    subscription.lastOrdinal = Math.min(subscription.lastOrdinal, latest.ordinal);
+    return latest.outcome.then(unsubscribe, unsubscribe);
   }
 
-  #forgetIdleOutbox(): void {
+  #unsubscribe(channel: string, feed: Feed, subscription: Subscription): void {
+    feed.delete(subscription);
+    if (feed.isEmpty && this.#feeds.get(channel) === feed) this.#feeds.delete(channel);
+  }
+
+  #pollFeeds(): void {
+    for (const feed of this.#feeds.values()) feed.poll();
+  }
+
+  /** The next walk waits until their number has doubled, so a message costs constant time. */
+  #forgetIdleOutboxes(): void {
     for (const [channel, outbox] of this.#outboxes) {
-      if (this.#outboxes.size < MAX_OUTBOXES) return;
-      if (outbox.writing === undefined) this.#outboxes.delete(channel);
+      if (this.#outboxes.size <= MAX_OUTBOXES) break;
+      if (outbox.state === "idle") this.#outboxes.delete(channel);
     }
+    this.#outboxLimit = 2 * this.#outboxes.size;
   }
 
   async #close(): Promise<void> {
-    this.#closing.abort();
-    this.#poll.cancel();
+    this.#isClosing = true;
+    this.#poll?.cancel();
     for (const feed of [...this.#feeds.values()]) feed.close();
+    this.#store.reads.close();
 
     const outboxes = [...this.#outboxes.values()];
     const outcomes = Promise.allSettled(outboxes.flatMap((outbox) => outbox.unconfirmed));
-    const hasEnded = await this.#waitForWrites(outboxes);
+    const hasEnded = await this.#waitForWrites();
     if (!hasEnded) {
       const error = new Error("Cannot publish: the backend closed while its store was away");
       for (const outbox of outboxes) outbox.abandon(error);
@@ -196,13 +238,15 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
   }
 
   /** Resolves to false if the store stops confirming before all is written. */
-  async #waitForWrites(outboxes: Outbox[]): Promise<boolean> {
-    const writes = outboxes.flatMap((outbox) => outbox.writing ?? []);
-    if (writes.length === 0) return true;
+  async #waitForWrites(): Promise<boolean> {
+    const { appends } = this.#store;
+    const ended = appends.close()?.then(() => true);
+    if (ended === undefined) return true;
 
-    const ended = Promise.all(writes).then(() => true);
-    for (; this.#idleChecks < MAX_IDLE_CHECKS; this.#idleChecks++) {
+    for (let idleChecks = 0; idleChecks < MAX_IDLE_CHECKS; idleChecks++) {
+      const { successes } = appends;
       if (await deadline(ended, CHECK_MS, () => false)) return true;
+      if (appends.successes > successes) idleChecks = 0;
     }
     return false;
   }

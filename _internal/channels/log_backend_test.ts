@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { messageOf } from "../message_of.ts";
-import { record, Recorder } from "../testing/channel_contract.ts";
+import { keep, record, Recorder } from "../testing/channel_contract.ts";
 import { randomIntegers } from "../testing/random.ts";
 import { drawSeeds } from "../testing/seeds.ts";
 import { until } from "../testing/until.ts";
 import { immediate } from "../time.ts";
-import { MAX_WAITING } from "./_outbox.ts";
+import { MAX_WAITING_BYTES, MESSAGE_BYTES } from "./_outbox.ts";
 import { type Append, type ChannelLog, sequenceOf } from "./channel_log.ts";
 import { LogChannelBackend } from "./log_backend.ts";
 import type { ChannelEntry } from "./types.ts";
@@ -17,23 +17,27 @@ class Store implements ChannelLog {
   /** Runs before a call takes effect, and again before it returns. */
   travel: () => Promise<void> = () => Promise.resolve();
   announces = true;
+  pageSize = 5;
 
-  async append(channel: string, { texts, token, keep, earlierId }: Append) {
+  async append(channel: string, { texts, token, keep: kept, earlierId }: Append) {
     await this.travel();
-    const hasEarlier = this.entries.some(({ id }) => id === earlierId);
+    const hasLostEarlier = !this.entries.some(({ id }) => id === earlierId) &&
+      this.entries.some(({ id }) => sequenceOf(id) <= sequenceOf(earlierId));
     let sequence = sequenceOf(this.entries.at(-1)?.id ?? "0");
     const added = texts.map((payload) => ({ id: `${++sequence}-${token}`, payload }));
-    this.entries = [...this.entries, ...added].slice(-keep);
+    this.entries = [...this.entries, ...added].slice(-kept);
     if (this.announces) this.backends.forEach((backend) => backend.onAppend(channel));
     await this.travel();
-    return { sequence, hasEarlier };
+    return { sequence, hasLostEarlier };
   }
 
-  async read(_channel: string, fromId: string) {
+  async read(_channel: string, fromSequence: number) {
     await this.travel();
-    const found = this.entries.slice(this.entries.findIndex(({ id }) => id === fromId));
+    const rest = this.entries.slice(
+      this.entries.findIndex(({ id }) => sequenceOf(id) >= fromSequence),
+    );
     await this.travel();
-    return found;
+    return { entries: rest.slice(0, this.pageSize), hasMore: rest.length > this.pageSize };
   }
 
   async close() {}
@@ -69,8 +73,8 @@ Deno.test("a message that cannot be stored becomes a gap for every subscriber", 
   await recorder.upTo("<ready>");
 
   store.travel = () => Promise.reject(new Error("away"));
-  await assertRejects(() => a.publish("c", "lost", 10), Error, "away");
-  await assertRejects(() => a.publish("c", "lost too", 10), Error, "away");
+  await assertRejects(() => a.publish("c", "lost", keep(10)), Error, "away");
+  await assertRejects(() => a.publish("c", "lost too", keep(10)), Error, "away");
   store.travel = () => Promise.resolve();
 
   assertEquals(await recorder.upTo("<gap>"), ["<ready>", "<gap>"]);
@@ -86,9 +90,9 @@ Deno.test("`close()` reports its losses, even during an outage that has been rep
     const store = new Store();
     const backend = new Backend(store);
     store.travel = () => Promise.reject(new Error("away"));
-    await assertRejects(() => backend.publish("c", "lost", 10), Error, "away");
+    await assertRejects(() => backend.publish("c", "lost", keep(10)), Error, "away");
 
-    if (waiting > 0) backend.publish("c", "lost too", 10).catch(() => {});
+    if (waiting > 0) backend.publish("c", "lost too", keep(10)).catch(() => {});
     await backend.close();
     assertEquals(backend.errors.map(messageOf), ["away", message]);
   }
@@ -98,7 +102,9 @@ Deno.test("`close()` gives up on a store that hangs", async () => {
   const store = new Store();
   const backend = new Backend(store);
   store.travel = store.close = () => new Promise(() => {});
-  const outcomes = Promise.allSettled(["a", "b", "c"].map((text) => backend.publish("c", text, 1)));
+  const outcomes = Promise.allSettled(
+    ["a", "b", "c"].map((text) => backend.publish("c", text, keep(1))),
+  );
 
   await backend.close();
   assertEquals((await outcomes).map(({ status }) => status), Array(3).fill("rejected"));
@@ -110,9 +116,9 @@ Deno.test("`close()` gives up on a store that hangs", async () => {
 Deno.test("a confirmed message that the store forgets becomes a gap, also for a client that was away", async () => {
   const store = new Store();
   await using a = new Backend(store);
-  await a.publish("c", "kept", 10);
+  await a.publish("c", "kept", keep(10));
   const snapshot = store.entries;
-  await a.publish("c", "forgotten", 10);
+  await a.publish("c", "forgotten", keep(10));
 
   store.entries = snapshot;
   store.restore();
@@ -125,9 +131,43 @@ Deno.test("only so many messages wait for a store that hangs", async () => {
   const recorder = record(a, "c");
   await recorder.upTo("<ready>");
 
-  for (let count = 0; count < MAX_WAITING; count++) a.publish("c", "x", 20_000);
-  await assertRejects(() => a.publish("c", "x", 20_000), Error, "messages wait");
-  assertEquals((await recorder.upTo("<gap>")).indexOf("<gap>"), MAX_WAITING + 1);
+  const text = "x".repeat(MAX_WAITING_BYTES.channel / 16 - MESSAGE_BYTES);
+  for (let count = 0; count < 16; count++) a.publish("c", text, keep(100));
+  await assertRejects(() => a.publish("c", "x", keep(100)), Error, "messages wait");
+  assertEquals((await recorder.upTo("<gap>")).indexOf("<gap>"), 17);
+  await a.publish("c", "room again", keep(100));
+});
+
+Deno.test("clients that return together share one pass over the history", async () => {
+  const store = new Store();
+  store.pageSize = 11;
+  await using a = new Backend(store);
+  const first = record(a, "c");
+  for (let count = 0; count < 100; count++) await a.publish("c", `${count}`, keep(100));
+
+  let calls = 0;
+  store.travel = () => Promise.resolve(void (calls += 0.5));
+  const returning = first.ids.slice(0, 100).map((id) => record(a, "c", id));
+  for (const [at, recorder] of returning.entries()) {
+    assertEquals(await recorder.upTo("99"), first.seen.slice(at + 1));
+  }
+  assertEquals(calls, 11);
+});
+
+Deno.test("during an outage, one channel tries again for all", async () => {
+  const store = new Store();
+  await using a = new Backend(store);
+  let failures = 0;
+  store.travel = () => Promise.reject(new Error(`away ${++failures}`));
+  const recorders = Array.from({ length: 200 }, (_, index) => record(a, `c${index}`));
+
+  await until(() => failures >= 203);
+  assert(failures < 300, `${failures} attempts`);
+
+  // They could not begin where they joined.
+  store.travel = () => Promise.resolve();
+  for (const recorder of recorders) assertEquals(await recorder.upTo("<gap>"), ["<gap>"]);
+  assertEquals(a.errors.length, 1);
 });
 
 Deno.test("a subscriber that throws has a gap, and the others get the message", async () => {
@@ -140,7 +180,7 @@ Deno.test("a subscriber that throws has a gap, and the others get the message", 
   backend.subscribe("c", broken);
   const other = record(backend, "c");
 
-  await backend.publish("c", "bad", 10);
+  await backend.publish("c", "bad", keep(10));
   assertEquals(await other.upTo("bad"), ["<ready>", "bad"]);
   assertEquals([broken.seen, backend.errors.length], [["<ready>", "<gap>"], 1]);
 });
@@ -183,7 +223,7 @@ async function simulate(seed: number): Promise<void> {
   let sent = 0;
   const pending: Promise<unknown>[] = [];
   const publish = () =>
-    pending.push(anyBackend().publish("c", `${sent++}`, history).catch(() => {}));
+    pending.push(anyBackend().publish("c", `${sent++}`, keep(history)).catch(() => {}));
   const clients = Array.from({ length: 5 }, () => new Client(() => sent));
   for (const client of clients) client.moveTo(anyBackend());
   await until(() => clients.every(({ ids }) => ids.length > 0));

@@ -1,37 +1,63 @@
-import { checkValue, integer } from "../options.ts";
-import type { ChannelBackend } from "./types.ts";
+import { integer } from "../options.ts";
+import { BACKEND } from "./backend_rule.ts";
+import type { ChannelBackend, ChannelHistory } from "./types.ts";
 
 /** A replica that falls further behind than the history has a gap, so it must cover a burst. */
-const DEFAULT_HISTORY = 1_000;
+export const DEFAULT_HISTORY: ChannelHistory = { messages: 1_000, bytes: 16_777_216 };
 
-/** The rule of the option `backend`. */
-export const BACKEND = {
-  expected: "a ChannelBackend",
-  test: (value: unknown): boolean =>
-    ["publish", "subscribe"].every((name) => typeof Object(value)[name] === "function"),
-};
+/** The rules of the options that `EventChannel` and `WebSocketRooms` share. */
+export const CHANNEL_RULES = {
+  backend: BACKEND,
+  name: "string",
+  history: /* @__PURE__ */ integer(0),
+  historyBytes: /* @__PURE__ */ integer(0),
+  maxQueued: "nonNegative",
+} as const;
 
-/** Publishes for a caller that may or may not wait for the outcome. */
+/** Publishes for callers that wait for their own message, for all messages, or for none. */
 export class Publisher {
   readonly backend: ChannelBackend;
-  readonly #history: number;
-  readonly #pending = new Set<Promise<void>>();
+  readonly #history: ChannelHistory;
+  /** Resolves when all messages so far are stored or have failed. */
+  #settled: Promise<void> = Promise.resolve();
+  /** The outcome that was last added to `#settled`. Messages that travel together share theirs. */
+  #lastPublished: Promise<void> | undefined;
+  #failures = 0;
+  /** How many of the failures a `flush()` has thrown. */
+  #heardFailures = 0;
+  #lastError: unknown;
 
-  constructor(owner: string, backend: ChannelBackend, history: number = DEFAULT_HISTORY) {
+  constructor(backend: ChannelBackend, history: ChannelHistory) {
     this.backend = backend;
-    this.#history = checkValue(owner, "history", history, integer(1));
+    this.#history = history;
   }
 
+  /** Publishes a message whose failure goes to `flush()`. */
   publish(channel: string, payload: string): void {
     const stored = this.backend.publish(channel, payload, this.#history);
-    // The backend reports a failure itself, and tells the subscribers of the gap.
-    const forget = () => this.#pending.delete(stored);
-    this.#pending.add(stored);
-    stored.then(forget, forget);
+    if (stored === this.#lastPublished) return;
+
+    const earlier = this.#settled;
+    this.#lastPublished = stored;
+    this.#settled = stored.then(() => earlier, (error) => {
+      this.#failures++;
+      this.#lastError = error;
+      return earlier;
+    });
   }
 
-  /** Waits for the messages that are on their way, and rejects if one of them fails. */
+  /** Publishes a message whose failure goes to the caller. */
+  send(channel: string, payload: string): Promise<void> {
+    return this.backend.publish(channel, payload, this.#history);
+  }
+
+  /** Waits for the messages of `publish()`, and throws a failure that was unheard of at the call. */
   async flush(): Promise<void> {
-    await Promise.all(this.#pending);
+    const heardFailures = this.#heardFailures;
+    await this.#settled;
+    if (this.#failures === heardFailures) return;
+
+    this.#heardFailures = this.#failures;
+    throw this.#lastError;
   }
 }

@@ -29,6 +29,32 @@ export interface ChannelSubscriber {
 }
 
 /**
+ * A subscriber's place in a channel. Disposal ends it at once.
+ *
+ * @category Streams and events
+ */
+export interface ChannelSubscription extends Disposable {
+  /**
+   * Ends the subscription after the messages that this process has published so far. Returns a promise
+   * for that moment, or `undefined` if it has ended already.
+   */
+  end(): Promise<void> | undefined;
+}
+
+/**
+ * How much of a channel is kept for subscribers that return or fall behind. The latest message is
+ * always kept.
+ *
+ * @category Streams and events
+ */
+export interface ChannelHistory {
+  /** The number of messages. */
+  readonly messages: number;
+  /** Their size in bytes. */
+  readonly bytes: number;
+}
+
+/**
  * Channels that several processes share, for `EventChannel` and `WebSocketRooms`. The package has
  * `RedisChannelBackend`, `PostgresChannelBackend` and `MemoryChannelBackend`.
  *
@@ -36,12 +62,12 @@ export interface ChannelSubscriber {
  */
 export interface ChannelBackend {
   /**
-   * Adds a message to a channel, in the order of the calls, and keeps the last `history` messages.
-   * Resolves when it is stored. If it rejects, subscribers are told of a gap.
+   * Adds a message to a channel, in the order of the calls. Resolves when it is stored, and the
+   * subscribers in this process have it. If it rejects, subscribers are told of a gap.
    */
-  publish(channel: string, payload: string, history: number): Promise<void>;
-  /** Passes on each message after `lastId`, or from now on, until the result is disposed of. */
-  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): Disposable;
+  publish(channel: string, payload: string, history: ChannelHistory): Promise<void>;
+  /** Passes on each message after `lastId`, or each that is published from now on. */
+  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): ChannelSubscription;
 }
 
 /**
@@ -51,7 +77,8 @@ export interface ChannelBackend {
  */
 export interface ChannelBackendOptions {
   /**
-   * How long a channel's history is kept after its last message, in milliseconds.
+   * How long a channel's history is kept after its last message, in milliseconds. A channel with
+   * subscribers keeps it.
    *
    * @default {86400000}
    */

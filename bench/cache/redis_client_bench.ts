@@ -6,10 +6,10 @@
 import "../_optional_variables.ts";
 import { Redis } from "npm:ioredis@6.0.0";
 import { createClient } from "npm:redis@6.3.1";
-import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
+import { startRedis } from "./_redis_server.ts";
 
-const { port, stop } = await startServer();
+const { port, [Symbol.dispose]: stop } = await startRedis();
 
 const ours = await RedisClient.connect({ port });
 const ioredis = new Redis(port, "127.0.0.1");
@@ -140,34 +140,3 @@ for (const { name } of peers) {
 
 // The connections hold the process open: when nothing runs any more they end with it.
 globalThis.addEventListener("unload", stop);
-
-async function startServer(): Promise<{ port: number; stop: () => void }> {
-  const listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  const { port } = listener.addr;
-  listener.close();
-  let child: Deno.ChildProcess;
-  const quiet = { stdin: "null", stdout: "null", stderr: "null" } as const;
-  try {
-    child = new Deno.Command("redis-server", {
-      args: ["--port", String(port), "--save", "", "--appendonly", "no"],
-      ...quiet,
-    }).spawn();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-    const cli = new URL("../../servers/redis/cache_cli.ts", import.meta.url).href;
-    child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", ...STD_FLAGS, cli, "redis", "--port", String(port)],
-      ...quiet,
-    }).spawn();
-  }
-  for (let attempt = 0;; attempt++) {
-    try {
-      (await Deno.connect({ hostname: "127.0.0.1", port })).close();
-      break;
-    } catch (error) {
-      if (attempt === 100) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 100));
-    }
-  }
-  return { port, stop: () => child.kill() };
-}

@@ -5,7 +5,10 @@ import { serve } from "../../web/server/mod.ts";
 import { WebSocketRooms } from "../../web/websocket/mod.ts";
 
 const redis = await RedisClient.connect(Deno.args[0]!);
-const rooms = new WebSocketRooms({ backend: await RedisChannelBackend.connect(redis) });
+const rooms = new WebSocketRooms({
+  backend: await RedisChannelBackend.connect(redis),
+  frames: true,
+});
 
 const app = new App()
   .ws("/", (socket) => rooms.join("all", socket))

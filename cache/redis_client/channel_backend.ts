@@ -1,14 +1,17 @@
 /**
- * Shared channels in Redis. Each log is a stream whose ids are the log's, with one field, `text`.
- * One Pub/Sub channel announces the appends to all of them.
+ * Shared channels in Redis. Each log is a stream whose ids are the log's, with the field `text`.
+ * The field `end` counts the bytes of all texts so far; an entry without it counts as 0. One Pub/Sub channel announces the appends to all of them.
  */
-import type { Append, Appended, ChannelLog } from "../../_internal/channels/channel_log.ts";
 import {
-  BACKEND_RULES,
-  DEFAULT_TTL_MS,
-  LogChannelBackend,
-} from "../../_internal/channels/log_backend.ts";
-import type { ChannelBackendOptions, ChannelEntry } from "../../_internal/channels/types.ts";
+  type Append,
+  type Appended,
+  type ChannelLog,
+  HOLD_MS,
+  type Page,
+  PAGE_BYTES,
+} from "../../_internal/channels/channel_log.ts";
+import { BACKEND_RULES, LogChannelBackend } from "../../_internal/channels/log_backend.ts";
+import type { ChannelBackendOptions } from "../../_internal/channels/types.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/active_trace.ts";
@@ -22,28 +25,48 @@ const RULES = { ...BACKEND_RULES, prefix: "string" } as const;
 /** How often the subscription is checked for a lost connection. This costs no round trip. */
 const WATCH_MS = 200;
 
-const APPEND = `local key, token, keep, earlier, ttl = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-local hasEarlier = #redis.call("XRANGE", key, earlier, earlier)
+const APPEND = `local key, token, keep, earlier = KEYS[1], ARGV[1], ARGV[2], ARGV[4]
+local keepBytes, ttl = tonumber(ARGV[3]), tonumber(ARGV[5])
+local function sequenceOf(id) return tonumber(string.match(id, "^%d+")) end
+local function endOf(entry) return tonumber(entry[2][4] or 0) end
+local function oldest() return redis.call("XRANGE", key, "-", "+", "COUNT", 1)[1] end
 local last = redis.call("XREVRANGE", key, "+", "-", "COUNT", 1)[1]
-local sequence = last and tonumber(string.match(last[1], "^%d+")) or 0
-for index = 7, #ARGV do
-  sequence = sequence + 1
-  redis.call("XADD", key, "MAXLEN", keep, string.format("%.0f-%s", sequence, token), "text", ARGV[index])
+local isLost = last and last[1] ~= earlier and #redis.call("XRANGE", key, earlier, earlier) == 0
+  and sequenceOf(oldest()[1]) <= sequenceOf(earlier)
+local before, bytes = last and sequenceOf(last[1]) or 0, last and endOf(last) or 0
+for index = 8, #ARGV do
+  bytes = bytes + #ARGV[index]
+  local id = string.format("%.0f-%s", before + index - 7, token)
+  redis.call("XADD", key, "MAXLEN", keep, id, "text", ARGV[index], "end", string.format("%.0f", bytes))
 end
-redis.call("PEXPIRE", key, ttl)
-redis.call("PUBLISH", ARGV[5], ARGV[6])
-return {sequence, hasEarlier}`;
+while bytes > keepBytes do
+  local first = oldest()
+  if sequenceOf(first[1]) >= before or bytes - endOf(first) <= keepBytes then break end
+  redis.call("XDEL", key, first[1])
+end
+if redis.call("PTTL", key) < ttl then redis.call("PEXPIRE", key, ARGV[5]) end
+redis.call("PUBLISH", ARGV[6], ARGV[7])
+return {before + #ARGV - 7, isLost and 1 or 0}`;
 
+/** Returns whether there is more, and then each entry's id and text. */
 const READ = `local key, from = KEYS[1], ARGV[1]
-if #redis.call("XRANGE", key, from, from) == 0 then
-  local last = redis.call("XREVRANGE", key, "+", "-", "COUNT", 1)[1]
-  return last and {{last[1], ""}} or {}
-end
-local entries = {}
-for index, entry in ipairs(redis.call("XRANGE", key, from, "+")) do
-  entries[index] = {entry[1], index > 1 and entry[2][2] or ""}
-end
-return entries`;
+local ttl = redis.call("PTTL", key)
+if ttl == -2 then return {0} end
+if ttl < ${HOLD_MS / 2} then redis.call("PEXPIRE", key, ${HOLD_MS}) end
+local reply, bytes = {0}, 0
+repeat
+  local entries = redis.call("XRANGE", key, from, "+", "COUNT", 16)
+  for _, entry in ipairs(entries) do
+    if bytes >= ${PAGE_BYTES} then reply[1] = 1 return reply end
+    local text = #reply > 1 and entry[2][2] or ""
+    reply[#reply + 1] = {entry[1], text}
+    bytes = bytes + #text
+    from = string.format("%.0f", tonumber(string.match(entry[1], "^%d+")) + 1)
+  end
+until #entries < 16
+if #reply > 1 then return reply end
+local last = redis.call("XREVRANGE", key, "+", "-", "COUNT", 1)[1]
+return {0, last and {last[1], ""}}`;
 
 /** Options of {@linkcode RedisChannelBackend.connect}. */
 export interface RedisChannelBackendOptions extends ChannelBackendOptions {
@@ -58,29 +81,29 @@ export interface RedisChannelBackendOptions extends ChannelBackendOptions {
 class RedisLog implements ChannelLog {
   readonly #redis: RedisClient | RedisCluster;
   readonly #prefix: string;
-  readonly #ttlMs: number;
   readonly #closing = new AbortController();
 
   constructor(redis: RedisClient | RedisCluster, options: RedisChannelBackendOptions) {
     this.#redis = redis;
     this.#prefix = options.prefix ?? "channels:";
-    this.#ttlMs = options.ttlMs ?? DEFAULT_TTL_MS;
   }
 
   get closing(): AbortSignal {
     return this.#closing.signal;
   }
 
-  async append(channel: string, { texts, token, keep, earlierId }: Append): Promise<Appended> {
-    const words = [token, keep, earlierId, this.#ttlMs, this.#prefix, channel, ...texts];
+  async append(channel: string, entries: Append): Promise<Appended> {
+    const { texts, token, keep, keepBytes, earlierId, ttlMs } = entries;
+    const words = [token, keep, keepBytes, earlierId, ttlMs, this.#prefix, channel, ...texts];
     const reply = await this.#redis.command("EVAL", APPEND, 1, this.#prefix + channel, ...words);
-    const [sequence, found] = reply as [number, number];
-    return { sequence: Number(sequence), hasEarlier: found > 0 };
+    const [sequence, isLost] = reply as [number, number];
+    return { sequence: Number(sequence), hasLostEarlier: isLost > 0 };
   }
 
-  async read(channel: string, fromId: string): Promise<ChannelEntry[]> {
-    const reply = await this.#redis.command("EVAL", READ, 1, this.#prefix + channel, fromId);
-    return (reply as [string, string][]).map(([id, payload]) => ({ id, payload }));
+  async read(channel: string, fromSequence: number): Promise<Page> {
+    const reply = await this.#redis.command("EVAL", READ, 1, this.#prefix + channel, fromSequence);
+    const [hasMore, ...entries] = reply as [number, ...[string, string][]];
+    return { entries: entries.map(([id, payload]) => ({ id, payload })), hasMore: hasMore > 0 };
   }
 
   subscribe(): Promise<RedisSubscription> {
@@ -138,6 +161,7 @@ export class RedisChannelBackend extends LogChannelBackend {
     const log = new RedisLog(redis, options);
     const subscription = await log.subscribe();
     const backend = new RedisChannelBackend(log, options);
+    backend.startPolling();
     outsideTrace(() => backend.#listen(log, subscription));
     return backend;
   }

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { checkChannelContract, record } from "../../_internal/testing/channel_contract.ts";
+import { checkChannelContract, keep, record } from "../../_internal/testing/channel_contract.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
@@ -38,7 +38,7 @@ ifAllowed.test("`RedisChannelBackend` catches up after its subscription was cut"
   await recorder.upTo("<ready>");
 
   await redis.command("CLIENT", "KILL", "TYPE", "pubsub");
-  await backend.publish("c", "meanwhile", 10);
+  await backend.publish("c", "meanwhile", keep(10));
   assertEquals(await recorder.upTo("meanwhile"), ["<ready>", "meanwhile"]);
   const ttlMs = Number(await redis.command("PTTL", "p:c"));
   assert(ttlMs > 0 && ttlMs <= 900_000);

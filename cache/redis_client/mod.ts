@@ -43,6 +43,8 @@ export type {
   ChannelBackend,
   ChannelBackendOptions,
   ChannelEntry,
+  ChannelHistory,
   ChannelSubscriber,
+  ChannelSubscription,
 } from "../../_internal/channels/types.ts";
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";

@@ -96,5 +96,7 @@ export type {
   ChannelBackend,
   ChannelBackendOptions,
   ChannelEntry,
+  ChannelHistory,
   ChannelSubscriber,
+  ChannelSubscription,
 } from "../../_internal/channels/types.ts";

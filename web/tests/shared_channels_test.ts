@@ -1,9 +1,19 @@
 /** `EventChannel` and `WebSocketRooms` on a backend, as their clients see them. */
-import { assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { FakeTime } from "@std/testing/time";
-import { checkChannelContract, record } from "../../_internal/testing/channel_contract.ts";
+import { HOLD_MS } from "../../_internal/channels/channel_log.ts";
+import { MAX_BYTES } from "../../_internal/channels/memory_log.ts";
+import { isDeno } from "../../_internal/runtime.ts";
+import {
+  checkChannelContract,
+  keep,
+  record,
+  Recorder,
+} from "../../_internal/testing/channel_contract.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
+import { immediate } from "../../_internal/time.ts";
 import { App } from "../app.ts";
 import { EventChannel } from "../event_channel.ts";
 import { MemoryChannelBackend } from "../memory_channel_backend.ts";
@@ -33,11 +43,11 @@ async function listen(channel: EventChannel, lastId?: string, signal?: AbortSign
   };
 }
 
-function serveRooms(rooms: WebSocketRooms, signal?: AbortSignal) {
+function serveRooms(rooms: WebSocketRooms, signal?: AbortSignal, maxBufferedBytes = 100_000) {
   const app = new App().ws("/", async (socket, c) => {
     rooms.join("a", socket, { lastId: c.req.query("lastId"), ...(signal && { signal }) });
     for await (const message of socket) rooms.broadcast("a", message, { except: socket });
-  }, { compression: true, limits: { maxBufferedBytes: 100_000, closeTimeoutMs: 120_000 } });
+  }, { compression: true, limits: { maxBufferedBytes, closeTimeoutMs: 120_000 } });
   return serve({ port: 0 }, app);
 }
 
@@ -50,24 +60,70 @@ Deno.test("`MemoryChannelBackend` keeps the contract of backends", async () => {
   await checkChannelContract({ backends: [backend, backend] });
 });
 
-Deno.test("`MemoryChannelBackend` forgets a channel that has been silent for `ttlMs`", async () => {
+Deno.test("`MemoryChannelBackend` forgets a channel that is silent for `ttlMs`, unless it is watched", async () => {
   using time = new FakeTime();
   await using backend = new MemoryChannelBackend({ ttlMs: 1_000 });
-  const recorder = record(backend, "c");
-  await backend.publish("c", "old", 10);
-  await recorder.upTo("old");
+  const recorder = new Recorder();
+  {
+    using _subscription = backend.subscribe("c", recorder);
+    await backend.publish("c", "old", keep(10));
+    time.tick(2 * HOLD_MS);
+    await backend.publish("c", "new", keep(10));
+    assertEquals(recorder.seen, ["<ready>", "old", "new"]);
+  }
 
-  time.tick(1_001);
-  await backend.publish("c", "new", 10);
-  assertEquals(await recorder.upTo("<gap>"), ["<ready>", "old", "<gap>"]);
+  time.tick(2 * HOLD_MS);
+  await backend.publish("c", "newest", keep(10));
+  const returning = record(backend, "c", recorder.ids.at(-1));
+  await backend.publish("c", "end", keep(10));
+  assertEquals(returning.seen.slice(0, 1), ["<gap>"]);
+});
+
+Deno.test("`MemoryChannelBackend` drops the oldest histories when it is full, without a gap for subscribers", async () => {
+  await using backend = new MemoryChannelBackend();
+  const watching = record(backend, "watched");
+  await backend.publish("watched", "first", keep(10));
+  const large = "x".repeat(MAX_BYTES / 8);
+  for (let count = 0; count < 10; count++) {
+    for (const text of ["first", large]) await backend.publish(`${count}`, text, keep(10));
+  }
+
+  const returning = record(backend, "watched", watching.ids[0]);
+  await returning.upTo("<gap>");
+  await backend.publish("watched", "second", keep(10));
+  assertEquals(watching.seen, ["<ready>", "first", "second"]);
+});
+
+Deno.test("`flush()` rejects for a failure that nobody has heard of, and `send()` for its own", async () => {
+  const outcomes: PromiseWithResolvers<void>[] = [];
+  const backend = {
+    publish: () => outcomes[outcomes.push(Promise.withResolvers()) - 1]!.promise,
+    subscribe: () => undefined as never,
+  };
+  const news = new EventChannel({ backend, name: "n" });
+
+  news.publish({ data: "lost" });
+  outcomes[0]!.reject(new Error("full"));
+  await new Promise<void>(immediate);
+  await assertRejects(() => news.flush(), Error, "full");
+  await news.flush();
+
+  news.publish({ data: "lost too" });
+  const flushes = Promise.allSettled([news.flush(), news.flush()]);
+  outcomes[1]!.reject(new Error("full"));
+  assertEquals((await flushes).map(({ status }) => status), ["rejected", "rejected"]);
+
+  const sending = news.send({ data: "mine" });
+  outcomes[2]!.reject(new Error("away"));
+  await assertRejects(() => sending, Error, "away");
+  await news.flush();
 });
 
 Deno.test("`EventChannel.publish()` serializes at the call, with or without a backend", async () => {
   await using backend = new MemoryChannelBackend();
   for (const channel of [new EventChannel(), new EventChannel({ backend, name: "n" })]) {
     await using client = await listen(channel);
-    let first = client.next();
-    await until(() => channel.listeners === 1);
+    assertEquals((await client.next())!["event"], "ready");
 
     const circular: unknown[] = [];
     circular.push(circular);
@@ -78,8 +134,7 @@ Deno.test("`EventChannel.publish()` serializes at the call, with or without a ba
     channel.publish({ event: "ticket", data: ticket, retryMs: 5 });
     ticket.status = "closed";
 
-    if ((await first)!["event"] === "ready") first = client.next();
-    const { event, data, retry } = (await first)!;
+    const { event, data, retry } = (await client.next())!;
     assertEquals([event, data, retry], ["ticket", '{"status":"open"}', "5"]);
   }
 });
@@ -117,11 +172,18 @@ Deno.test("a signal or the backend's end ends `EventChannel.sendTo()`", async ()
   await using first = await listen(shared, undefined, stop.signal);
   await using second = await listen(shared);
   await using third = await listen(local, undefined, stop.signal);
-  await Promise.all([first.next(), second.next()]);
-  const end = third.next();
+  await Promise.all([first.next(), second.next(), third.next()]);
 
+  for (const channel of [shared, local]) channel.publish({ data: "done" });
   stop.abort();
-  assertEquals([await first.next(), await end], [undefined, undefined]);
+  for (const channel of [shared, local]) channel.publish({ data: "secret" });
+  for (const client of [first, third]) {
+    assertEquals([(await client.next())!["data"], await client.next()], ["done", undefined]);
+  }
+  assertEquals([(await second.next())!["data"], (await second.next())!["data"]], [
+    "done",
+    "secret",
+  ]);
   assertEquals([shared.listeners, local.listeners], [1, 0]);
   await backend.close();
   assertEquals(await second.next(), undefined);
@@ -133,16 +195,19 @@ Deno.test("channels and rooms refuse options that cannot work", async () => {
   assertThrows(() => new EventChannel({ name: "n" }), TypeError, '"name" needs a backend');
   const unset = { backend: undefined as never, name: "n" };
   assertThrows(() => new WebSocketRooms(unset), TypeError, '"name" needs a backend');
-  assertThrows(() => new EventChannel({ backend, name: "n", history: 0 }), RangeError);
+  assertThrows(() => new EventChannel({ backend, name: "n", history: -1 }), RangeError);
   const promised = Promise.resolve(backend) as never;
   assertThrows(() => new WebSocketRooms({ backend: promised }), TypeError, "a ChannelBackend");
+  const resume = () =>
+    new WebSocketRooms({ backend }).join("a", {} as never, { lastId: undefined });
+  assertThrows(resume, TypeError, "needs rooms with frames: true");
   assertThrows(() => new WebSocketRooms({ backend }).broadcast("a", {} as never), TypeError);
 });
 
 ifAllowed.test("`WebSocketRooms` on a backend reach other servers, and skip the sender", async () => {
   await using backend = new MemoryChannelBackend();
-  await using a = serveRooms(new WebSocketRooms({ backend }));
-  await using b = serveRooms(new WebSocketRooms({ backend }));
+  await using a = serveRooms(new WebSocketRooms({ backend, frames: true }));
+  await using b = serveRooms(new WebSocketRooms({ backend, frames: true }));
   await using ada = await connectWebSocket(a.url, { compression: false });
   await using bob = await connectWebSocket(b.url, { compression: false });
   await using eve = await connectWebSocket(b.url);
@@ -163,8 +228,8 @@ ifAllowed.test("`WebSocketRooms` on a backend reach other servers, and skip the 
 
 ifAllowed.test("a replay that exceeds a socket's limits arrives over several connections", async () => {
   await using backend = new MemoryChannelBackend();
-  const rooms = new WebSocketRooms({ backend, maxQueued: 15 });
-  await using server = serveRooms(rooms);
+  const rooms = new WebSocketRooms({ backend, frames: true, maxQueued: 15 });
+  await using server = serveRooms(rooms, undefined, 500_000);
   const first = await connectWebSocket(server.url);
   let lastId = (await frameOf(first)).id;
   await first.close();
@@ -192,11 +257,11 @@ ifAllowed.test("a replay that exceeds a socket's limits arrives over several con
 ifAllowed.test("a signal takes a socket out of its room, with or without a backend", async () => {
   await using backend = new MemoryChannelBackend();
   for (const options of [{}, { backend }]) {
-    const rooms = new WebSocketRooms(options);
+    const rooms = new WebSocketRooms({ ...options, frames: true });
     const stop = new AbortController();
     await using server = serveRooms(rooms, stop.signal);
     await using socket = await connectWebSocket(server.url);
-    if ("backend" in options) await socket.receive();
+    await socket.receive();
     await until(() => rooms.names.length === 1);
     const [member] = rooms.members("a");
 
@@ -206,4 +271,85 @@ ifAllowed.test("a signal takes a socket out of its room, with or without a backe
     member!.send("end");
     assertEquals(await socket.receive(), "end");
   }
+});
+
+/** Serves sockets that do nothing, and returns both ends of each new one. */
+function serveSockets(host: "ours" | "Deno's", limits = {}) {
+  const accepted: WebSocketConnection[] = [];
+  const app = new App().ws("/", async (socket) => {
+    accepted.push(socket);
+    await socket.closed;
+  }, { limits: { closeTimeoutMs: 120_000, ...limits } });
+  const server = host === "ours"
+    ? serve({ port: 0 }, app)
+    : Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
+  const url = "url" in server ? server.url : `http://127.0.0.1:${server.addr.port}`;
+  return {
+    async connect(): Promise<[client: WebSocketConnection, member: WebSocketConnection]> {
+      const client = await connectWebSocket(url);
+      await until(() => accepted.length > 0);
+      return [client, accepted.pop()!];
+    },
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
+  };
+}
+
+for (const host of isDeno() ? ["ours", "Deno's"] as const : ["ours"] as const) {
+  ifAllowed.test(`a broadcast reaches those who were members when it was sent (${host} server)`, async () => {
+    await using backend = new MemoryChannelBackend();
+    await using server = serveSockets(host);
+    for (const rooms of [new WebSocketRooms(), new WebSocketRooms({ backend })]) {
+      const [[ada, left], [bob, joined], [eve, closed]] = [
+        await server.connect(),
+        await server.connect(),
+        await server.connect(),
+      ];
+      for (const member of [left, closed]) rooms.join("game", member);
+
+      rooms.broadcast("game", "Game over");
+      rooms.broadcast("game", Uint8Array.of(0, 255));
+      rooms.leave("game", left);
+      rooms.join("game", joined);
+      closed.close(4000, "Kicked");
+      assertEquals([closed.isOpen, closed.send("late")], [false, false]);
+      await rooms.send("game", "Next game");
+      for (const member of [left, joined]) member.close();
+
+      const old = ["Game over", Uint8Array.of(0, 255)];
+      const received = await Promise.all([ada, bob, eve].map((client) => Array.fromAsync(client)));
+      assertEquals(received, [old, ["Next game"], old]);
+      assertEquals((await eve.closed).code, 4000);
+      await Promise.all([left.closed, joined.closed, closed.closed]);
+    }
+  });
+}
+
+ifAllowed.test("without frames, a socket that has missed a message closes with 1013", async () => {
+  await using backend = new MemoryChannelBackend();
+  await using server = serveSockets("ours");
+  const rooms = new WebSocketRooms({ backend });
+  const [client, member] = await server.connect();
+  rooms.join("a", member);
+
+  // A message that cannot be read is a gap.
+  using _quiet = stub(console, "error");
+  await rooms.send("a", "first");
+  await backend.publish("rooms::a", "not JSON", keep(10));
+  await rooms.send("a", "second");
+  assertEquals([await Array.fromAsync(client), (await client.closed).code], [["first"], 1013]);
+});
+
+ifAllowed.test("a member that does not read is cut off by its socket's `maxBufferedBytes`", async () => {
+  await using server = serveSockets("ours", { maxBufferedBytes: 1_000_000 });
+  const rooms = new WebSocketRooms();
+  const [[stuck, slow], [reading, healthy]] = [await server.connect(), await server.connect()];
+  for (const member of [slow, healthy]) rooms.join("a", member);
+
+  for (let count = 0; slow.isOpen; count++) {
+    assert(count < 500, "The member is still there after 200 MB");
+    await rooms.send("a", "x".repeat(400_000));
+    await reading.receive();
+  }
+  assertEquals(healthy.isOpen, true);
+  for (const socket of [stuck, slow, reading]) socket.terminate();
 });

@@ -1,12 +1,12 @@
 /** A WebSocket of `Deno.serve`, behind the interface of our own. */
 import { Deque } from "@std/data-structures/deque";
 import { sleep, systemClock, type Timer } from "../../_internal/time.ts";
-import { checkClose, reportFailure, type Terms } from "./_endpoint.ts";
+import { checkClose, reportFailure, type RoomSocket, type Terms } from "./_endpoint.ts";
 import { Inbox } from "./_inbox.ts";
 import { CloseCode } from "./protocol.ts";
 import type { WebSocketMessage } from "./types.ts";
 import { readableOf, writableOf } from "./_streams.ts";
-import { sizeOf } from "./_writer.ts";
+import { type SharedText, sizeOf } from "./_writer.ts";
 import type { WebSocketClosed, WebSocketConnection } from "./websocket_connection.ts";
 
 /** Deno has no event for an emptied buffer. */
@@ -14,7 +14,8 @@ const DRAIN_POLL_MS = 2;
 /** What a waiting message costs beyond its content, so that empty ones count too. */
 const ENTRY_BYTES = 64;
 
-export class DenoSocket implements WebSocketConnection {
+export class DenoSocket implements RoomSocket {
+  beforeClose: RoomSocket["beforeClose"];
   readonly extensions = "";
   readonly #socket: WebSocket;
   readonly #terms: Terms;
@@ -26,6 +27,8 @@ export class DenoSocket implements WebSocketConnection {
   readonly #closed = Promise.withResolvers<WebSocketClosed>();
   /** Set once this end has begun to close, or the connection has ended. */
   #ending: Omit<WebSocketClosed, "wasClean"> | undefined;
+  /** Whether the close frame waits for the last messages of the rooms. */
+  #isLeavingRooms = false;
   /** The inbox's next heartbeat, or the end of the time for closing. */
   #timer: Timer | undefined;
   #readable: ReadableStream<WebSocketMessage> | undefined;
@@ -51,6 +54,14 @@ export class DenoSocket implements WebSocketConnection {
   }
 
   get isOpen(): boolean {
+    return this.#canWrite && !this.#isLeavingRooms;
+  }
+
+  get maxBufferedBytes(): number {
+    return this.#terms.limits.maxBufferedBytes;
+  }
+
+  get #canWrite(): boolean {
     return this.#ending === undefined && this.#socket.readyState === this.#socket.OPEN;
   }
 
@@ -85,7 +96,7 @@ export class DenoSocket implements WebSocketConnection {
   }
 
   #take(message: WebSocketMessage): void {
-    if (this.#ending !== undefined) return;
+    if (this.#ending !== undefined || this.#isLeavingRooms) return;
     const { maxPayloadBytes, maxBufferedBytes } = this.#terms.limits;
     const sizeBytes = sizeOf(message);
     if (sizeBytes > maxPayloadBytes) {
@@ -123,16 +134,25 @@ export class DenoSocket implements WebSocketConnection {
   // Sending.
 
   send(message: WebSocketMessage): boolean {
-    const { maxBufferedBytes } = this.#terms.limits;
-    if (this.isOpen && this.bufferedAmount > maxBufferedBytes) {
-      this.#cut(`The peer is over ${maxBufferedBytes} bytes behind`);
-    }
+    if (this.isOpen) this.#cutOffIfBehind();
     if (!this.isOpen) return false;
 
     // Deno would send any other value as text.
     if (typeof message !== "string") sizeOf(message);
     this.#socket.send(message);
     return true;
+  }
+
+  sendFromRoom(message: SharedText | Uint8Array): void {
+    if (this.#canWrite) this.#cutOffIfBehind();
+    if (this.#canWrite) this.#socket.send(message instanceof Uint8Array ? message : message.text);
+  }
+
+  #cutOffIfBehind(): void {
+    const { maxBufferedBytes } = this;
+    if (this.bufferedAmount > maxBufferedBytes) {
+      this.#cut(`The peer is over ${maxBufferedBytes} bytes behind`);
+    }
   }
 
   async drain(): Promise<void> {
@@ -151,7 +171,13 @@ export class DenoSocket implements WebSocketConnection {
 
   close(code: number = CloseCode.Normal, reason = ""): Promise<WebSocketClosed> {
     checkClose(code, reason);
-    this.#sendClose(code, reason);
+    if (!this.isOpen) return this.closed;
+
+    this.#isLeavingRooms = true;
+    this.#inbox.end();
+    const close = (): void => this.#sendClose(code, reason);
+    if (this.beforeClose === undefined) close();
+    else this.beforeClose(close);
     return this.closed;
   }
 
@@ -168,7 +194,7 @@ export class DenoSocket implements WebSocketConnection {
   }
 
   #sendClose(code: number, reason: string): void {
-    if (!this.isOpen) return;
+    if (!this.#canWrite) return;
     this.#ending = { code, reason };
     this.#socket.close(code, reason);
     this.#inbox.end();

@@ -37,7 +37,8 @@ export interface Terms {
 
 const BUSY_BUFFER_BYTES = 131_072;
 
-export class Endpoint implements WebSocketConnection {
+export class Endpoint implements RoomSocket {
+  beforeClose: RoomSocket["beforeClose"];
   readonly #stream: ByteStream;
   readonly #terms: Terms;
   readonly #input: Input;
@@ -47,6 +48,8 @@ export class Endpoint implements WebSocketConnection {
   readonly #closed = Promise.withResolvers<WebSocketClosed>();
   /** Set once this end has sent its close frame, or the connection is lost. */
   #ending: Omit<WebSocketClosed, "wasClean"> | undefined;
+  /** Whether the close frame waits for the last messages of the rooms. */
+  #isLeavingRooms = false;
   #wasClean = false;
   /** The next heartbeat, or the end of the time for closing. */
   #timer: Timer | undefined;
@@ -80,7 +83,11 @@ export class Endpoint implements WebSocketConnection {
   }
 
   get isOpen(): boolean {
-    return this.#ending === undefined;
+    return this.#ending === undefined && !this.#isLeavingRooms;
+  }
+
+  get maxBufferedBytes(): number {
+    return this.#terms.limits.maxBufferedBytes;
   }
 
   get bufferedAmount(): number {
@@ -157,7 +164,7 @@ export class Endpoint implements WebSocketConnection {
     if (opcode === Opcode.Ping) {
       this.#write(Opcode.Pong, payload);
       // A peer that pings and reads nothing is not read either.
-      return this.#isBehind ? this.#writer.flushed() : undefined;
+      return this.bufferedAmount > this.maxBufferedBytes ? this.#writer.flushed() : undefined;
     }
     if (opcode === Opcode.Pong) return void this.#pong?.resolve();
     if (isCompressed) {
@@ -171,20 +178,23 @@ export class Endpoint implements WebSocketConnection {
   // Sending.
 
   send(message: WebSocketMessage): boolean {
-    if (this.isOpen && this.#isBehind) {
-      this.#end(`The peer is over ${this.#terms.limits.maxBufferedBytes} bytes behind`);
-    }
+    if (this.isOpen) this.#cutOffIfBehind();
     return this.#write(typeof message === "string" ? Opcode.Text : Opcode.Binary, message);
   }
 
-  /** Like `send()`, for a message that goes to many sockets. */
-  sendShared(shared: SharedText): void {
-    if (this.isOpen && !this.#isBehind) this.#writer.writeShared(shared);
-    else this.send(shared.text);
+  sendFromRoom(message: SharedText | Uint8Array): void {
+    if (this.#ending === undefined) this.#cutOffIfBehind();
+    if (this.#ending !== undefined) return;
+
+    if (message instanceof Uint8Array) this.#writer.write(Opcode.Binary, message);
+    else this.#writer.writeShared(message);
   }
 
-  get #isBehind(): boolean {
-    return this.bufferedAmount > this.#terms.limits.maxBufferedBytes;
+  #cutOffIfBehind(): void {
+    const { maxBufferedBytes } = this;
+    if (this.bufferedAmount > maxBufferedBytes) {
+      this.#end(`The peer is over ${maxBufferedBytes} bytes behind`);
+    }
   }
 
   #write(opcode: Opcode, payload: WebSocketMessage): boolean {
@@ -217,13 +227,14 @@ export class Endpoint implements WebSocketConnection {
 
   close(code: number = CloseCode.Normal, reason = ""): Promise<WebSocketClosed> {
     checkClose(code, reason);
-    this.#sendClose(code, reason);
+    this.#closeAfterRooms(code, reason);
+    this.#inbox.end();
     return this.closed;
   }
 
   /** Closes for a shutdown. An application with a backlog still gets all that precedes the peer's close. */
   goAway(): void {
-    this.#writeClose(CloseCode.GoingAway, "The server is shutting down");
+    this.#closeAfterRooms(CloseCode.GoingAway, "The server is shutting down");
     if (!this.#inbox.hasBacklog) this.#inbox.end();
   }
 
@@ -245,8 +256,17 @@ export class Endpoint implements WebSocketConnection {
     this.#inbox.end();
   }
 
-  #writeClose(code: number, reason: string): void {
+  #closeAfterRooms(code: number, reason: string): void {
     if (!this.isOpen) return;
+
+    this.#isLeavingRooms = true;
+    const close = (): void => this.#writeClose(code, reason);
+    if (this.beforeClose === undefined) close();
+    else this.beforeClose(close);
+  }
+
+  #writeClose(code: number, reason: string): void {
+    if (this.#ending !== undefined) return;
     this.#ending = { code, reason };
     const payload = Uint8Array.of(code >> 8, code, ...globalThis.Buffer.from(reason));
     this.#writer.write(Opcode.Close, code === CloseCode.NoStatus ? "" : payload);
@@ -264,6 +284,16 @@ export class Endpoint implements WebSocketConnection {
     this.#pong?.resolve();
     this.#closed.resolve({ ...this.#ending, wasClean: this.#wasClean });
   }
+}
+
+/** A socket of this library, as its rooms see it. */
+export interface RoomSocket extends WebSocketConnection {
+  /** Set by the rooms. It sends what they still owe, and then calls `close`. */
+  beforeClose: ((close: () => void) => void) | undefined;
+  /** The limit of that name. */
+  readonly maxBufferedBytes: number;
+  /** Sends a message that goes to many sockets, also during `beforeClose`. */
+  sendFromRoom(message: SharedText | Uint8Array): void;
 }
 
 /** Throws unless a close frame may carry the code and the reason. */

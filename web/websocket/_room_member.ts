@@ -1,119 +1,138 @@
-/**
- * A socket in a room that has a backend, and the two formats of such a room.
- *
- * In the backend, a message is the JSON of {@linkcode Stored}. A client gets the JSON of a
- * `RoomFrame`.
- */
-import type { ChannelEntry, ChannelSubscriber } from "../../_internal/channels/types.ts";
-import { Endpoint } from "./_endpoint.ts";
-import { type SharedText, shareText } from "./_writer.ts";
+import { Backlog, type Delivery } from "../../_internal/channels/backlog.ts";
+import type {
+  ChannelBackend,
+  ChannelEntry,
+  ChannelSubscriber,
+  ChannelSubscription,
+} from "../../_internal/channels/types.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { deadline } from "../../_internal/time.ts";
+import type { RoomSocket } from "./_endpoint.ts";
+import { framedMessage, frameOf, plainMessage } from "./_room_formats.ts";
 import { CloseCode } from "./protocol.ts";
-import type { RoomFrame, WebSocketMessage } from "./types.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 
-/** Beyond this, frames wait as strings that all members share, and not as a copy in each socket. */
+/** Beyond this, messages wait as entries that all members share, and not as a copy in each socket. */
 const MAX_BUFFERED_BYTES = 16_384;
+/** The limit for a socket of another library, which does not tell its own. */
+const DEFAULT_MAX_QUEUED_BYTES = 16_777_216;
+/** How long a socket's close waits for the messages that are on their way through the backend. */
+const CLOSE_PATIENCE_MS = 3_000;
 /** IANA's "Try Again Later". */
 const TRY_AGAIN_LATER = 1013;
 
-interface Stored extends Pick<RoomFrame, "data" | "base64"> {
-  /** The tag of the socket that does not get the message. */
-  except?: string;
-}
+/** The members of each socket that may still have something to send, in all `WebSocketRooms`. */
+const membersOf = new WeakMap<WebSocketConnection, Set<RoomMember>>();
 
-const tags = new WeakMap<WebSocketConnection, string>();
-
-/** Returns the payload of a broadcast. */
-export function toPayload(message: WebSocketMessage, except?: WebSocketConnection): string {
-  const stored: Stored = {};
-  if (typeof message === "string") stored.data = message;
-  else if (message instanceof Uint8Array) {
-    stored.base64 = globalThis.Buffer.from(message).toString("base64");
-  } else throw new TypeError("A WebSocket message must be a string or a Uint8Array");
-
-  if (except !== undefined) {
-    stored.except = tags.get(except) ?? crypto.randomUUID();
-    tags.set(except, stored.except);
-  }
-  return JSON.stringify(stored);
-}
-
-/** All members get the same entry object, so its frame is made once. */
-const frames = new WeakMap<ChannelEntry, SharedText & Pick<Stored, "except">>();
-
+/** A socket in a room. */
 export class RoomMember implements ChannelSubscriber {
   readonly #room: string;
-  readonly #socket: WebSocketConnection;
+  readonly #socket: WebSocketConnection & Partial<RoomSocket>;
+  readonly #hasFrames: boolean;
   readonly #maxQueued: number;
-  /** The frames that wait for a slow client. */
-  #queue: string[] | undefined;
-  #isLate = false;
+  #subscription: ChannelSubscription | undefined;
+  /** Set while the client reads slowly. */
+  #backlog: Backlog | undefined;
+  /** Set while the member has left, and its last messages are on their way. */
+  #leaving: Promise<void> | undefined;
 
-  constructor(room: string, socket: WebSocketConnection, maxQueued: number) {
+  constructor(room: string, socket: WebSocketConnection, hasFrames: boolean, maxQueued: number) {
     this.#room = room;
     this.#socket = socket;
+    this.#hasFrames = hasFrames;
     this.#maxQueued = maxQueued;
   }
 
+  subscribe(backend: ChannelBackend, channel: string, lastId: string | undefined): void {
+    this.#subscription = backend.subscribe(channel, this, lastId);
+
+    const members = getOrInsert(membersOf, this.#socket, () => new Set()).add(this);
+    this.#socket.beforeClose ??= (close) => RoomMember.#leaveAll([...members], close);
+  }
+
   onReady(id: string): void {
-    this.#notify("ready", id);
+    if (this.#hasFrames) this.#take({ event: "ready", id });
   }
 
   onGap(id: string): void {
-    this.#notify("gap", id);
+    if (this.#hasFrames) return this.#take({ event: "gap", id });
+    this.#cutOff("Messages were lost");
   }
 
   onEntry(entry: ChannelEntry): void {
-    let frame = frames.get(entry);
-    if (frame === undefined) {
-      const { except, ...content }: Stored = JSON.parse(entry.payload);
-      const text = JSON.stringify({ event: "message", room: this.#room, id: entry.id, ...content });
-      frame = { ...shareText(text), ...(except && { except }) };
-      frames.set(entry, frame);
-    }
-
-    // The sender needs the id all the same, or its next connection would get the message.
-    if (frame.except !== undefined && frame.except === tags.get(this.#socket)) {
-      this.#notify("skip", entry.id);
-    } else this.#send(frame.text, frame);
+    this.#take(entry);
   }
 
   onClose(): void {
     this.#socket.close(CloseCode.GoingAway, "The server is shutting down");
   }
 
-  /** Drops the frames that wait. */
+  /** Takes no message that is sent from now on. */
   leave(): void {
-    this.#queue?.splice(0);
-    this.#isLate = false;
+    const subscription = this.#subscription;
+    if (subscription === undefined) return;
+
+    this.#subscription = undefined;
+    const ending = subscription.end();
+    if (ending === undefined) this.#onLeft();
+    else this.#leaving = ending.then(() => this.#onLeft());
   }
 
-  #notify(event: RoomFrame["event"], id: string): void {
-    this.#send(JSON.stringify({ event, room: this.#room, id }));
+  static #leaveAll(members: RoomMember[], close: () => void): void {
+    for (const member of members) member.leave();
+
+    const leaving = members.flatMap((member) => member.#leaving ?? []);
+    if (leaving.length === 0) close();
+    else deadline(Promise.all(leaving), CLOSE_PATIENCE_MS, () => {}).then(close);
   }
 
-  #send(text: string, shared?: SharedText): void {
-    if (this.#queue !== undefined) {
-      // Once a frame was left out none may follow: the client asks for them when it connects again.
-      this.#isLate ||= this.#queue.length >= this.#maxQueued;
-      if (!this.#isLate) this.#queue.push(text);
-      return;
+  /** Hands the backlog to the socket, so that it goes ahead of what the socket sends next. */
+  #onLeft(): void {
+    membersOf.get(this.#socket)?.delete(this);
+    const backlog = this.#backlog;
+    while (backlog?.isEmpty === false) this.#send(backlog.shift()!);
+  }
+
+  #cutOff(reason: string): void {
+    this.#subscription?.[Symbol.dispose]();
+    this.#socket.close(TRY_AGAIN_LATER, reason);
+  }
+
+  #take(delivery: Delivery): void {
+    if (this.#backlog === undefined && this.#socket.bufferedAmount > MAX_BUFFERED_BYTES) {
+      void this.#sendSlowly();
     }
+    const backlog = this.#backlog;
+    if (backlog === undefined) return this.#send(delivery);
 
-    if (shared !== undefined && this.#socket instanceof Endpoint) this.#socket.sendShared(shared);
-    else this.#socket.send(text);
-    if (this.#socket.bufferedAmount > MAX_BUFFERED_BYTES) this.#sendSlowly();
+    backlog.push(delivery);
+    if (backlog.isLate && backlog.isEmpty) this.#cutOff("The client is too far behind");
+  }
+
+  #send(delivery: Delivery): void {
+    const socket = this.#socket;
+    const message = !("payload" in delivery)
+      ? frameOf({ event: delivery.event, room: this.#room, id: delivery.id })
+      : this.#hasFrames
+      ? framedMessage(delivery, socket, this.#room)
+      : plainMessage(delivery, socket);
+    if (message === undefined) return;
+
+    if (socket.sendFromRoom !== undefined) socket.sendFromRoom(message);
+    else socket.send(message instanceof Uint8Array ? message : message.text);
   }
 
   async #sendSlowly(): Promise<void> {
     const socket = this.#socket;
-    const queue: string[] = this.#queue = [];
+    const maxBytes = socket.maxBufferedBytes ?? DEFAULT_MAX_QUEUED_BYTES;
+    const backlog = this.#backlog = new Backlog(this.#maxQueued, maxBytes);
     await socket.drain();
-    while (queue.length > 0 && socket.send(queue.shift()!)) {
+    while (!backlog.isEmpty) {
+      this.#send(backlog.shift()!);
       if (socket.bufferedAmount > MAX_BUFFERED_BYTES) await socket.drain();
     }
 
-    this.#queue = undefined;
-    if (this.#isLate) socket.close(TRY_AGAIN_LATER, "The client is too far behind");
+    if (backlog.isLate) this.#cutOff("The client is too far behind");
+    else this.#backlog = undefined;
   }
 }

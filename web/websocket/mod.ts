@@ -22,13 +22,15 @@ export {
   type WebSocketServerOptions,
 } from "./websocket.ts";
 export type { RoomFrame } from "./types.ts";
-export type { WebSocketRoomsOptions } from "./websocket_rooms.ts";
+export type { BroadcastOptions, WebSocketRoomsOptions } from "./websocket_rooms.ts";
 
 // Types that the signatures above name.
 export type {
   ChannelBackend,
   ChannelEntry,
+  ChannelHistory,
   ChannelSubscriber,
+  ChannelSubscription,
 } from "../../_internal/channels/types.ts";
 export type { ByteStream } from "../../_internal/net/byte_stream.ts";
 export type { Bindings, ConnectionInfo, ExecutionContext, UpgradedConnection } from "../handler.ts";

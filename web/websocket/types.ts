@@ -84,7 +84,7 @@ export interface WebSocketServerOptions {
 export type WebSocketMessage = string | Uint8Array;
 
 /**
- * The JSON that a client gets from a room that has a backend.
+ * The JSON that a client gets from rooms with `frames: true`.
  *
  * @category WebSockets
  */

@@ -1,31 +1,36 @@
-import { BACKEND, Publisher } from "../../_internal/channels/publisher.ts";
+import { CHANNEL_RULES, DEFAULT_HISTORY, Publisher } from "../../_internal/channels/publisher.ts";
 import type { ChannelBackend } from "../../_internal/channels/types.ts";
-import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
-import { RoomMember, toPayload } from "./_room_member.ts";
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { onAbort } from "../../_internal/sync/wait_list.ts";
+import { privateChannel } from "../memory_channel_backend.ts";
+import { toPayload } from "./_room_formats.ts";
+import { RoomMember } from "./_room_member.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
 import type { WebSocketMessage } from "./types.ts";
 
 const BROADCAST_RULES = { except: "object" } as const;
 const JOIN_RULES = { lastId: "string", signal: "signal" } as const;
-const RULES: OptionRules<WebSocketRoomsOptions> = {
-  backend: BACKEND,
-  name: "string",
-  history: integer(1),
-  maxQueued: integer(0),
-};
+const RULES: OptionRules<WebSocketRoomsOptions> = { ...CHANNEL_RULES, frames: "boolean" };
 
 /**
- * Options of {@linkcode WebSocketRooms}. Without a `backend`, the other options do not apply.
+ * Options of {@linkcode WebSocketRooms}.
  *
  * @category WebSockets
  */
 export interface WebSocketRoomsOptions {
   /**
-   * Shares the broadcasts with other processes. Clients then get each as a {@linkcode RoomFrame}.
+   * Shares the broadcasts with other processes.
    *
-   * @default {none}
+   * @default {one in this process's memory}
    */
   backend?: ChannelBackend;
+  /**
+   * Sends each message as a {@linkcode RoomFrame}, with an id from which a client can resume.
+   * Otherwise clients get the messages as they are, and a socket that has missed one closes with 1013.
+   *
+   * @default {false}
+   */
+  frames?: boolean;
   /**
    * Keeps these rooms apart from others in the same backend. It is refused without a backend.
    *
@@ -40,27 +45,43 @@ export interface WebSocketRoomsOptions {
    */
   history?: number;
   /**
+   * How many bytes of each room's messages are kept.
+   *
+   * @default {16777216}
+   */
+  historyBytes?: number;
+  /**
    * How many messages of a room may wait for a client that reads slowly. Beyond that, its socket
    * closes with 1013.
    *
-   * @default {1000}
+   * @default {as many as fit into the socket's `maxBufferedBytes`}
    */
   maxQueued?: number;
 }
 
+/**
+ * Options of {@linkcode WebSocketRooms.broadcast} and {@linkcode WebSocketRooms.send}.
+ *
+ * @category WebSockets
+ */
+export interface BroadcastOptions {
+  /** A connection that does not get the message, such as its sender. @default {none} */
+  except?: WebSocketConnection;
+}
+
 /** The things to end when a socket leaves a room. */
 interface Membership {
-  member?: RoomMember;
-  subscription?: Disposable;
-  stopWatching?: () => void;
+  readonly member: RoomMember;
+  readonly stopWatching: (() => void) | undefined;
 }
 
 /**
  * Named groups of WebSockets. A socket leaves its rooms when it closes, and a room exists while it has
  * members. A slow member holds up nobody: its own `maxBufferedBytes` cuts it off.
  *
- * With a `backend`, a broadcast reaches the members in all processes, in one order, and a client that
- * connects again can get what it missed.
+ * A message reaches those who were members when it was sent, even if they leave or are closed right
+ * afterwards. With a `backend`, it reaches the members in all processes, in one order. With `frames`,
+ * a client that connects again can get what it missed.
  *
  * @example
  * ```ts
@@ -78,23 +99,29 @@ interface Membership {
 export class WebSocketRooms {
   readonly #members = new Map<string, Set<WebSocketConnection>>();
   readonly #joined = new WeakMap<WebSocketConnection, Map<string, Membership>>();
-  readonly #publisher: Publisher | undefined;
+  readonly #publisher: Publisher;
   readonly #prefix: string;
+  readonly #hasFrames: boolean;
   readonly #maxQueued: number;
 
   /** Makes rooms without members. */
   constructor(options: WebSocketRoomsOptions = {}) {
-    const { backend, name, history, maxQueued } = checkOptions(
-      "WebSocketRooms",
-      options,
-      RULES,
-    );
-    if (backend === undefined && name !== undefined) {
+    options = checkOptions("WebSocketRooms", options, RULES);
+    const isPrivate = options.backend === undefined;
+    if (isPrivate && options.name !== undefined) {
       throw new TypeError('Cannot use WebSocketRooms: "name" needs a backend');
     }
-    this.#publisher = backend && new Publisher("WebSocketRooms", backend, history);
-    this.#prefix = `rooms:${encodeURIComponent(name ?? "")}:`;
-    this.#maxQueued = maxQueued ?? 1_000;
+    this.#hasFrames = options.frames ?? false;
+    this.#maxQueued = options.maxQueued ?? Infinity;
+
+    const { backend, name = "" } = isPrivate ? privateChannel() : options;
+    // Only a client that resumes and another process read the history.
+    const isHistoryRead = this.#hasFrames || !isPrivate;
+    this.#publisher = new Publisher(backend!, {
+      messages: options.history ?? DEFAULT_HISTORY.messages,
+      bytes: isHistoryRead ? options.historyBytes ?? DEFAULT_HISTORY.bytes : 0,
+    });
+    this.#prefix = `rooms:${encodeURIComponent(name)}:`;
   }
 
   /** The names of the rooms that have members in this process. */
@@ -131,31 +158,24 @@ export class WebSocketRooms {
     room: string,
     socket: WebSocketConnection,
     options: {
-      /** The id of the last frame that the client had from this room. It needs a backend. @default {none} */
+      /** The id of the last frame that the client had from this room. It needs `frames`. @default {none} */
       lastId?: string | undefined;
       /** Takes the socket out of the room. @default {none} */
       signal?: AbortSignal;
     } = {},
   ): void {
     const { lastId, signal } = checkOptions("join()", options, JOIN_RULES);
-    if (lastId && this.#publisher === undefined) {
-      throw new TypeError('Cannot use join(): "lastId" needs rooms with a backend');
+    // The first connection has no id yet, and its client expects frames all the same.
+    if ("lastId" in options && !this.#hasFrames) {
+      throw new TypeError('Cannot use join(): "lastId" needs rooms with frames: true');
     }
     if (!socket.isOpen || signal?.aborted || this.#joined.get(socket)?.has(room)) return;
 
-    const membership: Membership = {};
-    if (this.#publisher !== undefined) {
-      membership.member = new RoomMember(room, socket, this.#maxQueued);
-      membership.subscription = this.#publisher.backend
-        .subscribe(this.#prefix + room, membership.member, lastId || undefined);
-    }
-    if (signal !== undefined) {
-      const leave = () => this.leave(room, socket);
-      signal.addEventListener("abort", leave, { once: true });
-      membership.stopWatching = () => signal.removeEventListener("abort", leave);
-    }
+    const member = new RoomMember(room, socket, this.#hasFrames, this.#maxQueued);
+    member.subscribe(this.#publisher.backend, this.#prefix + room, lastId || undefined);
+    const stopWatching = signal && onAbort(signal, () => this.leave(room, socket));
 
-    this.#roomsOf(socket).set(room, membership);
+    this.#roomsOf(socket).set(room, { member, stopWatching });
     this.#members.set(
       room,
       (this.#members.get(room) ?? new Set<WebSocketConnection>()).add(socket),
@@ -172,13 +192,12 @@ export class WebSocketRooms {
     return rooms;
   }
 
-  /** Takes a socket out of a room. */
+  /** Takes a socket out of a room. It still gets the messages that were sent before. */
   leave(room: string, socket: WebSocketConnection): void {
     const rooms = this.#joined.get(socket);
     const membership = rooms?.get(room);
     rooms?.delete(room);
-    membership?.subscription?.[Symbol.dispose]();
-    membership?.member?.leave();
+    membership?.member.leave();
     membership?.stopWatching?.();
 
     const members = this.#members.get(room);
@@ -186,8 +205,8 @@ export class WebSocketRooms {
   }
 
   /**
-   * Sends a message to a room's members, and returns how many took it. With a backend, it returns
-   * how many members in this process the message is for.
+   * Sends a message to a room's members, without waiting, and returns how many of them are in this
+   * process. If it cannot be stored, the next {@linkcode WebSocketRooms.flush} rejects.
    *
    * @example
    * ```ts
@@ -206,46 +225,53 @@ export class WebSocketRooms {
    * assertEquals(await socket.receive(), "Hello");
    * ```
    */
-  broadcast(
-    room: string,
-    message: WebSocketMessage,
-    options: {
-      /** A connection that does not get the message, such as its sender. @default {none} */
-      except?: WebSocketConnection;
-    } = {},
-  ): number {
-    options = checkOptions("broadcast()", options, BROADCAST_RULES);
-    if (this.#publisher !== undefined) {
-      const { except } = options;
-      this.#publisher.publish(this.#prefix + room, toPayload(message, except));
-      const members = this.members(room);
-      return members.size - (except !== undefined && members.has(except) ? 1 : 0);
-    }
+  broadcast(room: string, message: WebSocketMessage, options: BroadcastOptions = {}): number {
+    const { except } = checkOptions("broadcast()", options, BROADCAST_RULES);
+    this.#publisher.publish(this.#prefix + room, toPayload(message, except));
 
-    let count = 0;
-    for (const socket of this.members(room)) {
-      if (socket !== options.except && socket.send(message)) count++;
-    }
-    return count;
+    const members = this.members(room);
+    return members.size - (except !== undefined && members.has(except) ? 1 : 0);
   }
 
   /**
-   * Waits until the backend has stored the messages that are on their way to it. Call it right after
-   * {@linkcode WebSocketRooms.broadcast}. Without a backend, it resolves at once.
+   * Like {@linkcode WebSocketRooms.broadcast}, and waits until the backend has stored the message and
+   * this process's members have been given it. A loop that awaits it never runs ahead of the backend.
    *
    * @throws The backend's error. The message may have been stored, and members are told of a gap.
    *
    * @example
    * ```ts
-   * import { MemoryChannelBackend, WebSocketRooms } from "@groundwork/std/web";
+   * import { WebSocketRooms } from "@groundwork/std/web";
    *
-   * await using backend = new MemoryChannelBackend();
-   * const rooms = new WebSocketRooms({ backend });
-   * rooms.broadcast("general", "Hello");
+   * const rooms = new WebSocketRooms();
+   * for (const text of ["Ready", "Go"]) await rooms.send("race", text);
+   * ```
+   */
+  async send(
+    room: string,
+    message: WebSocketMessage,
+    options: BroadcastOptions = {},
+  ): Promise<void> {
+    const { except } = checkOptions("send()", options, BROADCAST_RULES);
+    await this.#publisher.send(this.#prefix + room, toPayload(message, except));
+  }
+
+  /**
+   * Waits until the backend has stored the messages of {@linkcode WebSocketRooms.broadcast}.
+   *
+   * @throws The backend's error, if a message has failed since `flush()` last threw. The message may
+   * have been stored, and members are told of a gap.
+   *
+   * @example
+   * ```ts
+   * import { WebSocketRooms } from "@groundwork/std/web";
+   *
+   * const rooms = new WebSocketRooms();
+   * for (const room of ["general", "news"]) rooms.broadcast(room, "Hello");
    * await rooms.flush();
    * ```
    */
-  async flush(): Promise<void> {
-    await this.#publisher?.flush();
+  flush(): Promise<void> {
+    return this.#publisher.flush();
   }
 }

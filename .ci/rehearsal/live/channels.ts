@@ -12,7 +12,7 @@ const backend =
   await (redis ? RedisChannelBackend.connect(redis) : PostgresChannelBackend.connect(url));
 
 export const news: EventChannel = new EventChannel({ backend, name: "news", history: 10_000 });
-const rooms = new WebSocketRooms({ backend, history: 10_000 });
+const rooms = new WebSocketRooms({ backend, frames: true, history: 10_000 });
 
 export function join(socket: WebSocketConnection, lastId: string | undefined): void {
   rooms.join("all", socket, { lastId });

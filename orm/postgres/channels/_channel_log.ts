@@ -3,35 +3,42 @@
  * the order of their sequences. `entries` has the texts as JSON strings, since `text` cannot hold
  * NUL. A notification on the schema's name announces each append.
  */
-import type { Append, Appended, ChannelLog } from "../../../_internal/channels/channel_log.ts";
-import { DEFAULT_TTL_MS } from "../../../_internal/channels/log_backend.ts";
-import type { ChannelEntry } from "../../../_internal/channels/types.ts";
+import {
+  type Append,
+  type Appended,
+  type ChannelLog,
+  HOLD_MS,
+  type Page,
+  PAGE_BYTES,
+} from "../../../_internal/channels/channel_log.ts";
 import { DatabaseError } from "../../errors.ts";
 import { quote } from "../../sql_text/sql_tokens.ts";
 import type { ConnectionOptions } from "../../wire/options.ts";
 import { PostgresPool } from "../../wire/pool.ts";
+import type { PostgresTransaction } from "../../wire/transaction.ts";
 
 const MAX_CONNECTIONS = 4;
 /** Ends a query on a connection that has gone silent, so that the next one can be tried. */
 const TIMEOUT = { timeoutMs: 60_000 };
+/** The statements wait for a lock and then look, which needs this level whatever the default is. */
+const TRANSACTION = { ...TIMEOUT, isolation: "read committed" } as const;
 const UNDEFINED_TABLE = "42P01";
+const SERIALIZATION_FAILURE = "40001";
 
 export class PostgresLog implements ChannelLog {
   readonly schema: string;
   readonly #pool: PostgresPool;
   readonly #heads: string;
   readonly #entries: string;
-  readonly #ttlMs: number;
 
   constructor(
     target: string | URL | ConnectionOptions,
-    options: { schema?: string; ttlMs?: number },
+    options: { schema?: string },
   ) {
     this.schema = options.schema ?? "groundwork_channels";
     this.#pool = new PostgresPool(target, { max: MAX_CONNECTIONS });
     this.#heads = `${quote(this.schema)}.heads`;
     this.#entries = `${quote(this.schema)}.entries`;
-    this.#ttlMs = options.ttlMs ?? DEFAULT_TTL_MS;
   }
 
   /** Looks first, since even `IF NOT EXISTS` needs the right to create. */
@@ -58,16 +65,18 @@ export class PostgresLog implements ChannelLog {
         json text NOT NULL,
         PRIMARY KEY (channel, sequence)
       )`);
-    }, TIMEOUT);
+    }, TRANSACTION);
   }
 
-  async append(channel: string, { texts, token, keep, earlierId }: Append): Promise<Appended> {
-    const [row] = await this.#query<{ sequence: string; hasEarlier: boolean }>(
+  async append(channel: string, entries: Append): Promise<Appended> {
+    const { texts, token, keep, keepBytes, earlierId, ttlMs } = entries;
+    const jsons = texts.map((text) => JSON.stringify(text));
+    const [row] = await this.#query<{ sequence: string; hasLostEarlier: boolean }>(
       `WITH head AS (
         INSERT INTO ${this.#heads} AS old
         VALUES ($1, cardinality($2::text[]), now() + $3::float8 * interval '1 millisecond')
-        ON CONFLICT (channel) DO UPDATE
-        SET sequence = old.sequence + excluded.sequence, expires_at = excluded.expires_at
+        ON CONFLICT (channel) DO UPDATE SET sequence = old.sequence + excluded.sequence,
+          expires_at = greatest(old.expires_at, excluded.expires_at)
         RETURNING sequence
       ), added AS (
         INSERT INTO ${this.#entries}
@@ -77,33 +86,56 @@ export class PostgresLog implements ChannelLog {
         DELETE FROM ${this.#entries}
         WHERE channel = $1 AND sequence <= (SELECT sequence FROM head) - $5::bigint
       )
-      SELECT sequence::text, pg_notify($6, $1), EXISTS (
+      SELECT sequence::text, pg_notify($6, $1), NOT EXISTS (
         SELECT FROM ${this.#entries} WHERE channel = $1 AND sequence = $7 AND token = $8
-      ) AS "hasEarlier" FROM head`,
-      [
-        channel,
-        texts.map((text) => JSON.stringify(text)),
-        this.#ttlMs,
-        token,
-        keep,
-        this.schema,
-        ...earlierId.split("-"),
-      ],
+      ) AND EXISTS (
+        SELECT FROM ${this.#entries} WHERE channel = $1 AND sequence <= $7
+      ) AS "hasLostEarlier" FROM head`,
+      [channel, jsons, ttlMs, token, keep, this.schema, ...earlierId.split("-")],
     );
-    return { sequence: Number(row!.sequence), hasEarlier: row!.hasEarlier };
+    const sequence = Number(row!.sequence);
+
+    // Smaller entries are limited by their number, which saves a pass over the log.
+    if (jsons.some(({ length }) => length > keepBytes / keep)) {
+      await this.#trim(channel, keepBytes, sequence - texts.length);
+    }
+    return { sequence, hasLostEarlier: row!.hasLostEarlier };
   }
 
-  async read(channel: string, fromId: string): Promise<ChannelEntry[]> {
-    const rows = await this.#query<{ id: string; json: string }>(
-      `SELECT sequence::text || '-' || token::text AS id,
-        CASE WHEN sequence = $2 THEN '""' ELSE json END AS json
-      FROM ${this.#entries} WHERE channel = $1 AND sequence >= coalesce(
-        (SELECT sequence FROM ${this.#entries} WHERE channel = $1 AND sequence = $2 AND token = $3),
-        (SELECT max(sequence) FROM ${this.#entries} WHERE channel = $1)
-      ) ORDER BY sequence`,
-      [channel, ...fromId.split("-")],
+  async read(channel: string, fromSequence: number): Promise<Page> {
+    const rows = await this.#query<{ id: string; json: string; hasMore: boolean }>(
+      `WITH held AS (
+        UPDATE ${this.#heads} SET expires_at = now() + interval '${HOLD_MS} milliseconds'
+        WHERE channel = $1 AND expires_at < now() + interval '${HOLD_MS / 2} milliseconds'
+      ), rest AS (
+        SELECT sequence, token, json, row_number() OVER places AS place,
+          lead(sequence) OVER places IS NOT NULL AS has_next,
+          sum(octet_length(json)) OVER places - octet_length(json)
+            - first_value(octet_length(json)) OVER places AS bytes_before
+        FROM ${this.#entries} WHERE channel = $1 AND sequence >= least(
+          $2::bigint, (SELECT max(sequence) FROM ${this.#entries} WHERE channel = $1)
+        ) WINDOW places AS (ORDER BY sequence)
+      )
+      SELECT sequence::text || '-' || token::text AS id, has_next AS "hasMore",
+        CASE WHEN place = 1 THEN '""' ELSE json END AS json
+      FROM rest WHERE bytes_before < ${PAGE_BYTES} ORDER BY sequence`,
+      [channel, fromSequence],
     );
-    return rows.map(({ id, json }) => ({ id, payload: JSON.parse(json) }));
+    const entries = rows.map(({ id, json }) => ({ id, payload: JSON.parse(json) }));
+    return { entries, hasMore: rows.at(-1)?.hasMore ?? false };
+  }
+
+  /** Drops each entry before a sequence that is followed by more than `keepBytes`. */
+  async #trim(channel: string, keepBytes: number, beforeSequence: number): Promise<void> {
+    await this.#query(
+      `DELETE FROM ${this.#entries} WHERE channel = $1 AND sequence < $3::bigint AND sequence < (
+        SELECT max(sequence) FROM (
+          SELECT sequence, sum(octet_length(json)) OVER (ORDER BY sequence DESC) AS bytes
+          FROM ${this.#entries} WHERE channel = $1
+        ) AS tails WHERE bytes > $2::bigint
+      )`,
+      [channel, keepBytes, beforeSequence],
+    );
   }
 
   /** Sends a notification that names no channel. */
@@ -124,11 +156,13 @@ export class PostgresLog implements ChannelLog {
     try {
       return (await this.#pool.query<Row>(text, parameters, TIMEOUT)).rows;
     } catch (error) {
-      if (!(error instanceof DatabaseError) || error.sqlState !== UNDEFINED_TABLE) throw error;
+      const sqlState = error instanceof DatabaseError ? error.sqlState : undefined;
+      // The first means that the database was replaced, and the second that its default is stricter.
+      if (sqlState === UNDEFINED_TABLE) await this.createTables();
+      else if (sqlState !== SERIALIZATION_FAILURE) throw error;
 
-      // The database was replaced by one without the tables.
-      await this.createTables();
-      return (await this.#pool.query<Row>(text, parameters, TIMEOUT)).rows;
+      const run = (transaction: PostgresTransaction) => transaction.query<Row>(text, parameters);
+      return (await this.#pool.begin(run, TRANSACTION)).rows;
     }
   }
 }

@@ -96,6 +96,7 @@ export class PostgresChannelBackend extends LogChannelBackend {
       throw error;
     }
 
+    backend.startPolling();
     const sweep = () => log.sweep().catch((error) => backend.onFailure(error));
     backend.#sweeps = systemClock.every(SWEEP_MS, sweep);
     return backend;
