@@ -8,20 +8,8 @@ function isCloned(value: object): boolean {
     value instanceof String;
 }
 
-/** Whether an object's text or marks, such as those of trusted markup, are lost in a copy. */
-function losesText(value: object): boolean {
-  if (value instanceof String) return Object.keys(value).length > value.length;
-  const { toString } = value;
-  return !isCloned(value) && typeof toString === "function" &&
-    toString !== Object.prototype.toString;
-}
-
-/**
- * Returns the class name of a part that would come back as `{}`, such as a `URL`.
- *
- * @param keepsText Whether an instance with a `toString()` of its own is a loss too.
- */
-export function findCloneLoss(value: unknown, keepsText = false): string | undefined {
+/** Returns the class name of a part that would come back as `{}`, such as a `URL`. */
+export function findCloneLoss(value: unknown): string | undefined {
   const seen = new Set<object>();
   const pending = [value];
   while (pending.length > 0) {
@@ -33,7 +21,6 @@ export function findCloneLoss(value: unknown, keepsText = false): string | undef
     const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null ||
       Array.isArray(next);
     if (!isCloned(next) && !isPlain && Object.keys(next).length === 0) return next.constructor.name;
-    if (keepsText && !isPlain && losesText(next)) return next.constructor.name;
     if (ArrayBuffer.isView(next)) continue;
 
     // One by one, since a long list would overflow the stack as arguments.

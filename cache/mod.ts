@@ -45,4 +45,11 @@ export type { Attributes, Span, SpanKind } from "../_internal/trace/span.ts";
 export type { SpanIds, TraceContext } from "../_internal/trace/trace_context.ts";
 export type { SpanOptions, Tracer } from "../_internal/trace/tracer.ts";
 export type { DenoKv } from "../_internal/deno_kv/types.ts";
+export type {
+  ChannelBackend,
+  ChannelEntry,
+  ChannelHistory,
+  ChannelSubscriber,
+  ChannelSubscription,
+} from "../_internal/channels/types.ts";
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";

@@ -1,54 +1,41 @@
-import { isDenoKv, refuseUnopened } from "../_internal/deno_kv/table.ts";
+import { BACKEND } from "../_internal/channels/backend_rule.ts";
+import type { ChannelBackend } from "../_internal/channels/types.ts";
 import type { DenoKv } from "../_internal/deno_kv/types.ts";
-import { checkOptions } from "../_internal/options.ts";
-import { callerClock } from "../_internal/time.ts";
-import { warnOnce } from "../_internal/warn_once.ts";
-import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
-import { redisStore, type RedisStoreClient } from "./redis_store.ts";
-import { type CacheDatabase, databaseStore } from "./tiered/database_store.ts";
-import { Deadlines } from "./tiered/deadlines.ts";
-import { denoKvStore } from "./tiered/deno_kv_store.ts";
-import { Flights } from "./engine/flights.ts";
-import {
-  type Lease,
-  type LocalLeases,
-  localLeasesOf,
-  type SharedLease,
-  sharedLeases,
-} from "./tiered/leases.ts";
+import { getOrInsert } from "../_internal/get_or_insert.ts";
+import { checkOptions, checkValue } from "../_internal/options.ts";
 import { ENTRY_RULES } from "./_options.ts";
+import type { Cache, Loader, LoadOptions } from "./cache.ts";
+import type { CacheEngine } from "./engine/cache_engine.ts";
+import type { CacheStore } from "./tiered/cache_store.ts";
+import { chooseTier, claimKeys } from "./tiered/choose_tier.ts";
+import { Copies } from "./tiered/copies.ts";
+import type { CacheDatabase } from "./tiered/database_tier.ts";
+import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts";
+import { type Notice, Notices } from "./tiered/notices.ts";
+import type { RedisStoreClient } from "./tiered/redis_tier.ts";
+import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
+import { nameOf } from "./tiered/tier.ts";
 
-const CACHE_RULES = { prefix: "string", loadOnError: "function", timeoutMs: "positive" } as const;
-const RULES = { ...ENTRY_RULES, ttlMs: "nonNegative" } as const;
+export type { CacheDatabase, CacheStore };
+
+const CACHE_RULES = {
+  prefix: "string",
+  ttlMs: "nonNegative",
+  backend: BACKEND,
+  loadOnError: "function",
+  timeoutMs: "positive",
+} as const;
+const TAGS = {
+  expected: "an array of strings that are not empty",
+  test: (tags: unknown): boolean =>
+    Array.isArray(tags) && tags.every((tag) => typeof tag === "string" && tag !== ""),
+};
+const RULES = { ...ENTRY_RULES, tags: TAGS } as const;
 /** How long later calls of `get()` share a read of the store, which may have stalled. */
 const READ_PATIENCE_MS = 1_000;
 /** The default of `timeoutMs` for a cache that can do without its store. */
 const FALLBACK_TIMEOUT_MS = 500;
-
-/**
- * The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return
- * promises.
- *
- * @category Two tiers
- */
-export interface CacheStore<K, V> {
-  /** Returns the value, or `undefined` where there is none. `null` also means none, unless `has()` says otherwise. */
-  get(key: K): V | undefined | Promise<V | undefined>;
-  /** Tells whether there is a value. Only a store that can hold `null` needs it. */
-  has?(key: K): boolean | Promise<boolean>;
-  /**
-   * Returns the rest of a value's lifetime in milliseconds, or `Infinity`. Without this method, only the
-   * `ttlMs` that this process has given can end a local copy early.
-   */
-  remainingMs?(key: K): number | undefined | Promise<number | undefined>;
-  /** Stores a value; `ttlMs` is the lifetime that the caller gave, if any. */
-  set(key: K, value: V, ttlMs?: number): unknown;
-  /** Removes a value. */
-  delete(key: K): unknown;
-}
-
-export type { CacheDatabase };
 
 /**
  * Options of a {@linkcode TieredCache}.
@@ -57,15 +44,29 @@ export type { CacheDatabase };
  */
 export interface TieredCacheOptions<K> {
   /**
-   * Keeps this cache's keys apart from those of others in Redis, Deno KV or a `kv` database.
+   * Keeps this cache's keys apart from those of others in the store. Only one cache on a store may do
+   * without it; `""` shares that one's keys on purpose.
    *
    * @default {none}
    */
   prefix?: string;
   /**
+   * How long an entry is fresh in both tiers, in milliseconds; `Infinity` for no expiry. A local copy is
+   * read again from the store after the local cache's `ttlMs`, if that is shorter.
+   *
+   * @default {the local cache's `ttlMs`}
+   */
+  ttlMs?: number;
+  /**
+   * Tells the other replicas to drop their copies after each write.
+   *
+   * @default {none: they see a write when their copies expire}
+   */
+  backend?: ChannelBackend;
+  /**
    * Called when the store fails or times out during `get()` or `getOrLoad()`. If it returns `true`,
-   * `get()` reports a miss, and `getOrLoad()` loads the value and caches it locally. `set()` and
-   * `delete()` still reject. By default every error of the store reaches the caller.
+   * `get()` reports a miss, and `getOrLoad()` loads the value and caches it locally. Writes still
+   * reject. By default every error of the store reaches the caller.
    */
   loadOnError?: (error: unknown, key: K) => boolean;
   /**
@@ -75,60 +76,64 @@ export interface TieredCacheOptions<K> {
   timeoutMs?: number;
 }
 
-/** The first local cache that has used each database without a prefix. */
-const UNPREFIXED = new WeakMap<CacheDatabase, { local: object; warn(message: string): void }>();
-
-function warnOfSecondCache(database: CacheDatabase, local: object): void {
-  const first = UNPREFIXED.get(database);
-  if (first === undefined) {
-    UNPREFIXED.set(database, { local, warn: warnOnce("GROUNDWORK_SHARED_CACHE") });
-  } else if (first.local !== local) {
-    first.warn(
-      "A second TieredCache uses this database without a prefix, so the two return " +
-        `each other's values. Pass { prefix: "NAME" }, or { prefix: "" } to share them`,
-    );
-  }
+/**
+ * Options for one entry of a {@linkcode TieredCache}.
+ *
+ * @category Two tiers
+ */
+export interface TieredEntryOptions {
+  /** How long the entry is fresh, in milliseconds. @default {the cache's `ttlMs`} */
+  ttlMs?: number;
+  /** Names by which {@linkcode TieredCache.invalidate} finds the entry. @default {none} */
+  tags?: readonly string[];
 }
 
-function storeOf<K, V>(
-  given: CacheStore<K, V> | RedisStoreClient | CacheDatabase | DenoKv,
-  local: Cache<K, V>,
-  prefix: string | undefined,
-): CacheStore<K, V> {
-  refuseUnopened("TieredCache", given);
-  if (isDenoKv(given)) return denoKvStore(given, prefix ?? "");
-  if ("namespace" in given && !("set" in given)) {
-    if (prefix === undefined) warnOfSecondCache(given, local);
-    return databaseStore(given, prefix ?? "");
-  }
-  if (!("delete" in given) && "command" in given) {
-    return redisStore(given, { prefix: prefix ?? "" }) as CacheStore<K, V>;
-  }
-  if (prefix !== undefined) {
+/** The first tier on each local cache, and the prefix whose keys it holds. */
+const firstTiers = new WeakMap<object, { copies: Copies<never, never>; prefix: string }>();
+
+function engineOf<K, V>(local: Cache<K, V>): CacheEngine<K, V> {
+  const { engine } = Object(local) as { engine?: CacheEngine<K, V> };
+  if (engine === undefined) {
     throw new TypeError(
-      "Cannot use the option prefix: it needs a Redis client or a kv database, or a Deno.Kv",
+      "Cannot use TieredCache: its first argument must be a cache, such as an LruCache",
     );
   }
-  return given as CacheStore<K, V>;
+  if (engine.options.renewOnUse) {
+    throw new TypeError(
+      "Cannot use TieredCache: with renewOnUse, a copy that is read often would never end. Remove it",
+    );
+  }
+  return engine;
+}
+
+function copiesOf<K, V>(engine: CacheEngine<K, V>, prefix: string): Copies<K, V> {
+  const first = getOrInsert(
+    firstTiers,
+    engine,
+    () => ({ copies: new Copies(engine) as never, prefix }),
+  );
+  if (first.prefix === prefix) return first.copies as unknown as Copies<K, V>;
+  throw new TypeError(
+    "Cannot use TieredCache: its local cache holds the keys of another prefix. Give each its own",
+  );
 }
 
 /**
- * A cache in the process in front of a slower store that processes share. Errors of the store reach
- * the caller, unless you pass `loadOnError`. Another process's write is seen once the local copy
- * expires, so give the local cache a `ttlMs`.
+ * A cache in the process in front of a slower store that processes share: Redis, Deno KV, a `kv`
+ * database, a `Map` or a store of your own. Errors of the store reach the caller, unless you pass
+ * `loadOnError`.
  *
- * The `ttlMs` of `set()` and `getOrLoad()` is the value's lifetime in the store. `redisStore()`
- * keeps JSON, so other processes get a `Date` as a string unless you pass a `reviver`. A `kv`
- * database preserves dates, and supports TTLs if it was created with `ttl: true`; a second cache on
- * it without a prefix shares the first one's values, and causes a warning. A store of your own
- * needs `get`, `set` and `delete`, and its `get` returns `undefined` or `null` for a missing key.
+ * An entry has one lifetime in both tiers, and the local cache's options for stale values apply to both.
+ * With a `backend`, a write reaches the other replicas' copies. Otherwise they see it when their copies
+ * expire.
  *
- * A `Deno.Kv` preserves dates too, and takes values of up to 640 KiB.
+ * Every process gets an equal value, the one that loaded it too. Dates, `bigint`, bytes, maps and sets
+ * keep their types, and a value that would change, such as an instance of a class, is refused with a
+ * `TypeError`. A `Map` and a store of your own are given the value itself.
  *
- * In Redis, a `kv` database and a `Deno.Kv`, a slow load never undoes a later `set()` or
- * `delete()`. If Redis refuses `EVAL` or the keys `groundwork-lease:*`, you get a warning. Then, as
- * with a store of your own, a load can undo another process's write. Within one process, a write
- * waits up to a minute for a loaded value that is already on its way to such a store.
+ * A slow load never undoes a later write. If Redis refuses `EVAL` or the keys `groundwork-lease:*`, you
+ * get a warning. Then, as with a store of your own, a load can undo another process's write. Within one
+ * process, a write waits up to a minute for a loaded value that is already on its way to such a store.
  *
  * @example
  * ```ts
@@ -143,30 +148,26 @@ function storeOf<K, V>(
  *
  * @category Start here
  */
-export class TieredCache<K, V> {
-  readonly #local: Cache<K, V>;
-  readonly #store: CacheStore<K, V>;
+export class TieredCache<K, V> implements Disposable {
+  readonly #copies: Copies<K, V>;
+  readonly #entries: SharedEntries<K, V>;
   readonly #guard: StoreGuard<K>;
-  readonly #deadlines: Deadlines<K>;
   /** Tells a load that its key was written meanwhile. */
   readonly #leases: LocalLeases;
-  /** The reads of `get()`, which must not stand in for a load. */
-  readonly #reads = new Flights<K, V | undefined>();
+  readonly #notices: Notices<K> | undefined;
+  readonly #ttlMs: number;
+  /** How long a copy is used before the store is read again. */
+  readonly #copyMs: number;
+  readonly #releaseKeys: () => void;
 
   /** Puts a `Deno.Kv` behind a local cache, which alone decides the types of keys and values. */
   constructor(local: Cache<K, V>, store: DenoKv, options?: TieredCacheOptions<K>);
   /**
-   * Puts a cache in front of a store. A Redis client is wrapped in `redisStore()` for you. A `kv`
-   * database keeps the values in its namespace `cache`, and must be opened with `ttl: true` for
-   * lifetimes.
+   * Puts a cache in front of a store. A `kv` database keeps the entries in its namespace `cache`, or
+   * `cache:PREFIX`, and a `Deno.Kv` under `["groundwork", "cache", PREFIX]`.
    *
-   * A `Deno.Kv` keeps them under `["groundwork", "cache", PREFIX]`.
-   *
-   * With these, `prefix` keeps this cache's keys apart from those of others. In a database, the
-   * namespace is then `cache:PREFIX`. Caches without a prefix on one database share their values, with
-   * the warning `GROUNDWORK_SHARED_CACHE`; `prefix: ""` shares them without it.
-   *
-   * @throws {TypeError} For a prefix with another kind of store, or a promise as the store.
+   * @throws {TypeError} If another cache uses the store without a prefix, or if nothing would end a
+   * copy that another process has replaced.
    */
   constructor(
     local: Cache<K, V>,
@@ -178,14 +179,32 @@ export class TieredCache<K, V> {
     store: CacheStore<K, V> | RedisStoreClient | CacheDatabase | DenoKv,
     options: TieredCacheOptions<K> = {},
   ) {
-    const { prefix, loadOnError, timeoutMs } = checkOptions("TieredCache", options, CACHE_RULES);
-    const defaultTimeoutMs = loadOnError === undefined ? Infinity : FALLBACK_TIMEOUT_MS;
+    options = checkOptions("TieredCache", options, CACHE_RULES);
+    const { backend, loadOnError, timeoutMs } = options;
+    const engine = engineOf(local);
+    const placed = chooseTier(store, options.prefix);
+    const prefix = placed.prefix ?? "";
 
+    const { ttlMs: localMs, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
+    const ttlMs = options.ttlMs ?? localMs;
+    this.#ttlMs = ttlMs ?? Infinity;
+    this.#copyMs = Math.min(localMs ?? Infinity, backend ? Infinity : ttlMs ?? Infinity);
+    if (!placed.isLocal && (backend ? ttlMs === undefined : this.#copyMs === Infinity)) {
+      throw new TypeError(
+        "Cannot use TieredCache: an old value could stay for ever. Give it or its local cache a ttlMs" +
+          (backend ? ", which may be Infinity" : "; Infinity needs a backend"),
+      );
+    }
+
+    this.#copies = copiesOf(engine, prefix);
+    this.#releaseKeys = claimKeys(placed, engine);
+    this.#leases = localLeasesOf(store, prefix);
+    const defaultTimeoutMs = loadOnError === undefined ? Infinity : FALLBACK_TIMEOUT_MS;
     this.#guard = new StoreGuard(timeoutMs ?? defaultTimeoutMs, loadOnError);
-    this.#local = local;
-    this.#deadlines = new Deadlines(local);
-    this.#store = storeOf(store, local, prefix);
-    this.#leases = localLeasesOf(store, prefix ?? "");
+    const staleMs = Math.max(staleWhileRevalidateMs, staleIfErrorMs);
+    this.#entries = new SharedEntries(placed.tier, this.#leases, this.#guard, staleMs);
+    this.#notices = backend && new Notices(backend, prefix, this.#drop);
+    if (placed.isLocal) this.#leases.neighbours.add(new WeakRef(this.#drop));
   }
 
   /** The class name. `session()` of `web` uses it to reject a `TieredCache` as a session store. */
@@ -194,7 +213,7 @@ export class TieredCache<K, V> {
   }
 
   /**
-   * Returns the value from the first tier that has it, or `undefined`.
+   * Returns the fresh value from the first tier that has it, or `undefined`.
    *
    * @example
    * ```ts
@@ -202,29 +221,36 @@ export class TieredCache<K, V> {
    * import { assertEquals } from "@std/assert";
    *
    * const store = new Map<string, number>();
-   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 }), store);
    * store.set("a", 1);
    * assertEquals(await cache.get("a"), 1);
    * ```
    */
   async get(key: K): Promise<V | undefined> {
-    this.#deadlines.enforce(key);
-    const copy = this.#local.get(key);
+    const { engine, reads } = this.#copies;
+    const copy = engine.get(key);
     if (copy !== undefined) return copy;
 
-    return await this.#reads.runInBackground(key, async (flight) => {
-      using lease = this.#leases.take(key);
-      const stored = await this.#read(key, lease);
-      if (stored === UNAVAILABLE) return undefined;
+    return await reads.runInBackground(key, async (flight) => {
+      const starting = this.#notices?.starting;
+      if (starting !== undefined) await starting;
 
-      if (stored !== undefined && lease.isHeld && !flight.forgotten) this.#local.set(key, stored);
-      return stored;
+      using lease = this.#leases.take(key);
+      const askedMs = engine.now();
+      const found = await this.#read(key, this.#ttlMs);
+      if (found === UNAVAILABLE || found.freshMs <= 0) return undefined;
+
+      const { value } = found.stored!;
+      const ttlMs = this.#lifetimeOfCopy(found.freshMs, askedMs);
+      const isKept = ttlMs > 0 && lease.isHeld && !flight.forgotten && !this.#notices?.isClosed;
+      if (isKept) engine.set(key, value, { ttlMs });
+      return value;
     }, READ_PATIENCE_MS);
   }
 
   /**
-   * Returns the value from the first tier that has it, or loads it into both. `ttlMs` is its lifetime
-   * in the store, which no local copy outlives.
+   * Returns the value from the first tier that has it, or loads it into both. `ttlMs` and `tags` apply
+   * to a value that this call loads. One that is too large for the store is only cached locally.
    *
    * @example
    * ```ts
@@ -232,29 +258,24 @@ export class TieredCache<K, V> {
    * import { assertEquals } from "@std/assert";
    *
    * const store = new Map<string, number>();
-   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 }), store);
    * assertEquals(await cache.getOrLoad("a", () => 1), 1);
    * assertEquals(store.get("a"), 1);
    * ```
    */
-  getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
-    const { ttlMs, ...local } = checkOptions("getOrLoad()", options, RULES);
-    const load: Loader<K, V> = async (_, signal, previous) => {
-      using lease = this.#leases.take(key);
-      signal.addEventListener("abort", () => lease[Symbol.dispose]());
-
-      const value = await this.#readOrLoad(key, () => loader(key, signal, previous), lease, ttlMs);
-      // This makes the local cache keep nothing of a load that was overtaken.
-      if (!lease.isHeld && !signal.aborted) this.#local.delete(key);
-      return value;
-    };
-
-    this.#deadlines.enforce(key);
-    return this.#local.getOrLoad(key, load, local);
+  getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions & TieredEntryOptions): Promise<V> {
+    if (options !== undefined) options = checkOptions("getOrLoad()", options, RULES);
+    const terms = this.#termsOf(options);
+    const { engine } = this.#copies;
+    if (engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0) && !options?.signal?.aborted) {
+      const copy = engine.get(key);
+      if (copy !== undefined) return Promise.resolve(copy);
+    }
+    return this.#getOrLoadSlowly(key, loader, terms, { ...options });
   }
 
   /**
-   * Writes a value to the store and drops the local copy.
+   * Writes a value to the store, as it is at the call, and drops the local copies.
    *
    * @example
    * ```ts
@@ -262,14 +283,14 @@ export class TieredCache<K, V> {
    * import { assertEquals } from "@std/assert";
    *
    * const store = new Map<string, number>();
-   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 }), store);
    * await cache.set("a", 1);
    * assertEquals(store.get("a"), 1);
    * ```
    */
-  set(key: K, value: V, options: Pick<SetOptions, "ttlMs"> = {}): Promise<void> {
-    const { ttlMs } = checkOptions("set()", options, RULES);
-    return this.#write(key, () => this.#put(key, value, ttlMs));
+  set(key: K, value: V, options: TieredEntryOptions = {}): Promise<void> {
+    const terms = this.#termsOf(checkOptions("set()", options, RULES));
+    return this.#write({ key }, () => this.#entries.set(key, value, terms));
   }
 
   /**
@@ -281,129 +302,185 @@ export class TieredCache<K, V> {
    * import { assertEquals } from "@std/assert";
    *
    * const store = new Map<string, number>();
-   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10 }), store);
+   * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 }), store);
    * await cache.set("a", 1);
    * await cache.delete("a");
    * assertEquals(store.size, 0);
    * ```
    */
   delete(key: K): Promise<void> {
-    return this.#write(key, () => this.#store.delete(key));
+    return this.#write({ key }, () => this.#entries.delete(key));
   }
 
-  /** Reads a value, or loads and stores it. If the key is written meanwhile, the lease is lost. */
-  async #readOrLoad(key: K, load: () => V | Promise<V>, lease: Lease, ttlMs?: number): Promise<V> {
-    const stored = await this.#read(key, lease, ttlMs);
-    if (stored !== undefined && stored !== UNAVAILABLE) return stored;
-
-    const shared = stored === UNAVAILABLE ? UNAVAILABLE : await this.#takeSharedLease(key);
-    if (shared !== UNAVAILABLE) return await this.#loadIntoStore(key, load, lease, shared, ttlMs);
-
-    // The store may be back when this load ends, but without a lease it could undo a write there.
-    const value = await load();
-    if (lease.isHeld) this.#deadlines.set(key, callerClock.now(), ttlMs);
-    return value;
+  /**
+   * Invalidates every entry that has one of the tags, in both tiers. It takes one write for each tag,
+   * and the entries stay in the store until they expire or are replaced.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const local = new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 });
+   * const prices = new TieredCache(local, new Map());
+   * await prices.set("tea", 3, { tags: ["seller:7"] });
+   * await prices.invalidate("seller:7");
+   * assertEquals(await prices.get("tea"), undefined);
+   * ```
+   */
+  invalidate(...tags: string[]): Promise<void> {
+    checkValue("invalidate()", "tags", tags, TAGS);
+    return this.#write({ tags }, () => this.#entries.invalidate(tags));
   }
 
-  async #takeSharedLease(key: K): Promise<SharedLease<V> | undefined | typeof UNAVAILABLE> {
-    const taking = sharedLeases.get(this.#store)?.(key as never);
-    if (taking === undefined) return undefined;
-
-    let shared: SharedLease<V> | undefined | typeof UNAVAILABLE = UNAVAILABLE;
-    try {
-      shared = await this.#guard.attempt(key, taking);
-      return shared;
-    } finally {
-      if (shared === UNAVAILABLE) taking.then((late) => late?.release(), () => {});
-    }
+  /**
+   * Invalidates every entry, as {@linkcode TieredCache.invalidate} does. Other keys of the store are
+   * not touched. A store of your own needs a method `clear()`.
+   *
+   * @example
+   * ```ts
+   * import { LruCache, TieredCache } from "@groundwork/std/cache";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const local = new LruCache<string, number>({ maxEntries: 10, ttlMs: 5_000 });
+   * const prices = new TieredCache(local, new Map());
+   * await prices.set("tea", 3);
+   * await prices.clear();
+   * assertEquals(await prices.get("tea"), undefined);
+   * ```
+   */
+  clear(): Promise<void> {
+    return this.#write({}, () => this.#entries.clear());
   }
 
-  async #loadIntoStore(
+  /** Stops listening to the backend, and lets another cache use the store without a prefix. */
+  [Symbol.dispose](): void {
+    this.#notices?.[Symbol.dispose]();
+    this.#releaseKeys();
+  }
+
+  #termsOf(options: TieredEntryOptions | undefined): Terms {
+    const tags = options?.tags?.length ? [...options.tags] : undefined;
+    if (tags !== undefined) this.#entries.checkTags();
+    return { ttlMs: options?.ttlMs ?? this.#ttlMs, tags };
+  }
+
+  /** `copy` has the options of the local copy, whose lifetime the load sets. */
+  async #getOrLoadSlowly(
     key: K,
-    load: () => V | Promise<V>,
-    lease: Lease,
-    shared: SharedLease<V> | undefined,
-    ttlMs: number | undefined,
+    loader: Loader<K, V>,
+    terms: Terms,
+    copy: LoadOptions,
   ): Promise<V> {
-    let isAnswered = false;
-    try {
-      const value = await load();
-      if (!lease.isHeld) return value;
+    const { engine } = this.#copies;
+    let isStale = false;
+    const load: Loader<K, V> = async (_, signal, previous) => {
+      const isReload = engine.freshMs(key) > -(engine.options.staleWhileRevalidateMs ?? 0);
+      const starting = this.#notices?.starting;
+      if (starting !== undefined) await starting;
 
-      const sinceMs = callerClock.now();
-      const filling = shared?.fill(value, ttlMs) ?? this.#fill(key, value, lease, ttlMs);
-      const outcome = await this.#guard.attempt(key, filling);
-      isAnswered = outcome !== UNAVAILABLE;
+      using lease = this.#leases.take(key);
+      signal.addEventListener("abort", () => lease[Symbol.dispose]());
+      const call = (stale?: V): V | Promise<V> => loader(key, signal, stale ?? previous);
+      const outcome = await this.#readOrLoad({ key, lease, ...terms }, call, isReload);
+      copy.ttlMs = outcome.ttlMs;
+      isStale = outcome.needsReload;
 
-      if (outcome === false) lease[Symbol.dispose]();
-      else if (lease.isHeld) this.#deadlines.set(key, sinceMs, ttlMs);
-      return value;
-    } finally {
-      if (!isAnswered) void shared?.release();
-    }
-  }
+      // This makes the local cache keep nothing of a load that was overtaken.
+      if ((!lease.isHeld || this.#notices?.isClosed) && !signal.aborted) engine.delete(key);
+      return outcome.value;
+    };
 
-  /** Stores a loaded value in a store without leases of its own, and tells whether it did. */
-  async #fill(key: K, value: V, lease: Lease, ttlMs: number | undefined): Promise<boolean> {
-    if (await this.#isValue(key, await this.#store.get(key)) || !lease.isHeld) return false;
-    await this.#leases.fills.run(key, () => this.#store.set(key, value, ttlMs));
-    return true;
-  }
-
-  /** Reads a value from the store, and notes when a local copy of it must end. */
-  async #read(key: K, lease: Lease, ttlMs?: number): Promise<V | undefined | typeof UNAVAILABLE> {
-    const askedMs = callerClock.now();
-    const entry = await this.#guard.attempt(key, this.#fetch(key));
-    if (entry === undefined || entry === UNAVAILABLE) return entry;
-
-    const { value, remainingMs } = entry;
-    const isNews = remainingMs !== undefined || !this.#deadlines.has(key);
-    if (isNews && lease.isHeld) this.#deadlines.set(key, askedMs, remainingMs ?? ttlMs);
+    const value = await engine.getOrLoad(key, load, copy, true);
+    // Now that it has a stale copy, the local cache reloads in the background.
+    if (isStale && engine.holds(key)) engine.getOrLoad(key, load, copy, true).catch(() => {});
     return value;
   }
 
-  async #fetch(key: K): Promise<{ value: V; remainingMs: number | undefined } | undefined> {
-    const [value, remainingMs] = await Promise.all([
-      this.#store.get(key),
-      // If this threw at once, nobody would hear the failure of the read.
-      (async () => await this.#store.remainingMs?.(key))(),
-    ]);
-    return await this.#isValue(key, value) ? { value: value as V, remainingMs } : undefined;
-  }
+  /** Returns a value, and the lifetime of its copy. In a reload, the callers already have an old value. */
+  async #readOrLoad(
+    filling: Terms & { key: K; lease: Lease },
+    load: (stale?: V) => V | Promise<V>,
+    isReload: boolean,
+  ): Promise<{ value: V; ttlMs: number; needsReload: boolean }> {
+    const { key, tags, ttlMs } = filling;
+    const { engine } = this.#copies;
+    const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
 
-  #put(key: K, value: V, ttlMs: number | undefined): unknown {
-    this.#deadlines.set(key, callerClock.now(), ttlMs);
-    return this.#store.set(key, value, ttlMs);
-  }
-
-  /** Most clients return `null` for a missing key, so it is a value only where the store says so. */
-  async #isValue(key: K, stored: V | undefined): Promise<boolean> {
-    return stored === null ? await this.#store.has?.(key) === true : stored !== undefined;
-  }
-
-  /** Loads that began before the write ended store nothing afterwards. */
-  async #write(key: K, write: () => unknown): Promise<void> {
-    this.#leases.revoke(key);
-    const writing = this.#leases.fills.after(key, async () => {
-      try {
-        await write();
-      } finally {
-        this.#invalidate(key);
-      }
-    });
+    const askedMs = engine.now();
+    const found = await this.#read(key, ttlMs);
+    const freshMs = found === UNAVAILABLE ? -Infinity : found.freshMs;
+    const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
+    const asStored = (needsReload: boolean) => (
+      { value: stored as V, ttlMs: this.#lifetimeOfCopy(freshMs, askedMs), needsReload }
+    );
+    if (freshMs > refreshAheadMs) return asStored(false);
+    if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
 
     try {
-      await this.#guard.confirm(writing);
+      if (tags !== undefined) this.#copies.addTags(key, tags);
+      const [value, leftMs] = await this.#entries.load({ ...filling, found }, () => load(stored));
+      return { value, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
+    } catch (error) {
+      if (isReload || freshMs <= -staleIfErrorMs) throw error;
+      return asStored(false);
+    }
+  }
+
+  #read(key: K, ttlMs: number): Promise<Found<V> | typeof UNAVAILABLE> {
+    if (this.#notices !== undefined) nameOf(key);
+    const onTags = (tags: string[]): void => this.#copies.addTags(key, tags);
+    return this.#guard.attempt(key, this.#entries.read(key, ttlMs, onTags));
+  }
+
+  /** Counts from the start of the read, since the entry may have been replaced right after that. */
+  #lifetimeOfCopy(freshMs: number, askedMs: number): number {
+    return Math.min(freshMs, this.#copyMs) - (this.#copies.engine.now() - askedMs);
+  }
+
+  /** Changes the store, and then has the copies dropped. Loads that began before that keep nothing. */
+  async #write(notice: Notice<K>, write: () => Promise<unknown>): Promise<void> {
+    if ("key" in notice) {
+      if (this.#notices !== undefined) nameOf(notice.key);
+      this.#leases.revoke(notice.key);
+    }
+    const written = write().finally(() => this.#dropHere(notice));
+    // A write that fails may have taken effect.
+    const told = this.#notices && written.catch(() => {}).then(() => this.#notices!.send(notice));
+
+    try {
+      await this.#guard.confirm(Promise.all([written, told]));
     } catch (error) {
       // After a timeout the write goes on, but the local copy must not wait for it.
-      this.#invalidate(key);
+      this.#dropHere(notice);
       throw error;
     }
   }
 
-  #invalidate(key: K): void {
-    this.#leases.revoke(key);
-    this.#reads.forget(key);
-    this.#local.delete(key);
+  #dropHere(notice: Notice<K>): void {
+    const { neighbours } = this.#leases;
+    if (neighbours.size === 0) this.#drop(notice);
+    for (const neighbour of neighbours) {
+      const drop = neighbour.deref();
+      if (drop === undefined) neighbours.delete(neighbour);
+      else drop(notice as Notice<never>);
+    }
   }
+
+  readonly #drop = (notice: Notice<K>): void => {
+    if (notice.tags !== undefined) notice.tags.forEach((tag) => this.#copies.dropTag(tag));
+    else if (!("key" in notice)) this.#copies.dropAll();
+    else {
+      for (const key of spellingsOf(notice.key as K)) {
+        this.#leases.revoke(key);
+        this.#copies.drop(key);
+      }
+    }
+  };
+}
+
+/** Redis has one key for `7` and `"7"`, of which a process may have two copies. */
+function spellingsOf<K>(key: K): K[] {
+  if (typeof key === "number") return [key, String(key) as K];
+  return typeof key === "string" && String(Number(key)) === key ? [key, Number(key) as K] : [key];
 }

@@ -1,15 +1,13 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
-import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
+import { MemoryChannelBackend } from "../web/memory_channel_backend.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
 import { RedisServer } from "../servers/redis/mod.ts";
 import { RedisClient } from "./redis_client/mod.ts";
-
-const over = (store: Map<string, number>, options?) =>
-  new TieredCache(new LruCache<string, number>({ maxEntries: 9 }), store, options);
+import { over } from "./tests/_test_tiers.ts";
 
 Deno.test("`TieredCache` loads once for all who share the store, then reads its own copy", async () => {
   const store = new Map<string, number>();
@@ -29,7 +27,6 @@ Deno.test("`TieredCache.set()` during a load is not undone by it", async () => {
 ifAllowed.test("`TieredCache` works with Redis, and takes `null` from a store for a miss", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
-  const cacheOn = (store) => new TieredCache(new LruCache({ maxEntries: 9 }), store);
   const adapter = {
     get: (key) => redis.get(key),
     set: (key, value) => redis.set(key, value),
@@ -37,24 +34,18 @@ ifAllowed.test("`TieredCache` works with Redis, and takes `null` from a store fo
   };
   for (const store of [adapter, redis, redisStore(redis)]) {
     await redis.del("k");
-    assertEquals(await cacheOn(store).getOrLoad("k", () => "loaded"), "loaded");
-    assertEquals(await cacheOn(store).getOrLoad("k", () => "again"), "loaded");
-    await cacheOn(store).set("k", "new", { ttlMs: 60_000 });
+    assertEquals(await over(store).getOrLoad("k", () => "loaded"), "loaded");
+    assertEquals(await over(store).getOrLoad("k", () => "again"), "loaded");
+    await over(store).set("k", "new", { ttlMs: 60_000 });
     assertEquals(await redis.pttl("k") > 0, store !== adapter);
-    await cacheOn(store).delete("k");
+    await over(store).delete("k");
     assertEquals(await redis.get("k"), null);
   }
   // These can tell a stored `null` from none.
   for (const store of [new Map(), redisStore(redis)]) {
-    await cacheOn(store).getOrLoad("nobody", () => null);
-    assertEquals(await cacheOn(store).getOrLoad("nobody", () => "again"), null);
+    await over(store).getOrLoad("nobody", () => null);
+    assertEquals(await over(store).getOrLoad("nobody", () => "again"), null);
   }
-});
-
-Deno.test("`redisStore()` refuses a value that JSON would empty", () => {
-  const store = redisStore({ command: () => Promise.resolve("OK") });
-
-  assertThrows(() => store.set("k", { seen: new Set([1]) }), TypeError, '"seen" is');
 });
 
 Deno.test("a local copy of `TieredCache` ends with the lifetime in the store", async () => {
@@ -81,26 +72,42 @@ Deno.test("a local copy of `TieredCache` ends with the lifetime in the store", a
   assertEquals([await readAll(cache), await readAll(other)], [[2, 2, 1], [2, 2, 1]]);
 });
 
-ifAllowed.test("`redisStore()` tells the rest of a lifetime, and does not change a `Date` in silence", async () => {
-  using warnings = collectWarnings();
+ifAllowed.test("`redisStore()` tells the rest of a lifetime, and keeps plain values as JSON", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
-  const row = { at: new Date(0) };
   const store = redisStore(redis);
 
-  await store.set("short", row, 600_000);
-  await store.set("long", row);
+  await store.set("short", { list: [1, "two", null], missing: undefined }, 600_000);
+  await store.set("long", 25);
   const short = await store.remainingMs("short");
   assertEquals(short > 0 && short <= 600_000, true);
   assertEquals([await store.remainingMs("long"), await store.remainingMs("none")], [Infinity, 0]);
-  assertEquals(warnings.messages.length, 1);
+  assertEquals(await redis.mget("short", "long"), ['{"list":[1,"two",null]}', "25"]);
 
-  const strict = redisStore(redis, { strict: true });
-  assertThrows(() => strict.set("k", row), TypeError, '"at" is an object of type Date');
+  // A release that reads only JSON must fail on the other format, not return it.
+  await store.set("dated", { at: new Date(0) });
+  const text = await redis.get("dated");
+  assertEquals(text, '2{"hasTypes":true}\n{"at":{"$":"Date","of":0}}');
+  assertThrows(() => JSON.parse(text), SyntaxError);
+});
 
-  const dated = redisStore(redis, { reviver: (key, text) => key === "at" ? new Date(text) : text });
-  await dated.set("k", row);
-  assertEquals([await dated.get("k"), warnings.messages.length], [row, 1]);
+ifAllowed.test("with a reviver, the process that loads gets what the others get", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  await using redis = await RedisClient.connect(server.url);
+  class Money {
+    constructor(cents) {
+      this.cents = cents;
+    }
+  }
+  const reviver = (key, value) => key === "price" ? new Money(value.cents) : value;
+  const load = () => ({ price: new Money(5), at: new Date(0) });
+  const expected = { price: new Money(5), at: "1970-01-01T00:00:00.000Z" };
+
+  for (const _ of ["loads", "reads"]) {
+    const cache = over(redisStore(redis, { reviver }));
+    assertEquals(await cache.getOrLoad("k", load, { tags: ["t"] }), expected);
+  }
+  await assertRejects(() => over(redis).set("k", load()), TypeError, "give redisStore() a reviver");
 });
 
 Deno.test("`TieredCache.get()` reads both tiers and loads nothing", async () => {
@@ -147,26 +154,97 @@ ifAllowed.test("two `TieredCache`s on one store keep their values apart by `pref
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
-  for (const store of [db, redis]) {
+  for (const store of [db, redis, new Map()]) {
     await over(store, { prefix: "users:" }).set(7, "Ada");
     assertEquals(await over(store, { prefix: "goods:" }).getOrLoad(7, () => "Tea"), "Tea");
     assertEquals(await over(store, { prefix: "users:" }).get(7), "Ada");
     assertEquals(await over(store).get(7), undefined);
   }
 
-  assertThrows(() => over(new Map(), { prefix: "a" }), TypeError, "needs a Redis client");
+  const own = { get() {}, set() {}, delete() {} };
+  assertThrows(() => over(own, { prefix: "a" }), TypeError, "needs a Redis client");
   assertThrows(() => over(redis, { namespace: "a" }), TypeError, "namespace");
 });
 
-Deno.test("`TieredCache`s without a prefix share a database's values, with one warning", async () => {
+Deno.test("a second `TieredCache` without a prefix is refused, until the first is disposed of", async () => {
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
-  using warnings = collectWarnings();
-  await over(db).set(7, "Ada");
-  assertEquals(await over(db, { prefix: "" }).get(7), "Ada");
-  assertEquals(warnings.messages, []);
+  const client = { command: () => Promise.resolve(null) };
+  const own = { get() {}, set() {}, delete() {} };
+  const localCache = () => new LruCache({ maxEntries: 9, ttlMs: 100 });
+  const map = new Map();
+  const pairs = [[db, db], [client, client], [redisStore(client), client], [map, map], [own, own]];
+  for (const [one, other] of pairs) {
+    {
+      using _first = new TieredCache(localCache(), one);
+      assertThrows(() => new TieredCache(localCache(), other), TypeError, "without a prefix");
+      new TieredCache(localCache(), other, { prefix: "" });
+    }
+    using _second = new TieredCache(localCache(), other);
+  }
 
-  assertEquals([await over(db).get(7), await over(db).get(7)], ["Ada", "Ada"]);
-  assertEquals(warnings.messages.map((text) => text.includes("second TieredCache")), [true]);
+  const local = localCache();
+  new TieredCache(local, map, { prefix: "users:" });
+  assertThrows(
+    () => new TieredCache(local, map, { prefix: "posts:" }),
+    TypeError,
+    "another prefix",
+  );
+});
+
+Deno.test("`TieredCache` refuses settings under which an old value could stay for ever", async () => {
+  await using backend = new MemoryChannelBackend();
+  const make = (local, options) => () =>
+    new TieredCache(new LruCache({ maxEntries: 9, ...local }), new Map(), options);
+
+  assertThrows(make({}, {}), TypeError, "Infinity needs a backend");
+  assertThrows(make({}, { ttlMs: Infinity }), TypeError, "Infinity needs a backend");
+  assertThrows(make({}, { backend }), TypeError, "which may be Infinity");
+  assertThrows(make({ ttlMs: 5, renewOnUse: true }, {}), TypeError, "renewOnUse");
+  assertThrows(() => new TieredCache(new Map(), new Map()), TypeError, "such as an LruCache");
+  make({}, { ttlMs: 5 })();
+  make({}, { backend, ttlMs: Infinity })();
+  make({ ttlMs: 5 }, { ttlMs: Infinity })();
+});
+
+Deno.test("caches on a `kv` database need no lifetime, since they hear each other's writes", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+  const [one, other] = [0, 1].map(() =>
+    new TieredCache(new LruCache({ maxEntries: 9 }), db, { prefix: "p" })
+  );
+  await one.set("k", 1);
+  assertEquals(await other.get("k"), 1);
+  await one.delete("k");
+  assertEquals(await other.get("k"), undefined);
+});
+
+Deno.test("`TieredCache` reads the entries that a `kv` database has in format 1", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+  const row = { at: new Date(0), png: Uint8Array.of(1, 2) };
+  await db.namespace("cache:p", { keyEncoding: "tuple", valueEncoding: "structured" }).put(
+    [7],
+    row,
+  );
+  assertEquals(await over(db, { prefix: "p" }).get(7), row);
+});
+
+Deno.test("after a gap in its notices, or their end, a `TieredCache` trusts no copy", async () => {
+  let subscriber;
+  const backend = {
+    publish: () => Promise.resolve(),
+    subscribe(_channel, given) {
+      (subscriber = given).onReady("1-1");
+      return { [Symbol.dispose]() {} };
+    },
+  };
+  const store = new Map([["k", 1]]);
+  const cache = over(store, { backend });
+  const readAfter = (value) => store.set("k", value) && cache.getOrLoad("k", () => 0);
+
+  assertEquals([await readAfter(1), await readAfter(2)], [1, 1]);
+  subscriber.onGap("2-1");
+  assertEquals([await readAfter(3), await readAfter(4)], [3, 3]);
+  subscriber.onClose();
+  assertEquals([await readAfter(5), await readAfter(6), await cache.get("k")], [5, 6, 6]);
 });
 
 Deno.test("a cache follows `FakeTime`, also one that was made before it", () => {

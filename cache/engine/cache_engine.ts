@@ -170,8 +170,38 @@ export class CacheEngine<K, V> {
     this.clear();
   }
 
-  async getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = NO_OPTIONS): Promise<V> {
-    if (options !== NO_OPTIONS) options = checkEntryOptions("getOrLoad()", options);
+  /** The options that it was made with. */
+  get options(): CacheOptions<K, V> {
+    return this.#options;
+  }
+
+  /** The time by its own clock. */
+  now(): number {
+    return this.#now();
+  }
+
+  /** Whether a key has an entry, however old, or a load that will store one. */
+  holds(key: K): boolean {
+    return this.#index.has(key) || this.#flights.has(key);
+  }
+
+  /** Returns how long an entry is still fresh: less than 0 if it is stale, `-Infinity` if it is missing. */
+  freshMs(key: K): number {
+    const slot = this.#index.get(key);
+    return slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
+  }
+
+  /**
+   * With `isChecked`, the options are read when the load has ended. So the loader can set `ttlMs`, which
+   * may then be negative for a value that is stale already.
+   */
+  async getOrLoad(
+    key: K,
+    loader: Loader<K, V>,
+    options: LoadOptions = NO_OPTIONS,
+    isChecked = options === NO_OPTIONS,
+  ): Promise<V> {
+    if (!isChecked) options = checkEntryOptions("getOrLoad()", options);
     options.signal?.throwIfAborted();
     const slot = this.#index.get(key);
     if (slot === undefined) return await this.#loadMissing(key, loader, options);
@@ -195,8 +225,7 @@ export class CacheEngine<K, V> {
   }
 
   remainingMs(key: K): number | undefined {
-    const slot = this.#index.get(key);
-    const leftMs = slot === undefined ? 0 : this.#freshUntil(slot) - this.#clock();
+    const leftMs = this.freshMs(key);
     return leftMs > 0 ? leftMs : undefined;
   }
 

@@ -8,7 +8,10 @@ import { LruCache, TieredCache } from "../mod.ts";
 
 Deno.test("`TieredCache` on Deno KV has the value type of its local cache", async () => {
   using kv = await Deno.openKv(":memory:");
-  const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 1 }), kv);
+  const cache = new TieredCache(
+    new LruCache<string, number>({ maxEntries: 1, ttlMs: 600_000 }),
+    kv,
+  );
   const count: number = await cache.getOrLoad("a", () => 1);
   assertEquals(count, 1);
   // @ts-expect-error: the values are numbers
@@ -17,7 +20,10 @@ Deno.test("`TieredCache` on Deno KV has the value type of its local cache", asyn
 
 Deno.test("`TieredCache` on Deno KV refuses markup, which would come back as data", async () => {
   using kv = await Deno.openKv(":memory:");
-  const cache = new TieredCache(new LruCache<string, unknown>({ maxEntries: 1 }), kv);
+  const cache = new TieredCache(
+    new LruCache<string, unknown>({ maxEntries: 1, ttlMs: 600_000 }),
+    kv,
+  );
   const ofHono = Object.assign(new String("<p>"), { isEscaped: true });
   for (const markup of [createElement("p"), safeHtml("<p>"), ofHono]) {
     await assertRejects(() => cache.set("a", [markup]), TypeError, "Cannot keep the value");
@@ -35,7 +41,7 @@ Deno.test("The cache, sessions and the limiter refuse a `Deno.openKv()` without 
   using _kv = await opening;
   const store = opening as never;
   const constructions = [
-    () => new TieredCache(new LruCache({ maxEntries: 1 }), store),
+    () => new TieredCache(new LruCache({ maxEntries: 1, ttlMs: 600_000 }), store),
     () => session({ store }),
     () => new SharedRateLimiter(new TokenBucket({ rate: 1, burst: 1 }), store),
   ];

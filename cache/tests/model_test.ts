@@ -140,7 +140,7 @@ async function runTiers(world, storeOf, peek, options = {}) {
       ...drawTimes(world),
       now: () => nowMs,
     });
-    const tiers = new TieredCache(local, storeOf(), options);
+    const tiers = new TieredCache(local, storeOf(), { prefix: "", ttlMs: Infinity, ...options });
     // What this process must know by now: its own writes, and all from before its copies expired.
     return { index, tiers, known: new Origin() };
   });
@@ -219,9 +219,8 @@ Deno.test("No load of a `TieredCache` undoes another one's write in `kv` (seeded
         await world.delay(`result of ${method}`);
         return result;
       };
-      return Object.fromEntries(
-        ["get", "has", "put", "delete"].map((name) => [name, slowed(name)]),
-      );
+      const methods = ["get", "put", "delete"].map((name) => [name, slowed(name)]);
+      return { ...Object.fromEntries(methods), getSync: (key) => values.getSync(key) };
     };
     const store = { ttl: false, namespace };
     const values = db.namespace("cache", { keyEncoding: "tuple", valueEncoding: "structured" });

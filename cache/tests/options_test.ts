@@ -16,7 +16,7 @@ Deno.test("caches refuse values that they would misread, and keep those that wor
   cache.set("b", 2);
   assertEquals([...cache.keys()], ["b"]);
   await assertRejects(() => cache.getOrLoad("b", () => 3, { ttl: 1 } as never), TypeError, "ttlMs");
-  const tiered = new TieredCache(cache, new Map<string, number>());
+  const tiered = new TieredCache(cache, new Map<string, number>(), { ttlMs: 1_000 });
   assertThrows(() => tiered.set("a", 1, { ttl: 1 } as never), TypeError, "ttlMs");
 });
 

@@ -9,8 +9,8 @@ import { LruCache, TieredCache } from "../mod.ts";
 import { ask, idOf, tell } from "../../servers/redis/cluster/_test_cluster.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient, RedisCluster } from "../redis_client/mod.ts";
+import { over } from "./_test_tiers.ts";
 
-const over = (store, options) => new TieredCache(new LruCache({ maxEntries: 9 }), store, options);
 const never = () => new Promise(() => {});
 const TOLERANT = { loadOnError: () => true, timeoutMs: Infinity };
 
@@ -150,7 +150,7 @@ Deno.test("A stalled write of a loaded value does not block its key for good", a
 Deno.test("`TieredCache` awaits the verdict of an async `loadOnError`", async () => {
   const fail = () => Promise.reject(new Error("The store is down"));
   const store = { get: fail, set: fail, delete: fail };
-  const cache = new TieredCache(new LruCache({ maxEntries: 10 }), store, {
+  const cache = new TieredCache(new LruCache({ maxEntries: 10, ttlMs: 600_000 }), store, {
     loadOnError: (_error, key) => Promise.resolve(key === "cheap"),
   });
 

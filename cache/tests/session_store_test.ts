@@ -110,6 +110,9 @@ ifAllowed.test("`session()` keeps sessions in Deno KV, with a TTL (Deno)", async
 });
 
 Deno.test("`session()` refuses a `TieredCache`, whose local copy would outlive a logout", () => {
-  const store = new TieredCache(new LruCache({ maxEntries: 1 }), new Map()) as never;
+  const store = new TieredCache(
+    new LruCache({ maxEntries: 1, ttlMs: 600_000 }),
+    new Map(),
+  ) as never;
   assertThrows(() => session({ store }), TypeError, "get(id), set(id, text, ttlMs) and delete(id)");
 });

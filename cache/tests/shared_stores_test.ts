@@ -7,16 +7,15 @@ import { until } from "../../_internal/testing/until.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisRateLimitStore, SharedRateLimiter, SlidingLog } from "../../web/rate_limit/mod.ts";
 import { RATE_LIMITERS } from "../../web/rate_limit/internal.ts";
-import { LruCache, TieredCache } from "../mod.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 import { keysIn, onEachDenoKv } from "./_test_deno_kv.ts";
+import { over } from "./_test_tiers.ts";
 
 const HOUR_MS = 3_600_000;
 /** Keys that Deno KV would refuse, or take for one another. */
 const AWKWARD_KEYS = ["", "\0".repeat(2_000), "€".repeat(256), "a".repeat(9_000)]
   .flatMap((key) => [key, `${key}b`]);
 
-const over = (store, options) => new TieredCache(new LruCache({ maxEntries: 9 }), store, options);
 const limitsIn = (store) => store instanceof RedisClient ? new RedisRateLimitStore(store) : store;
 
 /** Each case gets the connections of two replicas. */
@@ -112,7 +111,7 @@ ifAllowed.test("An entry that Deno KV still returns after its TTL is a miss (Den
     const kv = await connect();
     const reader = over(kv);
     await over(kv).set("k", "old", { ttlMs: HOUR_MS });
-    assertEquals(await reader.get("k"), "old");
+    assertEquals(await over(kv).get("k"), "old");
 
     // Only the reader's clock moves, so the entry stays in the database.
     const laterMs = Date.now() + HOUR_MS;
@@ -162,6 +161,8 @@ ifAllowed.test("A `TieredCache` on Deno KV keeps a value whole, or refuses it (D
     await assertRejects(() => over(kv).set("k", { lost }), TypeError, "in Deno KV");
   }
   await assertRejects(() => over(kv).set("k", new Uint8Array(700_000)), RangeError, "655350");
+  assertEquals((await over(kv).getOrLoad("large", () => new Uint8Array(700_000))).length, 700_000);
+  assertEquals(await over(kv).get("large"), undefined);
   await assertRejects(() => over(kv).get(["a", 1]), TypeError, "a string or a number");
   await kv.set(["groundwork", "cache", "", "foreign"], "text");
   await assertRejects(() => over(kv).get("foreign"), TypeError, "another program");

@@ -8,6 +8,7 @@ import { keySlot } from "../redis_slots/key_slot.ts";
 import { LruCache, redisStore, TieredCache } from "../mod.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { RedisClient } from "../redis_client/mod.ts";
+import { over } from "./_test_tiers.ts";
 
 const never = () => new Promise(() => {});
 
@@ -73,8 +74,6 @@ Deno.test("`keys()` lists a stale entry for as long as `getOrLoad()` may return 
   clock.nowMs += 900;
   assertEquals([...cache.keys()], []);
 });
-
-const over = (store) => new TieredCache(new LruCache({ maxEntries: 9 }), store);
 
 /** Has `write` run while another cache loads "old", and returns what both read afterwards. */
 async function afterOvertaking(storeOf, write, key = "k") {
@@ -157,7 +156,7 @@ Deno.test("a caller that has joined a stalled reload gets the value of the next 
 
 Deno.test("a `TieredCache` on a closed database rejects only its caller's promise", async () => {
   const db = await Database.open("db", { fileSystem: new MemoryFileSystem(), ttl: true });
-  const cache = new TieredCache(new LruCache({ maxEntries: 9 }), db);
+  const cache = new TieredCache(new LruCache({ maxEntries: 9, ttlMs: 600_000 }), db);
   await db.close();
   await assertRejects(() => cache.get("k"), Error, "closed");
 });
@@ -174,7 +173,10 @@ Deno.test("`redisStore()` does without leases if a client's prefix moves them to
     return Promise.resolve(name === "GET" ? values.get(args[0]) ?? null : 1);
   };
 
-  const cache = new TieredCache(new LruCache({ maxEntries: 9 }), redisStore({ command }));
+  const cache = new TieredCache(
+    new LruCache({ maxEntries: 9, ttlMs: 600_000 }),
+    redisStore({ command }),
+  );
   assertEquals(await cache.getOrLoad("k", () => 1), 1);
   assertEquals([[...values], warnings.messages.length], [[["k", "1"]], 1]);
 });

@@ -36,6 +36,13 @@ export class Fills {
     return new Promise((resolve) => fills.waitingWrites.push(() => resolve(write())));
   }
 
+  /** Resolves when the fills that are on their way now have arrived. */
+  afterAll(): Promise<unknown> {
+    return Promise.all(
+      [...this.#byKey.keys()].map((key) => this.after(key, () => Promise.resolve())),
+    );
+  }
+
   #release(key: unknown, fills: KeyFills): void {
     if (this.#byKey.get(key) !== fills) return;
 

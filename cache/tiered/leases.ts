@@ -4,6 +4,7 @@
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Fills } from "./_fills.ts";
+import type { Notice } from "./notices.ts";
 
 /** The right to store the value of one load. */
 export interface Lease extends Disposable {
@@ -13,6 +14,8 @@ export interface Lease extends Disposable {
 /** The leases of all caches of this process on one store. */
 export class LocalLeases {
   readonly fills: Fills = new Fills();
+  /** The caches on a store that only this process can open, which need no backend to hear of a write. */
+  readonly neighbours: Set<WeakRef<(notice: Notice<never>) => void>> = new Set();
   readonly #held = new Map<unknown, Set<Lease>>();
 
   take(key: unknown): Lease {
@@ -34,6 +37,10 @@ export class LocalLeases {
     this.#held.get(key)?.clear();
     this.#held.delete(key);
   }
+
+  revokeAll(): void {
+    for (const key of this.#held.keys()) this.revoke(key);
+  }
 }
 
 const localLeases = new WeakMap<object, Map<string, LocalLeases>>();
@@ -43,20 +50,3 @@ export function localLeasesOf(store: object, prefix: string): LocalLeases {
   const byPrefix = getOrInsert(localLeases, store, () => new Map());
   return getOrInsert(byPrefix, prefix, () => new LocalLeases());
 }
-
-/** A lease that the store itself keeps, so that a write of any process revokes it. */
-export interface SharedLease<V> {
-  /** Offers the store a value. Returns `false` if the lease is revoked or the key has one. */
-  fill(value: V, ttlMs: number | undefined): Promise<boolean>;
-  /** Gives the lease up. It never rejects. */
-  release(): Promise<void>;
-}
-
-/**
- * The function that takes a shared lease, for the stores that have them; it returns nothing if the server refuses. It is not a method
- * of the store, since a copy of the store with another `set()` must not be filled behind that function's back.
- */
-export const sharedLeases: WeakMap<
-  object,
-  (key: never) => Promise<SharedLease<unknown> | undefined>
-> = new WeakMap();

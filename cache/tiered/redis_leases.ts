@@ -3,7 +3,7 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { keySlot } from "../redis_slots/key_slot.ts";
 import { failFastCommands, type SendCommand } from "../redis_slots/moving_slots.ts";
-import type { RedisStoreClient } from "../redis_store.ts";
+import type { RedisStoreClient } from "./redis_tier.ts";
 
 /** A load that takes longer stores nothing. It bounds what a process that dies leaves behind. */
 const LEASE_MS = 3_600_000;
@@ -12,12 +12,14 @@ const TAKE = `
 redis.call("SADD", KEYS[1], ARGV[1])
 return redis.call("PEXPIRE", KEYS[1], ARGV[2])`;
 
-/** The arguments are the token, and those of `SET` if there is a value. */
+/** The arguments are the token and, if there is a value, the text to replace and those of `SET`. */
 const FILL = `
 if redis.call("SREM", KEYS[1], ARGV[1]) == 0 then return 0 end
 if #ARGV == 1 then return 1 end
 redis.call("DEL", KEYS[1])
-return redis.call("SET", KEYS[2], unpack(ARGV, 2)) and 1 or 0`;
+if (redis.call("GET", KEYS[2]) or ARGV[2]) ~= ARGV[2] then return 0 end
+redis.call("SET", KEYS[2], unpack(ARGV, 3))
+return 1`;
 
 /** The replies of a server, proxy or mock that lacks scripts, or whose ACL forbids them or the lease's key. Clients share no error class. */
 const REFUSAL =
@@ -31,7 +33,7 @@ type Content = readonly (string | number)[];
 
 /** A `SharedLease` for a value that is already encoded. */
 interface RedisLease {
-  fill(content: Content): Promise<boolean>;
+  fill(content: Content, oldText: string): Promise<boolean>;
   release(): Promise<void>;
 }
 
@@ -41,7 +43,8 @@ const LOCAL_ONLY: RedisLease = {
   release: () => Promise.resolve(),
 };
 
-function isRefusal(error: unknown): boolean {
+/** Whether the server will never run a command, as opposed to failing for now. */
+export function isRefusal(error: unknown): boolean {
   const message = messageOf(error);
   return REFUSAL.test(message) && !OUTAGE.test(message);
 }
@@ -83,8 +86,8 @@ export class RedisLeases {
       if (Number(held) !== 1) return undefined;
 
       return {
-        fill: (content) => this.#fill(name, token, content),
-        release: () => this.#fill(name, token, []).then(() => {}, () => {}),
+        fill: (content, oldText) => this.#fill(name, token, content, oldText),
+        release: () => this.#fill(name, token, [], "").then(() => {}, () => {}),
       };
     } catch (error) {
       if (isSlotMoving(error)) return LOCAL_ONLY;
@@ -101,9 +104,9 @@ export class RedisLeases {
     }
   }
 
-  /** Ends a lease. If it was still held, stores the content unless the key has a value. */
-  async #fill(name: string, token: string, content: Content): Promise<boolean> {
-    const args = content.length === 0 ? [] : [...content, "NX"];
+  /** Ends a lease. If it was still held, stores the content unless the key has a new value. */
+  async #fill(name: string, token: string, content: Content, oldText: string): Promise<boolean> {
+    const args = content.length === 0 ? [] : [oldText, ...content];
     const leaseKey = leaseKeyOf(name);
     try {
       return Number(await this.#send("EVAL", FILL, 2, leaseKey, name, token, ...args)) === 1;

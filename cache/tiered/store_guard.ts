@@ -29,7 +29,7 @@ export class StoreGuard<K> {
   }
 
   /** Waits for a write. Its failure is never tolerated, since the old value may remain. */
-  confirm(write: Promise<void>): Promise<void> {
+  confirm(write: Promise<unknown>): Promise<unknown> {
     return this.#limit(write, "; the write may still take effect");
   }
 

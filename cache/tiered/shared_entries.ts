@@ -1,0 +1,200 @@
+import { callerClock } from "../../_internal/time.ts";
+import type { Lease, LocalLeases } from "./leases.ts";
+import { type StoreGuard, UNAVAILABLE } from "./store_guard.ts";
+import type { Marks, SharedLease, Stored, Tier, Written } from "./tier.ts";
+import { Versions } from "./versions.ts";
+
+/** The outcome of a read. */
+export interface Found<V> {
+  /** The key's entry, even if it has been invalidated. */
+  readonly stored: Stored<V> | undefined;
+  /** How long a valid entry is still fresh, or less than 0 if it is stale. */
+  readonly freshMs: number;
+  readonly generation: string | undefined;
+}
+
+/** The lifetime and the tags of a new entry. */
+export interface Terms {
+  readonly ttlMs: number;
+  readonly tags: readonly string[] | undefined;
+}
+
+/** A load, and what it has seen of its key. */
+export interface Filling<K, V> extends Terms {
+  readonly key: K;
+  readonly lease: Lease;
+  readonly found: Found<V> | typeof UNAVAILABLE;
+}
+
+/** The second tier of a `TieredCache`: its entries, their validity, and the order of their writes. */
+export class SharedEntries<K, V> {
+  readonly #tier: Tier<K, V>;
+  readonly #versions: Versions | undefined;
+  readonly #leases: LocalLeases;
+  readonly #guard: StoreGuard<K>;
+  /** How long an entry stays in the store after its lifetime, to be served as stale. */
+  readonly #staleMs: number;
+  /** For each key, resolves when its latest write has been handed to the store. */
+  readonly #sending = new Map<K, Promise<unknown>>();
+
+  constructor(tier: Tier<K, V>, leases: LocalLeases, guard: StoreGuard<K>, staleMs: number) {
+    this.#tier = tier;
+    this.#versions = tier.tokens && new Versions(tier.tokens);
+    this.#leases = leases;
+    this.#guard = guard;
+    this.#staleMs = tier.tokens === undefined ? 0 : staleMs;
+  }
+
+  /** Throws unless the store can have tags. */
+  checkTags(): void {
+    if (this.#versions !== undefined) return;
+    throw new TypeError("Cannot use tags: they need Redis, Deno KV, a kv database or a Map");
+  }
+
+  /**
+   * Reads a key. A missing or invalid entry is fresh for `-Infinity`.
+   *
+   * @param ttlMs The lifetime of an entry whose store does not tell it.
+   * @param onTags Hears of the entry's tags before they are checked, so it misses no invalidation.
+   */
+  async read(key: K, ttlMs: number, onTags: (tags: string[]) => void): Promise<Found<V>> {
+    const reading = this.#tier.read(key);
+    const [stored, generation] = await Promise.all([reading, this.#versions?.generation()]);
+
+    let isValid = stored !== undefined && stored.generation === generation;
+    if (isValid && stored!.tags !== undefined) {
+      onTags(stored!.tags.map(([tag]) => tag));
+      isValid = await this.#versions!.areCurrent(stored!.tags);
+    }
+    const freshMs = isValid ? (stored!.remainingMs ?? ttlMs) - this.#staleMs : -Infinity;
+    return { stored, freshMs, generation };
+  }
+
+  /**
+   * Loads a value and stores it. The lease is lost if the key was written meanwhile.
+   *
+   * @returns The value as other processes read it, and how long it is still fresh.
+   */
+  async load(filling: Filling<K, V>, load: () => V | Promise<V>): Promise<[V, freshMs: number]> {
+    const { key, lease, found, ttlMs } = filling;
+    // The store may be back when the load ends, but without a lease it could undo a write there.
+    const taken = found === UNAVAILABLE ? UNAVAILABLE : await this.#prepare(filling, found);
+
+    let isAnswered = false;
+    try {
+      const loaded = await load();
+      const content = loaded === undefined ? undefined : this.#tier.encode(loaded);
+      const value = content === undefined ? loaded : this.#tier.decode(content);
+      if (taken === UNAVAILABLE || !lease.isHeld) return [value, ttlMs];
+
+      const sinceMs = callerClock.monotonic();
+      const entry = this.#entryOf(content, taken.marks, ttlMs);
+      const fitting = entry && this.#tier.fits?.(entry) === false ? undefined : entry;
+      const { stored } = found as Found<V>;
+      const outcome = await this.#guard.attempt(
+        key,
+        taken.shared?.fill(fitting, stored) ?? this.#fill(key, fitting, lease, stored),
+      );
+      isAnswered = outcome !== UNAVAILABLE;
+      if (outcome === false) lease[Symbol.dispose]();
+      return [value, ttlMs - (callerClock.monotonic() - sinceMs)];
+    } finally {
+      if (!isAnswered && taken !== UNAVAILABLE) void taken.shared?.release();
+    }
+  }
+
+  /** Stores a value as it is now. It throws at once if the value is refused. */
+  set(key: K, value: V, { ttlMs, tags }: Terms): Promise<unknown> {
+    if (value === undefined) return this.delete(key);
+
+    const content = this.#tier.encode(value);
+    const versions = this.#versions;
+    const marks = versions &&
+      Promise.all([versions.generation(), tags && versions.tokensOf(tags, ttlMs + this.#staleMs)]);
+    const entry = marks?.then(([generation, tags]) =>
+      this.#entryOf(content, { generation, tags }, ttlMs)
+    );
+    return this.#write(key, entry ?? this.#entryOf(content, {}, ttlMs));
+  }
+
+  delete(key: K): Promise<unknown> {
+    return this.#write(key, undefined);
+  }
+
+  invalidate(tags: readonly string[]): Promise<unknown> {
+    this.checkTags();
+    return Promise.all(tags.map((tag) => this.#versions!.invalidate(tag)));
+  }
+
+  clear(): Promise<unknown> {
+    if (this.#versions !== undefined) return this.#versions.clear();
+    if (this.#tier.clear === undefined) {
+      throw new TypeError("Cannot clear the TieredCache: its store has no method clear()");
+    }
+    this.#leases.revokeAll();
+    return this.#leases.fills.afterAll().then(this.#tier.clear);
+  }
+
+  #entryOf(content: unknown, marks: Marks, ttlMs: number): Written<unknown> | undefined {
+    if (content === undefined || ttlMs === 0) return undefined;
+    return { content, marks, ttlMs: ttlMs + this.#staleMs };
+  }
+
+  /** Takes the lease and the tokens, which must be older than the value. */
+  async #prepare(
+    { key, tags, ttlMs }: Filling<K, V>,
+    { generation }: Found<V>,
+  ): Promise<{ shared: SharedLease<unknown> | undefined; marks: Marks } | typeof UNAVAILABLE> {
+    const taking = this.#tier.takeLease?.(key);
+    const tokens = tags && this.#versions!.tokensOf(tags, ttlMs + this.#staleMs);
+    if (taking === undefined && tokens === undefined) {
+      return { shared: undefined, marks: { generation } };
+    }
+
+    let isTaken = false;
+    try {
+      const taken = await this.#guard.attempt(key, Promise.all([taking, tokens]));
+      if (taken === UNAVAILABLE) return taken;
+
+      isTaken = true;
+      return { shared: taken[0], marks: { generation, tags: taken[1] } };
+    } finally {
+      if (!isTaken) taking?.then((late) => late?.release(), () => {});
+    }
+  }
+
+  /** Stores a loaded value in a store without leases of its own, and tells whether it may be kept. */
+  async #fill(
+    key: K,
+    entry: Written<unknown> | undefined,
+    lease: Lease,
+    old: Stored<V> | undefined,
+  ): Promise<boolean> {
+    const isWritten = old === undefined && await this.#tier.read(key) !== undefined;
+    if (isWritten || !lease.isHeld) return false;
+
+    if (entry !== undefined) await this.#leases.fills.run(key, () => this.#tier.write(key, entry));
+    return true;
+  }
+
+  /** The writes of a key reach the store in the order of their calls, and after the loads on their way. */
+  #write(
+    key: K,
+    entry: Written<unknown> | undefined | Promise<Written<unknown> | undefined>,
+  ): Promise<unknown> {
+    const send = (ready: Written<unknown> | undefined): { written: Promise<void> } => {
+      this.#leases.revoke(key);
+      const write = async (): Promise<void> => void await this.#tier.write(key, ready);
+      return { written: this.#leases.fills.after(key, write) };
+    };
+    const earlier = this.#sending.get(key);
+    if (earlier === undefined && !(entry instanceof Promise)) return send(entry).written;
+
+    const sent = Promise.all([entry, earlier]).then(([ready]) => send(ready));
+    const settled = Promise.allSettled([sent, earlier]).then(() => {
+      if (this.#sending.get(key) === settled) this.#sending.delete(key);
+    });
+    this.#sending.set(key, settled);
+    return sent.then(({ written }) => written);
+  }
+}

@@ -1,0 +1,78 @@
+/** The interface through which a `TieredCache` uses each kind of store. */
+
+/** The tokens that were current before an entry's value was made. It is valid while they all are. */
+export interface Marks {
+  /** The token of the last `clear()`, if there has been one. */
+  readonly generation?: string | undefined;
+  readonly tags?: readonly (readonly [tag: string, token: string])[] | undefined;
+}
+
+/** An entry as it was read. */
+export interface Stored<V> extends Marks {
+  readonly value: V;
+  /** The rest of its time in the store, if that is known. */
+  readonly remainingMs: number | undefined;
+  /** The entry as the store has it, if a lease needs that to replace it. */
+  readonly text?: string;
+}
+
+/** An entry to write. */
+export interface Written<Content> {
+  readonly content: Content;
+  readonly marks: Marks;
+  readonly ttlMs: number;
+}
+
+/** A lease that the store itself keeps, so that a write of any process revokes it. */
+export interface SharedLease<Content> {
+  /**
+   * Ends the lease, and stores the entry if there is one. Returns `false` if the lease was revoked.
+   *
+   * @param old The stale or invalid entry that the load has seen.
+   */
+  fill(entry: Written<Content> | undefined, old: Stored<unknown> | undefined): Promise<boolean>;
+  /** Gives the lease up. It never rejects. */
+  release(): Promise<void>;
+}
+
+/** Small texts that are kept apart from the entries, by a tag's name or by `GENERATION`. */
+export interface Tokens {
+  read(name: string): Promise<string | undefined>;
+  /** Stores a token unless there is one, and returns the one that counts. */
+  create(name: string, token: string, ttlMs: number): Promise<string>;
+  /** Stores a token, or removes it. */
+  write(name: string, token: string | undefined, ttlMs: number): Promise<unknown>;
+}
+
+/** The name of the token that `clear()` replaces. A tag is never empty. */
+export const GENERATION = "";
+
+/** A store. `Content` is a value in the store's form. */
+export interface Tier<K, V, Content = unknown> {
+  /** Fixes a value, or throws a `TypeError` if others would read something else. */
+  encode(value: V): Content;
+  /** Returns the value that a reader of this content gets. */
+  decode(content: Content): V;
+  /** Whether the store takes an entry of this size. Without this method, it takes all. */
+  fits?(entry: Written<Content>): boolean;
+  read(key: K): Promise<Stored<V> | undefined>;
+  /** Stores an entry, or removes it. */
+  write(key: K, entry: Written<Content> | undefined): unknown;
+  /** Returns nothing if the server refuses leases. */
+  takeLease?(key: K): Promise<SharedLease<Content> | undefined>;
+  /** A store of the user's own has none. It keeps no marks, and no entries beyond their lifetime. */
+  readonly tokens?: Tokens;
+  /** Removes all entries of a store without tokens. */
+  readonly clear?: (() => unknown) | undefined;
+}
+
+/** Whether an entry needs its marks stored. */
+export function hasMarks({ generation, tags }: Marks): boolean {
+  return generation !== undefined || tags !== undefined;
+}
+
+/** Returns a key that can be written down. */
+export function nameOf(key: unknown): string | number {
+  if (typeof key === "string" || (typeof key === "number" && Number.isFinite(key))) return key;
+  throw new TypeError("Cannot use this TieredCache: a key must be a string or a number");
+}
