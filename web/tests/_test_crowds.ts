@@ -79,9 +79,9 @@ export const CROWDS = {
 
     link.isDown = true;
     assert((await publishAll("lost")).every(({ status }) => status === "rejected"));
-    const { refused } = link;
+    const { appends } = link;
     await sleep(1_000);
-    assert(link.refused - refused < 100, `${link.refused - refused} retries`);
+    assert(link.appends - appends < names.length / 10, `${link.appends - appends} retries`);
 
     link.isDown = false;
     await until(() => recorders.every(({ seen }) => seen.at(-1) === "<gap>"));
@@ -92,11 +92,14 @@ export const CROWDS = {
 export async function runCrowd(name, port, share) {
   const patient = { connectTimeoutMs: 120_000, commandTimeoutMs: 120_000 };
   await using redis = await RedisClient.connect({ port, ...patient });
-  const link = { isDown: false, refused: 0 };
+  const link = { isDown: false, appends: 0 };
   const client = {
     subscribe: (...args) => redis.subscribe(...args),
-    command: (...words) =>
-      link.isDown ? Promise.reject(new Error(`Outage ${++link.refused}`)) : redis.command(...words),
+    command(...words) {
+      if (!link.isDown) return redis.command(...words);
+      if (String(words[1]).includes("XADD")) link.appends++;
+      return Promise.reject(new Error("Redis is away"));
+    },
   };
 
   const options = { prefix: `${name}:${share}:`, onError() {} };
