@@ -267,10 +267,10 @@ export class TieredCache<K, V> implements Disposable {
     if (options !== undefined) options = checkOptions("getOrLoad()", options, RULES);
     const terms = this.#termsOf(options);
     const { engine } = this.#copies;
-    if (engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0) && !options?.signal?.aborted) {
-      const copy = engine.get(key);
-      if (copy !== undefined) return Promise.resolve(copy);
-    }
+    const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
+    const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
+    if (copy !== undefined) return Promise.resolve(copy);
+
     return this.#getOrLoadSlowly(key, loader, terms, { ...options });
   }
 
@@ -380,8 +380,12 @@ export class TieredCache<K, V> implements Disposable {
       if (starting !== undefined) await starting;
 
       using lease = this.#leases.take(key);
-      signal.addEventListener("abort", () => lease[Symbol.dispose]());
-      const call = (stale?: V): V | Promise<V> => loader(key, signal, stale ?? previous);
+      const call = (stale?: V): V | Promise<V> => {
+        // An abandoned load stores nothing, and one that never ends keeps no lease.
+        if (signal.aborted) lease[Symbol.dispose]();
+        else signal.addEventListener("abort", () => lease[Symbol.dispose]());
+        return loader(key, signal, stale ?? previous);
+      };
       const outcome = await this.#readOrLoad({ key, lease, ...terms }, call, isReload);
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;

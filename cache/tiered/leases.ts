@@ -7,8 +7,24 @@ import { Fills } from "./_fills.ts";
 import type { Notice } from "./notices.ts";
 
 /** The right to store the value of one load. */
-export interface Lease extends Disposable {
-  readonly isHeld: boolean;
+export class Lease implements Disposable {
+  isHeld = true;
+  readonly #held: Map<unknown, Lease[]>;
+  readonly #key: unknown;
+
+  constructor(held: Map<unknown, Lease[]>, key: unknown) {
+    this.#held = held;
+    this.#key = key;
+  }
+
+  [Symbol.dispose](): void {
+    if (!this.isHeld) return;
+
+    this.isHeld = false;
+    const holders = this.#held.get(this.#key)!;
+    if (holders.length === 1) this.#held.delete(this.#key);
+    else holders.splice(holders.indexOf(this), 1);
+  }
 }
 
 /** The leases of all caches of this process on one store. */
@@ -16,25 +32,16 @@ export class LocalLeases {
   readonly fills: Fills = new Fills();
   /** The caches on a store that only this process can open, which need no backend to hear of a write. */
   readonly neighbours: Set<WeakRef<(notice: Notice<never>) => void>> = new Set();
-  readonly #held = new Map<unknown, Set<Lease>>();
+  readonly #held = new Map<unknown, Lease[]>();
 
   take(key: unknown): Lease {
-    const all = this.#held;
-    const holders = getOrInsert(all, key, () => new Set());
-    const lease: Lease = {
-      get isHeld() {
-        return holders.has(lease);
-      },
-      [Symbol.dispose]() {
-        if (holders.delete(lease) && holders.size === 0) all.delete(key);
-      },
-    };
-    holders.add(lease);
+    const lease = new Lease(this.#held, key);
+    getOrInsert(this.#held, key, () => []).push(lease);
     return lease;
   }
 
   revoke(key: unknown): void {
-    this.#held.get(key)?.clear();
+    for (const lease of this.#held.get(key) ?? []) lease.isHeld = false;
     this.#held.delete(key);
   }
 

@@ -1,4 +1,5 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { microtask } from "../../_internal/time.ts";
 import { GENERATION, type Marks, type Tokens } from "./tier.ts";
 
 /** A tag's token lives for this many lifetimes of the entry that needed it, or at least for a day. */
@@ -12,8 +13,8 @@ const MIN_TOKEN_MS = 86_400_000;
  */
 export class Versions {
   readonly #tokens: Tokens;
-  /** The reads that have not been sent yet, which later callers can still share. */
-  readonly #unsent = new Map<string, Promise<string | undefined>>();
+  /** The reads of this very moment, which callers share. No write can begin and end so soon. */
+  readonly #justSent = new Map<string, Promise<string | undefined>>();
   readonly #creating = new Map<string, Promise<string>>();
 
   constructor(tokens: Tokens) {
@@ -49,10 +50,9 @@ export class Versions {
   }
 
   #read(name: string): Promise<string | undefined> {
-    return getOrInsert(this.#unsent, name, async () => {
-      await undefined;
-      this.#unsent.delete(name);
-      return await this.#tokens.read(name);
+    return getOrInsert(this.#justSent, name, () => {
+      microtask(() => this.#justSent.delete(name));
+      return this.#tokens.read(name);
     });
   }
 
