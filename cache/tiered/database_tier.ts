@@ -67,7 +67,7 @@ export function databaseTier<K, V>(
       return entries.put([nameOf(key)], toRecord(content, header), lifetime(ttlMs));
     },
     tokens: {
-      read: (name) => Promise.resolve(readToken(name)),
+      read: (name) => new Promise((resolve) => resolve(readToken(name))),
       async create(name, token, ttlMs) {
         const known = readToken(name);
         if (known === undefined) await writeToken(name, token, ttlMs);
