@@ -71,7 +71,9 @@ const CONTRACT = {
   async "each algorithm grants its limit once to all replicas"(a, b) {
     for (const [name, create] of RATE_LIMITERS) {
       const limit = create({ rate: 3, burst: 3, windowMs: 1e12 });
-      const [one, other] = [a, b].map((store) => new SharedRateLimiter(limit, limitsIn(store)));
+      const [one, other] = [a, b].map((store) =>
+        new SharedRateLimiter(limit, limitsIn(store), { prefix: "rate:" })
+      );
       const key = AWKWARD_KEYS.at(-1);
       const allowed = await Promise.all([one, other, one, other].map((each) => each.allow(key)));
       assertEquals(allowed.filter(Boolean).length, limit.algorithm.limit, name);
@@ -83,7 +85,9 @@ const CONTRACT = {
   async "a hot key is granted exactly its limit, in spite of conflicts"(a, b) {
     let allowed = 0;
     await Promise.all([a, b, a, b, a, b].map(async (store) => {
-      const limiter = new SharedRateLimiter(new SlidingLog(40, HOUR_MS), limitsIn(store));
+      const limiter = new SharedRateLimiter(new SlidingLog(40, HOUR_MS), limitsIn(store), {
+        prefix: "rate:",
+      });
       for (let i = 0; i < 10; i++) if (await limiter.allow("hot")) allowed++;
     }));
     assertEquals(allowed, 40);
@@ -91,7 +95,10 @@ const CONTRACT = {
   async "a long log of grants is kept"(a, b) {
     const limit = new SlidingLog(10_000, HOUR_MS);
     assert(await new SharedRateLimiter(limit, limitsIn(a)).allow("k", 9_999));
-    assertEquals((await new SharedRateLimiter(limit, limitsIn(b)).status("k")).remaining, 1);
+    assertEquals(
+      (await new SharedRateLimiter(limit, limitsIn(b), { prefix: "rate:" }).status("k")).remaining,
+      1,
+    );
   },
 };
 

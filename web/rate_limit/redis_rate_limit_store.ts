@@ -2,6 +2,7 @@ import { callerClock, sleep } from "../../_internal/time.ts";
 import { warnOnce } from "../../_internal/warn_once.ts";
 import { hasMethod, isCluster, isRefusal, RedisSwapper } from "../_redis_swapper.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
+import { backings } from "./_default_keys.ts";
 
 /**
  * A Redis client by its shape: ioredis, node-redis, or this package's `RedisClient`.
@@ -67,6 +68,7 @@ export class RedisRateLimitStore implements RateLimitStore {
         "Cannot use a Redis client without call(), sendCommand() or command()",
       );}
     this.#swapper = new RedisSwapper(client, this.#send);
+    backings.set(this, client);
   }
 
   /**

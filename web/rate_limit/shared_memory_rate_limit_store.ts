@@ -10,6 +10,7 @@ import { callerClock } from "../../_internal/time.ts";
 import { whole } from "../_options.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
+import { backings } from "./_default_keys.ts";
 
 const RULES = { maxKeys: whole(1), stateLength: whole(4) } as const;
 
@@ -65,6 +66,7 @@ export class SharedMemoryRateLimitStore implements RateLimitStore {
       throw new TypeError(`Cannot use ${OWNER}: make its buffer with allocate()`);
     }
     this.#slotCells = STATE + this.#cells[1];
+    backings.set(this, buffer);
   }
 
   /**

@@ -13,6 +13,7 @@ import type {
   RateLimitStatus,
   RateLimitWaitOptions,
 } from "./rate_limiter.ts";
+import { claimDefaultKeys } from "./_default_keys.ts";
 
 const RULES: OptionRules<SharedRateLimiterOptions> = { prefix: "string", maxWaiting: whole(1) };
 
@@ -43,7 +44,12 @@ export interface RateLimitStore {
  * @category Rate limits
  */
 export interface SharedRateLimiterOptions {
-  /** The prefix of every key in the store, which keeps equal limits apart; `"rate:"` by default. */
+  /**
+   * The prefix of every key in the store. Limiters with equal numbers and an equal prefix share
+   * their quotas, and only one of them on a store may leave it out.
+   *
+   * @default {"rate:"}
+   */
   prefix?: string;
   /** The most pending calls of `wait()`; 10,000 by default. */
   maxWaiting?: number;
@@ -84,6 +90,7 @@ export class SharedRateLimiter implements RateLimiter {
    * `Deno.Kv` keeps the states under `["groundwork", "rate"]`, with the clock of this machine.
    *
    * @throws {RangeError} For a `SlidingLog` whose times may not fit into a record of Deno KV.
+   * @throws {TypeError} For a second limiter with equal numbers and no `prefix` on a store or client.
    */
   constructor(
     limit: MemoryRateLimiter,
@@ -99,6 +106,7 @@ export class SharedRateLimiter implements RateLimiter {
       : new DenoKvRateLimitStore(store, limit.algorithm);
     this.#prefix = `${options.prefix ?? "rate:"}${limit.algorithm.id}:`;
     this.#waiters = new RateWaiters(this, options.maxWaiting);
+    if (options.prefix === undefined) claimDefaultKeys(store, limit.algorithm.id);
   }
 
   /** Takes units if they are available, and tells whether they were. */

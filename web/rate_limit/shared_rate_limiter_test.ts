@@ -1,6 +1,12 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { FixedWindow, SharedMemoryRateLimitStore, SharedRateLimiter, SlidingLog } from "../mod.ts";
+import {
+  FixedWindow,
+  RedisRateLimitStore,
+  SharedMemoryRateLimitStore,
+  SharedRateLimiter,
+  SlidingLog,
+} from "../mod.ts";
 import { RATE_LIMITERS } from "./rate_limit.ts";
 
 const { allocate } = SharedMemoryRateLimitStore;
@@ -10,7 +16,10 @@ Deno.test("`SharedRateLimiter` runs every algorithm, each with a state of its ow
   const store = new SharedMemoryRateLimitStore(allocate({ stateLength: 8 }));
   for (const [name, create] of RATE_LIMITERS) {
     const limit = create({ rate: 3, burst: 3, windowMs: DAY_MS });
-    const [a, b] = [new SharedRateLimiter(limit, store), new SharedRateLimiter(limit, store)];
+    const [a, b] = [
+      new SharedRateLimiter(limit, store),
+      new SharedRateLimiter(limit, store, { prefix: "rate:" }),
+    ];
     const allowed = await Promise.all([a, b, a, b, a, b].map((each) => each.allow("key")));
     assertEquals(allowed.filter(Boolean).length, limit.algorithm.limit, name);
     await a.reset("key");
@@ -42,4 +51,24 @@ ifAllowed.test("Threads that share a buffer are allowed exactly the limit", asyn
   for (const worker of workers) worker.postMessage({ buffer, limit: 20_000 });
   assertEquals((await replies()).reduce((sum, { data }) => sum + data, 0), 20_000);
   for (const worker of workers) worker.terminate();
+});
+
+Deno.test("`SharedRateLimiter` refuses equal numbers without a prefix on one store or client", () => {
+  const buffer = allocate();
+  const client = { command: () => Promise.resolve(null) };
+  const own = { update() {} };
+  const stores = [
+    () => new SharedMemoryRateLimitStore(buffer),
+    () => new RedisRateLimitStore(client),
+    () => own,
+  ];
+  for (const store of stores) {
+    const make = (limit: number, options = {}) =>
+      new SharedRateLimiter(new FixedWindow(limit, DAY_MS), store(), options);
+    make(1);
+    make(2);
+    make(1, { prefix: "login:" });
+    make(1, { prefix: "rate:" });
+    assertThrows(() => make(1), TypeError, '{ prefix: "rate:" }');
+  }
 });

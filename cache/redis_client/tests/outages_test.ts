@@ -32,7 +32,9 @@ ifAllowed.test("Rate limits work beside a paused shard, also without EVAL or TIM
   for (const rules of ["+@all", "+@all -eval", "+@all -time", "+@all -eval -time"]) {
     using warnings = collectWarnings();
     await tell(cluster.primaryOf("b"), `acl setuser default ${rules}`);
-    const limiter = new SharedRateLimiter(new SlidingLog(9, 36e5), new RedisRateLimitStore(redis));
+    const limiter = new SharedRateLimiter(new SlidingLog(9, 36e5), new RedisRateLimitStore(redis), {
+      prefix: "rate:",
+    });
 
     let granted = 0;
     for (let i = 0; i < 20; i++) granted += await limiter.allow(`{b}${rules}`);
