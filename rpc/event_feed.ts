@@ -1,6 +1,10 @@
+import { Deque } from "@std/data-structures/deque";
 import { checkOptions, checkValue } from "../_internal/options.ts";
 import { partitionPoint } from "../_internal/partition_point.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
+import { copyArguments, withInstances } from "./codecs/copy_arguments.ts";
+import { measureValue } from "./codecs/measure_value.ts";
+import { fixedItems, startIds } from "./connection/stream_notes.ts";
 import { runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
 import { shutdownSignal } from "./shutdown_signal.ts";
@@ -25,6 +29,12 @@ export interface FeedEvent<Data, Id = number> {
 export interface EventFeedOptions<Data> {
   /** How many of the latest events are kept for subscribers that resume or are slow. @default {1000} */
   maxEvents?: number;
+  /**
+   * About how many bytes the kept events may take. The latest event is kept whatever its size.
+   *
+   * @default {64 MiB}
+   */
+  maxBytes?: number;
   /** The id of the last event before this feed was made, as after a restart. @default {0} */
   lastId?: number;
   /**
@@ -36,8 +46,15 @@ export interface EventFeedOptions<Data> {
   snapshot?: () => Data;
 }
 
+interface KeptEvent<Data> {
+  readonly event: FeedEvent<Data>;
+  readonly sizeBytes: number;
+}
+
+const DEFAULT_MAX_BYTES = 64 * 2 ** 20;
 const RULES = {
   maxEvents: "positive",
+  maxBytes: "positive",
   lastId: "nonNegative",
   snapshot: "function",
 } as const;
@@ -72,11 +89,11 @@ const ID_IN_EPOCH = /^(?<epoch>.*):(?<id>\d+)$/s;
  */
 export class EventFeed<Data> {
   readonly #maxEvents: number;
+  readonly #maxBytes: number;
   readonly #snapshot: (() => Data) | undefined;
   readonly #waiters = new Waiters();
-  /** A ring, whose oldest event is at `#oldest`. */
-  #events: FeedEvent<Data>[] = [];
-  #oldest = 0;
+  readonly #history = new Deque<KeptEvent<Data>>();
+  #historyBytes = 0;
   /** Every event after this id is kept. */
   #keptAfterId: number;
   #lastId: number;
@@ -84,14 +101,16 @@ export class EventFeed<Data> {
 
   /** Makes a feed without events. */
   constructor(options: EventFeedOptions<Data> = {}) {
-    const { maxEvents = 1_000, lastId = 0, snapshot } = checkOptions("EventFeed", options, RULES);
+    options = checkOptions("EventFeed", options, RULES);
+    const { maxEvents = 1_000, maxBytes = DEFAULT_MAX_BYTES, lastId = 0, snapshot } = options;
     this.#maxEvents = maxEvents;
+    this.#maxBytes = maxBytes;
     this.#snapshot = snapshot;
     this.#keptAfterId = this.#lastId = lastId;
   }
 
   /**
-   * Sends an event to all subscribers. Ids may have gaps.
+   * Sends an event to all subscribers, with a copy of `data` as it is at the call. Ids may have gaps.
    *
    * @throws {RangeError} If `id` is not an integer above the last id.
    *
@@ -111,12 +130,15 @@ export class EventFeed<Data> {
       throw new RangeError(`Cannot publish event ${id}: expected an integer above ${this.#lastId}`);
     }
 
-    if (this.#events.length < this.#maxEvents) this.#events.push({ id, data });
-    else {
-      this.#keptAfterId = this.#at(0).id;
-      this.#events[this.#oldest] = { id, data };
-      this.#oldest = (this.#oldest + 1) % this.#events.length;
+    const kept = fixEvent(id, data);
+    this.#history.pushBack(kept);
+    this.#historyBytes += kept.sizeBytes;
+    while (this.#history.length > 1 && this.#isOverfull()) {
+      const { event, sizeBytes } = this.#history.popFront()!;
+      this.#historyBytes -= sizeBytes;
+      this.#keptAfterId = event.id;
     }
+
     this.#lastId = id;
     this.#waiters.wake();
   }
@@ -133,8 +155,8 @@ export class EventFeed<Data> {
       );
     }
 
-    this.#events = [];
-    this.#oldest = 0;
+    this.#history.clear();
+    this.#historyBytes = 0;
     this.#keptAfterId = this.#lastId = lastId;
     this.#waiters.wake();
   }
@@ -170,8 +192,13 @@ export class EventFeed<Data> {
       throw new RpcError("invalid_argument", "The last id must be an integer from 0 on");
     }
 
-    const firstId = this.#snapshot === undefined ? this.#lastId : -1;
-    return this.#follow(lastId ?? firstId, signal);
+    if (lastId !== undefined) return this.#follow(lastId, signal);
+    if (this.#snapshot !== undefined) return this.#follow(-1, signal);
+
+    // `subscribe()` resumes from here if it is interrupted before the first event.
+    const events = this.#follow(this.#lastId, signal);
+    startIds.set(events, this.#lastId);
+    return events;
   }
 
   /**
@@ -236,23 +263,54 @@ export class EventFeed<Data> {
     }
   }
 
+  #isOverfull(): boolean {
+    return this.#history.length > this.#maxEvents || this.#historyBytes > this.#maxBytes;
+  }
+
   #wholeState(seenId: number): FeedEvent<Data> {
-    if (this.#snapshot !== undefined) return { id: this.#lastId, data: this.#snapshot() };
+    if (this.#snapshot !== undefined) return fixEvent(this.#lastId, this.#snapshot()).event;
     throw new RpcError("not_found", `The events after ${seenId} are no longer kept`);
   }
 
   #next(seenId: number): FeedEvent<Data> {
-    return this.#at(partitionPoint(0, this.#events.length, (at) => this.#at(at).id <= seenId));
+    return this.#at(partitionPoint(0, this.#history.length, (at) => this.#at(at).id <= seenId));
   }
 
   #at(position: number): FeedEvent<Data> {
-    return this.#events[(this.#oldest + position) % this.#events.length]!;
+    return this.#history.at(position)!.event;
   }
 }
 
-async function* inEpoch<Data>(
+/** Makes an event that later changes of `data` do not reach. */
+function fixEvent<Data>(id: number, data: Data): KeptEvent<Data> {
+  const copied = copyArguments([data]);
+  const fixed = { id, data: copied[0] as Data };
+  const { sizeBytes, hasInstances } = measureValue(fixed.data);
+  if (!hasInstances) return { event: fixed, sizeBytes };
+
+  // The copy of an instance lacks private fields, so code in this process gets the instance itself.
+  const event = { id, data: withInstances(copied)[0] as Data };
+  fixedItems.set(event, fixed);
+  return { event, sizeBytes: 2 * sizeBytes };
+}
+
+function inEpoch<Data>(
   epoch: string,
   events: AsyncIterable<FeedEvent<Data>>,
 ): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
-  for await (const { id, data } of events) yield { id: `${epoch}:${id}`, data };
+  const stream = withEpochIds(epoch, events);
+  if (startIds.has(events)) startIds.set(stream, `${epoch}:${startIds.get(events)}`);
+  return stream;
+}
+
+async function* withEpochIds<Data>(
+  epoch: string,
+  events: AsyncIterable<FeedEvent<Data>>,
+): AsyncGenerator<FeedEvent<Data, string>, void, undefined> {
+  for await (const event of events) {
+    const item = { id: `${epoch}:${event.id}`, data: event.data };
+    const fixed = fixedItems.get(event);
+    if (fixed !== undefined) fixedItems.set(item, { ...fixed, id: item.id });
+    yield item;
+  }
 }

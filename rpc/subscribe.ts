@@ -4,6 +4,7 @@ import { checkOptions, checkValue } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
+import { startIds } from "./connection/stream_notes.ts";
 
 /**
  * Options of {@linkcode subscribe}.
@@ -78,7 +79,9 @@ export async function* subscribe<Id, Item extends { readonly id: Id }>(
     const cancel = () => call.cancel(signal!.reason);
     signal?.addEventListener("abort", cancel);
     try {
-      for await (const item of await call) {
+      const items = await call;
+      lastId ??= startIds.get(items) as Id | undefined;
+      for await (const item of items) {
         signal?.throwIfAborted();
         // Without an id, a resumed stream would repeat or miss items.
         if (item?.id === undefined) throw new TypeError("Cannot subscribe: an item has no id");

@@ -25,9 +25,10 @@ import { readError, type StreamHost, StreamReceiver, StreamSender } from "./stre
 import { createStub, HANDLE } from "./stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
 import { readValue, type RpcCodec, writeInput } from "../codec.ts";
-import { writeMessagePack } from "../message_pack.ts";
+import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { type CallOwner, RpcCall } from "../rpc_call.ts";
 import { RpcError } from "../rpc_error.ts";
+import { startIds } from "./stream_notes.ts";
 
 /** Where a method is that is not a service's. */
 interface Target {
@@ -498,6 +499,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
         pending.receiver = new StreamReceiver(this, pending.call.id, 0, response, () => {
           this.#forget(pending);
         });
+        if (reader.pos < reader.end) startIds.set(pending.receiver, readMessagePack(reader));
         pending.resolve(pending.receiver);
         return;
       }

@@ -36,9 +36,10 @@ import {
   StreamSender,
 } from "./streams.ts";
 import { readValue, type RpcCodec, writeValue } from "../codec.ts";
-import { readMessagePack } from "../message_pack.ts";
+import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
+import { startIds } from "./stream_notes.ts";
 
 const MAX_METHODS = 4_096;
 /** Streams and references stand among the first so many arguments. */
@@ -454,6 +455,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     const { channel } = this;
     const start = channel.begin(Frame.RESULT, call.id);
     channel.writer.bytes[channel.writer.length++] = ResultKind.STREAM;
+    if (startIds.has(source)) writeMessagePack(channel.writer, startIds.get(source));
     channel.end(start);
     call.sender = new StreamSender(this, call.id, 0, call.known.response, call);
     void call.sender.send(source).then((failure) => {

@@ -8,6 +8,8 @@ import { type CodecMessage, readValue, type RpcCodec, writeInput } from "../code
 import { inCall, type RpcContext } from "../context.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
+import { DIRECT } from "../codecs/direct.ts";
+import { fixedItems } from "./stream_notes.ts";
 
 /** Bytes that may be on their way to a consumer that has not taken them. */
 const WINDOW_BYTES = 262_144;
@@ -133,6 +135,8 @@ export class StreamSender {
 
   #item(value: unknown): number {
     const { channel, codec } = this.#host;
+    // Any other codec may need the private fields of an instance.
+    if (DIRECT in codec) value = fixedItems.get(value as object) ?? value;
     const start = channel.begin(Frame.ITEM, this.#id);
     let contentAt: number;
     try {
