@@ -394,7 +394,10 @@ export class Group {
         );
       }
       this.#localLoads++;
-      return loaded instanceof Uint8Array ? { value: loaded, expiresAtMs: Infinity } : loaded;
+      // The loader may fill its buffer again for the next key.
+      return loaded instanceof Uint8Array
+        ? { value: new Uint8Array(loaded), expiresAtMs: Infinity }
+        : { value: new Uint8Array(loaded.value), expiresAtMs: loaded.expiresAtMs };
     } catch (error) {
       this.#localLoadErrors++;
       throw error;

@@ -492,6 +492,7 @@ export class Git {
     args: readonly string[],
     input: Uint8Array = new Uint8Array(),
   ): Promise<ByteString> {
+    args = [...args];
     const kind = QUERIES.has(args[0]!) ? "read" : "write";
     const outcome = READERS.has(args[0]!)
       ? await this.#read(repeatable((context) => this.#command(args, input, context)))
@@ -587,6 +588,7 @@ export class Git {
     force?: boolean;
   } = {}): Promise<void> {
     const request = checkCall("stage", arguments, options);
+    paths = [...paths];
     return await this.#perform(
       "add",
       (context) => add(context, literal(paths), request),
@@ -615,6 +617,7 @@ export class Git {
    */
   async unstage(paths: readonly string[]): Promise<void> {
     checkCall("unstage", arguments);
+    paths = [...paths];
     return await this.#perform(
       "reset",
       (context) => reset(context, "mixed", "HEAD", literal(paths), { quiet: true }),
@@ -650,6 +653,7 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("remove", arguments, options);
+    paths = [...paths];
     return await this.#perform(
       "rm",
       (context) =>
@@ -684,6 +688,7 @@ export class Git {
     source?: string;
   } = {}): Promise<void> {
     const request = checkCall("restore", arguments, options);
+    paths = [...paths];
     const source = request.source && encodeText(request.source);
     await this.#perform(
       "restore",
@@ -1932,6 +1937,7 @@ export class Git {
     } = {},
   ): Promise<void> {
     const request = checkCall("push", arguments, options);
+    refspecs &&= [...refspecs];
     return await this.#perform("push", async (context) => {
       const { push } = await loadPush();
       return push(context, remote, refspecs, request);
@@ -1985,6 +1991,7 @@ export class Git {
     value: ConfigValue | readonly ConfigValue[] | undefined,
   ): Promise<void> {
     checkCall("setConfig", arguments);
+    if (Array.isArray(value)) value = [...value];
     return await this.#call((context) => storeSetting(context, key, value));
   }
 }

@@ -2,12 +2,13 @@
 import { checkOperations } from "./_arguments.ts";
 import { DatabaseClosedError } from "./errors.ts";
 import type { KeyRange } from "./iterator.ts";
-import { putOperation, rangeOperation } from "./engine/operations.ts";
+import { copyOperation, putOperation, rangeOperation } from "./engine/operations.ts";
 import type { Operation, PutOptions, WriteOptions } from "./operation.ts";
+import { shareOwner } from "./engine/owners.ts";
 
 /**
  * Operations that are written all or not at all, in the order of the calls. Keys and values are
- * not copied before {@linkcode Batch.write}: leave them unchanged until then.
+ * copied when they are added.
  *
  * @example
  * ```ts
@@ -42,7 +43,7 @@ export class Batch {
   add(operation: Operation): this {
     if (this.#written) throw new DatabaseClosedError("batch");
     checkOperations([operation]);
-    this.#operations.push(operation);
+    this.#operations.push(shareOwner(operation, copyOperation(operation)));
     return this;
   }
 

@@ -41,6 +41,7 @@ import type {
   PutOptions,
   WriteOptions,
 } from "./operation.ts";
+import { copyOf } from "./transactions/write_set.ts";
 
 /**
  * An encoding: the name of one of the codecs, or a codec.
@@ -528,8 +529,11 @@ export class Namespace<K, V> {
    * ```
    */
   putOperation(key: K, value: V, options?: PutOptions): PutOperation {
-    const operation = putOperation(this.encodeKey(key), this.#value.encode(value), options);
-    return shareOwner(this.#target, operation);
+    const encodedKey = this.encodeKey(key);
+    // A codec may return the caller's bytes, or a buffer that it reuses.
+    const encoded = this.#value.encode(value);
+    const fixed = encoded instanceof Uint8Array ? copyOf(encoded) : encoded;
+    return shareOwner(this.#target, putOperation(encodedKey, fixed, options));
   }
 
   /**

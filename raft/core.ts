@@ -176,13 +176,13 @@ export class RaftCore {
    * Throws a `RaftError` with the code `proposal_dropped` where it is certain not to be appended.
    */
   propose(data: Uint8Array): void {
-    this.proposeEntries([{ type: "EntryNormal", data }]);
+    this.proposeEntries([{ type: "EntryNormal", data: new Uint8Array(data) }]);
   }
 
   /**
    * Proposes several entries that follow each other in the log. All are dropped, or none. A change
    * of membership that the leader cannot take becomes an empty entry; see {@linkcode
-   * pendingConfIndex}.
+   * pendingConfIndex}. Unlike `propose()`, it hands the data over to the log without a copy.
    */
   proposeEntries(entries: readonly Pick<Entry, "type" | "data">[]): void {
     if (entries.length === 0) throw new RaftError("invalid_argument", "Nothing was proposed");
@@ -224,7 +224,7 @@ export class RaftCore {
    * leader, so ask again after a while.
    */
   readIndex(context: Uint8Array): void {
-    this.#member.read(context, this.id);
+    this.#member.read(new Uint8Array(context), this.id);
   }
 
   /**

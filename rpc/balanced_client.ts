@@ -487,7 +487,7 @@ export class BalancedClient implements AsyncDisposable {
     return {
       name,
       args: copyArguments(args, this.#options.codecs),
-      options,
+      options: { ...options, ...options.metadata && { metadata: { ...options.metadata } } },
       tried: new Set(),
       deadlineMs: systemClock.monotonic() + timeoutMs,
       wasTurnedAway: false,

@@ -119,6 +119,7 @@ export class Subscriber {
     signal?: AbortSignal,
   ): Promise<MessageQueue> {
     signal?.throwIfAborted();
+    const keys = [...new Set(names.map((name) => keyOf(this.#bytes ? bytesOf(name) : text(name))))];
     this.#opening ??= this.#link.open().catch((error) => {
       this.#opening = undefined;
       throw error;
@@ -126,7 +127,6 @@ export class Subscriber {
     await abortable(this.#opening, signal);
     signal?.throwIfAborted();
 
-    const keys = [...new Set(names.map((name) => keyOf(this.#bytes ? bytesOf(name) : text(name))))];
     const close = () => subscription.close();
     const subscription = new MessageQueue(limits, () => {
       signal?.removeEventListener("abort", close);

@@ -19,6 +19,7 @@ import {
   type RedisSubscription,
 } from "./subscription.ts";
 import { SESSION_RULES, SUBSCRIBE_RULES, TRANSACTION_RULES } from "./_option_rules.ts";
+import { fixWord } from "./_fix_words.ts";
 
 /** How {@linkcode RedisClient.transaction} goes about it. */
 export interface RedisTransactionOptions {
@@ -226,10 +227,11 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
       options,
       TRANSACTION_RULES,
     );
+    const watched = keys.map(fixWord);
     for (let attempt = 1; attempt <= maxAttempts; attempt++) {
       signal.throwIfAborted();
       await using session = await this.session({ signal });
-      if (keys.length > 0) await session.watch(...keys);
+      if (watched.length > 0) await session.watch(...watched);
       const transaction = await body(session);
       if (transaction === undefined) return undefined;
       const replies = await transaction.exec();

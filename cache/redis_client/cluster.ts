@@ -47,6 +47,7 @@ import {
   type RedisSubscription,
 } from "./subscription.ts";
 import { SESSION_RULES, SUBSCRIBE_RULES, TRANSACTION_RULES } from "./_option_rules.ts";
+import { fixMatch, fixWord } from "./_fix_words.ts";
 
 /** How to reach a cluster, and what to allow; the rest holds for the connection to every node. */
 export interface RedisClusterOptions extends
@@ -754,12 +755,13 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
       options,
       TRANSACTION_RULES,
     );
-    commonSlot(keys.map((key) => this.#core.slotOfKey(key)));
+    const watched = keys.map(fixWord);
+    commonSlot(watched.map((key) => this.#core.slotOfKey(key)));
     for (let attempt = 1; attempt <= maxAttempts; attempt++) {
       signal.throwIfAborted();
-      await using session = await this.session(keys[0], { signal });
+      await using session = await this.session(watched[0]!, { signal });
       try {
-        await session.watch(...keys);
+        await session.watch(...watched);
         const transaction = await body(session);
         if (transaction === undefined) return undefined;
         const replies = await transaction.exec();
@@ -829,9 +831,13 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
   }
 
   /** All keys of all nodes, a part at a time; see {@linkcode RedisCommands.scan}. */
-  override async *scan(
+  override scan(
     options: RedisScanOptions & { type?: string } = {},
   ): AsyncGenerator<string, void> {
+    return this.#scanMasters(fixMatch(options));
+  }
+
+  async *#scanMasters(options: RedisScanOptions & { type?: string }): AsyncGenerator<string, void> {
     for (const { core } of this.#core.masters()) {
       yield* new RedisCommands<string>(core).scan(options);
     }

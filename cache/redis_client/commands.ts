@@ -6,6 +6,7 @@ import { isBlocking } from "./_command_table.ts";
 import { RedisReplyError } from "./errors.ts";
 import type { RedisArgument, RedisReply, RedisString } from "./reply.ts";
 import type { RedisScript } from "./script.ts";
+import { fixMatch, fixWord, fixWords } from "./_fix_words.ts";
 
 /** How one command, or all of a view, is run. */
 export interface RedisCommandOptions {
@@ -526,7 +527,7 @@ const NO_OPTIONS: RedisCommandOptions = {};
  * when the server answers with an error, a `RedisConnectionError` when there is no connection or it ended,
  * a `RedisTimeoutError` when the reply took too long, and a `RedisProtocolError` for a reply of another
  * kind than the command has, integers beyond 2^53 - 1 among them ({@linkcode RedisCommands.command} gives
- * those as `bigint`). Arguments that are `Uint8Array` must not change before the reply.
+ * those as `bigint`). Arguments that are `Uint8Array` are copied at the call.
  *
  * @example Values of every type
  * ```ts
@@ -567,7 +568,7 @@ export class RedisCommands<S extends RedisString = string> {
   }
 
   #run<T>(words: readonly RedisArgument[], decode: (reply: RedisReply) => T): Promise<T> {
-    return this.#executor.execute(words, decode, this.#options);
+    return this.#executor.execute(fixWords(words), decode, this.#options);
   }
 
   /** Runs something whose reply may be the value. */
@@ -575,11 +576,11 @@ export class RedisCommands<S extends RedisString = string> {
     words: readonly RedisArgument[],
     decode: ((reply: RedisReply) => T) | undefined,
   ): Promise<T> {
-    return this.#executor.execute(words, decode, this.#options);
+    return this.#executor.execute(fixWords(words), decode, this.#options);
   }
 
   #block<T>(words: readonly RedisArgument[], decode: (reply: RedisReply) => T): Promise<T> {
-    return this.#executor.executeBlocking(words, decode, this.#options);
+    return this.#executor.executeBlocking(fixWords(words), decode, this.#options);
   }
 
   /**
@@ -590,7 +591,7 @@ export class RedisCommands<S extends RedisString = string> {
    * @throws {RedisUsageError} for commands that change what a connection is (SUBSCRIBE, MULTI, SELECT …).
    */
   command(name: string, ...args: RedisArgument[]): Promise<RedisReply> {
-    const words = [name, ...args];
+    const words = fixWords([name, ...args]);
     return isBlocking(words)
       ? this.#executor.executeBlocking<RedisReply>(words, undefined, this.#options)
       : this.#executor.execute<RedisReply>(words, undefined, this.#options);
@@ -1959,14 +1960,16 @@ export class RedisCommands<S extends RedisString = string> {
     keys: readonly RedisString[] = [],
     args: readonly RedisArgument[] = [],
   ): Promise<T> {
-    const rest = [keys.length, ...keys, ...args];
-    if (typeof script === "string") return this.#execute(["EVAL", script, ...rest], undefined);
+    const rest = fixWords([keys.length, ...keys, ...args]);
+    const send = (name: string, code: string, decode?: (reply: RedisReply) => T): Promise<T> =>
+      this.#executor.execute([name, code, ...rest], decode, this.#options);
+    if (typeof script === "string") return send("EVAL", script);
+
     const suffix = script.readOnly ? "_RO" : "";
-    const whole = (): Promise<T> =>
-      this.#execute([`EVAL${suffix}`, script.source, ...rest], script.decode);
+    const whole = (): Promise<T> => send(`EVAL${suffix}`, script.source, script.decode);
     // A transaction cannot go back to send the text.
     if (this.#executor.isTransaction) return whole();
-    return this.#execute([`EVALSHA${suffix}`, script.sha1, ...rest], script.decode)
+    return send(`EVALSHA${suffix}`, script.sha1, script.decode)
       .catch((error: unknown) => {
         if (error instanceof RedisReplyError && error.code === "NOSCRIPT") return whole();
         throw error;
@@ -2033,7 +2036,11 @@ export class RedisCommands<S extends RedisString = string> {
    * All keys, a part at a time. One that is there throughout is given at least once, maybe twice; one
    * that comes or goes meanwhile may be missed.
    */
-  async *scan(options: RedisScanOptions & { type?: string } = {}): AsyncGenerator<S, void> {
+  scan(options: RedisScanOptions & { type?: string } = {}): AsyncGenerator<S, void> {
+    return this.#scan(fixMatch(options));
+  }
+
+  async *#scan(options: RedisScanOptions & { type?: string }): AsyncGenerator<S, void> {
     options = checkOptions("scan()", options, rules.KEY_SCAN_RULES);
     const type = options.type === undefined ? [] : ["TYPE", options.type];
     let cursor = "0";
@@ -2048,39 +2055,34 @@ export class RedisCommands<S extends RedisString = string> {
   }
 
   /** All fields and values of a hash, a part at a time, as {@linkcode RedisCommands.scan} gives keys. */
-  async *hscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<[S, S], void> {
-    options = checkOptions("hscan()", options, rules.SCAN_RULES);
-    for await (const items of this.#scanKey("HSCAN", key, options)) {
-      yield* replies.stringPairs<S>(items);
-    }
+  hscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<[S, S], void> {
+    return this.#scanKey("HSCAN", fixWord(key), fixMatch(options), replies.stringPairs<S>);
   }
 
   /** All members of a set, a part at a time, as {@linkcode RedisCommands.scan} gives keys. */
-  async *sscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<S, void> {
-    options = checkOptions("sscan()", options, rules.SCAN_RULES);
-    for await (const items of this.#scanKey("SSCAN", key, options)) {
-      yield* replies.strings<S>(items);
-    }
+  sscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<S, void> {
+    return this.#scanKey("SSCAN", fixWord(key), fixMatch(options), replies.strings<S>);
   }
 
   /** All members of a sorted set, a part at a time, as {@linkcode RedisCommands.scan} gives keys. */
-  async *zscan(
+  zscan(
     key: RedisString,
     options: RedisScanOptions = {},
   ): AsyncGenerator<RedisScored<S>, void> {
-    options = checkOptions("zscan()", options, rules.SCAN_RULES);
-    for await (const items of this.#scanKey("ZSCAN", key, options)) yield* replies.scored<S>(items);
+    return this.#scanKey("ZSCAN", fixWord(key), fixMatch(options), replies.scored<S>);
   }
 
-  async *#scanKey(
+  async *#scanKey<Item>(
     name: string,
     key: RedisString,
     options: RedisScanOptions,
-  ): AsyncGenerator<RedisReply[], void> {
+    decode: (items: RedisReply[]) => Iterable<Item>,
+  ): AsyncGenerator<Item, void> {
+    options = checkOptions(`${name.toLowerCase()}()`, options, rules.SCAN_RULES);
     let cursor = "0";
     do {
       const [next, items] = await this.#run(pushScan([name, key, cursor], options), cursorAndItems);
-      yield items;
+      yield* decode(items);
       cursor = next;
     } while (cursor !== "0");
   }

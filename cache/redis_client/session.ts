@@ -8,6 +8,7 @@ import { RedisUsageError } from "./errors.ts";
 import { createMulti } from "./_multi.ts";
 import type { RedisMulti } from "./multi.ts";
 import type { RedisReply, RedisString } from "./reply.ts";
+import { fixWords } from "./_fix_words.ts";
 
 class SessionExecutor implements UnitExecutor {
   readonly #connection: Connection;
@@ -87,7 +88,7 @@ export class RedisSession extends RedisCommands<string> implements AsyncDisposab
 
   /** Watches keys: the next transaction runs only if none of them changes until then. */
   watch(...keys: RedisString[]): Promise<void> {
-    return this.#executor.execute(["WATCH", ...keys], nothing, {});
+    return this.#executor.execute(fixWords(["WATCH", ...keys]), nothing, {});
   }
 
   /** Watches nothing any more. */

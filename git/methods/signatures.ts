@@ -312,5 +312,18 @@ export function checkCall<Options extends object>(
       throw misuse(method, `give "${first}" or "${second}", not both`);
     }
   }
-  return checked as Options;
+  return (checked && copyOptions(checked, Object.keys(rules ?? {}))) as Options;
+}
+
+/** Copies the options of a call, which may wait for its turn while the caller changes them. */
+function copyOptions(options: Record<string, unknown>, names: readonly string[]): object {
+  const copy: Record<string, unknown> = {};
+  for (const name of names) {
+    const value = options[name];
+    if (Array.isArray(value)) copy[name] = [...value];
+    else if (value instanceof Date) copy[name] = new Date(value);
+    else if (typeof value === "function") copy[name] = value.bind(options);
+    else if (value != null) copy[name] = value;
+  }
+  return copy;
 }

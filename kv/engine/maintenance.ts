@@ -50,7 +50,9 @@ export async function compactRange(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   engine.writable("a compaction");
-  const { from, to } = boundsOf(range);
+  const bounds = boundsOf(range);
+  const from = bounds.from && new Uint8Array(bounds.from);
+  const to = bounds.to && new Uint8Array(bounds.to);
   engine.guard("a flush", () => engine.flush());
   let deepest = 0;
   for (let level = 0; level < LEVELS; level++) {

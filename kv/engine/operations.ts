@@ -16,6 +16,7 @@ import type {
   PutOperation,
   PutOptions,
 } from "../operation.ts";
+import { copyOf } from "../transactions/write_set.ts";
 
 /** The longest key. */
 export const MAX_KEY: number = 2 ** 20;
@@ -182,4 +183,15 @@ export function readableValue(
   }
   const value = stored.subarray(envelopeBytes(stored, 0));
   return expires === Infinity ? { type: "put", key, value } : { type: "put", key, value, expires };
+}
+
+/** Copies a checked operation that is written later, so that its caller can reuse the bytes. */
+export function copyOperation(operation: Operation): Operation {
+  if (operation.type === "delete") return { type: "delete", key: copyOf(operation.key) };
+  if (operation.type === "put") {
+    return { ...operation, key: copyOf(operation.key), value: copyOf(operation.value) };
+  }
+
+  const { from, to } = operation;
+  return { type: "deleteRange", from: copyOf(from), to: to === greatest ? to : copyOf(to) };
 }

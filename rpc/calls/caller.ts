@@ -108,6 +108,9 @@ export class Caller {
   }
 
   #call(name: MethodName, args: unknown[], options: CallOptions): RpcCall<unknown> {
+    // The call may wait for a connection, or for its turn.
+    if (options.metadata !== undefined) options = { ...options, metadata: { ...options.metadata } };
+
     const interceptors = this.#options.interceptors;
     if (interceptors === undefined || interceptors.length === 0) {
       return this.#send(name, args, options);

@@ -93,7 +93,7 @@ export class SharedChannel implements AsyncIterable<Uint8Array<ArrayBuffer>> {
   }
 
   /**
-   * Waits for room, and copies a message in. Leave `bytes` unchanged until then.
+   * Waits for room, and sends a copy of the message as it is at the call.
    *
    * @throws {ConcurrencyError} With `too_large` for a message past the capacity, and `closed`.
    */
@@ -104,13 +104,17 @@ export class SharedChannel implements AsyncIterable<Uint8Array<ArrayBuffer>> {
       throw new ConcurrencyError("too_large", `Cannot send ${bytes.length} bytes: ${capacity} fit`);
     }
     const { values } = this.#state;
-    await this.#inTurn(this.#senders, signalOf("SharedChannel.send()", options), () => {
+    let isSent = false;
+    const sending = this.#inTurn(this.#senders, signalOf("SharedChannel.send()", options), () => {
       if (values[CLOSED]) throw closedError("send");
       if (values[USED]! + bytes.length > capacity) return BLOCKED;
       headerView.setUint32(0, bytes.length, true);
       this.#write(header);
+      isSent = true;
       return this.#write(bytes);
     });
+    if (!isSent) bytes = new Uint8Array(bytes);
+    await sending;
   }
 
   #next(signal: AbortSignal | undefined): Promise<Uint8Array<ArrayBuffer> | undefined> {

@@ -257,7 +257,11 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
   }
 
   write(message: unknown): Promise<void> {
-    const written = this.#send(this.#frame(message), false).catch((error) => {
+    return this.#writeFramed(this.#frame(message));
+  }
+
+  #writeFramed(bytes: Uint8Array): Promise<void> {
+    const written = this.#send(bytes, false).catch((error) => {
       if (this.#status instanceof GrpcError) throw this.#status;
       // The next attempt sends what this one could not.
       if (this.#replay === undefined || !(error instanceof Http2Error)) throw localError(error);
@@ -279,6 +283,9 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
   /** Sends all messages; a failure of their source cancels the call. */
   async sendAll(requests: AsyncIterable<unknown> | Iterable<unknown>): Promise<void> {
     try {
+      // The requests of an array are all there at the call, and so are fixed then.
+      const frames = Array.isArray(requests) && requests.map((request) => this.#frame(request));
+      if (frames) requests = frames;
       const iterator = Symbol.asyncIterator in requests
         ? requests[Symbol.asyncIterator]()
         : requests[Symbol.iterator]();
@@ -291,7 +298,7 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
         const next = await pending;
         if (next.done) break;
         try {
-          await this.write(next.value);
+          await (frames ? this.#writeFramed(next.value as Uint8Array) : this.write(next.value));
         } catch {
           // The server may respond before it has read everything: the response says how the call ended.
           return;

@@ -173,8 +173,8 @@ function callerOf(
   defaults: CallOptions,
 ): (request: unknown, options?: CallOptions) => unknown {
   const { method: { requestStream, responseStream }, policy: { hedging }, throttle } = setup;
-  const start = (request: unknown, options: CallOptions) => {
-    const call = new ClientCallCore(setup, options);
+  const start = (request: unknown, options: CallOptions, callSetup = setup) => {
+    const call = new ClientCallCore(callSetup, options);
     if (!requestStream) call.sendOnly(request);
     else if (request !== undefined || !responseStream) {
       void call.sendAll(request as Requests<unknown>);
@@ -185,11 +185,14 @@ function callerOf(
   if (requestStream || hedging === undefined) {
     return (request, own) => start(request, mergeOptions(defaults, own)).single();
   }
-  return (request, own) =>
-    hedge(
-      (options) => start(request, options).single(),
-      hedging,
-      throttle,
-      mergeOptions(defaults, own),
-    );
+  return (request, own) => {
+    const options = { ...mergeOptions(defaults, own) };
+    if (options.metadata !== undefined) options.metadata = new Metadata(options.metadata);
+
+    // Later attempts send the bytes of the first, which begins at once.
+    let bytes: Uint8Array | undefined;
+    const requestSerialize = () => bytes ??= new Uint8Array(setup.method.requestSerialize(request));
+    const fixed = { ...setup, method: { ...setup.method, requestSerialize } };
+    return hedge((attempt) => start(request, attempt, fixed).single(), hedging, throttle, options);
+  };
 }

@@ -102,7 +102,7 @@ export class Metadata {
    */
   set(key: string, value: MetadataValue): void {
     const name = checkEntry(key, value);
-    this.#read().set(name, [value]);
+    this.#read().set(name, [copyOf(value)]);
   }
 
   /**
@@ -113,7 +113,7 @@ export class Metadata {
   add(key: string, value: MetadataValue): void {
     const name = checkEntry(key, value);
     this.#read();
-    this.#push(name, value);
+    this.#push(name, copyOf(value));
   }
 
   /** Removes a key. */
@@ -153,6 +153,10 @@ export class Metadata {
   toJSON(): Record<string, MetadataValue[]> {
     return Object.fromEntries(this.#read());
   }
+}
+
+function copyOf(value: MetadataValue): MetadataValue {
+  return typeof value === "string" ? value : new Uint8Array(value);
 }
 
 function checkEntry(key: string, value: MetadataValue): string {

@@ -222,7 +222,9 @@ function bodyOf({ body, trailers }: HttpClientRequestInit): OutgoingRequest["bod
   if (body instanceof ReadableStream) {
     return sourceOf(body, async () => [...new Headers(await trailers?.())]);
   }
+  // Bytes are copied too, since the request may wait for a connection or be sent again.
   if (typeof body === "string") return Buffer.from(body);
-  if (body == null || body instanceof Uint8Array) return body ?? undefined;
+  if (body instanceof Uint8Array) return Buffer.from(body);
+  if (body == null) return undefined;
   throw new TypeError("A request's body must be a string, a Uint8Array or a ReadableStream");
 }
