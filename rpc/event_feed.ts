@@ -4,7 +4,7 @@ import { partitionPoint } from "../_internal/partition_point.ts";
 import { Waiters } from "../_internal/sync/waiters.ts";
 import { copyArguments, withInstances } from "./codecs/copy_arguments.ts";
 import { measureValue } from "./codecs/measure_value.ts";
-import { fixedItems, startIds } from "./connection/stream_notes.ts";
+import { fixedItems, startIds } from "./connection/call_frame.ts";
 import { runningCall } from "./context.ts";
 import { RpcError } from "./rpc_error.ts";
 import { shutdownSignal } from "./shutdown_signal.ts";

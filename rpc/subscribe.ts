@@ -4,7 +4,7 @@ import { checkOptions, checkValue } from "../_internal/options.ts";
 import { sleep } from "../_internal/time.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
-import { startIds } from "./connection/stream_notes.ts";
+import { startIds } from "./connection/call_frame.ts";
 
 /**
  * Options of {@linkcode subscribe}.

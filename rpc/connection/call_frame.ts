@@ -57,3 +57,12 @@ export function isStream(value: unknown): value is AsyncIterable<unknown> | Iter
   return Symbol.asyncIterator in value ||
     (Symbol.iterator in value && typeof (value as { next?: unknown }).next === "function");
 }
+
+/**
+ * The id after which a stream begins, if its caller gave none. It follows the kind in the stream's
+ * `RESULT` frame, in MessagePack, where a client that does not expect it reads no further.
+ */
+export const startIds: WeakMap<object, unknown> = /* @__PURE__ */ new WeakMap();
+
+/** For an item of an `EventFeed` that holds instances of classes: a copy with their fields as they were published. */
+export const fixedItems: WeakMap<object, object> = /* @__PURE__ */ new WeakMap();

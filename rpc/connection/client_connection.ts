@@ -13,6 +13,7 @@ import {
   Release,
   ResultKind,
   Special,
+  startIds,
   VERSION,
 } from "./call_frame.ts";
 import { type CallOptions, type MethodName, methodName } from "../calls/caller.ts";
@@ -28,7 +29,6 @@ import { readValue, type RpcCodec, writeInput } from "../codec.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { type CallOwner, RpcCall } from "../rpc_call.ts";
 import { RpcError } from "../rpc_error.ts";
-import { startIds } from "./stream_notes.ts";
 
 /** Where a method is that is not a service's. */
 interface Target {

@@ -9,6 +9,7 @@ import {
   Release,
   ResultKind,
   Special,
+  startIds,
   VERSION,
 } from "./call_frame.ts";
 import {
@@ -39,7 +40,6 @@ import { readValue, type RpcCodec, writeValue } from "../codec.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
-import { startIds } from "./stream_notes.ts";
 
 const MAX_METHODS = 4_096;
 /** Streams and references stand among the first so many arguments. */

@@ -9,7 +9,7 @@ import { inCall, type RpcContext } from "../context.ts";
 import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { DIRECT } from "../codecs/direct.ts";
-import { fixedItems } from "./stream_notes.ts";
+import { fixedItems } from "./call_frame.ts";
 
 /** Bytes that may be on their way to a consumer that has not taken them. */
 const WINDOW_BYTES = 262_144;
