@@ -4,10 +4,11 @@ import { Buffer } from "node:buffer";
 import { assert, assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { Group } from "../../cache/mod.ts";
+import { Group, LruCache, redisStore, TieredCache } from "../../cache/mod.ts";
 import { defineScript, RedisClient, RedisCommands } from "../../cache/redis_client/mod.ts";
 import { Git, MemoryRepository } from "../../git/mod.ts";
 import { Database } from "../../kv/mod.ts";
+import { blob, json, memory, open, table } from "../../orm/mod.ts";
 import { JsonLinesParseStream, JsonParseStream } from "../../parser/json/mod.ts";
 import { MemoryStorage, RaftCore } from "../../raft/protocol/mod.ts";
 import { MemoryNetwork, RaftNode } from "../../raft/mod.ts";
@@ -21,13 +22,15 @@ import {
   RpcClient,
   RpcServer,
 } from "../../rpc/mod.ts";
+import { EngineServer } from "../../servers/postgres/mod.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
 import { HttpClient } from "../../web/http_client/mod.ts";
-import { App, client, serve } from "../../web/mod.ts";
+import { App, client, EventChannel, MemoryChannelBackend, serve } from "../../web/mod.ts";
 import {
   connectWebSocket,
   ReconnectingWebSocket,
   upgradeWebSocket,
+  WebSocketRooms,
 } from "../../web/websocket/mod.ts";
 
 const TEXT = "abc";
@@ -165,6 +168,24 @@ async function responseOf(handler) {
   return await new App().get("/", handler).fetch(new Request("http://localhost/"));
 }
 
+const files = table("files", { content: blob(), about: json() });
+
+async function withFiles(db) {
+  await db.createTables(files);
+  return db;
+}
+
+const ORM_ROWS = {
+  async "an insert"(db) {
+    const insert = (content) => db.insert(files).values({ content }).returning().find();
+    return (await withBytes(insert))[0].content;
+  },
+  async "an insert of JSON"(db) {
+    const insert = (about) => db.insert(files).values({ about }).returning().find();
+    return (await withObject(insert))[0].about.text;
+  },
+};
+
 /** For each subject, what its rows are given, and the rows. Each returns what arrived: `TEXT`. */
 const SUBJECTS = {
   kv: {
@@ -230,6 +251,14 @@ const SUBJECTS = {
       async "RedisClient.subscribe"(redis) {
         await using subscription = await withBytes((channel) => redis.subscribe(channel));
         return await redis.publish(TEXT, TEXT) === 1 && (await first(subscription)).channel;
+      },
+      async "TieredCache.set"(redis) {
+        const local = new LruCache({ maxEntries: 1, ttlMs: 3_600_000 });
+        const cache = new TieredCache(local, redisStore(redis, { prefix: "tiered:" }));
+        // The second write waits for the first.
+        await Promise.all([cache.set("k", {}), withObject((value) => cache.set("k", value))]);
+        local.clear();
+        return (await cache.get("k")).text;
       },
       async "the loader of a Group"() {
         const buffer = new Uint8Array(TEXT.length);
@@ -358,6 +387,33 @@ const SUBJECTS = {
         withBytes((bytes) => socket.send(bytes));
         return await promise;
       },
+      async "WebSocketRooms.broadcast"(host) {
+        await using backend = new MemoryChannelBackend();
+        await using socket = await connectWebSocket(`ws://${host}/`);
+        const rooms = new WebSocketRooms({ backend });
+        await rooms.join("room", socket);
+        withBytes((bytes) => rooms.broadcast("room", bytes));
+        // A message comes as it was sent, or in a frame after the notices of its room.
+        for await (const message of socket) {
+          if (message instanceof Uint8Array) return message;
+          const { base64 } = JSON.parse(message);
+          if (base64 !== undefined) return atob(base64);
+        }
+      },
+      async "EventChannel.publish"() {
+        const channel = new EventChannel();
+        const { body } = await responseOf((c) =>
+          c.sse((stream) => {
+            const sending = channel.sendTo(stream);
+            withObject((data) => channel.publish({ data }));
+            return sending;
+          })
+        );
+        for await (const chunk of body) {
+          const data = /^data: (.+)$/m.exec(textOf(chunk));
+          if (data !== null) return JSON.parse(data[1]).text;
+        }
+      },
       "Context.body": async () =>
         (await responseOf((c) => withBytes((body) => c.body(body)))).text(),
       "Context.json": async () =>
@@ -418,6 +474,14 @@ const SUBJECTS = {
         return objects.read(withBytes((data) => objects.write("blob", data))).data;
       },
     },
+  },
+  "the ORM on SQLite": { forAll: (stack) => withFiles(stack.use(memory())), rows: ORM_ROWS },
+  "the ORM on PostgreSQL": {
+    async forAll(stack) {
+      const server = stack.use(await EngineServer.start({ port: 0 }));
+      return await withFiles(stack.use(await open(server.url)));
+    },
+    rows: ORM_ROWS,
   },
   parser: {
     rows: {
