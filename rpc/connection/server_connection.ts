@@ -9,6 +9,7 @@ import {
   Release,
   ResultKind,
   Special,
+  startIds,
   VERSION,
 } from "./call_frame.ts";
 import {
@@ -36,7 +37,7 @@ import {
   StreamSender,
 } from "./streams.ts";
 import { readValue, type RpcCodec, writeValue } from "../codec.ts";
-import { readMessagePack } from "../message_pack.ts";
+import { readMessagePack, writeMessagePack } from "../message_pack.ts";
 import { RpcError } from "../rpc_error.ts";
 import { RpcTarget } from "../rpc_target.ts";
 
@@ -454,6 +455,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     const { channel } = this;
     const start = channel.begin(Frame.RESULT, call.id);
     channel.writer.bytes[channel.writer.length++] = ResultKind.STREAM;
+    if (startIds.has(source)) writeMessagePack(channel.writer, startIds.get(source));
     channel.end(start);
     call.sender = new StreamSender(this, call.id, 0, call.known.response, call);
     void call.sender.send(source).then((failure) => {
