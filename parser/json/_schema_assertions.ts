@@ -85,9 +85,10 @@ export class Assertions {
       fail(() => `must be ${types.map((type) => TYPES[type]).join(" or ")}, not ${show(value)}`);
     } else if (isOpaque(value) && KEYWORDS_BY_TYPE.object!.some((keyword) => keyword in schema)) {
       fail(() => `must be a plain object, not ${show(value)}`);
-    } else if (this.#strictness.isStrict && typeof value === "number") {
+    } else if (typeof value === "number" && (this.#strictness.isStrict || types.length > 0)) {
+      const isTooLarge = this.#strictness.isStrict ? isInexact(value, types) : !isFinite(value);
       if (Number.isNaN(value)) fail(() => "must be a number, not NaN");
-      else if (isInexact(value, types)) fail(() => "is too large to keep its digits");
+      else if (isTooLarge) fail(() => "is too large to keep its digits");
     }
   }
 

@@ -58,6 +58,7 @@ export function audit(root: Schema, rule: Rule): string[] {
 /** Finds a keyword that is unknown, or that has no effect where it stands. */
 export function findIgnored(keyword: string, schema: Keywords): string | undefined {
   if (keyword.startsWith("x-") || OTHER_KEYWORDS.includes(keyword)) return undefined;
+  if (keyword === "dependencies") return 'is spelt "dependentRequired" or "dependentSchemas"';
   if (!KEYWORDS.includes(keyword)) return 'is not a keyword (begin your own with "x-")';
   if (Number.isNaN(schema[keyword])) return "is NaN";
 
@@ -87,6 +88,13 @@ function findOtherType(keyword: string, schema: Keywords): string | undefined {
   return `has no effect, since it applies only to the type "${needed}"`;
 }
 
+/** Finds a `format` that a typed schema could not check. */
+export function findUncheckedFormat(keyword: string, { format }: Keywords): string | undefined {
+  if (keyword !== "format" || formatNames().includes(format as string)) return undefined;
+  if (format === "binary") return 'is "binary", which only JsonSchema.strict() checks';
+  return `is "${format}", which cannot be checked (use ${formatNames().join(", ")})`;
+}
+
 /** Finds a keyword that a strict schema could not check, or could not infer a type from. */
 export function findUnsupported(
   keyword: string,
@@ -96,7 +104,6 @@ export function findUnsupported(
   const value = schema[keyword] as string;
   switch (keyword) {
     case "format":
-      if (formatNames().includes(value)) return undefined;
       if (value === "binary") {
         const ignored = KEYWORDS_BY_TYPE.string!.find((name) =>
           name in schema && name !== "format"
@@ -104,7 +111,7 @@ export function findUnsupported(
         return ignored &&
           `is "binary", so the value is a file, for which "${ignored}" is not checked`;
       }
-      return `is "${value}", which cannot be checked (use ${formatNames().join(", ")})`;
+      return findUncheckedFormat(keyword, schema);
     case "pattern":
       return isRegex(value) ? undefined : "is not a regular expression";
     case "patternProperties":

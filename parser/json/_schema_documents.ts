@@ -4,7 +4,13 @@
  */
 import type { Keywords, SchemaReader } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { isSchema, type Schema, subschemasOf, upgradeKeywords } from "./_schema_keywords.ts";
+import {
+  isSchema,
+  type Schema,
+  splitDependencies,
+  subschemasOf,
+  upgradeKeywords,
+} from "./_schema_keywords.ts";
 import { METASCHEMAS, SCHEMA_07, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import { isObject } from "./_schema_values.ts";
 import { indexOf } from "./pointer.ts";
@@ -86,7 +92,7 @@ export class SchemaDocuments implements SchemaReader {
   readonly #documents: ReadonlyMap<string, unknown>;
   readonly #resources = new Map<string, Resource>();
   readonly #resourceOf = new Map<object, Resource>();
-  /** The keywords of each schema of draft-07, as draft 2020-12 spells them. */
+  /** The keywords of each schema with those of draft-07, as draft 2020-12 spells them. */
   readonly #upgraded = new Map<Keywords, Keywords>();
   readonly #patterns = new Map<string, RegExp>();
 
@@ -267,7 +273,7 @@ export class SchemaDocuments implements SchemaReader {
       const resource = this.#resourceBegunBy(schema, around) ?? around;
       this.#resourceOf.set(schema, resource);
       if (resource.dialect.draft === "07") this.#noteDraft07(schema, resource);
-      else noteAnchors(schema, resource);
+      else this.#noteDraft2020(schema, resource);
 
       for (const [keyword, value] of Object.entries(schema)) {
         if (keyword.startsWith("unevaluated")) this.usesUnevaluated = true;
@@ -291,6 +297,19 @@ export class SchemaDocuments implements SchemaReader {
     const uri = resolveId($id, around.uri);
     if (uri === around.uri || $id.includes("#/")) return undefined;
     return this.#newResource(schema, uri, around.dialect);
+  }
+
+  #noteDraft2020(schema: Keywords, resource: Resource): void {
+    noteAnchors(schema, resource);
+    // Its metaschema keeps this keyword of draft-07, and most schemas without `$schema` mean it.
+    if (schema.dependencies === undefined) return;
+
+    const keywords = splitDependencies(schema);
+    this.#upgraded.set(schema, keywords);
+    this.#resourceOf.set(keywords, resource);
+    for (const inner of Object.values(keywords.dependentSchemas ?? {})) {
+      if (isObject(inner) && inner.allOf !== undefined) this.#walk(inner, resource);
+    }
   }
 
   #noteDraft07(schema: Keywords, resource: Resource): void {

@@ -144,18 +144,27 @@ export function upgradeKeywords(schema: Keywords): Keywords {
   const upgraded: Keywords = {};
   for (const [keyword, value] of Object.entries(schema)) {
     if (isIgnoredByDraft07(keyword, schema)) continue;
-    if (keyword !== "dependencies") {
-      defineMember(upgraded, newNameOf(keyword, schema), value);
-      continue;
-    }
-
-    const entries = Object.entries(value ?? {});
-    const names = entries.filter(([, dependency]) => Array.isArray(dependency));
-    const schemas = entries.filter(([, dependency]) => !Array.isArray(dependency));
-    if (names.length > 0) upgraded.dependentRequired = Object.fromEntries(names);
-    if (schemas.length > 0) upgraded.dependentSchemas = Object.fromEntries(schemas);
+    defineMember(
+      upgraded,
+      keyword === "dependencies" ? keyword : newNameOf(keyword, schema),
+      value,
+    );
   }
-  return upgraded;
+  return splitDependencies(upgraded);
+}
+
+/** Adds the entries of `dependencies` to the two keywords that have replaced it. */
+export function splitDependencies({ dependencies, ...keywords }: Keywords): Keywords {
+  const names = new Map(Object.entries(keywords.dependentRequired ?? {}));
+  const schemas = new Map(Object.entries(keywords.dependentSchemas ?? {}));
+  for (const [name, added] of Object.entries(dependencies ?? {})) {
+    if (Array.isArray(added)) names.set(name, [...new Set([names.get(name) ?? [], added].flat())]);
+    else schemas.set(name, schemas.has(name) ? { allOf: [schemas.get(name), added] } : added);
+  }
+
+  if (names.size > 0) keywords.dependentRequired = Object.fromEntries(names);
+  if (schemas.size > 0) keywords.dependentSchemas = Object.fromEntries(schemas);
+  return keywords;
 }
 
 /** Rewrites a whole schema of draft-07 for draft 2020-12, with the references into itself. */

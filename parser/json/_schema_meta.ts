@@ -171,6 +171,7 @@ export const METASCHEMAS: Readonly<Record<string, unknown>> = {
     $dynamicAnchor: "meta",
     allOf: Object.keys(PARTS).map((name) => ({ $ref: `meta/${name}` })),
     type: ["object", "boolean"],
+    properties: { dependencies: { type: "object", additionalProperties: { anyOf: [any, names] } } },
   },
   ...Object.fromEntries(
     Object.entries(PARTS).map(([name, properties]) => {

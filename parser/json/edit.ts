@@ -145,7 +145,9 @@ export function editAll(text: string, edits: Iterable<Edit>, options: EditOption
   // The first change checks the text and the options. Each series that gains nothing doubles the wait.
   let wait = 1;
   let singles = 0;
-  for (const { path, value, insert = options.insert ?? false } of edits) {
+  for (const given of edits) {
+    checkOptions("an edit of editAll()", given, EDIT_FIELDS, FIELD_POLICY);
+    const { path, value, insert = options.insert ?? false } = given;
     if (value !== undefined && insert === false && singles >= wait) {
       series ??= new Series(changed, options);
       if (series.replace(path, value)) continue;
@@ -188,6 +190,9 @@ export function locate(
   const span = new Editor(text.slice(mark), path, options).span();
   return span && { start: span.start + mark, end: span.end + mark };
 }
+
+const EDIT_FIELDS = { path: "any", value: "any", insert: "boolean" } as const;
+const FIELD_POLICY = { ...POLICY, advice: { op: "A JSON Patch goes to applyPatch()." } };
 
 type Step = string | number;
 type Path = Edit["path"];
@@ -446,11 +451,12 @@ class Editor {
     const lineStart = text.lastIndexOf("\n", start - 1) + 1;
     const ownLine = lineStart > from.start && text.slice(lineStart, start).trim() === "";
     if (ownLine) {
-      end = this.#endOfLine(end, true);
-      const lineEnd = /^[ \t]*\r?\n/.exec(text.slice(end, end + 1000));
+      // A comment that does not end the line is about what follows it.
+      const afterComment = this.#endOfLine(end, true);
+      const lineEnd = /^[ \t]*\r?\n/.exec(text.slice(afterComment, afterComment + 1000));
       if (lineEnd !== null) {
         start = lineStart;
-        end += lineEnd[0].length;
+        end = afterComment + lineEnd[0].length;
       }
     } else if (!isLast) {
       const gap = text.slice(end, from.behind!.start);

@@ -267,3 +267,13 @@ Deno.test("`editAll()` gives the text that `edit()` gives for each change in tur
     }
   }
 });
+
+Deno.test("`editAll()` refuses an edit with an unknown field, such as a JSON Patch", () => {
+  const patch = JSON.parse('[{ "op": "add", "path": "/1", "value": "b" }]');
+  assertThrows(() => editAll('["a", "c"]', patch), TypeError, "applyPatch()");
+});
+
+Deno.test("`edit()` keeps a comment on the next member of a removed one's line", () => {
+  const text = '{\n  "a": 1, /* about b */ "b": 2\n}';
+  assertEquals(edit(text, "/a", undefined).includes('/* about b */ "b": 2'), true);
+});

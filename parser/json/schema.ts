@@ -8,8 +8,8 @@ import {
   audit,
   findIgnored,
   findIgnoredByDraft07,
+  findUncheckedFormat,
   findUnsupported,
-  type Rule,
 } from "./_schema_audit.ts";
 import { JsonSchemaError, SchemaDocuments } from "./_schema_documents.ts";
 import { DeepValueError, Evaluation, type EvaluationOptions } from "./_schema_evaluation.ts";
@@ -205,17 +205,25 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * `items`, `enum`, `const`, `anyOf` and `oneOf`. In `parse()` and as a Standard Schema, it adds the `default` of each
    * absent property to a copy of a valid value.
    *
-   * Prefer {@linkcode JsonSchema.strict}: `typed()` keeps undeclared properties, and ignores
-   * `format` and misspelt keywords with a warning on the console.
+   * Unlike {@linkcode JsonSchema.strict}, it keeps undeclared properties.
    *
-   * @throws {JsonSchemaError} As the constructor.
+   * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword that is unknown or has no
+   * effect, and a `format` that cannot be checked.
    */
   static typed<const Source extends object>(
     schema: Source,
   ): JsonSchema<Instance<Source>, Instance<Source, true>> {
-    const typed = new JsonSchema<never>(schema);
+    const root = JsonSchema.#withPartsInlined(schema as Schema);
+    const typed = new JsonSchema<never>(root, { checkFormats: true });
     typed.#kind = "typed";
-    warnOfIgnored(schema as Schema, typed.#isDraft07 ? findIgnoredByDraft07 : findIgnored);
+
+    const ignored = typed.#isDraft07 ? findIgnoredByDraft07 : findIgnored;
+    refuse(
+      audit(
+        root,
+        (keyword, inner) => ignored(keyword, inner) ?? findUncheckedFormat(keyword, inner),
+      ),
+    );
     return typed;
   }
 
@@ -458,20 +466,4 @@ function checkAgainstMetaschemas(documents: SchemaDocuments): void {
 function refuse(findings: string[]): void {
   if (findings.length === 0) return;
   throw new JsonSchemaError("invalid", `The schema is wrong: ${findings.join("; ")}`);
-}
-
-const MAX_WARNINGS = 100;
-/** A program may make its schemas anew for each request, so each warning is printed once. */
-const warnings = new Set<string>();
-
-function warnOfIgnored(root: Schema, ignored: Rule): void {
-  const findings = audit(
-    root,
-    (keyword, schema) => keyword === "format" ? "is not checked" : ignored(keyword, schema),
-  );
-  const warning = findings.join("; ");
-  if (warning === "" || warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
-
-  warnings.add(warning);
-  console.warn(`JsonSchema.typed(): ${warning}. Use JsonSchema.strict(), which skips no check.`);
 }

@@ -85,6 +85,29 @@ ifAllowed.test("`JsonSchema` agrees with Ajv on draft-07, also once rewritten fo
   if (IS_SHORT_FORM) assert(seen.valid > CASES && seen.invalid > CASES, JSON.stringify(seen));
 });
 
+ifAllowed.test("`JsonSchema` reads a schema without `$schema` as Ajv does, or refuses it (seeded)", () => {
+  const ajv = new Ajv(AJV_OPTIONS);
+  const seen = runCases((random, name, see) => {
+    const source = drawSchema(random, KEYWORDS_07, { dependencies: 0.4 });
+    const judge = new Applicable(ajv, source);
+    let schema;
+    try {
+      schema = new JsonSchema(source, { checkFormats: true });
+    } catch (error) {
+      // Only a list in `items` has another meaning in draft 2020-12.
+      return assert(/items/.test(error.message), `${name}: ${error}`);
+    }
+
+    for (let count = 0; count < VALUES_PER_CASE; count++) {
+      const value = drawValue(random, source);
+      const context = `${name}: ${JSON.stringify({ source, value })}`;
+      assertEquals(schema.isValid(value), judge.isValid(value), context);
+    }
+    see("read");
+  });
+  if (IS_SHORT_FORM) assert(seen.read > CASES / 2, JSON.stringify(seen));
+});
+
 ifAllowed.test("`JsonSchema.strict()` removes exactly what no applicable schema declares or leaves open (seeded)", () => {
   const ajv = new Ajv2020(AJV_OPTIONS);
   const seen = runCases((random, name, see) => {

@@ -131,26 +131,37 @@ Deno.test("`JsonSchema.strict()` checks formats", () => {
   }
 });
 
-Deno.test("`JsonSchema.typed()` warns once of checks that it skips, and stays lenient", () => {
-  const source = { properties: { to: { format: "email", maxlength: 1 } }, required: ["to"] };
-  const warnings: string[] = [];
-  const { warn } = console;
-  console.warn = (text) => warnings.push(text);
-  try {
-    JsonSchema.typed(A);
-    JsonSchema.typed(source);
-    const { validate } = JsonSchema.typed(source)["~standard"];
+Deno.test("`JsonSchema.typed()` checks a keyword or refuses it, and keeps undeclared properties", () => {
+  const typed = (to: object) => JsonSchema.typed({ properties: { to } });
+  const value = { to: "ada@example.com", admin: true };
+  assertEquals(typed({ format: "email" }).parse(value), value);
+  assertEquals(typed({ format: "email" }).isValid({ to: "no" }), false);
+  assertEquals(typed(JsonSchema.typed({ type: "number" })).isValid(value), false);
 
-    const value = { to: "no", admin: true };
-    assertEquals(validate(value), { value });
-    assertEquals(validate({}), { issues: [{ path: [], message: 'must have a member "to"' }] });
-  } finally {
-    console.warn = warn;
-  }
-  assertEquals(warnings, [
-    'JsonSchema.typed(): "/properties/to/format" is not checked; "/properties/to/maxlength" is not ' +
-    'a keyword (begin your own with "x-"). Use JsonSchema.strict(), which skips no check.',
-  ]);
+  const unchecked = [{ minLenght: 1 }, { format: "emial" }, { format: "binary" }, {
+    dependencies: {},
+  }];
+  for (const to of unchecked) assertThrows(() => typed(to), Error, Object.keys(to)[0]);
+});
+
+Deno.test("`new JsonSchema()` checks `dependencies`, and that a number is finite", () => {
+  const card = new JsonSchema({
+    dependencies: { card: ["cvc"], gift: { required: ["to"] } },
+    dependentRequired: { card: ["name"] },
+    dependentSchemas: { gift: { required: ["from"] } },
+    misspelt: true,
+  });
+  const missing = (value: object) =>
+    card.validate(value).map(({ message }) => message.split('"')[1]);
+  assertEquals([missing({ card: 1 }), missing({ gift: 1 })], [["name", "cvc"], ["from", "to"]]);
+  assertThrows(
+    () => new JsonSchema({ dependencies: { card: "cvc" } }),
+    Error,
+    "/dependencies/card",
+  );
+
+  const number = new JsonSchema({ type: "number" });
+  assertEquals([1.5, NaN, Infinity].map((value) => number.isValid(value)), [true, false, false]);
 });
 
 Deno.test("`JsonSchema.strict()` takes another schema as a part, and no other instance", () => {
