@@ -2,8 +2,9 @@
  * The syntax of a lexer's patterns.
  *
  * The pattern language is the regular part of ECMAScript's with the flag `u`: literals, `.`, `[…]`, `[^…]`, `\d \w \s` and their
- * negations, `\p{…}`, escapes, `(…)`, `|`, `* + ?`, `{m}`, `{m,}`, `{m,n}`. A character is a code point.
+ * negations, `\p{…}`, escapes, `(…)`, `|`, `* + ?`, `{m}`, `{m,}`, `{m,n}` and their lazy forms. A character is a code point.
  */
+import { repetition } from "./_nonempty_rounds.ts";
 import { BEYOND, type Range, rangeSet, type RegexpNode } from "./regexp/internal.ts";
 
 /**
@@ -44,35 +45,39 @@ const SPACES: Range[] = [
 ];
 const CONTROL: Record<string, number> = { n: 10, r: 13, t: 9, f: 12, v: 11, "0": 0 };
 
-/** Reads a pattern; the text stands for exactly itself when `literal` is set. */
-export function parsePattern(text: string, literal: boolean, ignoreCase = false): RegexpNode {
-  if (!literal) return new PatternParser(text, ignoreCase).parse();
+/** The letters that count as `s` and `k` with the flags `iu`. */
+const FOLDED_WORDS: Range[] = [...WORDS, [0x17f, 0x17f], [0x212a, 0x212a]];
+
+const NEAR_ASCII_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ\u017f\u212a";
+
+/** The flags that change what a pattern matches. */
+export interface PatternFlags {
+  readonly ignoreCase: boolean;
+  readonly unicode: boolean;
+}
+
+/** Reads a pattern. */
+export function parsePattern(text: string, flags: PatternFlags): RegexpNode {
+  return new PatternParser(text, flags).parse();
+}
+
+/** Returns the node for a text that stands for exactly itself. */
+export function parseLiteral(text: string, ignoreCase: boolean): RegexpNode {
   const parts = Array.from(text, (char) => {
     const point = char.codePointAt(0)!;
-    return rangeSet(ignoreCase ? inAnyCase([[point, point]]) : [[point, point]]);
+    return rangeSet(ignoreCase ? inAnyCase([[point, point]], point > 0xffff) : [[point, point]]);
   });
   return { kind: "sequence", parts };
 }
 
-/**
- * Whether a pattern names halves of surrogate pairs, alone or within a range. Without the flag `u`
- * they match the halves of an emoji, and with it they do not.
- */
-export function namesSurrogates(text: string): boolean {
-  const parser = new PatternParser(text, false);
-  parser.parse();
-  return parser.namesSurrogates;
-}
-
 class PatternParser {
-  namesSurrogates = false;
   readonly #text: string;
-  readonly #ignoreCase: boolean;
+  readonly #flags: PatternFlags;
   #at = 0;
   #depth = 0;
 
-  constructor(text: string, ignoreCase: boolean) {
-    this.#ignoreCase = ignoreCase;
+  constructor(text: string, flags: PatternFlags) {
+    this.#flags = flags;
     this.#text = text;
   }
 
@@ -108,39 +113,33 @@ class PatternParser {
   }
 
   #repeat(): RegexpNode {
-    let body = this.#atom();
-    let isRepeated = false;
-    while (this.#at < this.#text.length) {
-      const char = this.#text[this.#at]!;
-      if (isRepeated && "*+?{".includes(char)) {
-        this.#fail(
-          char === "?"
-            ? "a lazy repetition, which a lexer can't have: the longest match wins; use a set without the end"
-            : "a repetition of a repetition",
-        );
-      }
-      isRepeated = true;
-      if (char === "*" || char === "+" || char === "?") {
-        this.#at++;
-        body = {
-          kind: "repeat",
-          body,
-          min: char === "+" ? 1 : 0,
-          max: char === "?" ? 1 : Infinity,
-        };
-      } else if (char === "{") {
-        const bounds = /^\{(\d+)(,(\d*))?\}/.exec(this.#text.slice(this.#at, this.#at + 16));
-        if (bounds === null) this.#fail("a bad repetition");
-        const min = Number(bounds[1]);
-        const max = bounds[2] === undefined ? min : bounds[3] === "" ? Infinity : Number(bounds[3]);
-        if (min > MAX_REPEAT || (max !== Infinity && max > MAX_REPEAT) || min > max) {
-          this.#fail(`a repetition beyond ${MAX_REPEAT}`);
-        }
-        this.#at += bounds[0].length;
-        body = { kind: "repeat", body, min, max };
-      } else break;
+    const body = this.#atom();
+    const bounds = this.#bounds();
+    if (bounds === undefined) return body;
+
+    const isLazy = this.#text[this.#at] === "?";
+    if (isLazy) this.#at++;
+    if (this.#bounds() !== undefined) this.#fail("a repetition of a repetition");
+    return repetition(body, ...bounds, !isLazy);
+  }
+
+  #bounds(): [min: number, max: number] | undefined {
+    const char = this.#text[this.#at];
+    if (char === "*" || char === "+" || char === "?") {
+      this.#at++;
+      return [char === "+" ? 1 : 0, char === "?" ? 1 : Infinity];
     }
-    return body;
+    if (char !== "{") return undefined;
+
+    const bounds = /^\{(\d+)(,(\d*))?\}/.exec(this.#text.slice(this.#at, this.#at + 16));
+    if (bounds === null) this.#fail("a bad repetition");
+    const min = Number(bounds[1]);
+    const max = bounds[2] === undefined ? min : bounds[3] === "" ? Infinity : Number(bounds[3]);
+    if (min > MAX_REPEAT || (max !== Infinity && max > MAX_REPEAT) || min > max) {
+      this.#fail(`a repetition beyond ${MAX_REPEAT}`);
+    }
+    this.#at += bounds[0].length;
+    return [min, max];
   }
 
   #atom(): RegexpNode {
@@ -170,7 +169,7 @@ class PatternParser {
   }
 
   #folded(ranges: readonly Range[]): readonly Range[] {
-    return this.#ignoreCase ? inAnyCase(ranges) : ranges;
+    return this.#flags.ignoreCase ? inAnyCase(ranges, this.#flags.unicode) : ranges;
   }
 
   #set(): RegexpNode {
@@ -186,7 +185,8 @@ class PatternParser {
         this.#at++;
         // `[\uD800-\uDBFF\uDC00-\uDFFF]` is two ranges of surrogates, with no pair in it.
         const last = this.#member(first[0]![0] < 0xd800 || first[0]![0] > 0xdfff);
-        if (last.length !== 1 || last[0]![1] < first[0]![0]) this.#fail("a bad range");
+        const isCharacter = last.length === 1 && last[0]![0] === last[0]![1];
+        if (!isCharacter || last[0]![1] < first[0]![0]) this.#fail("a bad range");
         ranges.push(this.#named(first[0]![0], last[0]![1]));
       } else ranges.push(...first);
     }
@@ -197,7 +197,12 @@ class PatternParser {
 
   /** A range that the pattern spells out. One that goes on past U+FFFF is meant as code points. */
   #named(low: number, high: number): Range {
-    if (low <= 0xdfff && high >= 0xd800 && high <= 0xffff) this.namesSurrogates = true;
+    if (!this.#flags.unicode && low <= 0xdfff && high >= 0xd800 && high <= 0xffff) {
+      this.#fail(
+        "half of a character such as an emoji, which a lexer reads whole; add the flag u, and " +
+          "write \\u{10000}-\\u{10FFFF} for those characters",
+      );
+    }
     return [low, high];
   }
 
@@ -211,6 +216,11 @@ class PatternParser {
 
   #escape(joinsPairs = true): readonly Range[] {
     const rest = this.#text.slice(this.#at + 1, this.#at + 40);
+    if (!this.#flags.unicode && /^[pPu]\{/.test(rest)) {
+      this.#fail("an escape that needs the flag u");
+    }
+    if (/^0\d/.test(rest)) this.#fail("an octal escape");
+
     const pair = joinsPairs &&
       /^u([dD][89abAB][\da-fA-F]{2})\\u([dD][c-fC-F][\da-fA-F]{2})/.exec(rest);
     if (pair) {
@@ -237,8 +247,9 @@ class PatternParser {
     this.#at += 2;
     if (char === "d") return DIGITS;
     if (char === "D") return complement(DIGITS);
-    if (char === "w") return WORDS;
-    if (char === "W") return complement(WORDS);
+    const words = this.#flags.ignoreCase && this.#flags.unicode ? FOLDED_WORDS : WORDS;
+    if (char === "w") return words;
+    if (char === "W") return complement(words);
     if (char === "s") return SPACES;
     if (char === "S") return complement(SPACES);
     const control = CONTROL[char];
@@ -292,7 +303,10 @@ function propertyRanges(source: string, fail: (reason: string) => never): Range[
       start += 0x10000;
       continue;
     }
-    if (start !== 0xd800) { // surrogates
+    if (start === 0xd800) {
+      // Surrogates would pair up in a text.
+      if (test(runs, start)) add(start, 0xdfff);
+    } else {
       const width = plane > 0 ? 2 : 1;
       for (const { 0: run, index } of blockText(start).matchAll(runs)) {
         add(start + index / width, start + (index + run.length) / width - 1);
@@ -316,20 +330,29 @@ function complement(ranges: readonly Range[]): Range[] {
   return out;
 }
 
-/** Both cases of the letters in a set. */
-function inAnyCase(ranges: readonly Range[]): readonly Range[] {
-  const out = [...ranges];
-  for (const [low, high] of ranges) {
-    // Case pairs of whole alphabets are listed by properties; here it is about names and keywords.
-    for (let point = low; point <= Math.min(high, low + 255); point++) {
-      const char = String.fromCodePoint(point);
-      for (const other of [char.toLowerCase(), char.toUpperCase()]) {
-        const first = other.codePointAt(0)!;
-        if (other !== char && other.length === String.fromCodePoint(first).length) {
-          out.push([first, first]);
-        }
-      }
-    }
-  }
-  return out;
+/** Every letter that has another case. */
+let casedLetters: string | undefined;
+
+function listCasedLetters(): string {
+  const ranges = propertyRanges("\\p{Changes_When_Casemapped}", (reason) => {
+    throw new Error(reason);
+  });
+  return ranges
+    .flatMap(([low, high]) => Array.from({ length: high - low + 1 }, (_, at) => low + at))
+    .map((point) => String.fromCodePoint(point)).join("");
+}
+
+/** Adds the letters that the host's expressions take for those of a set, with or without the flag `u`. */
+function inAnyCase(ranges: readonly Range[], unicode: boolean): readonly Range[] {
+  const escape = (point: number): string =>
+    unicode ? `\\u{${point.toString(16)}}` : `\\u${point.toString(16).padStart(4, "0")}`;
+  const members = ranges.filter(([low]) => unicode || low <= 0xffff)
+    .map(([low, high]) => `${escape(low)}-${escape(unicode ? high : Math.min(high, 0xffff))}`);
+
+  // Keywords, the usual case, are spared the tables of Unicode.
+  const isAscii = ranges.every(([, high]) => high < 128);
+  const letters = isAscii ? NEAR_ASCII_LETTERS : casedLetters ??= listCasedLetters();
+  const found = letters.match(new RegExp(`[${members.join("")}]`, unicode ? "giu" : "gi")) ?? [];
+  const points = found.filter((letter) => letter.isWellFormed()).map((one) => one.codePointAt(0)!);
+  return [...ranges, ...points.map((point): Range => [point, point])];
 }

@@ -1,8 +1,14 @@
 import { checkOptions } from "../_internal/options.ts";
-import { warnOnce } from "../_internal/warn_once.ts";
 import { POLICY } from "./_options.ts";
-import { LexerDefinitionError, namesSurrogates, parsePattern } from "./_lexer_pattern.ts";
-import { buildTable, type DfaTable, type RegexpNode, wideClass } from "./regexp/internal.ts";
+import { LexerDefinitionError, parseLiteral, parsePattern } from "./_lexer_pattern.ts";
+import {
+  acceptAlike,
+  buildTable,
+  type DfaTable,
+  type RegexpNode,
+  wideClass,
+} from "./regexp/internal.ts";
+import type { Span } from "./span.ts";
 export { LexerDefinitionError } from "./_lexer_pattern.ts";
 
 /**
@@ -15,9 +21,9 @@ export interface TokenRule<K extends string = string> {
   readonly name: K;
   /**
    * A regular pattern in ECMAScript's notation with the flag `u`: literals, `.`, sets, `\d \w \s \p{…}`, groups, `|` and
-   * repetition. Anchors, look-around, lazy repetition and back-references are refused. A `RegExp` gives its source and its flag `i`.
-   * It matches whole code points even without the flag `u`, so `/[\u0080-\uFFFF]/` does not match an emoji. Such a pattern
-   * gets the warning `GROUNDWORK_SURROGATE_PATTERN`.
+   * repetition. It matches what the same `RegExp` matches at that place, in whole code points. A `RegExp` gives its source and
+   * its flags `i` and `u`. Anchors, look-around and back-references are refused, and so is an alternative that an earlier one
+   * hides, as in `/=|==/`.
    */
   readonly pattern?: string | RegExp;
   /** Text that stands for exactly itself. */
@@ -30,7 +36,10 @@ export interface TokenRule<K extends string = string> {
   readonly modes?: readonly string[];
   /** Mode to enter after the token; `pop` goes back to the one before. */
   readonly push?: string;
-  /** Go back to the mode that was entered from. In the outermost mode it does nothing. */
+  /**
+   * Go back to the mode that was entered from. In the outermost mode it does nothing. A text must not end
+   * in a mode that has such a rule.
+   */
   readonly pop?: boolean;
 }
 
@@ -44,11 +53,6 @@ export interface LexerOptions {
   maxModeDepth?: number;
   /** Compile the table when it is first used instead of in the constructor; errors in it are then thrown on first use. Default false. */
   lazy?: boolean;
-  /**
-   * Whether to accept rules that can never match, such as a keyword after the rule for names. By default
-   * they are accepted with the warning `GROUNDWORK_UNREACHABLE_RULE`.
-   */
-  allowUnreachable?: boolean;
 }
 
 /**
@@ -83,6 +87,11 @@ export class TokenBuffer {
   ends: Uint32Array = new Uint32Array(256);
   /** Number of tokens, the end token included. */
   length = 0;
+  /**
+   * The token that entered a mode which the text has not left. An empty {@linkcode ERROR_TOKEN} then
+   * precedes the end token.
+   */
+  unclosed: Span | undefined;
 
   /** Appends a token. Amortised O(1). */
   push(kind: number, start: number, end: number): void {
@@ -108,7 +117,8 @@ export class TokenBuffer {
 
 /**
  * A lexer made from a table of rules. The whole table becomes one deterministic automaton over classes of characters;
- * reading a token is two array look-ups per character. The longest match wins; of equal matches, the earlier rule.
+ * reading a token is two array look-ups per character. Of the rules that match, the one with the longest match wins; of equal
+ * matches, the earlier rule.
  *
  * Lexing is linear in the text: a rule that reads far ahead and fails is remembered and not tried again from the same
  * state and place (T. Reps, "Maximal-munch tokenization in linear time", 1998).
@@ -142,27 +152,25 @@ export class Lexer<K extends string = string> {
   readonly #kinds: ReadonlyMap<string, number>;
   readonly #rules: readonly TokenRule<K>[];
   readonly #maxModeDepth: number;
-  readonly #allowUnreachable: boolean | undefined;
   #compiled: Table | undefined;
 
   /**
    * Compiles the table.
    *
    * @throws {LexerDefinitionError} If a pattern is malformed, matches the empty text, names an unknown mode, or the table
-   * needs more than 20,000 states. With `allowUnreachable: false`, also if a rule can never match.
+   * needs more than 20,000 states. Also if a rule, or a part of one, can never match.
    */
   constructor(rules: readonly TokenRule<K>[], options: LexerOptions = {}) {
     options = checkOptions(
       "Lexer",
       options,
-      { maxModeDepth: "nonNegative", lazy: "boolean", allowUnreachable: "boolean" },
+      { maxModeDepth: "nonNegative", lazy: "boolean" },
       POLICY,
     );
     if (typeof rules?.[Symbol.iterator] !== "function") {
       throw new TypeError("Cannot use Lexer: the rules must be an array of { name, pattern }");
     }
     this.#maxModeDepth = options.maxModeDepth ?? 10_000;
-    this.#allowUnreachable = options.allowUnreachable;
     const names = ["error", "end"];
     const kinds = new Map<string, number>();
     for (const { name } of rules) {
@@ -173,7 +181,7 @@ export class Lexer<K extends string = string> {
     this.names = names;
     this.#kinds = kinds;
     this.#rules = rules;
-    if (options.lazy !== true) this.#compiled = compile(rules, kinds, this.#allowUnreachable);
+    if (options.lazy !== true) this.#compiled = compile(rules, kinds);
   }
 
   /**
@@ -214,11 +222,12 @@ export class Lexer<K extends string = string> {
    */
   tokenize(text: string, skipped?: TokenBuffer): TokenBuffer {
     const tokens = new TokenBuffer();
-    const table = this.#compiled ??= compile(this.#rules, this.#kinds, this.#allowUnreachable);
+    const table = this.#compiled ??= compile(this.#rules, this.#kinds);
     const { classOf, classCount, next, accept, starts } = table.automaton;
     const { kindOf, flags } = table;
     const length = text.length;
-    const modes: number[] = [];
+    /** The modes to go back to, each with the token that left it. */
+    const modes: (Span & { mode: number })[] = [];
     let mode = 0;
     let start = starts[0]!;
     let failures: Set<number> | undefined;
@@ -264,20 +273,26 @@ export class Lexer<K extends string = string> {
       if ((flag & 1) === 0) tokens.push(kindOf[rule]!, at, end);
       else if (skipped !== undefined) skipped.push(kindOf[rule]!, at, end);
       if ((flag & 2) !== 0) {
-        if (table.pop[rule] === 1 && modes.length > 0) mode = modes.pop()!;
+        if (table.pop[rule] === 1 && modes.length > 0) mode = modes.pop()!.mode;
         const target = table.push[rule]!;
-        if (target >= 0) {
-          if (modes.length >= this.#maxModeDepth) tokens.kinds[tokens.length - 1] = ERROR_TOKEN;
-          else {
-            modes.push(mode);
-            mode = target;
-          }
+        if (target >= 0 && modes.length < this.#maxModeDepth) {
+          modes.push({ start: at, end, mode });
+          mode = target;
+        } else if (target >= 0) {
+          if ((flag & 1) === 0) tokens.length--;
+          tokens.push(ERROR_TOKEN, at, end);
         }
         start = starts[mode]!;
       }
       at = end;
     }
     if (errorStart >= 0) tokens.push(ERROR_TOKEN, errorStart, length);
+
+    for (let left = modes.pop(); left !== undefined; left = modes.pop()) {
+      if (table.mustClose.has(mode)) tokens.unclosed ??= { start: left.start, end: left.end };
+      mode = left.mode;
+    }
+    if (tokens.unclosed !== undefined) tokens.push(ERROR_TOKEN, length, length);
     tokens.push(END_TOKEN, length, length);
     return tokens;
   }
@@ -297,6 +312,8 @@ interface Table {
   readonly flags: Uint8Array;
   readonly push: Int32Array;
   readonly pop: Uint8Array;
+  /** The modes that a rule can leave. A bracket that enters `main` again is for the parser to close. */
+  readonly mustClose: ReadonlySet<number>;
 }
 
 const RULE_NAMES: ReadonlySet<string> = new Set(
@@ -309,9 +326,10 @@ interface Entry {
   readonly pattern: RegexpNode;
   /** The number of the mode. */
   readonly start: number;
+  readonly isLongest?: boolean;
 }
 
-function patternOf({ name, pattern, literal, ignoreCase }: TokenRule): RegexpNode {
+function patternOf({ name, pattern, literal, ignoreCase = false }: TokenRule): RegexpNode {
   const refusal = (reason: string) =>
     new LexerDefinitionError(`Cannot read the rule '${name}': ${reason}`);
   if ((pattern === undefined) === (literal === undefined)) {
@@ -322,22 +340,16 @@ function patternOf({ name, pattern, literal, ignoreCase }: TokenRule): RegexpNod
     // The other flags do not change what a regular pattern matches.
     const flag = /[sv]/.exec(pattern.flags)?.[0];
     if (flag !== undefined) throw refusal(`the flag '${flag}' is not supported`);
-    if (!pattern.unicode && namesSurrogates(pattern.source)) {
-      warn(
-        "GROUNDWORK_SURROGATE_PATTERN",
-        `The Lexer's rule '${name}' reads ${pattern} as if it had the flag u, so it never matches ` +
-          "half of a character such as an emoji. Add the flag, and write \\u{10000}-\\u{10FFFF} " +
-          "for those characters",
-      );
-    }
-    return parsePattern(pattern.source, false, pattern.ignoreCase || ignoreCase);
+    const flags = { ignoreCase: pattern.ignoreCase || ignoreCase, unicode: pattern.unicode };
+    return parsePattern(pattern.source, flags);
   }
 
   const text = literal ?? pattern;
   if (typeof text !== "string") {
     throw refusal("a literal must be a string, and a pattern a string or a RegExp");
   }
-  return parsePattern(text, literal !== undefined, ignoreCase);
+  if (literal !== undefined) return parseLiteral(text, ignoreCase);
+  return parsePattern(text, { ignoreCase, unicode: true });
 }
 
 function automatonOf(entries: readonly Entry[], modeCount: number): DfaTable {
@@ -374,38 +386,25 @@ function findUnreachable(
   return undefined;
 }
 
-const MAX_WARNINGS = 100;
-/** A program may make its lexer anew for each text, so each warning is given once. */
-const warnings = new Set<string>();
-
-function warn(code: `GROUNDWORK_${string}`, warning: string): void {
-  if (warnings.has(warning) || warnings.size >= MAX_WARNINGS) return;
-  warnings.add(warning);
-  warnOnce(code)(warning);
-}
-
-function checkReachable(entries: readonly Entry[], automaton: DfaTable, refuses: boolean): void {
-  const unreachable = findUnreachable(entries, automaton);
-  if (unreachable === undefined) return;
-
-  const { name, reason } = unreachable;
-  if (refuses) {
+function checkReachable(entries: readonly Entry[], automaton: DfaTable): void {
+  // A hidden part that would add no match does no harm.
+  for (const { rule, pattern } of automaton.shadowed.map((index) => entries[index]!)) {
+    const readings = [{ rule, pattern, start: 0 }, { rule, pattern, start: 1, isLongest: true }];
+    if (acceptAlike(automatonOf(readings, readings.length))) continue;
     throw new LexerDefinitionError(
-      `Cannot use the rule '${name}': it can never match, since ${reason}`,
+      `Cannot use the rule '${rule.name}': a part of ${rule.pattern} can never match, since the ` +
+        "first alternative that matches wins, as in a RegExp; put the longer one first",
     );
   }
 
-  warn(
-    "GROUNDWORK_UNREACHABLE_RULE",
-    `The Lexer's rule '${name}' can never match, since ${reason}`,
+  const unreachable = findUnreachable(entries, automaton);
+  if (unreachable === undefined) return;
+  throw new LexerDefinitionError(
+    `Cannot use the rule '${unreachable.name}': it can never match, since ${unreachable.reason}`,
   );
 }
 
-function compile(
-  rules: readonly TokenRule[],
-  kinds: ReadonlyMap<string, number>,
-  allowUnreachable: boolean | undefined,
-): Table {
+function compile(rules: readonly TokenRule[], kinds: ReadonlyMap<string, number>): Table {
   const modes = new Map<string, number>([["main", 0]]);
   for (const rule of rules) {
     const unknown = Object.keys(rule).find((name) => !RULE_NAMES.has(name));
@@ -448,8 +447,10 @@ function compile(
       );
     }
   }
-  if (!allowUnreachable) checkReachable(flat, automaton, allowUnreachable === false);
-  return { automaton, kindOf, flags, push, pop };
+  checkReachable(flat, automaton);
+
+  const mustClose = new Set(flat.flatMap(({ rule, start }) => rule.pop && start > 0 ? start : []));
+  return { automaton, kindOf, flags, push, pop, mustClose };
 }
 
 /** Notes the states of a read-ahead that came to nothing, from `from` to `to`. */

@@ -180,8 +180,8 @@ Deno.test("Lexer() refuses a wrong table", () => {
 
 Deno.test("Lexer() refuses what it could not do, with the reason", () => {
   const reasons: [string, string][] = [
-    ['"[^]*?"', "a lazy repetition"],
-    ["a+?", "a lazy repetition"],
+    ["a+??", "a repetition of a repetition"],
+    ["[+-\\d]", "a bad range"],
     ["^a", "an anchor"],
     ["a$", "an anchor"],
     ["a+*", "a repetition of a repetition"],

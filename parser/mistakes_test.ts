@@ -1,5 +1,4 @@
-import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { collectWarnings } from "../_internal/testing/warnings.ts";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Lexer, LexerDefinitionError, PrattParser, type TokenRule, TokenStream } from "./mod.ts";
 
 const NAME = { name: "name", pattern: "[a-z]+" };
@@ -33,7 +32,7 @@ Deno.test("`PrattParser.parseAll()` gives a result only for a whole text", () =>
   assertEquals(run("2 +"), [undefined, "expected an expression, found the end of the input"]);
 });
 
-Deno.test("`Lexer` warns of a rule that can never match, unless told to accept or refuse it", () => {
+Deno.test("`Lexer` refuses a rule that can never match", () => {
   const tables: TokenRule[][] = [
     [NAME, TASK],
     [NAME, { name: "task", pattern: "tasks?" }],
@@ -41,29 +40,53 @@ Deno.test("`Lexer` warns of a rule that can never match, unless told to accept o
     [{ ...TASK, modes: ["mian"] }, NAME],
   ];
   for (const rules of tables) {
-    using warnings = collectWarnings();
-    assertThrows(
-      () => new Lexer(rules, { allowUnreachable: false }),
-      LexerDefinitionError,
-      "'task': it can never match",
-    );
-    assertEquals(firstKind(new Lexer(rules, { allowUnreachable: true }), "task"), "name");
-    assertEquals(warnings.messages, []);
-
-    assertEquals(firstKind(new Lexer(rules), "task"), "name");
-    assertEquals(firstKind(new Lexer(rules, { lazy: true }), "task"), "name");
-    assertEquals(warnings.messages.length, 1);
-    assertStringIncludes(warnings.messages[0]!, "'task' can never match");
+    assertThrows(() => new Lexer(rules), LexerDefinitionError, "'task': it can never match");
   }
 });
 
+Deno.test("A pattern takes its first alternative that matches, and is refused if that hides another", () => {
+  const textsOf = (pattern: RegExp, text: string) => {
+    const rules = [{ name: "t", pattern }, { name: "space", literal: " ", skip: true }];
+    const stream = new TokenStream(new Lexer(rules), text);
+    return Array.from({ length: stream.length - 1 }, (_, index) => stream.text(index));
+  };
+  assertEquals(textsOf(/"(?:\\.|[^"])*"/, '"C:\\\\" "x"'), ['"C:\\\\"', '"x"']);
+  assertEquals(textsOf(/\/\*[^]*?\*\//, "/* a */ /* b */"), ["/* a */", "/* b */"]);
+  assertEquals(textsOf(/[a-z]+|if/, "if iffy"), ["if", "iffy"]);
+
+  for (const pattern of [/\d+|\d+\.\.\d+/, /=|==/]) {
+    assertThrows(() => textsOf(pattern, ""), LexerDefinitionError, "put the longer one first");
+  }
+});
+
+Deno.test("A text that ends inside a mode is an error, unless nothing could leave that mode", () => {
+  const lexer = new Lexer([
+    { name: "word", pattern: /\w+/ },
+    { name: "space", pattern: /\s+/, skip: true },
+    { name: "open", literal: "/*", push: "comment", skip: true },
+    { name: "text", pattern: /[^*]+|\*/, modes: ["comment"], skip: true },
+    { name: "close", literal: "*/", pop: true, modes: ["comment"], skip: true },
+    { name: "last", literal: "---", push: "rest", skip: true },
+    { name: "text", pattern: /[^]+/, modes: ["rest"], skip: true },
+  ]);
+  const parse = (text: string, ...kinds: "word"[]) => {
+    const stream = new TokenStream(lexer, text);
+    for (const kind of kinds) stream.expect(kind);
+    return [stream.expectEnd(), ...stream.diagnostics.map(({ message, span }) => [message, span])];
+  };
+
+  const unclosed = [false, ["'/*' is never closed", { start: 5, end: 7 }]];
+  assertEquals(parse("beta /* for now and staff", "word"), unclosed);
+  assertEquals(parse("beta /* for now and staff", "word", "word"), unclosed);
+  assertEquals([parse("beta /* now */", "word"), parse("beta --- rest", "word")], [[true], [true]]);
+  assertEquals(firstKind(lexer, "/*"), "error");
+});
+
 Deno.test("`Lexer` accepts a rule that is repeated, or hidden only in part", () => {
-  using warnings = collectWarnings();
   assertEquals(firstKind(new Lexer([TASK, TASK, NAME]), "task"), "task");
   assertEquals(firstKind(new Lexer([NAME, { ...TASK, ignoreCase: true }]), "Task"), "task");
   const modal = new Lexer([{ ...NAME, push: "inner" }, { ...TASK, modes: ["main", "inner"] }]);
   assertEquals(modal.nameOf(modal.tokenize("a task").kinds[2]!), "task");
-  assertEquals(warnings.messages, []);
 });
 
 Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
@@ -76,15 +99,11 @@ Deno.test("`Lexer` takes a `RegExp` as a pattern", () => {
   }
 });
 
-Deno.test("`Lexer` warns of a `RegExp` that needs the halves of a surrogate pair", () => {
-  const warningsOf = (pattern: RegExp | string) => {
-    using warnings = collectWarnings();
-    new Lexer([{ name: "wide", pattern }]);
-    return warnings.messages;
-  };
+Deno.test("`Lexer` refuses a `RegExp` that means something else without the flag `u`", () => {
+  const lexerOf = (pattern: RegExp | string) => new Lexer([{ name: "wide", pattern }]);
   const halves = [/[a-z\u0080-\uFFFF]+/, /[\uD800-\uDBFF][\uDC00-\uDFFF]/, /\uD83D./];
-  for (const pattern of halves) {
-    assertStringIncludes(warningsOf(pattern).join(), `'wide' reads ${pattern} as if`);
+  for (const pattern of [...halves, new RegExp("\\p{L}"), new RegExp("\\u{41}")]) {
+    assertThrows(() => lexerOf(pattern), LexerDefinitionError, "the flag u");
   }
 
   const whole = [
@@ -94,5 +113,5 @@ Deno.test("`Lexer` warns of a `RegExp` that needs the halves of a surrogate pair
     /[^a]\S./,
     /[\u4E00-\u9FFF]/,
   ];
-  assertEquals(whole.flatMap(warningsOf), []);
+  for (const pattern of whole) lexerOf(pattern);
 });

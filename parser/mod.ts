@@ -47,7 +47,13 @@ export {
   TokenBuffer,
   type TokenRule,
 } from "./lexer.ts";
-export { type ErrorDetails, TokenStream, type TokenStreamOptions } from "./token_stream.ts";
+export {
+  type ErrorDetails,
+  type SourceComment,
+  type TokenMark,
+  TokenStream,
+  type TokenStreamOptions,
+} from "./token_stream.ts";
 export {
   type BracketRule,
   type InfixRule,
@@ -67,6 +73,7 @@ export {
   indent,
   join,
   line,
+  lineSuffix,
   printDocument,
   type PrintOptions,
   softLine,

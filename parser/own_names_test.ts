@@ -19,7 +19,7 @@ const withOwn = (Base, ...names) =>
 Deno.test("subclasses of `TokenStream` and `SourceText` may have members of their own", () => {
   const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
   const stream = new (withOwn(TokenStream, "backtracking"))(lexer, "42");
-  const start = stream.index;
+  const start = stream.mark();
   if (!(stream.expect("number") && stream.expect(";"))) stream.rewind(start);
   const text = stream.text();
   stream.expect(";");

@@ -11,7 +11,7 @@ export interface PrefixRule<N> {
   /** Binding power: a higher one binds tighter. */
   readonly power: number;
   /** Makes the node. `operator` is a token index. Return undefined after reporting an error. */
-  readonly build: (operator: number, operand: N) => N | undefined;
+  readonly build: (operator: number, operand: N, stream: TokenStream) => N | undefined;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface InfixRule<N> {
   /** The associativity of operators of the same power. `"none"` refuses `a < b < c`. Default `"left"`. */
   readonly associativity?: "left" | "right" | "none";
   /** Makes the node. `operator` is a token index. Return undefined after reporting an error. */
-  readonly build: (left: N, operator: number, right: N) => N | undefined;
+  readonly build: (left: N, operator: number, right: N, stream: TokenStream) => N | undefined;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface PostfixRule<N> {
   /** Binding power: a higher one binds tighter. */
   readonly power: number;
   /** Makes the node; the token is consumed, and the function may consume more. Undefined after reporting an error. */
-  readonly build: (operand: N, operator: number) => N | undefined;
+  readonly build: (operand: N, operator: number, stream: TokenStream) => N | undefined;
 }
 
 /**
@@ -61,6 +61,7 @@ export interface BracketRule<K extends string, N> {
     open: number,
     close: number,
     head: N | undefined,
+    stream: TokenStream,
   ) => N | undefined;
 }
 
@@ -268,7 +269,7 @@ export class PrattParser<K extends string, N> {
         min = prefix !== undefined ? prefix.power * 2 : 0;
         refused = -1;
         if (group?.separator === undefined || !stream.at(group.close)) continue;
-        value = group.build([], token, stream.advance(), undefined);
+        value = group.build([], token, stream.advance(), undefined, stream);
         min = frames.pop()!.minimum;
       } else {
         const atom = this.#atoms[kind];
@@ -285,7 +286,7 @@ export class PrattParser<K extends string, N> {
         const next = stream.kind;
         const postfix = this.#postfix[next];
         if (postfix !== undefined && postfix.power * 2 > min) {
-          value = postfix.build(value, stream.advance());
+          value = postfix.build(value, stream.advance(), stream);
           continue;
         }
         const call = this.#calls[next];
@@ -293,7 +294,7 @@ export class PrattParser<K extends string, N> {
           if (frames.length >= this.#maxDepth) return this.#tooDeep(stream);
           const token = stream.advance();
           if (call.separator !== undefined && stream.at(call.close)) {
-            value = call.build([], token, stream.advance(), value);
+            value = call.build([], token, stream.advance(), value, stream);
             continue;
           }
           frames.push({
@@ -334,9 +335,9 @@ export class PrattParser<K extends string, N> {
         if (stream.atEnd) this.#completeOperator(stream, min, refused);
         const frame = frames.at(-1);
         if (frame === undefined) return value;
-        if (frame.type === PREFIX) value = frame.prefix!.build(frame.token, value);
+        if (frame.type === PREFIX) value = frame.prefix!.build(frame.token, value, stream);
         else if (frame.type === INFIX) {
-          value = frame.infix!.build(frame.left!, frame.token, value);
+          value = frame.infix!.build(frame.left!, frame.token, value, stream);
           refused = frame.infix!.associativity === "none" ? frame.infix!.power : -1;
         } else {
           const rule = frame.bracket!;
@@ -353,7 +354,7 @@ export class PrattParser<K extends string, N> {
             stream.unexpected(`${either}'${rule.close}'`, { related: [open] });
             return undefined;
           }
-          value = rule.build(frame.items!, frame.token, stream.advance(), frame.left);
+          value = rule.build(frame.items!, frame.token, stream.advance(), frame.left, stream);
           refused = -1;
         }
         frames.pop();

@@ -18,7 +18,7 @@ export type Document = string | readonly Document[] | DocumentNode;
  */
 export interface DocumentNode {
   /** @ignore */
-  readonly type: "line" | "group" | "indent" | "choice";
+  readonly type: "line" | "group" | "indent" | "choice" | "suffix";
   /** @ignore */
   readonly flat?: string;
   /** @ignore */
@@ -91,6 +91,24 @@ export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
 }
 
 /**
+ * Text for the end of the current line, such as a comment. What follows on that line goes before it, and
+ * the groups around it break.
+ *
+ * @example
+ * ```ts
+ * import { hardLine, lineSuffix, printDocument } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(printDocument(["a", lineSuffix(" // first"), ",", hardLine, "b"]), "a, // first\nb");
+ * ```
+ *
+ * @category Formatting
+ */
+export function lineSuffix(text: string): DocumentNode {
+  return { type: "suffix", flat: text };
+}
+
+/**
  * Puts a separator between documents.
  *
  * @see {@linkcode printDocument} for an example.
@@ -142,6 +160,7 @@ export function printDocument(document: Document, options: PrintOptions = {}): s
 
   const lines: string[] = [];
   let text = "";
+  let suffix = "";
   let column = 0;
   const tasks: Task[] = [{ part: document, level: 0, isFlat: false, trailing: 0 }];
   for (let task = tasks.pop(); task !== undefined; task = tasks.pop()) {
@@ -163,15 +182,18 @@ export function printDocument(document: Document, options: PrintOptions = {}): s
       tasks.push({ part: part.body!, level: level + 1, isFlat, trailing });
     } else if (part.type === "choice") {
       tasks.push({ part: isFlat ? part.otherwise! : part.body!, level, isFlat, trailing });
+    } else if (part.type === "suffix") {
+      suffix += part.flat!;
     } else if (isFlat && !part.hard) {
       tasks.push({ part: part.flat!, level, isFlat, trailing });
     } else {
-      lines.push(trimBlanks(text));
+      lines.push(endLine(text, suffix));
+      suffix = "";
       text = indentation.repeat(level);
       column = level * levelColumns;
     }
   }
-  return [...lines, trimBlanks(text)].join("\n");
+  return [...lines, endLine(text, suffix)].join("\n");
 }
 
 /** A part of a document that is still to be printed. */
@@ -186,7 +208,7 @@ interface Task {
 
 /** The room that a part of a document takes. */
 interface Size {
-  /** Its columns on one line; infinite if it has a hard line. */
+  /** Its columns on one line; infinite if it has a hard line or a suffix. */
   flat: number;
   /** Its columns up to the first possible break, or up to its end. */
   head: number;
@@ -195,6 +217,12 @@ interface Size {
 
 function isSequence(part: Document): part is readonly Document[] {
   return Array.isArray(part);
+}
+
+function endLine(text: string, suffix: string): string {
+  const trimmed = trimBlanks(text);
+  // Alone on its line, a suffix keeps the indentation.
+  return trimBlanks(trimmed === "" ? text + suffix.trimStart() : trimmed + suffix);
 }
 
 /** Removes the spaces and tabs at the end of a line. */
@@ -211,6 +239,7 @@ function columnsOf(text: string): number {
 function childrenOf(part: Document): readonly Document[] {
   if (typeof part === "string") return [];
   if (isSequence(part)) return part;
+  if (part.type === "suffix") return [];
   if (part.type === "line") return part.hard ? [] : [part.flat!];
   return part.type === "choice" ? [part.body!, part.otherwise!] : [part.body!];
 }
@@ -249,6 +278,7 @@ function sizeOf(part: Document, children: readonly Size[]): Size {
     return size;
   }
 
+  if (part.type === "suffix") return { flat: Infinity, head: 0, canBreak: false };
   if (part.type === "line") return { flat: children[0]?.flat ?? Infinity, head: 0, canBreak: true };
   return part.type === "choice" ? { ...children[0]!, flat: children[1]!.flat } : children[0]!;
 }

@@ -1,9 +1,12 @@
 import { checkOptions } from "../_internal/options.ts";
 import { Brackets } from "./_brackets.ts";
+import { Comments, type SourceComment } from "./_comments.ts";
 import { POLICY } from "./_options.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import { END_TOKEN, ERROR_TOKEN, type Lexer, TokenBuffer } from "./lexer.ts";
 import { SourceText, type Span } from "./span.ts";
+
+export type { SourceComment };
 
 /**
  * Options of a {@linkcode TokenStream}.
@@ -17,6 +20,8 @@ export interface TokenStreamOptions<K extends string> {
   pairs?: readonly (readonly [open: K, close: K])[];
   /** The name of a kind in messages. Default: its name in quotes. */
   describe?: (kind: string, text: string) => string;
+  /** The skipped kinds to keep as comments; see {@linkcode TokenStream.commentsBefore}. @default {none} */
+  comments?: readonly K[];
 }
 
 /**
@@ -37,20 +42,25 @@ export interface ErrorDetails {
   help?: string;
 }
 
-/** A finding of the parser, which backtracking may have to undo. */
-interface Report {
+/**
+ * A place in a {@linkcode TokenStream}, with all that had been reported there.
+ *
+ * @category Lexers and parsers
+ */
+export interface TokenMark {
   /** The index of the token that was current. */
   readonly index: number;
-  readonly isError: boolean;
-  /** False for a repeated error, and for the consequence of an unexpected character. */
-  readonly hasDiagnostic: boolean;
-  /** Whether an attempt began at that token afterwards, so that rewinding to it keeps the report. */
-  precedesAttempt: boolean;
-  /** The earlier error at this position, if this one has taken its place in the diagnostics. */
-  replaced?: Diagnostic;
 }
 
-const NOWHERE = -1;
+interface Mark extends TokenMark {
+  readonly stream: object;
+  readonly panicking: boolean;
+  readonly diagnosticCount: number;
+  readonly suppressed: number;
+  readonly suppressedWarnings: number;
+  readonly errorCount: number;
+  readonly recoveryCount: number;
+}
 
 /**
  * A cursor over the tokens of a text with the helpers of a recursive-descent parser: look, accept, expect, and recover.
@@ -61,7 +71,7 @@ const NOWHERE = -1;
  * cannot loop forever.
  *
  * Characters that no rule matched are reported once, when the stream is made, and are not in the stream; a parse error
- * right after them is treated as their consequence and not reported.
+ * right after them is treated as their consequence and not reported. The same holds for a lexer's mode that the text does not close.
  *
  * @example
  * ```ts
@@ -91,29 +101,6 @@ const NOWHERE = -1;
  * @category Start here
  */
 export class TokenStream<K extends string = string> {
-  static readonly #INDEX_ACCESSOR: PropertyDescriptor & ThisType<TokenStream> = {
-    configurable: true,
-    enumerable: true,
-    get(): number {
-      return this.#saveIndex();
-    },
-    set(index: number): void {
-      this.#index = index;
-    },
-  };
-
-  static readonly #KIND_ACCESSOR: PropertyDescriptor & ThisType<TokenStream> = {
-    configurable: true,
-    enumerable: true,
-    get(): number {
-      this.#undecided = undefined;
-      return this.#kind;
-    },
-    set(kind: number): void {
-      this.#kind = kind;
-    },
-  };
-
   /** The text that is parsed. */
   readonly source: SourceText;
   /** The lexer that the kinds belong to. */
@@ -125,12 +112,6 @@ export class TokenStream<K extends string = string> {
    * the tokens that may come next.
    */
   readonly completions: Set<K> = new Set();
-  // The constructor makes it an accessor. Its type is a field's, which a subclass may redeclare.
-  /** Index of the current token. Read it before an attempt, to {@linkcode TokenStream.rewind} later. */
-  declare index: number;
-  // An accessor too, since a parser may try a token by comparing its kind.
-  /** Kind of the current token. */
-  declare kind: number;
   /** True between an error and the next {@linkcode TokenStream.synchronize}. */
   panicking = false;
   /** The number of diagnostics beyond `maxDiagnostics`. */
@@ -143,28 +124,16 @@ export class TokenStream<K extends string = string> {
   readonly #maxDiagnostics: number;
   readonly #closers: Map<number, number> = new Map();
   readonly #describe: (kind: string, text: string) => string;
-  #position = 0;
+  readonly #comments: Comments | undefined;
+  #index = 0;
   #kind = END_TOKEN;
-  /** Whether `index` was checked for a subclass's field, which is defined after our constructor. */
-  #ownsIndex = false;
   #brackets: Brackets | undefined;
   /** The token at which each recovery has stopped. */
   readonly #synchronizedAt: number[] = [];
-  readonly #reports: Report[] = [];
-  /** The number of errors among the reports. */
+  /** The number of errors, also of those without a diagnostic of their own. */
   #errorCount = 0;
   /** The number of warnings and notes among the suppressed diagnostics. */
   #suppressedWarnings = 0;
-  /** The token whose index the parser holds, and may rewind to. It needs no reading to know 0. */
-  #savedAt = 0;
-  /** Whether the attempt that began at the saved token has been rewound. */
-  #isRewound = false;
-  /** The report that a reading of `index` came after, until a token is tried. */
-  #undecided: Report | undefined;
-  /** The report that the latest `rewind()` has kept at its token. */
-  #kept: Report | undefined;
-  /** Whether the text is lexed, so that findings are the parser's. */
-  #reads = false;
 
   /** Lexes `source` and starts at its first token. */
   constructor(
@@ -176,9 +145,8 @@ export class TokenStream<K extends string = string> {
       maxDiagnostics: "nonNegative",
       pairs: "array",
       describe: "function",
+      comments: "strings",
     }, POLICY);
-    Object.defineProperty(this, "index", TokenStream.#INDEX_ACCESSOR);
-    Object.defineProperty(this, "kind", TokenStream.#KIND_ACCESSOR);
     this.lexer = lexer;
     this.source = typeof source === "string" ? new SourceText(source) : source;
     this.#maxDiagnostics = options.maxDiagnostics ?? 100;
@@ -186,51 +154,27 @@ export class TokenStream<K extends string = string> {
     for (const [open, close] of options.pairs ?? []) {
       this.#closers.set(lexer.kind(open), lexer.kind(close));
     }
-    const tokens = this.#withoutErrors(lexer.tokenize(this.source.text));
+
+    const { text } = this.source;
+    const commentKinds = options.comments?.map((name) => lexer.kind(name));
+    const skipped = commentKinds && new TokenBuffer();
+    const tokens = this.#withoutErrors(lexer.tokenize(text, skipped));
+    this.#comments = commentKinds && new Comments(text, tokens, skipped!, commentKinds);
     this.#kinds = tokens.kinds;
     this.#starts = tokens.starts;
     this.#ends = tokens.ends;
     this.#length = tokens.length;
-    this.kind = this.#kinds[0]!;
-    this.#reads = true;
+    this.#kind = this.#kinds[0]!;
   }
 
-  get #index(): number {
-    if (!this.#ownsIndex) this.#claimIndex();
-    return this.#position;
+  /** Index of the current token. */
+  get index(): number {
+    return this.#index;
   }
 
-  set #index(index: number) {
-    if (!this.#ownsIndex) this.#claimIndex();
-    this.#position = index;
-  }
-
-  /** Restores the accessor if a subclass has replaced it with a field, and takes over its value. */
-  #claimIndex(): void {
-    this.#ownsIndex = true;
-    const field = Object.getOwnPropertyDescriptor(this, "index")?.value;
-    if (field === undefined) return;
-
-    this.#position = field;
-    this.#savedAt = field;
-    Object.defineProperty(this, "index", TokenStream.#INDEX_ACCESSOR);
-  }
-
-  /** Returns the index to the parser, which may begin an attempt with it. */
-  #saveIndex(): number {
-    const index = this.#index;
-    const isFirstReading = this.#savedAt !== index;
-    this.#savedAt = index;
-    this.#isRewound = false;
-
-    // A number cannot tell rewind() which reports at this token came before the attempt.
-    const last = this.#reports.at(-1);
-    if (last?.index !== index) return index;
-    if (isFirstReading && !last.precedesAttempt) {
-      last.precedesAttempt = true;
-      this.#undecided = last;
-    } else if (this.panicking) this.#undecided = last;
-    return index;
+  /** Kind of the current token. */
+  get kind(): number {
+    return this.#kind;
   }
 
   /** Number of tokens, the end token included. */
@@ -240,7 +184,7 @@ export class TokenStream<K extends string = string> {
 
   /** Whether all tokens are consumed. */
   get atEnd(): boolean {
-    return this.kind === END_TOKEN;
+    return this.#kind === END_TOKEN;
   }
 
   /** Start offset of the current token. */
@@ -255,15 +199,13 @@ export class TokenStream<K extends string = string> {
 
   /** Kind of the token `offset` places ahead; the end token past the end. */
   peek(offset = 1): number {
-    this.#undecided = undefined;
     return this.#kinds[Math.min(this.#index + offset, this.#length - 1)]!;
   }
 
   /** Whether the current token is of this kind. */
   at(name: K): boolean {
-    this.#undecided = undefined;
-    if (this.kind === END_TOKEN && !this.panicking) this.completions.add(name);
-    return this.kind === this.lexer.kind(name);
+    if (this.#kind === END_TOKEN && !this.panicking) this.completions.add(name);
+    return this.#kind === this.lexer.kind(name);
   }
 
   /**
@@ -280,7 +222,6 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   text(index: number = this.#index): string {
-    this.#undecided = undefined;
     return this.source.text.slice(this.#starts[index]!, this.#ends[index]!);
   }
 
@@ -407,27 +348,13 @@ export class TokenStream<K extends string = string> {
    * last diagnostic at the token where recovery has stopped.
    */
   error(message: string, details: ErrorDetails = {}): void {
-    this.#undecided = undefined;
     if (this.panicking) return;
     this.panicking = true;
     const { code = "syntax", span = this.span(), ...rest } = details;
     const diagnostic: Diagnostic = { severity: "error", code, message, span, ...rest };
     const isConsequence = details.span === undefined && this.#behindError.has(this.#index);
-    if (isConsequence || this.#isRepeated(diagnostic)) {
-      this.#record({ isError: true, hasDiagnostic: false });
-    } else if (this.#supersedesKept(diagnostic)) {
-      this.#record({ isError: true, hasDiagnostic: false }).replaced = this.diagnostics.pop()!;
-      this.diagnostics.push(diagnostic);
-    } else this.report(diagnostic);
-  }
-
-  /** Whether the parser fails at the very position of an error that `rewind()` has kept. */
-  #supersedesKept({ span }: Diagnostic): boolean {
-    const kept = this.#kept;
-    if (kept?.index !== this.#index || kept !== this.#reports.at(-1)) return false;
-
-    const last = this.diagnostics.at(-1);
-    return this.suppressed === 0 && last?.severity === "error" && last.span?.start === span.start;
+    if (isConsequence || this.#isRepeated(diagnostic)) this.#errorCount++;
+    else this.report(diagnostic);
   }
 
   /** Whether the parser has met the same mistake again because recovery did not skip it. */
@@ -443,11 +370,7 @@ export class TokenStream<K extends string = string> {
   /** Adds a diagnostic without panicking. */
   report(diagnostic: Diagnostic): void {
     const isError = diagnostic.severity === "error";
-    if (this.#reads) {
-      this.#record({ isError, hasDiagnostic: true });
-      // A report on text that is already consumed ends a construct, as a recovery does.
-      if (diagnostic.span?.start < this.previousEnd) this.#savedAt = NOWHERE;
-    }
+    if (isError) this.#errorCount++;
 
     if (this.diagnostics.length < this.#maxDiagnostics) this.diagnostics.push(diagnostic);
     else {
@@ -494,8 +417,8 @@ export class TokenStream<K extends string = string> {
     const closing = new Set(this.#closers.values());
     if (this.#index === this.#synchronizedAt.at(-1)) this.advance();
 
-    while (!this.atEnd && !stops.has(this.kind)) {
-      const kind = this.kind;
+    while (!this.atEnd && !stops.has(this.#kind)) {
+      const kind = this.#kind;
       if (ends.has(kind)) {
         this.advance();
         break;
@@ -516,18 +439,15 @@ export class TokenStream<K extends string = string> {
       this.advance();
     }
     this.#synchronizedAt.push(this.#index);
-    // A recovery that has not moved may be part of the attempt that began at this token.
-    const isInAttempt = this.#savedAt === this.#index && !this.#isRewound && from === undefined;
-    if (!isInAttempt) this.#savedAt = NOWHERE;
   }
 
   /** Moves to the bracket that ends a group. Returns false if an unpaired token stops it before. */
   #skipTo(end: number, isStop: (kind: number) => boolean): boolean {
     const open: number[] = [];
     for (; this.#index < end; this.advance()) {
-      if (this.kind === open.at(-1)) open.pop();
-      else if (isStop(this.kind)) return false;
-      const closer = this.#closers.get(this.kind);
+      if (this.#kind === open.at(-1)) open.pop();
+      else if (isStop(this.#kind)) return false;
+      const closer = this.#closers.get(this.#kind);
       if (closer !== undefined) open.push(closer);
     }
     return true;
@@ -551,35 +471,9 @@ export class TokenStream<K extends string = string> {
    */
   recovering<T>(rule: () => T, before: readonly K[], after: readonly K[] = []): T {
     const from = this.#index;
-    return this.#scoped(() => {
-      const result = rule();
-      if (this.panicking) this.synchronize(before, after, from);
-      return result;
-    });
-  }
-
-  /** Runs a rule whose attempts end with it, apart from the attempts that enclose it. */
-  #scoped<T>(rule: () => T): T {
-    const from = this.#index;
-    const savedAt = this.#savedAt;
-    const wasRewound = this.#isRewound;
-    const reports = this.#reports;
-    const count = reports.length;
-    const last = reports.at(-1);
-    const precededAttempt = last?.precedesAttempt === true;
-    this.#savedAt = NOWHERE;
-    this.#undecided = undefined;
-    try {
-      return rule();
-    } finally {
-      this.#savedAt = savedAt;
-      this.#isRewound = wasRewound;
-      this.#undecided = undefined;
-      if (last !== undefined) last.precedesAttempt = precededAttempt;
-      for (let i = count; i < reports.length && reports[i]!.index === from; i++) {
-        reports[i]!.precedesAttempt = false;
-      }
-    }
+    const result = rule();
+    if (this.panicking) this.synchronize(before, after, from);
+    return result;
   }
 
   /**
@@ -637,41 +531,41 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   backtracking<T>(rule: () => T | false | undefined): T | undefined {
-    const index = this.#index;
-    const wasPanicking = this.panicking;
-    const errorCount = this.#errorCount;
-    const reportCount = this.#reports.length;
-    const recoveryCount = this.#synchronizedAt.length;
-    const kept = this.#kept;
+    const mark = this.#mark();
 
     // Panic mode would hide the rule's errors.
     this.panicking = false;
-    const result = this.#scoped(rule);
-    const hasFailed = this.panicking || this.#errorCount > errorCount;
-    this.panicking = wasPanicking;
+    const result = rule();
+    const hasFailed = this.panicking || this.#errorCount > mark.errorCount;
+    this.panicking = mark.panicking;
     if (!hasFailed && result !== false && result !== undefined) return result;
 
-    this.#moveTo(index);
-    while (this.#reports.length > reportCount) this.#discardReport();
-    this.#synchronizedAt.splice(recoveryCount);
-    this.#kept = kept;
+    this.#restore(mark);
     return undefined;
   }
 
   /**
-   * Backtracks to a token whose {@linkcode TokenStream.index} was read earlier. Discards the
-   * diagnostics that were reported since, and leaves panic mode.
+   * Notes the current place, for {@linkcode TokenStream.rewind}.
    *
-   * If no token was tried since `index` was read, as in `rewind(stream.index)`, the error at the
-   * current token is discarded too. An earlier error at that token is kept, unless the parser then
-   * fails at the same position: the new error takes its place.
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
    *
-   * If the index of one token is read both before and after an error at that token, the number
-   * stands for the first reading, unless the statement with the error ended between the two. A
-   * `synchronize()` that does not move ends it only if it is given `from`, or follows a `rewind()`
-   * to that token. {@linkcode TokenStream.backtracking} has no such ambiguity.
+   * const stream = new TokenStream(new Lexer([{ name: "digit", pattern: /\d/ }]), "42");
+   * stream.advance();
+   * assertEquals(stream.mark().index, 1);
+   * ```
+   */
+  mark(): TokenMark {
+    return this.#mark();
+  }
+
+  /**
+   * Goes back to a mark. The position, the diagnostics and the panic mode are then exactly as they were.
    *
-   * @throws {RangeError} If `index` is negative or ahead of the current token.
+   * @throws {TypeError} If it is not a mark of this stream.
+   * @throws {RangeError} If the stream has gone back to before the mark.
    *
    * @example
    * ```ts
@@ -680,62 +574,101 @@ export class TokenStream<K extends string = string> {
    *
    * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
    * const stream = new TokenStream(lexer, "42");
-   * const start = stream.index;
+   * const start = stream.mark();
    * if (!(stream.expect("number") && stream.expect(";"))) stream.rewind(start);
    * assertEquals([stream.text(), stream.diagnostics], ["42", []]);
    * ```
    */
-  rewind(index: number): void {
-    if (index < 0 || index > this.#index) {
-      throw new RangeError(`Cannot rewind to token ${index}: the stream is at ${this.#index}`);
+  rewind(mark: TokenMark): void {
+    const state = mark as Mark | undefined;
+    if (state?.stream !== this) {
+      throw new TypeError("Cannot rewind: pass the result of this stream's mark()");
     }
+    const isAhead = state.index > this.#index || state.errorCount > this.#errorCount ||
+      state.diagnosticCount > this.diagnostics.length ||
+      state.recoveryCount > this.#synchronizedAt.length;
+    if (isAhead) throw new RangeError("Cannot rewind: the stream has gone back to before the mark");
+    this.#restore(state);
+  }
 
-    // A reading that nothing has followed began no attempt, so it protects no report.
-    const undecided = this.#undecided;
-    if (undecided?.index === this.#index && undecided === this.#reports.at(-1)) {
-      undecided.precedesAttempt = false;
-    }
-    this.#undecided = undefined;
+  /**
+   * Returns the comments that lead up to a token, by default the current one. With those of
+   * {@linkcode TokenStream.commentsAfter}, each comment belongs to exactly one token. The last ones of a
+   * text lead up to the end token.
+   *
+   * @throws {TypeError} Without the option `comments`.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([
+   *   { name: "comment", pattern: /#.*\n?/, skip: true },
+   *   { name: "number", pattern: /\d+/ },
+   * ]);
+   * const stream = new TokenStream(lexer, "# The answer\n42", { comments: ["comment"] });
+   * assertEquals(stream.commentsBefore()[0]?.text, "# The answer\n");
+   * ```
+   */
+  commentsBefore(index: number = this.#index): SourceComment[] {
+    return this.#keptComments().before(index)[1];
+  }
 
-    this.#moveTo(index);
-    this.#savedAt = index;
-    this.#isRewound = true;
-    this.panicking = false;
+  /**
+   * Returns the comments that follow a token and end its line, by default for the last consumed one.
+   *
+   * @throws {TypeError} Without the option `comments`.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([
+   *   { name: "comment", pattern: /#.+/, skip: true },
+   *   { name: "number", pattern: /\d+/ },
+   * ]);
+   * const stream = new TokenStream(lexer, "42# The answer", { comments: ["comment"] });
+   * stream.advance();
+   * assertEquals(stream.commentsAfter()[0]?.text, "# The answer");
+   * ```
+   */
+  commentsAfter(index: number = this.#index - 1): SourceComment[] {
+    return this.#keptComments().before(index + 1)[0];
+  }
 
-    for (let last = this.#reports.at(-1); last !== undefined; last = this.#reports.at(-1)) {
-      if (last.index < index || (last.index === index && last.precedesAttempt)) break;
-      this.#discardReport();
-    }
-    const last = this.#reports.at(-1);
-    this.#kept = last?.index === index ? last : undefined;
+  #keptComments(): Comments {
+    if (this.#comments !== undefined) return this.#comments;
+    throw new TypeError("Cannot list comments: name their kinds in the option comments");
+  }
 
-    // A recovery that stopped at this very token stays on record, so that the next one moves on.
-    while ((this.#synchronizedAt.at(-1) ?? NOWHERE) > index) this.#synchronizedAt.pop();
+  #mark(): Mark {
+    return {
+      stream: this,
+      index: this.#index,
+      panicking: this.panicking,
+      diagnosticCount: this.diagnostics.length,
+      suppressed: this.suppressed,
+      suppressedWarnings: this.#suppressedWarnings,
+      errorCount: this.#errorCount,
+      recoveryCount: this.#synchronizedAt.length,
+    };
+  }
+
+  #restore(mark: Mark): void {
+    this.#moveTo(mark.index);
+    this.panicking = mark.panicking;
+    this.diagnostics.length = mark.diagnosticCount;
+    this.suppressed = mark.suppressed;
+    this.#suppressedWarnings = mark.suppressedWarnings;
+    this.#errorCount = mark.errorCount;
+    this.#synchronizedAt.length = mark.recoveryCount;
   }
 
   #moveTo(index: number): void {
     this.#index = index;
-    this.kind = this.#kinds[index]!;
-  }
-
-  #record({ isError, hasDiagnostic }: Pick<Report, "isError" | "hasDiagnostic">): Report {
-    const report = { index: this.#index, isError, hasDiagnostic, precedesAttempt: false };
-    this.#reports.push(report);
-    if (isError) this.#errorCount++;
-    return report;
-  }
-
-  #discardReport(): void {
-    const { isError, hasDiagnostic, replaced } = this.#reports.pop()!;
-    if (isError) this.#errorCount--;
-    if (replaced !== undefined) this.diagnostics.splice(-1, 1, replaced);
-    if (!hasDiagnostic) return;
-
-    if (this.suppressed === 0) this.diagnostics.pop();
-    else {
-      this.suppressed--;
-      if (!isError) this.#suppressedWarnings--;
-    }
+    this.#kind = this.#kinds[index]!;
   }
 
   #withoutErrors(tokens: TokenBuffer): TokenBuffer {
@@ -751,13 +684,12 @@ export class TokenStream<K extends string = string> {
         continue;
       }
       this.#behindError.add(kept.length);
-      const text = describeText(this.source.text.slice(start, end));
-      this.report({
-        severity: "error",
-        code: "unexpected-character",
-        message: `unexpected ${text.replace(/^the /, "")}`,
-        span: { start, end },
-      });
+      const span = start === end ? tokens.unclosed! : { start, end };
+      const text = describeText(this.source.text.slice(span.start, span.end));
+      const finding = start === end
+        ? { code: "unclosed", message: `${text} is never closed` }
+        : { code: "unexpected-character", message: `unexpected ${text.replace(/^the /, "")}` };
+      this.report({ severity: "error", ...finding, span });
     }
     return kept;
   }

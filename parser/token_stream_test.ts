@@ -122,7 +122,7 @@ Deno.test("TokenStream.recovering() makes one finding of one mistake inside brac
 
 Deno.test("TokenStream.rewind() forgets the panic and the findings of what was tried", () => {
   const stream = new TokenStream(lexer, "a = @ b c", { maxDiagnostics: 2 });
-  const start = stream.index;
+  const start = stream.mark();
   for (const _ of "ab") {
     stream.advance();
     stream.expect(";");
@@ -131,7 +131,11 @@ Deno.test("TokenStream.rewind() forgets the panic and the findings of what was t
     assertEquals([stream.panicking, stream.text()], [false, "a"]);
   }
   assertEquals(stream.diagnostics.map((d) => d.message), ["unexpected '@'"]);
-  assertThrows(() => stream.rewind(3), RangeError);
+
+  stream.advance();
+  const abandoned = stream.mark();
+  stream.rewind(start);
+  assertThrows(() => stream.rewind(abandoned), RangeError);
 });
 
 const messagesOf = (stream: TokenStream<Kind>) => stream.diagnostics.map(({ message }) => message);
@@ -140,7 +144,7 @@ const expectAll = (stream: TokenStream<Kind>, ...kinds: Kind[]) =>
 
 /** Tries `word {`, which none of the texts has, and backtracks. */
 function tryBlock(stream: TokenStream<Kind>): void {
-  const start = stream.index;
+  const start = stream.mark();
   assertEquals(expectAll(stream, "word", "{"), false);
   stream.rewind(start);
 }
@@ -194,7 +198,7 @@ Deno.test("`TokenStream.rewind()` keeps an error if a token was tried after the 
       stream.advance();
       statement(stream);
 
-      const start = stream.index;
+      const start = stream.mark();
       attempt(stream);
       stream.rewind(start);
       assertEquals(messagesOf(stream), ["expected ';', found 'b'"]);
@@ -214,14 +218,14 @@ Deno.test("`TokenStream.rewind()` keeps a report on the token before", () => {
 Deno.test("`TokenStream.rewind()` discards an error at the attempt's first token", () => {
   const stream = new TokenStream(lexer, "a b");
   stream.advance();
-  const start = stream.index;
+  const start = stream.mark();
   const attempts = [
     () => stream.expect("="),
     () => stream.recovering(() => stream.expect("="), ["word"]),
   ];
   for (const attempt of attempts) {
     attempt();
-    assertEquals([stream.index, stream.diagnostics.length], [start, 1]);
+    assertEquals([stream.index, stream.diagnostics.length], [start.index, 1]);
     stream.recovering(() => stream.index, []);
     stream.rewind(start);
     assertEquals(stream.diagnostics, []);
@@ -230,8 +234,9 @@ Deno.test("`TokenStream.rewind()` discards an error at the attempt's first token
 
 Deno.test("`TokenStream.rewind()` forgets where the attempt has recovered", () => {
   const stream = new TokenStream(lexer, "a b");
+  const start = stream.mark();
   for (const _ of ["abandoned", "kept"]) {
-    stream.rewind(0);
+    stream.rewind(start);
     stream.recovering(() => expectAll(stream, "word", ";"), ["word"]);
     assertEquals(stream.text(), "b");
   }

@@ -1,10 +1,8 @@
 /** Programs that the types of `parser` must accept. Nothing here runs. */
 import { TokenStream } from "../../parser/mod.ts";
 
-/** A subclass may have its own `index` and `attempt()`. */
+/** A subclass may have its own `attempt()`. */
 export class Parser extends TokenStream {
-  override index = 0;
-
   attempt(rule: () => boolean): boolean {
     return rule();
   }

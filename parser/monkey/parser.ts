@@ -54,7 +54,13 @@ export function parseMonkey(text: string | SourceText): ParsedMonkey {
   const parser = new MonkeyParser(source);
   const program = parser.program();
   const incomplete = parser.incomplete;
-  return { program, diagnostics: parser.stream.diagnostics, source, incomplete };
+  // The parser has words of its own for a string that is not closed, unless recovery skipped it.
+  const reported = parser.stream.diagnostics;
+  const diagnostics = reported.filter(({ code, span }) =>
+    code !== "unclosed" ||
+    !reported.some((other) => other.code !== code && other.span.start === span.start)
+  );
+  return { program, diagnostics, source, incomplete };
 }
 
 type Stream = TokenStream<MonkeyToken>;

@@ -72,6 +72,11 @@ export class Nfa {
     this.backward = backward;
   }
 
+  /** The number of states so far. */
+  get size(): number {
+    return this.#size;
+  }
+
   /** Compiles an expression and returns its first state. Its `accept` state has the value `tag`. */
   add(root: RegexpNode, tag = 0): NfaState {
     return this.#build(root, this.#state("accept", undefined, tag), 0);

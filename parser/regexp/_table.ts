@@ -37,6 +37,8 @@ export interface DfaTable extends Classes {
   readonly accept: Int32Array;
   /** Row offset of each start state. */
   readonly starts: readonly number[];
+  /** The rules with a part that is never reached, since a way that they prefer has always matched. */
+  readonly shadowed: readonly number[];
 }
 
 interface Rule {
@@ -44,6 +46,8 @@ interface Rule {
   readonly pattern: RegexpNode;
   /** The start state that the rule belongs to. */
   readonly start: number;
+  /** Whether it takes its longest match. Otherwise it takes the one that backtracking finds first. */
+  readonly isLongest?: boolean;
 }
 
 /** Returns the node that accepts the characters of some ranges, which may overlap. */
@@ -85,8 +89,11 @@ export function buildTable(
   const nfa = new Nfa({ maxStates: MAX_NFA_STATES, tooLarge: () => tooLarge(MAX_NFA_STATES) });
   const entries = Array.from({ length: startCount }, (): NfaState[] => []);
   const sets = new Set<RangeSet>();
+  /** The rule of each state, by its id. */
+  const ruleOf: number[] = [];
   rules.forEach(({ pattern, start }, index) => {
     entries[start]!.push(nfa.add(pattern, index));
+    while (ruleOf.length < nfa.size) ruleOf.push(index);
     collectSets(pattern, sets);
   });
   const { classes, classesOf } = classify([...sets]);
@@ -96,14 +103,19 @@ export function buildTable(
   const members: NfaState[][] = [[]];
   const followed: NfaState[] = [];
   const stateOf = (seeds: readonly NfaState[]): number => {
+    // In the order of the rules, and within each the preferred ways first. A match ends the later ones.
     const reached: NfaState[] = [];
+    let matchedRule = -1;
     nfa.beginStep();
     for (const seed of seeds) {
-      for (let i = 0, count = nfa.follow(seed, 0, followed); i < count; i++) {
+      const rule = ruleOf[seed.id]!;
+      const count = nfa.follow(seed, 0, followed);
+      for (let i = 0; i < count && rule !== matchedRule; i++) {
         reached.push(followed[i]!);
+        if (followed[i]!.op === "accept" && !rules[rule]!.isLongest) matchedRule = rule;
       }
     }
-    const key = reached.sort((a, b) => a.id - b.id).map(({ id }) => id).join();
+    const key = reached.map(({ id }) => id).join();
     if (!ids.has(key)) {
       if (members.length >= MAX_DFA_STATES) tooLarge(MAX_DFA_STATES);
       ids.set(key, members.push(reached) - 1);
@@ -127,16 +139,36 @@ export function buildTable(
       if (!found.has(key)) found.set(key, stateOf(seeds!));
       rows.push(found.get(key)!);
     }
-    // The states of earlier rules have lower numbers.
     accept.push(reached.find(({ op }) => op === "accept")?.value ?? -1);
   }
-  return minimize(rows, accept, starts, classes);
+
+  const used = new Set(members.flat().map(({ node }) => node));
+  const shadowed = rules.flatMap(({ pattern }, index) =>
+    [...collectSets(pattern, new Set())].every((set) => used.has(set)) ? [] : index
+  );
+  return { ...minimize(rows, accept, starts, classes), shadowed };
 }
 
-function collectSets(node: RegexpNode, sets: Set<RangeSet>): void {
+/** Tells whether the first two start states of a table accept the same texts. */
+export function acceptAlike({ next, accept, classCount, starts }: DfaTable): boolean {
+  const pairs = new Map([[starts.join(), starts]]);
+  for (const states of pairs.values()) {
+    const [first, second] = states.map((state) => accept[state / classCount]! >= 0);
+    if (first !== second) return false;
+
+    for (let cls = 0; cls < classCount; cls++) {
+      const following = states.map((state) => next[state + cls]!);
+      pairs.set(following.join(), following);
+    }
+  }
+  return true;
+}
+
+function collectSets(node: RegexpNode, sets: Set<RangeSet>): Set<RangeSet> {
   if (node.kind === "character") sets.add(node as RangeSet);
   else if ("body" in node) collectSets(node.body, sets);
   else if ("parts" in node) node.parts.forEach((part) => collectSets(part, sets));
+  return sets;
 }
 
 /** Divides the characters into classes, and lists the classes that each set consists of. */
@@ -180,7 +212,7 @@ function minimize(
   accept: readonly number[],
   starts: readonly number[],
   { classOf, wideStarts, wideClasses, classCount: width }: Classes,
-): DfaTable {
+): Omit<DfaTable, "shadowed"> {
   // State 0 is dead and keeps block 0, since no other state has both no rule and no way out.
   let block = accept.map((rule, state) => state === 0 ? 0 : rule + 2);
   let count = new Set(block).size;

@@ -72,7 +72,7 @@ export class GrammarParser {
       return stream.backtracking(() => [this.#run(rule)]) !== undefined;
     }
 
-    const start = stream.index;
+    const start = stream.mark();
     if (this.#run(rule)) return true;
     stream.rewind(start);
     return false;

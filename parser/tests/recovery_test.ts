@@ -10,34 +10,17 @@ const streamOf = streamsOf({ Lexer, TokenStream });
 
 const casesOf = (seed: number) => BACKTRACKING.flatMap((call) => drawCases(seed, call));
 
-/**
- * Parses a case without abandoning any attempt, by asking the recogniser first. With `rewinds`, a
- * look at the token and a `rewind()` stand for each attempt that would fail.
- */
-function parseWithForesight(drawn: Case, rewinds: boolean): TokenStream {
+/** Parses a case without abandoning any attempt, by asking the recogniser first. */
+function parseWithForesight(drawn: Case): TokenStream {
   const stream = streamOf(drawn);
   const tokens = Array.from({ length: stream.length }, (_, index) => stream.text(index)).join("");
   class Foreseeing extends GrammarParser {
     protected override tryRule(rule: Rule): boolean {
-      const start = stream.index;
-      if (match(rule, tokens, start) !== undefined) return super.tryRule(rule);
-      if (rewinds) {
-        stream.peek();
-        stream.rewind(start);
-      }
-      return false;
+      return match(rule, tokens, stream.index) !== undefined && super.tryRule(rule);
     }
   }
   new Foreseeing(stream, drawn.grammar).parse();
   return stream;
-}
-
-/** The diagnostics, with only the last of adjacent errors at one position. */
-function lastAtEachPosition({ diagnostics }: TokenStream): unknown[] {
-  return diagnostics.filter(({ severity, span }, at) => {
-    const next = diagnostics[at + 1];
-    return severity !== "error" || next?.severity !== "error" || next.span.start !== span.start;
-  });
 }
 
 Deno.test("A text has an error exactly if a plain recogniser refuses it (seeded)", () => {
@@ -51,19 +34,14 @@ Deno.test("A text has an error exactly if a plain recogniser refuses it (seeded)
       const hasError = stream.diagnostics.some(({ severity }) => severity === "error");
       if (stream.suppressed === 0) assertEquals(hasError, !isRight, label);
 
-      const foreseen = parseWithForesight(drawn, grammar.backtracking === "rewind");
+      const foreseen = parseWithForesight(drawn);
       assertEquals(stream.diagnostics, foreseen.diagnostics, label);
       assertEquals(stream.suppressed, foreseen.suppressed, label);
-
-      // The only trace of a `rewind()` is that an error replaces an earlier one at its position.
-      const plain = parseWithForesight(drawn, false);
-      if (plain.suppressed > 0) continue;
-      assertEquals(lastAtEachPosition(stream), lastAtEachPosition(plain), label);
     }
   }
 });
 
-Deno.test("The random grammars use all of `TokenStream`, on right and wrong texts", () => {
+Deno.test("The random grammars use all that `TokenStream` has for parsing, on right and wrong texts", () => {
   const cases = Array.from({ length: 50 }, (_, seed) => casesOf(seed)).flat();
   const rightShare = cases.filter(({ isRight }) => isRight).length / cases.length;
   assert(rightShare > 0.2 && rightShare < 0.8, `${rightShare} of the texts are right`);
@@ -80,5 +58,9 @@ Deno.test("The random grammars use all of `TokenStream`, on right and wrong text
     new GrammarParser(watched, drawn.grammar).parse();
   }
   const members = Object.getOwnPropertyNames(TokenStream.prototype);
-  assertEquals(members.filter((name) => !used.has(name)), ["constructor"]);
+  assertEquals(members.filter((name) => !used.has(name)), [
+    "constructor",
+    "commentsBefore",
+    "commentsAfter",
+  ]);
 });

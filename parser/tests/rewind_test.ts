@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Lexer, TokenStream } from "../mod.ts";
 
 const LEXER = new Lexer([
@@ -10,8 +10,8 @@ const LEXER = new Lexer([
 ]);
 
 /** Returns the stream of a text, and a function that expects several tokens. */
-function scan(text, options = {}, Stream = TokenStream) {
-  const stream = new Stream(LEXER, text, { pairs: [["(", ")"]], ...options });
+function scan(text, options = {}) {
+  const stream = new TokenStream(LEXER, text, { pairs: [["(", ")"]], ...options });
   return { stream, all: (...kinds) => kinds.every((kind) => stream.expect(kind)) };
 }
 
@@ -21,7 +21,7 @@ const messagesOf = (stream) => stream.diagnostics.map(({ message }) => message);
 Deno.test("`rewind()` keeps the error of an earlier statement", () => {
   const { stream, all } = scan("a = 1 b = 2;");
   const statement = () => {
-    const start = stream.index;
+    const start = stream.mark();
     if (all("name", "(", ")", ";")) return;
     stream.rewind(start);
     all(...ASSIGNMENT);
@@ -30,26 +30,32 @@ Deno.test("`rewind()` keeps the error of an earlier statement", () => {
   assertEquals(messagesOf(stream), ["expected ';', found 'b'"]);
 });
 
-const AT_BRACKET = ["expected 'name', found ')'"];
-Deno.test("A token at which two statements with `rewind()` fail has one error", () => {
-  const { stream, all } = scan("f); a = 1;");
-  while (!stream.atEnd) {
-    const start = stream.index;
-    if (all("name", "(", ")", ";")) continue;
+Deno.test("`rewind()` keeps an earlier error, whatever the parser has read in between", () => {
+  const { stream, all } = scan("a = 1 b = 2;");
+  const spans = [];
+  const statement = () => {
+    const start = stream.mark();
+    if (all("name", "(", ")", ";")) return;
     stream.rewind(start);
-    if (all("number", ";")) continue;
-    stream.rewind(start);
-    if (all(...ASSIGNMENT)) continue;
-    stream.synchronize([], [";"]);
-    if (stream.index === start) stream.advance();
+    all(...ASSIGNMENT);
+    spans.push([start.index, stream.index, stream.kind]);
+    if (stream.panicking) stream.synchronize(["name"], [";"]);
+  };
+  while (!stream.atEnd) statement();
+  assertEquals([messagesOf(stream), stream.expectEnd()], [["expected ';', found 'b'"], false]);
+});
+
+Deno.test("`rewind()` takes only a mark of its own stream", () => {
+  const { stream } = scan("a b");
+  for (const wrong of [stream.index, { index: 0 }, scan("a b").stream.mark(), undefined]) {
+    assertThrows(() => stream.rewind(wrong), TypeError, "mark()");
   }
-  assertEquals(messagesOf(stream), AT_BRACKET);
 });
 
 Deno.test("An earlier statement's error outlasts several attempts that fail at its token", () => {
   const { stream, all } = scan("a = 1 b = 2;");
   const statement = () => {
-    const start = stream.index;
+    const start = stream.mark();
     for (const kind of ["(", "number"]) {
       if (all(kind)) return;
       stream.rewind(start);
@@ -64,57 +70,39 @@ Deno.test("`rewind()` discards an error at the first token, also after `index` w
   const { stream } = scan("a 1");
   const backtrack = (start) => {
     stream.expect(";");
-    if (stream.index === start) stream.rewind(start);
+    if (stream.index === start.index) stream.rewind(start);
     return messagesOf(stream);
   };
-  const atStart = backtrack(0);
+  const atStart = backtrack(stream.mark());
   stream.advance();
-  assertEquals([atStart, backtrack(stream.index)], [[], []]);
+  assertEquals([atStart, backtrack(stream.mark())], [[], []]);
 });
 
 Deno.test("`rewind()` discards an error after a recovery that did not move, and a look at `index`", () => {
   const { stream } = scan("a b");
   const nameAfterNumber = () => {
-    const start = stream.index;
+    const start = stream.mark();
     if (!stream.expect("number")) stream.synchronize(["name"]);
-    if (stream.index === start) stream.rewind(start);
+    if (stream.index === start.index) stream.rewind(start);
     stream.expect("name");
     return messagesOf(stream);
   };
   assertEquals([nameAfterNumber(), nameAfterNumber(), stream.expectEnd()], [[], [], true]);
 });
 
-const FAILURES = {
-  "a failed `expect()`": (stream) => stream.expect("="),
-  "a look at the token": (stream) => stream.expect("=") || stream.text(stream.index),
-  "`synchronize()`": (stream) => stream.expect("=") || stream.synchronize(["name"]),
-  "`recovering()`": (stream) => stream.recovering(() => stream.expect("="), ["name"]),
-};
-
-for (const [name, fail] of Object.entries(FAILURES)) {
-  Deno.test(`\`rewind(stream.index)\` discards the error at the current token after ${name}`, () => {
-    const { stream } = scan("a b");
-    stream.advance();
-    fail(stream);
-    stream.rewind(stream.index);
-    stream.expect("name");
-    assertEquals([messagesOf(stream), stream.expectEnd()], [[], true]);
-  });
-}
-
 Deno.test("`rewind()` discards an attempt that recovers at its first token, and goes on", () => {
   const { stream } = scan("a b");
   stream.advance();
-  const start = stream.index;
+  const start = stream.mark();
   if (!stream.expect("number")) stream.synchronize(["name"]);
-  if (stream.index === start && !stream.accept("=")) stream.rewind(start);
+  if (stream.index === start.index && !stream.accept("=")) stream.rewind(start);
   assertEquals(messagesOf(stream), []);
 });
 
 Deno.test("A stray closing bracket has one diagnostic in a parser that rewinds", () => {
   const { stream, all } = scan("a; ) b;");
   const statement = () => {
-    const start = stream.index;
+    const start = stream.mark();
     if (all("name", "(", ")", ";")) return;
     stream.rewind(start);
     all("name", ";");
@@ -129,26 +117,12 @@ Deno.test("Recovery reports an error once at a token that it does not skip", () 
   assertEquals(stream.diagnostics.length, 1);
 });
 
-Deno.test("A subclass of `TokenStream` may declare `index` as a field, and assign it", () => {
-  const { stream } = scan(
-    "a b c",
-    {},
-    class extends TokenStream {
-      index = 0;
-    },
-  );
-  stream.index = 1;
-  const assigned = stream.text(stream.advance());
-  const advanced = stream.index;
-  stream.index = 0;
-  assertEquals([assigned, advanced, stream.text(stream.advance()), stream.index], ["b", 2, "a", 1]);
-});
-
 Deno.test("After `rewind()`, recovery does not skip a token at which an abandoned attempt stopped", () => {
   const { stream, all } = scan("a b");
   const statement = () => stream.recovering(() => all(...ASSIGNMENT), ["name"]);
+  const start = stream.mark();
   statement();
-  stream.rewind(0);
+  stream.rewind(start);
   statement();
   assertEquals(stream.text(), "b");
 });

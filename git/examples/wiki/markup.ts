@@ -111,7 +111,7 @@ class MarkupParser {
 
     for (const { tag, stars } of EMPHASES) {
       if (enclosing.includes(tag)) continue;
-      const start = stream.index;
+      const start = stream.mark();
       const inner = this.#emphasized(stars, [...enclosing, tag]);
       if (inner !== undefined) return `<${tag}>${inner}</${tag}>`;
       // Not backtracking(): a wrong link inside must not undo the emphasis around it.

@@ -68,7 +68,7 @@ const LEXER = new Lexer<string>([
   ].map((literal) => ({ name: literal, literal })),
   { name: "name", pattern: "[A-Za-z_]\\w*" },
   { name: "pattern", pattern: `${DELIMITER}[^${DELIMITER}]+${DELIMITER}[a-zA-Z]*` },
-  { name: "integer", pattern: "(\\d+|0[xX][0-9a-fA-F]+)[lL]?" },
+  { name: "integer", pattern: "(0[xX][0-9a-fA-F]+|\\d+)[lL]?" },
   { name: "decimal", pattern: "\\d+(\\.\\d+)?([eE][-+]?\\d+)?[fFdD]?" },
   { name: "string", pattern: `"([^"\\\\]|\\\\["\\\\])*"|'([^'\\\\]|\\\\['\\\\])*'` },
 ], { lazy: true });

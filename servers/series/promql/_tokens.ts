@@ -9,7 +9,7 @@ const DIGITS = "\\d+(_\\d+)*";
 const DECIMAL = `(${DIGITS}(\\.(${DIGITS})?)?|\\.${DIGITS})([eE][+-]?${DIGITS})?`;
 const RULES: readonly TokenRule[] = [
   { name: "space", pattern: "[ \\t\\r\\n]+|#[^\\r\\n]*", skip: true },
-  { name: "number", pattern: `${DECIMAL}|0[xX][\\da-fA-F]+`.replaceAll("(", "(?:") },
+  { name: "number", pattern: `0[xX][\\da-fA-F]+|${DECIMAL}`.replaceAll("(", "(?:") },
   { name: "duration", pattern: "(?:\\d+(?:ms|[smhdwy]))+" },
   { name: "bad number", pattern: "\\.?\\d[\\w.]*" },
   { name: "word", pattern: "[a-zA-Z_:][\\w:]*", modes: ["main"] },

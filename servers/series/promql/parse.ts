@@ -241,7 +241,7 @@ class Parser {
   }
 
   #duration(read: () => Expr, context: string): Expr {
-    const tokens: Tokens = this.#tokens, first = tokens.index;
+    const tokens: Tokens = this.#tokens, first = tokens.mark();
     const starts = ["number", "duration", "(", "+", "-"].some((kind) => tokens.at(kind));
     if (!starts && !DURATION_FUNCTIONS.includes(tokens.key)) tokens.refuse(context, DURATION);
     const duration = read();
