@@ -3,7 +3,7 @@ import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { FakeTime } from "@std/testing/time";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { Database, MemoryFileSystem } from "../kv/mod.ts";
-import { MemoryChannelBackend } from "../web/memory_channel_backend.ts";
+import { MemoryChannelBackend } from "../web/mod.ts";
 import { LruCache, redisStore, TieredCache } from "./mod.ts";
 import { RedisServer } from "../servers/redis/mod.ts";
 import { RedisClient } from "./redis_client/mod.ts";

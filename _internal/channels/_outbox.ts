@@ -5,7 +5,7 @@ import type { ChannelHistory } from "./types.ts";
 
 /** How many bytes may wait for the store in one channel, and in all channels of a backend. */
 export const MAX_WAITING_BYTES = { channel: 16_777_216, backend: 67_108_864 } as const;
-/** What a waiting message costs beside its text. */
+/** The cost of a waiting message, beside its text. */
 export const MESSAGE_BYTES = 128;
 /** How many messages go into one append. */
 const MAX_BATCH = 100;

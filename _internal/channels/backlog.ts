@@ -1,7 +1,7 @@
 import { Deque } from "@std/data-structures/deque";
 import type { ChannelEntry } from "./types.ts";
 
-/** What a place in a queue costs beside its text. */
+/** The cost of a place in a queue, beside its text. */
 const ITEM_BYTES = 64;
 
 /** A notice for a subscriber. */
@@ -10,7 +10,7 @@ export interface Notice {
   readonly id: string;
 }
 
-/** What a subscriber is given. All subscribers of a channel share one entry object. */
+/** A message or a notice. All subscribers of a channel share one entry object. */
 export type Delivery = ChannelEntry | Notice;
 
 function sizeOf(delivery: Delivery): number {

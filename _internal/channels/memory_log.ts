@@ -12,7 +12,7 @@ import type { ChannelEntry } from "./types.ts";
 
 /** The size of all logs at which the least recently written are dropped, down to three quarters. */
 export const MAX_BYTES = 67_108_864;
-/** What an entry and a log cost beside their texts. */
+/** The cost of an entry and of a log, beside their texts. */
 const ENTRY_BYTES = 128;
 const LOG_BYTES = 512;
 /** How often an append looks for logs that have expired. */

@@ -4,14 +4,14 @@
  */
 import { formatTable } from "../../_internal/cli/table.ts";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
-import { CROWDS } from "../../web/tests/_test_crowds.ts";
+import { CROWDS } from "../../cache/tests/_test_crowds.ts";
 import { startRedis } from "../cache/_redis_server.ts";
 
 const HEAP_MIB = 256;
 
 async function measure(name: string, port: number, share: number): Promise<[number, number]> {
   const program = `
-    import { runCrowd } from "${import.meta.resolve("../../web/tests/_test_crowds.ts")}";
+    import { runCrowd } from "${import.meta.resolve("../../cache/tests/_test_crowds.ts")}";
     const [cpu, { rss }] = [process.cpuUsage(), process.memoryUsage()];
     await runCrowd(${JSON.stringify(name)}, ${port}, ${share});
     const { user, system } = process.cpuUsage(cpu);

@@ -9,7 +9,7 @@ import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { RedisServer } from "../../servers/redis/mod.ts";
-import { MemoryChannelBackend } from "../../web/memory_channel_backend.ts";
+import { MemoryChannelBackend } from "../../web/mod.ts";
 import { LruCache, TieredCache } from "../mod.ts";
 import { RedisClient } from "../redis_client/mod.ts";
 

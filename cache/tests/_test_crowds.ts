@@ -4,11 +4,8 @@ import { assert, assertEquals } from "@std/assert";
 import { record } from "../../_internal/testing/channel_contract.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
-import { RedisChannelBackend, RedisClient } from "../../cache/redis_client/mod.ts";
-import { App } from "../app.ts";
-import { EventChannel } from "../event_channel.ts";
-import { serve } from "../server/http1.ts";
-import { connectWebSocket, WebSocketRooms } from "../websocket/mod.ts";
+import { App, connectWebSocket, EventChannel, serve, WebSocketRooms } from "../../web/mod.ts";
+import { RedisChannelBackend, RedisClient } from "../redis_client/mod.ts";
 
 const times = (count, make) => Array.from({ length: count }, (_, index) => make(index));
 
