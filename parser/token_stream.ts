@@ -202,7 +202,19 @@ export class TokenStream<K extends string = string> {
     return this.#kinds[Math.min(this.#index + offset, this.#length - 1)]!;
   }
 
-  /** Whether the current token is of this kind. */
+  /**
+   * Whether the current token is of this kind.
+   *
+   * @example
+   * ```ts
+   * import { Lexer, TokenStream } from "@groundwork/std/parser";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const lexer = new Lexer([{ name: "number", pattern: /\d+/ }, { name: ";", literal: ";" }]);
+   * const stream = new TokenStream(lexer, "42;");
+   * assertEquals([stream.at("number"), stream.at(";")], [true, false]);
+   * ```
+   */
   at(name: K): boolean {
     if (this.#kind === END_TOKEN && !this.panicking) this.completions.add(name);
     return this.#kind === this.lexer.kind(name);

@@ -115,6 +115,7 @@ export type {
   Handler,
   UpgradedConnection,
 } from "../handler.ts";
+export type { SafeContent, SafeKind } from "../template/safe_content.ts";
 export type { HttpError } from "../http_error.ts";
 export type { SseEvent, SseOptions, SseStream } from "../sse.ts";
 export type { CacheRule, CacheRuleFile, ServeFileOptions } from "../static/types.ts";
