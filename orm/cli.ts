@@ -38,7 +38,7 @@ import {
   writeMigration,
 } from "./mod.ts";
 import { Shell } from "./shell.ts";
-import type { ValueKind } from "./dialect.ts";
+import type { ValueKind } from "./values/value_kind.ts";
 import { compareGuards, compareWithModels, makesModels } from "./migrations/check_database.ts";
 import { checkModelFiles } from "./migrations/check_model_files.ts";
 import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";

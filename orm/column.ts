@@ -9,7 +9,7 @@ import { BAD_QUERY } from "./base/options.ts";
 import { DECLARED_MAPPINGS } from "./values/mappings.ts";
 import type { TemporalValue } from "./values/temporal.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
-import type { ScalarKind, ValueKind } from "./dialect.ts";
+import type { ScalarKind, ValueKind } from "./values/value_kind.ts";
 import { DatabaseError } from "./errors.ts";
 import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
 import { DECLARED_VIEWS } from "./values/scales.ts";

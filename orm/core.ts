@@ -32,11 +32,11 @@ export {
   migrateUp,
   type MigrateUpOptions,
   migrateUpWithoutEngine,
-  type Migration,
   type MigrationStatus,
   migrationStatus,
   type TrialOptions,
 } from "./migrations/migrate.ts";
+export type { Migration } from "./migrations/migration.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export { open, type OpenOptions } from "./open.ts";
 

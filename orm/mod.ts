@@ -83,15 +83,8 @@ export {
   type IntervalOperand,
 } from "./values/dates.ts";
 export { Delete } from "./delete.ts";
-export type {
-  ArrayKind,
-  Dialect,
-  DriverValue,
-  JsonDialect,
-  ScalarKind,
-  ValueKind,
-  Wrapping,
-} from "./dialect.ts";
+export type { Dialect, DriverValue, JsonDialect, Wrapping } from "./dialect.ts";
+export type { ArrayKind, ScalarKind, ValueKind } from "./values/value_kind.ts";
 export type {
   Actor,
   Driver,
@@ -194,12 +187,12 @@ export {
   migrateUp,
   type MigrateUpOptions,
   migrateUpWithoutEngine,
-  type Migration,
   type MigrationStatus,
   migrationStatus,
   pushSchema,
   type TrialOptions,
 } from "./migrations/migrate.ts";
+export type { Migration } from "./migrations/migration.ts";
 export { migrationText } from "./migrations/schema_diff.ts";
 export { readMigrations, writeMigration } from "./migrations/migration_files.ts";
 export { model, type ModelClass } from "./model.ts";

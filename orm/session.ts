@@ -672,7 +672,8 @@ export abstract class Session implements Executor {
    * ```
    */
   async createTables(...tables: TableBase[]): Promise<void> {
-    const statements = this.dialect.createTables(tables);
+    const { dialect } = this;
+    const statements = [...dialect.createTables(tables), ...dialect.guardViews?.(tables) ?? []];
     await this.transaction(async (inner) => {
       for (const text of statements) await inner.execute({ text, parameters: [] }, false);
     });

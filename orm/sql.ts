@@ -2,7 +2,8 @@ import { temporalKindOf } from "./values/temporal.ts";
 import { refuseMembers } from "../_internal/refuse_members.ts";
 import { MISSING_IN_EXPRESSION } from "./base/missing_members.ts";
 import { isDated } from "./values/times.ts";
-import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
+import type { Dialect, DriverValue } from "./dialect.ts";
+import type { ValueKind } from "./values/value_kind.ts";
 import { DatabaseError } from "./errors.ts";
 
 /**

@@ -7,7 +7,7 @@ import { guarding } from "./base/options.ts";
 import { checkPortable } from "./values/portable_values.ts";
 import { MOMENTS, writeInstant } from "./values/times.ts";
 import type { ColumnDefinition } from "./column.ts";
-import type { ValueKind } from "./dialect.ts";
+import type { ValueKind } from "./values/value_kind.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Sql } from "./sql.ts";
 import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";

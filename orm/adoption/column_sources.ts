@@ -1,7 +1,7 @@
 import { labelsOf } from "../migrations/postgres_diff.ts";
 import { affinityOf, type ParsedColumn } from "../sqlite/sqlite_table.ts";
 import { isTimeType } from "../migrations/held_kinds.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import type { ModelSourceOptions } from "../migrations/model_source.ts";
 import { normalize } from "../sql_text/sql_tokens.ts";
 import { elementOf } from "../values/encode.ts";

@@ -1,7 +1,7 @@
 /** Finds the columns behind the names that plain SQL has in its text. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { ColumnDefinition } from "../column.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import type { Sql, SqlChunk } from "../sql.ts";
 
 /** The kinds that SQLite compares as they are stored. */

@@ -1,4 +1,4 @@
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import type { TableName } from "../sql.ts";
 
 /**

@@ -4,7 +4,8 @@ import { relationsIn } from "./relations_in.ts";
 import { fit } from "../statements/assignments.ts";
 import { namesIn, qualified } from "../sql_text/sql_tokens.ts";
 import { Column, type ColumnDefinition, type ReferenceOptions } from "../column.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Order } from "../expressions/order.ts";
 import { Sql } from "../sql.ts";
@@ -267,7 +268,14 @@ export function indexSql(
     const place = dialect.name === "sqlite"
       ? `${qualified({ name, schema: info.options.schema })} ON ${dialect.identifier(info.name)}`
       : `${dialect.identifier(name)} ON ${nameText(dialect, info)}`;
-    result.set(name, `CREATE ${unique}INDEX ${place} ${indexContent(dialect, index)}${where}`);
+    const statement = `CREATE ${unique}INDEX ${place} ${indexContent(dialect, index)}${where}`;
+    if ((result.get(name) ?? statement) !== statement) {
+      throw new DatabaseError(
+        "bad_query",
+        `Two indexes of ${info.name} are named ${name}: give one of them another name`,
+      );
+    }
+    result.set(name, statement);
   }
   return result;
 }

@@ -6,7 +6,8 @@
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { MOMENTS, readMoment } from "../values/times.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { inline } from "./schema_sql.ts";
 import { Sql } from "../sql.ts";
 import type { TableInfo } from "../table.ts";

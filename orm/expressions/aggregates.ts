@@ -3,7 +3,7 @@ import { checkOptions } from "../../_internal/options.ts";
 import { refuseExtra } from "./condition_checks.ts";
 import { markFraction, markSum, withAllDigits } from "../values/integer_sums.ts";
 import { BAD_QUERY } from "../base/options.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { expressionOf, raw, Sql, sql, type SqlChunk } from "../sql.ts";
 import { difference, EXTREMES, inKind, typed } from "../values/kinds.ts";
 import { comparable, text } from "./operands.ts";

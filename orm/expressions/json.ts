@@ -1,5 +1,6 @@
 /** The parts of JSON values. */
-import type { JsonDialect, ValueKind } from "../dialect.ts";
+import type { JsonDialect } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { Sql, value } from "../sql.ts";
 import { typed } from "../values/kinds.ts";

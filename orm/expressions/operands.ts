@@ -1,7 +1,8 @@
 /** Brings the sides of a comparison into the form in which the database compares them. */
 import { isNothing } from "./condition_checks.ts";
 import { isFractionFor } from "../values/integer_sums.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import {
   type DialectText,
@@ -26,7 +27,7 @@ import {
 } from "../values/kinds.ts";
 import { isNumberKind } from "../values/mappings.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
-import { inUnitOf, unrounded } from "../values/units.ts";
+import { exactWrite, inUnitOf, unrounded } from "../values/units.ts";
 
 /**
  * A value, an expression, or a query of one column.
@@ -86,8 +87,9 @@ function storedOperand(left: Sql, right: unknown, key: Key): Sql {
   if (isFractionFor(left, right)) return value(right);
 
   const { kind } = left;
+  const write = right instanceof Sql ? exactWrite(left) : undefined;
   if (!isKeyed(kind)) {
-    const given = valueFor(left, right);
+    const given = valueFor(left, right, write);
     if (right instanceof SqlSource && given.kind !== kind) {
       const row = comparedWith(left, raw("v").reads(given.kind!));
       return eachRow(
@@ -98,7 +100,7 @@ function storedOperand(left: Sql, right: unknown, key: Key): Sql {
     if (!(right instanceof Sql)) return given;
     return comparedWith(left, hasMilliseconds(kind) ? withNow(given, "compared") : enclosed(given));
   }
-  if (!(right instanceof SqlSource)) return keyed(valueFor(left, right), kind, key);
+  if (!(right instanceof SqlSource)) return keyed(valueFor(left, right, write), kind, key);
   return eachRow(right, (dialect) => key(dialect, kind)?.join("v"));
 }
 

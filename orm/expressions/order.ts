@@ -5,7 +5,6 @@ import { type DialectText, expressionOf, join, Sql } from "../sql.ts";
 import { enumerationOf, ranked } from "../values/enumerations.ts";
 import { isReversed } from "../values/units.ts";
 import { keyed, SORT_KEY } from "../values/keys.ts";
-import { text } from "./operands.ts";
 
 /**
  * An expression to sort by.
@@ -69,7 +68,7 @@ export class Order {
     const tail: DialectText | string = nulls !== undefined
       ? ` NULLS ${nulls}`
       : nullable || !(this.expression instanceof Column && this.expression.definition.notNull)
-      ? text((dialect) => dialect.nullOrder(direction))
+      ? { type: "dialect", render: (dialect) => dialect.nullOrder(direction) }
       : "";
     return new Sql([...sorted.chunks, ` ${direction}`, tail]);
   }

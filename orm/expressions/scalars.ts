@@ -1,6 +1,7 @@
 /** Choices among values, casts and the clock. */
 import { isFractionFor, markFraction, showsDigits, withAllDigits } from "../values/integer_sums.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { join, Sql, sql, value, valueFor } from "../sql.ts";
 import { conversionOf, kindOf, NOW, oneOf, typed, withoutSortKey } from "../values/kinds.ts";

@@ -21,6 +21,7 @@ const INSUFFICIENT_PRIVILEGE = "42501";
 /** The SQLSTATE of an `ALTER TABLE` while deferred triggers of the table are pending. */
 const OBJECT_IN_USE = "55006";
 
+const SEE_ALL_ROWS = "SET LOCAL row_security = off";
 const GUARDED =
   `SELECT oid::text, relname::text, relforcerowsecurity AND pg_has_role(relowner, 'USAGE'),
     row_security_active(oid) FROM pg_class WHERE relrowsecurity`;
@@ -31,6 +32,7 @@ const MENTIONS_SWITCH = /\bROW\s+LEVEL\s+SECURITY\b/i;
 const NEEDS_SWITCHES = /\bFORCE\s+ROW\s+LEVEL\s+SECURITY\b|^SAVEPOINT\b/i;
 /** Statements that read no rows, and that a savepoint around them would disturb. */
 const CONTROLS_SESSION = /^(?:SAVEPOINT|RELEASE|ROLLBACK|RESET|SET(?!\s+CONSTRAINTS))\b/i;
+const RESETS_SETTING = /^RESET\s+(?:ALL|row_security)\b/i;
 /** A block with a handler may swallow the failure. */
 const HANDLES_ERRORS = /^DO\b[^]*\bEXCEPTION\s+WHEN\b/i;
 const MAY_COMMIT = /^(?:CALL\b|DO\b[^]*\b(?:COMMIT|ROLLBACK)\b)/i;
@@ -118,7 +120,11 @@ class Lifts {
     const run = () => runStatement(this.#connection, statement);
     if (NEEDS_SWITCHES.test(text)) await this.restore();
     else if (HANDLES_ERRORS.test(text)) await this.#lift((name) => mentions(text, name));
-    if (CONTROLS_SESSION.test(text)) return await run();
+    if (CONTROLS_SESSION.test(text)) {
+      await run();
+      if (RESETS_SETTING.test(text)) await this.#connection.script(SEE_ALL_ROWS);
+      return;
+    }
 
     // Each round lifts at least one more table.
     for (;;) {
@@ -146,7 +152,7 @@ export async function seeingAllRows(
     return await apply((statement) => runStatement(connection, statement));
   }
 
-  await connection.script("SET LOCAL row_security = off");
+  await connection.script(SEE_ALL_ROWS);
   const lifts = new Lifts(connection);
   // A failure rolls the transaction back, and the lifts with it.
   await apply(lifts.run);

@@ -4,7 +4,7 @@ import { schemaParts } from "./_schema_parts.ts";
 import { statementsOf, stepOf } from "./_step.ts";
 import { describeSteps } from "./_trial.ts";
 import type { TrialSite } from "./_trial_site.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
 
 const dialectOf = (db: TrialSite) => db?.dialect.name ?? "sqlite";

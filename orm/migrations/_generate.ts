@@ -24,7 +24,7 @@ import { unmanagedTables, withoutTables } from "../adoption/unmanaged_tables.ts"
 import type { TrialSite } from "./_trial_site.ts";
 import { sqliteDialect } from "../sqlite/sqlite_dialect.ts";
 import { DatabaseError } from "../errors.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import type { Renames, SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
 /** Makes the migration from the schema that the migrations so far make to `models`, if any. */

@@ -9,7 +9,7 @@ import { withoutCasts } from "./_printed_text.ts";
 import { findRecreations } from "./_recreations.ts";
 import { describeHistory } from "./_trial.ts";
 import type { TrialSite } from "./_trial_site.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
 /** Counts the migrations up to the last that defines a policy, if later ones only re-create it. */

@@ -7,7 +7,7 @@
 import { FULL_NAME, IF, objectNameOf } from "./_postgres_names.ts";
 import { findRecreations } from "./_recreations.ts";
 import { statementsOf } from "./_step.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import { keyOf, lossesOf } from "./schema_diff.ts";
 
 const VIEW_STATEMENT = new RegExp(

@@ -34,6 +34,7 @@ const HAS_PLAIN_TYPE = `SELECT 1 FROM pg_attribute JOIN pg_type t ON t.oid = att
   WHERE attrelid = to_regclass($1) AND attname = $2::text AND typstorage = 'p'`;
 /** The SQLSTATEs of a change of a type, and of a drop, that another object prevents. */
 const IN_THE_WAY = ["0A000", "2BP01"];
+const SETS_PRIVILEGES = /^(?:GRANT|REVOKE|ALTER\b[^]*\bOWNER\s+TO)\b/i;
 const UNDEFINED_COLUMN = "42703";
 const HAS_ROW_SECURITY = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 const OWNS_GUARDED = `SELECT 1 FROM pg_class v, pg_class t
@@ -199,6 +200,21 @@ class Restoration {
     );
   }
 
+  /** Gives the objects that are back their privileges, so that a statement can change those for good. */
+  async settlePrivileges(): Promise<void> {
+    for (const [id, saved] of this.#saved) {
+      const { object, privileges } = saved;
+      if (privileges === undefined || !await readObject(this.#connection, object)) continue;
+
+      await naming(
+        object,
+        "restore",
+        () => restorePrivileges(this.#connection, object, privileges),
+      );
+      this.#saved.set(id, { ...saved, privileges: undefined });
+    }
+  }
+
   /** Restores all that was saved. */
   async finish(): Promise<void> {
     const all = [...this.#saved.values()].reverse();
@@ -255,6 +271,8 @@ export async function runRestoring(
       const manner = /\sCASCADE\s*;?$/i.test(statement.text) ? "cascade" : "drop";
       definitions.set(dropped, (await restoration.save(dropped.address, manner))?.definition);
     }
+
+    if (SETS_PRIVILEGES.test(statement.text)) await restoration.settlePrivileges();
 
     const live = created && definitions.get(created);
     if (typeof live === "string") {

@@ -16,7 +16,7 @@ import { statementsOf } from "./_step.ts";
 import { describeHistory } from "./_trial.ts";
 import type { TrialSite } from "./_trial_site.ts";
 import { BEFORE_BASELINE } from "./_underscore_tables.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import { keyOf, REBUILD } from "./schema_diff.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";

@@ -28,7 +28,8 @@ import {
 import { translate } from "../sqlite/sqlite_errors.ts";
 import { addFunctions } from "../sqlite/sqlite_functions.ts";
 import { prepareArrays } from "../sqlite/sqlite_rows.ts";
-import type { Dialect, DriverValue, ValueKind } from "../dialect.ts";
+import type { Dialect, DriverValue } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import type { SchemaDialect } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";

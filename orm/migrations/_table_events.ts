@@ -15,7 +15,7 @@ import { readTableChange } from "./_outside_tables.ts";
 import { FULL_NAME, IF, masked, NAME, objectNameOf } from "./_postgres_names.ts";
 import { listsIn } from "./_rule_records.ts";
 import { type RebasedStep, statementsOf, type StepConflict } from "./_step.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import { DECLARES, viewKeys } from "./views.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
 import { relationsIn } from "../ddl/relations_in.ts";

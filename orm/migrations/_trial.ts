@@ -12,7 +12,7 @@ import { declaredGuards } from "../ddl/declared_guards.ts";
 import { keyOf, NO_TRANSACTION, withLabelsFromStart } from "./schema_diff.ts";
 import { DatabaseError } from "../errors.ts";
 import { infoOf, type TableBase } from "../table.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import { memory } from "../sqlite/open_sqlite.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";

@@ -24,7 +24,8 @@ import type { Dialect } from "../dialect.ts";
 import { type SchemaDialect, withScratch } from "./schema_dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import type { Migration, TrialOptions } from "./migrate.ts";
+import type { TrialOptions } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 
 /** A database whose dialect runs trials in the chosen place; `undefined` for SQLite in memory. */
 export type TrialSite = Pick<Database, "dialect" | "exclusive"> | undefined;

@@ -10,7 +10,7 @@ import { FULL_NAME, objectNameOf } from "./_postgres_names.ts";
 import { keyOf, lossesOf, read } from "./schema_diff.ts";
 import { qualified } from "../sql_text/sql_tokens.ts";
 import type { Step } from "./_step.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
 import type { DriverConnection } from "../driver.ts";
 

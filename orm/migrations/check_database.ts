@@ -22,7 +22,8 @@ import { DatabaseError } from "../errors.ts";
 import { withHeldSizes } from "./held_kinds.ts";
 import type { Database } from "../database.ts";
 import type { TableBase } from "../table.ts";
-import type { Migration, TrialOptions } from "./migrate.ts";
+import type { TrialOptions } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 import type { SchemaDescription, SchemaDiff } from "../ddl/schema_description.ts";
 
 const MAY_GUARD = /\b(?:POLICY|SECURITY|security_\w+|check_option|CHECK\s+OPTION)\b/i;

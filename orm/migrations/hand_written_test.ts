@@ -282,3 +282,50 @@ Deno.test("An index on an expression needs a name, and a grant a known privilege
   const grants = { app: ["read"] } as never;
   assertThrows(() => table("t", { n: text() }, () => ({ grants })), DatabaseError, "privileges");
 });
+
+onBoth("Two indexes with one name are refused", async (db) => {
+  const pairs = table("pairs", { key: text(), rank: integer() }, (columns) => ({
+    indexes: [
+      { columns: [columns.key], unique: true, where: sql`rank = 1` },
+      { columns: [columns.key], unique: true, where: sql`rank = 2` },
+    ],
+  }));
+  await assertRejects(() => db.createTables(pairs), DatabaseError, "give one of them another name");
+  await assertRejects(() => generateMigration([], [pairs], "step", {}, db), DatabaseError, "name");
+});
+
+postgresTest("A privilege that a step changes stays changed on a re-created view", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  const modelsWith = (type: string) => {
+    const variants = table("variants", { stock: integer().databaseType(type) });
+    return [
+      variants,
+      orm.view("stocks", (q) => q.select({ stock: variants.stock }).from(variants)),
+    ];
+  };
+  const history: Migration[] = [];
+  await advance(db, history, modelsWith("integer"));
+  await db.script("GRANT SELECT, UPDATE ON stocks TO PUBLIC");
+
+  const next = (await generateMigration(history, modelsWith("bigint"), "x", {}, db))!;
+  const up = `${next.up}\nREVOKE UPDATE ON stocks FROM PUBLIC;\nGRANT INSERT ON stocks TO PUBLIC;`;
+  await migrateUp(db, [...history, { ...next, up }]);
+
+  const rows = await db.query(sql`SELECT privilege_type AS name FROM pg_class, aclexplode(relacl)
+    WHERE relname = 'stocks' AND grantee = 0 ORDER BY 1`);
+  assertEquals(rows, [{ name: "INSERT" }, { name: "SELECT" }]);
+});
+
+postgresTest("createTables() keeps a view within policies that were made by hand", async () => {
+  await using db = orm.open(await cluster.createDatabase());
+  const variants = variantsWith();
+  const viewOf = (name: string, options = {}) =>
+    orm.view(name, (q) => q.select({ sku: variants.sku }).from(variants), options);
+  await db.createTables(variants, viewOf("before"));
+  await db.script("ALTER TABLE variants ENABLE ROW LEVEL SECURITY");
+  await db.createTables(viewOf("after"), viewOf("open", { securityInvoker: false }));
+
+  const rows = await db.query(sql`SELECT relname::text AS name FROM pg_class
+    WHERE 'security_invoker=true' = ANY (reloptions)`);
+  assertEquals(rows, [{ name: "after" }]);
+});

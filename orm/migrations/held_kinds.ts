@@ -1,6 +1,6 @@
 import { quote } from "../sql_text/sql_tokens.ts";
 import type { DriverConnection } from "../driver.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import type {
   ColumnDescription,
   SchemaDescription,

@@ -49,21 +49,8 @@ import { DatabaseError } from "../errors.ts";
 import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
 import type { Renames } from "../ddl/schema_description.ts";
 import type { TableBase } from "../table.ts";
+import type { Migration } from "./migration.ts";
 import { schemaDialectOf } from "./schema_dialect.ts";
-
-/**
- * One migration, as it is kept in two files.
- *
- * @category Migrations
- */
-export interface Migration {
-  /** Its name, which starts with its number: `0001_users`. */
-  readonly name: string;
-  /** The statements that apply it. */
-  readonly up: string;
-  /** The statements that revert it. @default {it cannot be reverted} */
-  readonly down?: string;
-}
 
 /**
  * The state of a migration.

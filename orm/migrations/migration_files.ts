@@ -4,7 +4,7 @@ import { BAD_QUERY } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { compareNames } from "./_order.ts";
 import { NO_DOWN_FILE } from "./schema_diff.ts";
-import type { Migration } from "./migrate.ts";
+import type { Migration } from "./migration.ts";
 
 const UP = ".up.sql";
 const DOWN = ".down.sql";

@@ -223,15 +223,10 @@ export type { SelectionFields } from "../statements/mapper.ts";
 export type { Outcome } from "../statements/outcome.ts";
 export type { Change, ChangeResult, ChangeState, PreparedChange, RowChange } from "../change.ts";
 export type { Delete } from "../delete.ts";
+export type { Dialect, DriverValue, JsonDialect, Wrapping } from "../dialect.ts";
+export type { ArrayKind, ValueKind } from "../values/value_kind.ts";
 export type {
-  ArrayKind,
-  Dialect,
-  DriverValue,
-  JsonDialect,
-  ValueKind,
-  Wrapping,
-} from "../dialect.ts";
-export type {
+  Actor,
   DriverConnection,
   DriverQueryOptions,
   DriverResult,

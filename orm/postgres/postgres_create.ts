@@ -13,7 +13,7 @@ import {
 } from "../ddl/schema_sql.ts";
 import { quote, quoteText } from "../sql_text/sql_tokens.ts";
 import type { Dialect } from "../dialect.ts";
-import { TABLE, type TableBase } from "../table.ts";
+import { nameOf, TABLE, type TableBase } from "../table.ts";
 
 /** Creates an enum unless it exists: tables share it, and it outlives them. */
 export function createEnum(sql: string): string {
@@ -89,4 +89,23 @@ export function createStatements(dialect: Dialect, models: readonly TableBase[])
     ...tables.flatMap((table) => rowSecuritySql(dialect, table[TABLE])),
     ...grantSql("GRANT", models.flatMap((model) => declaredGrants(model[TABLE]))),
   ];
+}
+
+/** A query that has a row if a view reads a table with row-level security, at any depth. */
+const readsGuarded = (view: string) =>
+  `WITH RECURSIVE reached (id) AS (SELECT ${quoteText(view)}::regclass::oid
+    UNION SELECT refobjid FROM reached JOIN pg_rewrite r ON r.ev_class = id
+      JOIN pg_depend ON classid = 'pg_rewrite'::regclass AND objid = r.oid
+        AND refclassid = 'pg_class'::regclass)
+  SELECT 1 FROM reached JOIN pg_class c ON c.oid = id WHERE c.relrowsecurity`;
+
+/** The statements that keep new views within the policies which only the database knows of. */
+export function guardViews(dialect: Dialect, models: readonly TableBase[]): string[] {
+  return models.map((model) => model[TABLE])
+    .filter(({ view }) => view?.query && view.options?.securityInvoker === undefined)
+    .map((info) => {
+      const name = nameOf(info).prepare(dialect).text;
+      return `DO $guard$ BEGIN IF EXISTS (${readsGuarded(name)})
+        THEN ALTER VIEW ${name} SET (security_invoker=true); END IF; END $guard$`;
+    });
 }

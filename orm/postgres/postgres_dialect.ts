@@ -3,9 +3,10 @@ import { hasMilliseconds } from "../values/kinds.ts";
 import { qualified, quote } from "../sql_text/sql_tokens.ts";
 import { writeInstant, writeInterval } from "../values/times.ts";
 import { readArrayText } from "../wire/array_text.ts";
-import type { Dialect, DriverValue, ScalarKind, ValueKind } from "../dialect.ts";
+import type { Dialect, DriverValue } from "../dialect.ts";
+import type { ScalarKind, ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
-import { createStatements } from "./postgres_create.ts";
+import { createStatements, guardViews } from "./postgres_create.ts";
 
 const CAST_NAMES: Readonly<Record<Exclude<ScalarKind, "dynamic">, string>> = {
   // A safe integer has up to 53 bits.
@@ -82,6 +83,7 @@ export const postgresDialect: Dialect = {
     "AND a.attnum > 0 AND NOT a.attisdropped",
   explain: "EXPLAIN",
   createTables: (models) => createStatements(postgresDialect, models),
+  guardViews: (models) => guardViews(postgresDialect, models),
   identifier: quote,
   typeName(kind, precision, scale) {
     if (kind === "text") return 'text COLLATE "C"';

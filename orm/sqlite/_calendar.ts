@@ -2,7 +2,7 @@
 import { DAY_MS, daysInMonth, findTimeZone, toInstant } from "../../_internal/time_zone.ts";
 import { withoutKey } from "../values/decimal.ts";
 import { readInstant, readMoment, readStoredDay, writeMoment } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { readInterval } from "../wire/interval_text.ts";
 import { Interval } from "../wire/values.ts";
 

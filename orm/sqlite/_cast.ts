@@ -2,7 +2,7 @@
 import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../values/decimal.ts";
 import { elementOf } from "../values/encode.ts";
 import { isDated, readBoolean, writeTime } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { convertKind } from "./convert_kind.ts";
 import type { Interval } from "../wire/values.ts";
 import { intervalOf, momentOf, storedMoment } from "./_calendar.ts";

@@ -7,7 +7,7 @@
  */
 import { allTokensOf, quoteText, unquote } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, readMoment } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { type Columns, COMPARISON } from "./_definition_tokens.ts";
 import { PlainParser, type Rules, type Span } from "./_plain_parser.ts";
 import {

@@ -6,7 +6,7 @@
  */
 import { tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import { intervalLength, writeInterval } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { AFTER, ARITHMETIC, BEFORE, COMPARISON } from "./_definition_tokens.ts";
 import type { Columns, Definition, Rewritten } from "./_definition_tokens.ts";
 import { type OnDifference, reasonFor } from "./_differences.ts";

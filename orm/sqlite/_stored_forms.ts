@@ -9,7 +9,8 @@
  */
 import { quoteText } from "../sql_text/sql_tokens.ts";
 import { isDated, readInstant, writeInterval, writeMoment, writeTime } from "../values/times.ts";
-import type { ValueKind, Wrapping } from "../dialect.ts";
+import type { Wrapping } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 
 /** Goes around `day, (+ count` to add days. */
 export const ADDED_DAYS: Wrapping = ["date(", ") || ' days')"];

@@ -8,7 +8,7 @@ import {
   writeDecimal,
 } from "../values/decimal.ts";
 import { intervalLength } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { Interval } from "../wire/values.ts";
 import {
   addIntervals,

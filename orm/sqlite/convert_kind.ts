@@ -15,7 +15,7 @@ import {
   readMoment,
   writeMoment,
 } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { type SizedKind, writeLabel } from "./sqlite_sizes.ts";
 
 type Stored = number | bigint | string | Uint8Array;

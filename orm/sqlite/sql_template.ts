@@ -12,7 +12,8 @@ import { isDated, readInstant, writeDay, writeInterval, writeTime } from "../val
 import { lookUpNames, mayNameSpecial, PLAIN_KIND } from "../columns/bare_names.ts";
 import { CASE_WORDS, type TemplateParts, withUnicodeCase } from "../expressions/plain_case.ts";
 import { Column } from "../column.ts";
-import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
+import type { Dialect, Wrapping } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import {
   type DialectText,
   inferKind,

@@ -12,7 +12,8 @@ import {
 import { quote } from "../sql_text/sql_tokens.ts";
 import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
-import type { Dialect, DriverValue, ScalarKind, ValueKind, Wrapping } from "../dialect.ts";
+import type { Dialect, DriverValue, Wrapping } from "../dialect.ts";
+import type { ScalarKind, ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { conversionSql } from "./convert_kind.ts";
 import { kindComment, KINDS_VERSIONS, kindsMark } from "./sqlite_kinds.ts";

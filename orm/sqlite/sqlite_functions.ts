@@ -19,7 +19,7 @@ import {
   readTime,
   writeMoment,
 } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { convertKind } from "./convert_kind.ts";
 import { fitSize, readLabel } from "./sqlite_sizes.ts";
 import type { Interval } from "../wire/values.ts";

@@ -11,7 +11,7 @@
  * @module
  */
 import { allTokensOf, unquote } from "../sql_text/sql_tokens.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Renames, SchemaDescription } from "../ddl/schema_description.ts";
 import { isLimited, readLabel, type Size, type SizedKind, writeLabel } from "./sqlite_sizes.ts";

@@ -7,7 +7,7 @@
 import { decimalKey, fitWritten } from "../values/decimal.ts";
 import { elementOf } from "../values/encode.ts";
 import type { ColumnDefinition } from "../column.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 
 /** The limits of a column's values, or of their elements. It is empty if there are none. */
 export type Size = Pick<ColumnDefinition, "precision" | "scale" | "length">;

@@ -1,5 +1,5 @@
 import { itemsOf, normalize, tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import {
   commentedKinds,
   impliedKind,

@@ -4,7 +4,8 @@
  * the third.
  */
 import type { Driver, DriverConnection } from "../driver.ts";
-import { migrateUp, type Migration } from "../migrations/migrate.ts";
+import { migrateUp } from "../migrations/migrate.ts";
+import type { Migration } from "../migrations/migration.ts";
 import { Database } from "../database.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import { SqliteDriver } from "../sqlite/sqlite_driver.ts";

@@ -3,7 +3,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { calculateDecimals } from "../values/decimal.ts";
 import { check, checkStep, fitDecimal } from "../values/encode.ts";
 import { intervalLength, readMoment, writeInstant, writeTime } from "../values/times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "../values/value_kind.ts";
 import * as orm from "../mod.ts";
 import { postgresDialect } from "../postgres/postgres_dialect.ts";
 import { portable } from "../sqlite/sqlite_portable.ts";

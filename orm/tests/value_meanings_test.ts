@@ -243,3 +243,36 @@ databaseTest("A key that refers to another table must be given", async (db) => {
   }
   assertEquals(await db.insert(c).values({ userId: 1 }).run(), 1);
 });
+
+const cents = () =>
+  integer().mapped({ read: (n) => n / 100, write: (n: number) => Math.round(n * 100) });
+
+databaseTest("A placeholder refuses what a comparison or a sum would round", async (db) => {
+  const lines = table("lines", { price: cents(), state: orm.enumeration("draft", "sent") });
+  await db.createTables(lines);
+  const given = orm.placeholder<never>("given");
+  await db.insert(lines).values({ price: given, state: "sent" }).prepare().run({ given: 19.991 });
+
+  const prices = db.select({ price: lines.price }).from(lines);
+  const atLeast = prices.where(orm.gte(lines.price, given)).prepare();
+  assertEquals(await atLeast.find({ given: 0.1 + 0.2 }), [{ price: 19.99 }]);
+  assertEquals(await codeOf(() => atLeast.find({ given: 19.991 })), "bad_value");
+
+  const raised = db.select({ price: orm.add(lines.price, given) }).from(lines).prepare();
+  assertEquals(await raised.find({ given: 0.01 }), [{ price: 20 }]);
+  assertEquals(await codeOf(() => raised.find({ given: 0.004 })), "bad_value");
+
+  const since = prices.where(orm.gte(lines.state, given)).prepare();
+  assertEquals(await since.find({ given: "draft" }), [{ price: 19.99 }]);
+  assertEquals(await codeOf(() => since.find({ given: "snet" })), "bad_value");
+});
+
+databaseTest("A query's number is stored in the unit of a mapped column", async (db) => {
+  const lines = table("lines", { count: integer(), total: cents() });
+  await db.createTables(lines);
+  await db.insert(lines).values({ count: 3 }).run();
+
+  const total = orm.value(db.select({ sum: orm.sum(lines.count) }).from(lines));
+  const rows = await db.insert(lines).values({ total }).returning().find();
+  assertEquals(rows, [{ count: null, total: 3 }]);
+});

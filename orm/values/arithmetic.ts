@@ -10,7 +10,8 @@ import { adapted, kindOf, spelled, typed, widerKind, withoutSortKey } from "./ki
 import { asOperand, asPostgresOperand, BINDING } from "./precedence.ts";
 import { fixedScale, SCALES } from "./scales.ts";
 import { isDated } from "./times.ts";
-import type { Dialect, ValueKind } from "../dialect.ts";
+import type { Dialect } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { cast, type Operand } from "../expressions.ts";
 import {

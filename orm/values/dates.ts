@@ -6,7 +6,7 @@ import { asPostgresOperand } from "./precedence.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import { isDated } from "./times.ts";
 import { subtract } from "./arithmetic.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { caseWhen, eq } from "../expressions.ts";
 import { readInterval } from "../wire/interval_text.ts";

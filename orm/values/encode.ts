@@ -2,7 +2,7 @@ import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { roundDecimal, writeDecimal } from "./decimal.ts";
 import { temporalKindOf, temporalText } from "./temporal.ts";
 import { isFar, writeDay, writeInstant, writeInterval, writeTime } from "./times.ts";
-import type { ScalarKind, ValueKind } from "../dialect.ts";
+import type { ScalarKind, ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import { Interval } from "../wire/values.ts";
 import { describe } from "../sql.ts";

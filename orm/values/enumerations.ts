@@ -71,13 +71,24 @@ function translated(
 export function ranked(expression: Sql, enumeration: Enumeration | undefined): Sql {
   if (enumeration === undefined) return expression;
 
-  const { values } = enumeration;
+  const checked = checkedAmong(expression, enumeration.values);
+  return translated(checked, enumeration, (text, at) => `WHEN ${text} THEN ${at}`);
+}
+
+/** Refuses a constant that is not among the values, and makes a placeholder do so. */
+function checkedAmong(expression: Sql, values: readonly string[]): Sql {
   const [only, more] = expression.chunks;
-  const isConstant = typeof only === "object" && only.type === "parameter" && more === undefined;
-  if (isConstant && !values.includes(only.value as string)) {
+  if (typeof only !== "object" || more !== undefined) return expression;
+
+  const check = (content: unknown) => {
+    if (values.includes(content as string)) return content;
     throw new DatabaseError("bad_value", `The value must be one of ${values.join(", ")}`);
-  }
-  return translated(expression, enumeration, (text, at) => `WHEN ${text} THEN ${at}`);
+  };
+  if (only.type === "parameter") check(only.value);
+  if (only.type !== "placeholder") return expression;
+
+  const write = (content: unknown) => check(only.write ? only.write(content) : content);
+  return new Sql([{ ...only, write }], expression.kind);
 }
 
 /** The value for a result of {@linkcode ranked}. */

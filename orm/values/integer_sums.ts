@@ -5,7 +5,7 @@
  * @module
  */
 import { INTEGER_IN_UNITS } from "./mappings.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import type { Sql, SqlChunk } from "../sql.ts";
 
 const MARKED = new WeakSet<Exclude<SqlChunk, string>>();

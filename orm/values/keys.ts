@@ -1,6 +1,7 @@
 /** Keys: the forms in which SQLite compares and sorts the values that it stores as text. */
 import { withPlainList } from "./kinds.ts";
-import type { Dialect, ValueKind, Wrapping } from "../dialect.ts";
+import type { Dialect, Wrapping } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { dialectText, Sql, SqlSource } from "../sql.ts";
 
 /** Chooses the texts around a value that make its key. */

@@ -6,7 +6,7 @@
  */
 import { DECIMAL_FRACTIONS, markFraction, withAllDigits } from "./integer_sums.ts";
 import { isDated, MOMENTS } from "./times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import {
   type DialectText,
   dialectText,

@@ -15,6 +15,7 @@ import {
 import {
   additiveMapping,
   constantFor,
+  exactWrite,
   inUnitOf,
   isPlainNumber,
   leftInUnitOf,
@@ -25,7 +26,7 @@ import {
   unrounded,
 } from "./units.ts";
 import { Column } from "../column.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { cast } from "../expressions.ts";
 import { Sql, value, valueFor } from "../sql.ts";
 
@@ -130,8 +131,8 @@ function isPlaceholder({ chunks: [only, more] }: Sql): boolean {
 /** The right side of a sum, in the unit of the left. */
 function termFor(left: Sql, right: unknown): unknown {
   if (isFractionFor(left, right)) return right;
-  const isValue = !(right instanceof Sql) || isPlaceholder(right);
-  return isValue ? unrounded(left, right) ?? valueFor(left, right) : inUnitOf(left, right);
+  if (!(right instanceof Sql)) return unrounded(left, right) ?? valueFor(left, right);
+  return isPlaceholder(right) ? valueFor(left, right, exactWrite(left)) : inUnitOf(left, right);
 }
 
 /** The right side of a product. A constant is a number of times, which has no unit. */

@@ -7,7 +7,7 @@
  * @module
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import type { Codec, Sql } from "../sql.ts";
 import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
 

@@ -4,7 +4,7 @@
  */
 import { elementOf } from "./encode.ts";
 import { isFar } from "./times.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 
 /** PostgreSQL's limits for `numeric`. */

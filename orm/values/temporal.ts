@@ -1,5 +1,5 @@
 /** Temporal's classes as values of columns. They are known by their tags, since a runtime may lack them. */
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 
 /**
  * An instance of a class of `Temporal`, for compilers with or without its declarations.

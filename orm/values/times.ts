@@ -1,4 +1,4 @@
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { readDuration, readInterval } from "../wire/interval_text.ts";
 import { Interval } from "../wire/values.ts";
 

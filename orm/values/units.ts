@@ -10,9 +10,10 @@
  */
 import type { ColumnDefinition } from "../column.ts";
 import { areTied } from "../columns/references.ts";
-import type { ValueKind } from "../dialect.ts";
+import type { ValueKind } from "./value_kind.ts";
 import { DatabaseError } from "../errors.ts";
 import {
+  type Codec,
   dialectText,
   FIELDS_OF_VALUES,
   innerValue,
@@ -190,6 +191,19 @@ export function unrounded(target: Sql, number: unknown): Sql | undefined {
     : asDouble(value(stored, "real"));
 }
 
+/** Converts the value of a placeholder. Its SQL is fixed, so a value that would be rounded is refused. */
+export function exactWrite(target: Sql): Codec["write"] | undefined {
+  const { codec } = target;
+  return codec && ((content) => {
+    if (unrounded(target, content) === undefined) return codec.write(content);
+    throw new DatabaseError(
+      "bad_value",
+      `Cannot use ${content} for a placeholder, since the mapping would round it. ` +
+        "Round it first, or write the number in place of the placeholder",
+    );
+  });
+}
+
 function asDouble(number: Sql): Sql {
   const type = dialectText((dialect) => dialect.castName("real"));
   return sql`CAST(${number} AS ${type})`.reads("real");
@@ -307,8 +321,9 @@ export function inUnitOf(target: Sql, given: unknown, isCompared = false): unkno
   const factor = factorBetween(target, field);
   if (factor === 1) return given;
 
-  const isDecimal = target.kind === "numeric" || field.kind === "numeric";
-  const result = rescaled(innerValue(given, field.kind), factor, isDecimal);
+  const { kind } = field.kind === undefined ? FIELDS_OF_VALUES.get(field) ?? field : field;
+  const isDecimal = target.kind === "numeric" || kind === "numeric";
+  const result = rescaled(new Sql(innerValue(given, kind).chunks, kind), factor, isDecimal);
   if (isCompared && result.kind === "real" && isInteger(target)) return withoutNoise(result);
   if (!isDecimal || target.kind === "numeric") return result;
   // A decimal is converted first, since 19.99 * 100 is less than 1999 in doubles.

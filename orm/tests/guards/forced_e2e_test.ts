@@ -48,3 +48,18 @@ postgresTest("An owner can widen a foreign key to a table whose rows it cannot s
     }
   }
 });
+
+postgresTest("A migration still sees every row after `RESET ALL`", async () => {
+  const url = new URL(await cluster.createDatabase());
+  await using superuser = await PostgresConnection.connect(url.href);
+  await superuser.script(OWNER);
+  url.username = url.password = "forced_owner";
+  await using db = open(url.href);
+
+  const first = (await generateMigration([], modelsOf("integer", "integer"), "start", {}, db))!;
+  await migrateUp(db, [first]);
+  await superuser.script("INSERT INTO tickets VALUES (1)");
+  await migrateUp(db, [first, { name: "0002_x", up: "RESET ALL; UPDATE tickets SET id = 2;" }]);
+
+  assertEquals((await superuser.query("SELECT id FROM tickets")).rows, [{ id: 2 }]);
+});
