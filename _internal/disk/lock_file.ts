@@ -87,7 +87,9 @@ export function lockFile(path: string, options: LockOptions = {}): StorageLock |
       isTaken = file.tryLockSync(true);
     } catch (error) {
       file.close();
-      if (options.optional) return { release() {} };
+      // Without the program `flock`, the volume may well have locks, and a holder.
+      const lacksProgram = (error as { code?: string }).code === "unsupported";
+      if (options.optional && !lacksProgram) return { release() {} };
       throw error;
     }
     if (!isTaken) {
@@ -128,7 +130,12 @@ export function holdAsReader(path: string): StorageLock | undefined {
   } catch {
     file = Deno.openSync(path);
   }
-  if (!file?.tryLockSync(true)) return void file?.close();
+  try {
+    if (!file?.tryLockSync(true)) return void file?.close();
+  } catch (error) {
+    file?.close();
+    throw error;
+  }
   return {
     release() {
       file.unlockSync();

@@ -18,11 +18,16 @@ const PROGRAM = `
   import "./node/features.js";
   import { Deno } from "./node/deno.js";
   globalThis.Deno = Deno;
-  const { lockFile } = await import("./disk/lock_file.js");
+  const { holdAsReader, lockFile } = await import("./disk/lock_file.js");
   const [path, mode] = workerData ?? process.argv.slice(2);
   const take = () => lockFile(path, { excludeLevelDb: true });
   const show = (lock) => typeof lock === "object" ? "taken" : "held";
-  if (!isMainThread) parentPort.postMessage(show(take()));
+  if (mode === "refused") {
+    const tries = [take, () => lockFile(path, { optional: true }), () => holdAsReader(path)];
+    const results = tries.map(async (run) => show(run())).map((result) => result.catch(String));
+    console.log((await Promise.all(results)).join("|"));
+    process.stdin.resume();
+  } else if (!isMainThread) parentPort.postMessage(show(take()));
   else {
     const lock = take();
     const results = [show(lock)];
@@ -142,17 +147,14 @@ Deno.test("`lockFile()` holds between containers in which Node.js is process 1",
   assertEquals(lockFile(rig.path), 1);
 });
 
-Deno.test("`lockFile()` on Node.js falls back to a socket where it cannot run `flock`", {
+Deno.test("`lockFile()` on Node.js refuses where it cannot run `flock`", {
   ignore: ignore || Deno.build.os !== "linux" || !works("node", ...NO_CHILDREN, "-e", "0"),
 }, async () => {
   await using rig = new Rig();
-  const node = (mode?: string) => rig.node(mode, ["node", ...NO_CHILDREN]);
-  const lock = rig.take();
-  assertEquals(await node(), "held");
-  lock.release();
-  assertEquals([await node("again"), await node()], ["taken,taken", "held"]);
-  await rig.killAll();
-  assertEquals(await node(), "taken");
+  const refusal = `Error: Cannot lock ${rig.path}: Node.js needs to run the program "flock", ` +
+    "so start Node.js with --allow-child-process";
+  const results = await rig.node("refused", ["node", ...NO_CHILDREN]);
+  assertEquals(results.split("|"), [refusal, refusal, refusal]);
 });
 
 Deno.test("`lockFile()` excludes a worker of Deno, and can remove its file", async () => {

@@ -5,12 +5,13 @@
  * - Linux: such a lock belongs to the open file, not to a process. The `flock` program (util-linux,
  *   BusyBox) inherits our descriptor, locks it and exits; the lock stays until we close the file.
  * - macOS and the BSDs: `open` takes the lock when given `O_EXLOCK`.
- * - Linux where the program cannot be run: see {@linkcode lockBySocket}.
+ *
+ * Where the program cannot be run, locking fails: no other lock would keep out those who use it.
  */
 import * as fs from "node:fs";
-import { createServer } from "node:net";
 import process from "node:process";
 import { requireBuiltIn } from "../built_in.ts";
+import { KindError } from "../coded_error.ts";
 
 /** Releases a lock. */
 export type Unlock = () => void;
@@ -18,8 +19,6 @@ export type Unlock = () => void;
 const O_EXLOCK = 0x20;
 const HAS_O_EXLOCK = /^darwin$|bsd$/;
 const CANNOT_RUN = new Set(["ENOENT", "EACCES", "EPERM", "ERR_ACCESS_DENIED"]);
-
-let hasWarned = false;
 
 function codeOf(error: unknown): string {
   return (error as { code?: string }).code ?? "";
@@ -31,8 +30,12 @@ export function tryFlock(fd: number, path: string | URL): Unlock | undefined {
   try {
     if (!runFlock(fd, "-xn")) return undefined;
   } catch (error) {
-    if (process.platform !== "linux" || !CANNOT_RUN.has(codeOf(error))) throw error;
-    return lockBySocket(fd, path);
+    if (!CANNOT_RUN.has(codeOf(error))) throw error;
+    const remedy = codeOf(error) === "ERR_ACCESS_DENIED"
+      ? "start Node.js with --allow-child-process"
+      : "install util-linux or BusyBox";
+    const message = `Cannot lock ${path}: Node.js needs to run the program "flock", so ${remedy}`;
+    throw new KindError("unsupported", message, { cause: error });
   }
   return () => {
     try {
@@ -67,43 +70,5 @@ function lockByOpening(path: string | URL): Unlock | undefined {
   } catch (error) {
     if (codeOf(error) === "EAGAIN") return undefined;
     throw error;
-  }
-}
-
-/**
- * The fallback for images without `flock`: an abstract socket named after the file, which the
- * kernel also gives to one holder and releases. Only others that use the fallback in the same
- * network namespace see it, hence the warning. A real `flock` in this PID namespace is respected.
- */
-function lockBySocket(fd: number, path: string | URL): Unlock | undefined {
-  const { dev, ino } = fs.fstatSync(fd, { bigint: true });
-  if (hasFlock(fd, ino)) return undefined;
-  const server = createServer((socket) => socket.destroy()).on("error", () => {}).unref();
-  // The address is bound before `listen()` returns; only the events come later.
-  server.listen({ path: `\0groundwork-lock-${dev}-${ino}`.padEnd(108, "-"), exclusive: true });
-  if (!server.listening) return undefined;
-  if (!hasWarned) {
-    hasWarned = true;
-    process.emitWarning(
-      `Cannot run "flock", so the lock on ${path} does not exclude Deno or other containers. ` +
-        "Install util-linux or BusyBox.",
-      { code: "GROUNDWORK_WEAK_LOCK" },
-    );
-  }
-  return () => void server.close();
-}
-
-/** Tells whether the process that wrote its ID into a lock file has an `flock` on it. */
-function hasFlock(fd: number, ino: bigint): boolean {
-  const text = new Uint8Array(20);
-  const pid = Number.parseInt(
-    String.fromCharCode(...text.subarray(0, fs.readSync(fd, text, 0, 20, 0))),
-  );
-  try {
-    // Not by device: on overlay and Btrfs volumes the table has another number than `stat`.
-    return new RegExp(`FLOCK +\\w+ +WRITE +${pid} +\\w+:\\w+:${ino} `)
-      .test(fs.readFileSync("/proc/locks", "latin1"));
-  } catch {
-    return false; // `/proc` is not mounted, or may not be read
   }
 }
