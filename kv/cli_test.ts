@@ -165,8 +165,8 @@ ifAllowed.test("`kv set --ttl` makes a database whose entries end", () =>
     await new Promise((resolve) => setTimeout(resolve, 5));
     assertEquals((await db("scan")).output, "b\t1\n");
     const { output } = await db("export");
-    assertMatch(output, /^{"key":"b","value":"1","expires":\d+}\n$/);
-    assertEquals((await db("get", "b", "--json")).output, output);
+    assertMatch(output, /^{"format".*\n{"key":"b","value":"1","expires":\d+}\n{"end".*\n$/);
+    assertEquals((await db("get", "b", "--json")).output, `${output.split("\n")[1]}\n`);
     const copy = `${path}-copy`;
     const plain = await any(["--data", copy, "import"], bytes(output));
     assertEquals(plain.code, 1);

@@ -451,6 +451,11 @@ export function encodeBehind<T>(prefix: Uint8Array, codec: Codec<T>, value: T): 
   }
 }
 
+/** Encodes a value that goes straight to the database, so that its bytes may share a buffer. */
+export function encodePooled<T>(codec: Codec<T>, value: T): Uint8Array {
+  return append in codec ? encodeBehind(EMPTY, codec, value) : codec.encode(value);
+}
+
 function appending<T>(
   name: string,
   write: (out: ByteWriter, value: T) => void,
@@ -459,7 +464,7 @@ function appending<T>(
   const codec: AppendingCodec<T> = {
     name,
     [append]: write,
-    encode: (value) => encodeBehind(EMPTY, codec, value),
+    encode: (value) => encodeBehind(EMPTY, codec, value).slice(),
     decode,
   };
   return codec;

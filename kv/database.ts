@@ -26,6 +26,7 @@ import { openToRead } from "./recovery/read_only.ts";
 import { type ManifestState, readManifest } from "./recovery/manifest.ts";
 import { recover, refuseOrphans } from "./recovery/recovery.ts";
 import { destroy, repair, type RepairReport } from "./recovery/repair.ts";
+import { decodingReaders } from "./reads/decoding_readers.ts";
 import { KeySource, PairSource, ValueSource } from "./reads/scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./recovery/version.ts";
 import { requireZstd } from "./tables/table_builder.ts";
@@ -137,16 +138,10 @@ export interface DatabaseOptions {
    */
   readonly compaction?: "thread" | "worker";
   /**
-   * Throws a `DatabaseOptionsError` if a transaction's function writes through the database instead
-   * of the transaction. Otherwise such a write takes effect outside the transaction, and the first
-   * one causes a warning.
-   *
+   * Returns keys and values of up to 2 KiB as views of a shared buffer, like Node.js' small
+   * `Buffer`s. Reading bytes is faster, but a result's `.buffer` then holds other entries, which
+   * `structuredClone()` and `postMessage()` pass on.
    * @default {false}
-   */
-  readonly strictTransactions?: boolean;
-  /**
-   * Whether keys and values of up to 2 KiB are returned as views of a shared buffer, like Node.js'
-   * small `Buffer`s. Default `true`. With `false`, a result's `.buffer` holds no other entry.
    */
   readonly pooledReads?: boolean;
   /** The file system. Default: the machine's. */
@@ -187,7 +182,6 @@ const OPEN_RULES: OptionRules<DatabaseOptions> = {
   ttl: "boolean",
   retainLogBytes: integer(0),
   compaction: oneOf("thread", "worker"),
-  strictTransactions: "boolean",
   pooledReads: "boolean",
   fileSystem: "object",
   clock: "clock",
@@ -220,7 +214,7 @@ function engineOptions(options: DatabaseOptions): EngineOptions {
     flushWorker: options.compaction === "worker",
     // A worker would exceed a budget of memory, and would keep a simulation from replaying.
     adaptsToLoad: (options.compaction ?? memoryBytes ?? options.fileSystem) === undefined,
-    pooledReads: options.pooledReads,
+    pooledReads: options.pooledReads ?? false,
     clock: options.clock ?? callerClock,
   };
 }
@@ -316,7 +310,7 @@ function lockExisting(
  *
  * The folder is locked while the database is open, and a process that dies releases the lock.
  * Locking works between Deno and Node.js, between workers, and between containers that share a
- * volume. On Linux, Node.js needs the `flock` program for that, and Node.js 20 does not lock out
+ * volume. On Linux, Node.js opens no folder without the `flock` program, and Node.js 20 does not lock out
  * LevelDB itself. The commands of `groundwork kv` that only read also work while a program has the
  * database open.
  *
@@ -349,13 +343,14 @@ export class Database implements AsyncDisposable {
   /** What tells the watchers, while there are any. */
   #watching: Disposable | undefined;
   readonly #transactions: TransactionManager;
-  readonly #outerWrites: OuterWrites;
+  readonly #outerWrites = new OuterWrites();
 
-  private constructor(engine: Engine, isStrict = false) {
+  private constructor(engine: Engine) {
     const { clock } = engine.options;
     this.#engine = engine;
-    addOwner(this, engine.files.path);
-    this.#outerWrites = new OuterWrites(isStrict);
+    const { path, fs } = engine.files;
+    addOwner(this, { path, fileSystem: fs instanceof RealFileSystem ? undefined : fs });
+    decodingReaders.set(this, engine);
     this.#transactions = new TransactionManager(this, clock, this.#outerWrites, (recorder) => {
       engine.recorder = recorder;
     });
@@ -393,7 +388,6 @@ export class Database implements AsyncDisposable {
         options.readOnly
           ? openToRead(path, fs, settings, (state) => comparatorOf(options, state))
           : openToWrite(path, fs, settings, options),
-        options.strictTransactions,
       );
     } catch (error) {
       throw withAdvice(error, path, options.ttl);
@@ -602,7 +596,7 @@ export class Database implements AsyncDisposable {
 
   #write(operations: readonly Operation[], options: WriteOptions | undefined): Promise<void> {
     try {
-      this.#outerWrites.check(operations);
+      this.#outerWrites.check();
       if (Array.isArray(operations)) operations.forEach((item) => checkOwner(this, item));
     } catch (error) {
       return Promise.reject(error);
@@ -746,7 +740,7 @@ export class Database implements AsyncDisposable {
    */
   async ingest(run: SortedRun, options: LongOptions = {}): Promise<number> {
     options = checkOptions("ingest()", options, LONG_RULES, POLICY);
-    this.#outerWrites.check([]);
+    this.#outerWrites.check();
     const before = this.#ingests;
     const mine = before.then(() => ingest(this.#engine, run, options.signal));
     this.#ingests = mine.then(() => {}, () => {});
@@ -847,7 +841,7 @@ export class Database implements AsyncDisposable {
    * Runs a function as a transaction and commits what it wrote, all or nothing, once it has
    * returned; when it throws, nothing is written and its error passes on. Until the commit, only
    * the function sees its writes. After a conflict it runs again, so it should have no other side
-   * effects. Write through the transaction only, and keep it short: it holds a snapshot, and it
+   * effects. A write through the database inside it fails with a `DatabaseOptionsError`. Keep it short: it holds a snapshot, and it
    * conflicts if others commit more than 65,536 keys, or 16 MiB of keys, while it runs.
    *
    * Throws `TransactionConflictError` when it still conflicts after `retries`, the reason of

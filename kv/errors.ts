@@ -387,7 +387,7 @@ export class TransactionConflictError extends KvError {
           showKey(key)
         }, which it has ${use}, was written meanwhile`,
     );
-    this.key = key;
+    this.key = key && new Uint8Array(key);
     this.use = use;
   }
 }

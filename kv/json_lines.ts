@@ -5,9 +5,14 @@
  * object with their base64 (RFC 4648, section 4), so that every database comes back byte for byte:
  *
  * ```json ignore
+ * {"format":"groundwork-kv","version":1}
  * {"key":"ada","value":"1815"}
  * {"key":{"base64":"/wA="},"value":""}
+ * {"end":"groundwork-kv"}
  * ```
+ *
+ * The first and the last line tell a whole export from one that was cut off. A file that another
+ * program writes needs neither.
  *
  * What is read may also have `{"hex": "ff00"}`. An entry whose life ends has `expires`, in
  * milliseconds since the epoch.
@@ -61,6 +66,11 @@ export interface ImportOptions {
 
 const EXPORT_RULES: OptionRules<ExportOptions> = { ...ITERATOR_RULES, onProgress: "function" };
 const IMPORT_RULES: OptionRules<ImportOptions> = { signal: "signal", onProgress: "function" };
+const FORMAT = "groundwork-kv";
+const VERSION = 1;
+const HEADER = JSON.stringify({ format: FORMAT, version: VERSION });
+const END = JSON.stringify({ end: FORMAT });
+const CUT_OFF = `the export was cut off: it lacks its last line, ${END}`;
 const CHUNK_BYTES = 65_536;
 const BATCH_BYTES = 262_144;
 const BATCH_OPERATIONS = 1_000;
@@ -132,16 +142,41 @@ function parseLine(line: string): unknown {
   }
 }
 
-/**
- * Parses a line into a put. Throws `EncodingError` if it is invalid.
- *
- * @internal
- */
-export function fromJsonLine(line: string): PutOperation {
+function objectOf(line: string): Record<string, unknown> {
   const parsed = parseLine(line) as Record<string, unknown> | null;
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
     throw new EncodingError("json lines", "it is not an object");
   }
+  return parsed;
+}
+
+/**
+ * Reads the lines of one or several exports, and of files without a header.
+ *
+ * @internal
+ */
+export class LineReader {
+  /** Whether an export has begun and not ended. */
+  isInExport = false;
+
+  /** Returns a line's entry, or nothing for a header or an end line. Throws `EncodingError`. */
+  read(line: string): PutOperation | undefined {
+    const parsed = objectOf(line);
+    const isFrame = !("key" in parsed) && (parsed.format === FORMAT || parsed.end === FORMAT);
+    if (!isFrame) return putOf(parsed);
+
+    const isHeader = parsed.format === FORMAT;
+    if (isHeader && this.isInExport) throw new EncodingError("json lines", CUT_OFF);
+    if (isHeader && parsed.version !== VERSION) {
+      const reason = `the export has version ${parsed.version}: import it with a later release`;
+      throw new EncodingError("json lines", reason);
+    }
+    this.isInExport = isHeader;
+    return undefined;
+  }
+}
+
+function putOf(parsed: Record<string, unknown>): PutOperation {
   if ("ttl" in parsed) {
     throw new EncodingError(
       "json lines",
@@ -160,7 +195,7 @@ export function fromJsonLine(line: string): PutOperation {
 
 /**
  * The entries of a range as JSON Lines, in chunks of about 64 KiB, as they are when iteration
- * begins. Throws the iterator's errors, and a `LimitError` for a value that is too large for a
+ * begins, between a header and an end line. Throws the iterator's errors, and a `LimitError` for a value that is too large for a
  * line.
  *
  * @example
@@ -171,7 +206,7 @@ export function fromJsonLine(line: string): PutOperation {
  * await using db = await Database.open(await Deno.makeTempDir());
  * await db.put(new TextEncoder().encode("ada"), Uint8Array.of(255));
  * const text = await new Response(ReadableStream.from(exportJsonLines(db))).text();
- * assertEquals(text, '{"key":"ada","value":{"base64":"/w=="}}\n');
+ * assertEquals(text.split("\n")[1], '{"key":"ada","value":{"base64":"/w=="}}');
  *
  * await using copy = await Database.open(await Deno.makeTempDir());
  * await importJsonLines(copy, new Response(text).body!);
@@ -191,17 +226,19 @@ export async function* exportJsonLines(
   using iterator = db.iterator({ ...range, snapshot });
   let entries = 0;
   let bytes = 0;
-  for (let lines = "";;) {
+  let lines = `${HEADER}\n`;
+  for (let isOver = false; !isOver;) {
     const entry = iterator.nextSync();
-    if (entry) {
+    if (entry === undefined) {
+      lines += `${END}\n`;
+      isOver = true;
+    } else {
       const expires = db.ttl ? db.expiresSync(entry[0], { snapshot }) : undefined;
       lines += `${toJsonLine(entry[0], entry[1], expires)}\n`;
       entries++;
+      if (lines.length < CHUNK_BYTES) continue;
     }
-    if (entry ? lines.length < CHUNK_BYTES : lines === "") {
-      if (entry) continue;
-      return;
-    }
+
     const chunk = encoder.encode(lines);
     lines = "";
     bytes += chunk.length;
@@ -226,8 +263,8 @@ async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 /**
  * Writes the entries of JSON Lines into a database, in batches; the last is durable when it
  * resolves. Empty lines are skipped. Lines with `expires` need a database with `ttl`. A line that
- * is malformed ends it with an `EncodingError` that names the line; entries before it may have been
- * written. A line of over 400 MiB causes a `LimitError`.
+ * is malformed, or an export that was cut off, ends it with an `EncodingError` that names the line;
+ * entries before it may have been written. A line of over 400 MiB causes a `LimitError`.
  *
  * @see {@linkcode exportJsonLines} for an example.
  *
@@ -239,6 +276,7 @@ export async function importJsonLines(
   options: ImportOptions = {},
 ): Promise<JsonLinesProgress> {
   const { signal, onProgress } = checkOptions("importJsonLines()", options, IMPORT_RULES, POLICY);
+  const reader = new LineReader();
   let operations: Operation[] = [];
   let size = 0;
   let number = 0;
@@ -255,12 +293,13 @@ export async function importJsonLines(
   for await (const line of linesOf(source)) {
     number++;
     bytes += line.length + 1;
-    let operation: PutOperation;
+    let operation: PutOperation | undefined;
     try {
       // floor-ignore: each line is decoded by itself, so that an error names it.
       const text = codecs.utf8.decode(line).replace(number === 1 ? /^\ufeff/ : "", "");
       if (text.trim() === "") continue;
-      operation = fromJsonLine(text);
+      operation = reader.read(text);
+      if (operation === undefined) continue;
     } catch (error) {
       if (!(error instanceof EncodingError)) throw error;
       const reason = error.codec === "utf8"
@@ -273,6 +312,7 @@ export async function importJsonLines(
     operations.push(operation);
     size += operation.key.length + operation.value.length;
   }
+  if (reader.isInExport) throw new EncodingError("json lines", `line ${number}: ${CUT_OFF}`);
   if (operations.length > 0) await flush(true);
   return { entries, bytes };
 }

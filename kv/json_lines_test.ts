@@ -9,8 +9,12 @@ import {
   LimitError,
   MemoryFileSystem,
 } from "./mod.ts";
-import { fromJsonLine, toJsonLine } from "./json_lines.ts";
+import { LineReader, toJsonLine } from "./json_lines.ts";
 
+const HEADER = '{"format":"groundwork-kv","version":1}\n';
+const END = '{"end":"groundwork-kv"}\n';
+
+const readLine = (line: string) => new LineReader().read(line);
 const bytes = (text: string) => new TextEncoder().encode(text);
 
 async function withDatabases(run: (a: Database, b: Database) => Promise<void>): Promise<void> {
@@ -33,13 +37,13 @@ Deno.test("`toJsonLine()` writes text as a string and other bytes as base64", ()
   assertThrows(() => toJsonLine(bytes("a"), new Uint8Array(2 ** 28 + 1)), LimitError);
 });
 
-Deno.test("`fromJsonLine()` reads strings, base64 and hex", () => {
-  assertEquals(fromJsonLine('{"value":{"hex":"FF00"},"key":"ü","more":1}'), {
+Deno.test("`LineReader` reads strings, base64 and hex", () => {
+  assertEquals(readLine('{"value":{"hex":"FF00"},"key":"ü","more":1}'), {
     type: "put",
     key: bytes("ü"),
     value: Uint8Array.of(255, 0),
   });
-  assertEquals(fromJsonLine('{"key":{"base64":"/w"},"value":{"base64":""},"expires":5}'), {
+  assertEquals(readLine('{"key":{"base64":"/w"},"value":{"base64":""},"expires":5}'), {
     type: "put",
     key: Uint8Array.of(255),
     value: bytes(""),
@@ -63,8 +67,8 @@ for (
     '{"key":"","value":"","expires":-1}',
   ]
 ) {
-  Deno.test(`\`fromJsonLine()\` refuses ${line}`, () => {
-    assertThrows(() => fromJsonLine(line), EncodingError);
+  Deno.test(`\`LineReader\` refuses ${line}`, () => {
+    assertThrows(() => readLine(line), EncodingError);
   });
 }
 
@@ -102,9 +106,11 @@ ifAllowed.test("`exportJsonLines()` takes a range", () =>
     const lines = exportJsonLines(a, { gt: bytes("a"), limit: 2, reverse: true });
     assertEquals(
       await new Response(ReadableStream.from(lines)).text(),
-      '{"key":"d","value":"1"}\n{"key":"c","value":"1"}\n',
+      `${HEADER}{"key":"d","value":"1"}\n{"key":"c","value":"1"}\n${END}`,
     );
-    assertEquals(await Array.fromAsync(exportJsonLines(a, { gt: bytes("d") })), []);
+    assertEquals(await Array.fromAsync(exportJsonLines(a, { gt: bytes("d") })), [
+      bytes(HEADER + END),
+    ]);
   }));
 
 ifAllowed.test("`importJsonLines()` takes empty lines, CRLF and a last line without an end", () =>
@@ -155,7 +161,7 @@ ifAllowed.test("`exportJsonLines()` and `importJsonLines()` keep the ends of liv
     const text = await new Response(ReadableStream.from(exportJsonLines(a))).text();
     assertEquals(
       text,
-      `{"key":"a","value":"1","expires":${expires}}\n{"key":"b","value":"2"}\n`,
+      `${HEADER}{"key":"a","value":"1","expires":${expires}}\n{"key":"b","value":"2"}\n${END}`,
     );
     await importJsonLines(b, new Response(text).body!);
     const ends = ["a", "b", "c"].map((key) => b.expiresSync(bytes(key)));
@@ -177,7 +183,7 @@ Deno.test("`importJsonLines()` names the line of a file that is not UTF-8", asyn
   assertEquals((await importJsonLines(db, ReadableStream.from([marked]))).entries, 1);
 });
 
-Deno.test("`fromJsonLine()` names the usual mistakes", () => {
+Deno.test("`LineReader` names the usual mistakes", () => {
   const cases = {
     "[": "array",
     "```": "Markdown",
@@ -186,6 +192,25 @@ Deno.test("`fromJsonLine()` names the usual mistakes", () => {
     '{"a":1,}': "comma",
   };
   for (const [line, cause] of Object.entries(cases)) {
-    assertThrows(() => fromJsonLine(line), EncodingError, cause);
+    assertThrows(() => readLine(line), EncodingError, cause);
   }
+});
+
+Deno.test("`importJsonLines()` refuses an export that was cut off anywhere", async () => {
+  await using db = await Database.open("db", { fileSystem: new MemoryFileSystem() });
+  const load = (text: string) => importJsonLines(db, new Response(text).body!);
+  const whole = `${HEADER}{"key":"a","value":"1"}\n${END}`;
+
+  for (let length = 1; length < whole.length - 1; length++) {
+    await assertRejects(() => load(whole.slice(0, length)), EncodingError);
+  }
+  await assertRejects(() => load(HEADER + whole), EncodingError, "cut off");
+  await assertRejects(() => load(whole.replace(":1}", ":2}")), EncodingError, "version 2");
+  assertEquals([...db.keys()], []);
+  assertEquals((await load(whole + whole)).entries, 2);
+
+  for (let index = 0; index < 2_000; index++) await db.put(bytes(`${index}`), new Uint8Array(10));
+  const chunks = await Array.fromAsync(exportJsonLines(db));
+  const cut = ReadableStream.from(chunks.slice(0, 2));
+  await assertRejects(() => importJsonLines(db, cut), EncodingError, "cut off");
 });

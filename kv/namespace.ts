@@ -19,9 +19,17 @@ import { checkOptions, either, type OptionRules } from "../_internal/options.ts"
 import { ITERATOR_RULES, POLICY, RANGE_RULES, WATCH_RULES } from "./_arguments.ts";
 import { EMPTY } from "./_bytes.ts";
 import { type Bounds, boundsOf, endOf, isBounded } from "./reads/range.ts";
+import { type DecodingReader, decodingReaders } from "./reads/decoding_readers.ts";
 import { KeySource, PairSource } from "./reads/scan.ts";
 import { ScanDecoder } from "./reads/scan_decoder.ts";
-import { type Codec, codecOf, type CodecTypes, encodeBehind } from "./codec.ts";
+import {
+  type Codec,
+  codecOf,
+  type CodecTypes,
+  encodeBehind,
+  encodePooled,
+  rangeDecoderOf,
+} from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
 import { putOperation } from "./engine/operations.ts";
 import { checkOwner, shareOwner } from "./engine/owners.ts";
@@ -211,6 +219,8 @@ export class Namespace<K, V> {
   #end: Uint8Array;
   #key: Codec<K>;
   #value: Codec<V>;
+  /** Set if the values' encoding keeps none of the bytes that it decodes. */
+  #reader: DecodingReader | undefined;
 
   /**
    * Made by `Database.namespace()` and `Database.sublevel()`; `root` is the prefix of all its keys.
@@ -232,6 +242,7 @@ export class Namespace<K, V> {
     this.#end = endOf(this.#prefix)!;
     this.#key = key;
     this.#value = value;
+    this.#reader = rangeDecoderOf(value) && decodingReaders.get(target);
   }
 
   /** A namespace inside this one, which has no entry in common with it. */
@@ -252,6 +263,7 @@ export class Namespace<K, V> {
 
   /**
    * Returns a view of this namespace that reads and writes through `target`, such as a transaction.
+   * Throws `DatabaseOptionsError` if that belongs to another database.
    */
   within(target: NamespaceTarget): Namespace<K, V> {
     checkOwner(target, this.#target);
@@ -260,12 +272,17 @@ export class Namespace<K, V> {
 
   /** The key of the database that stands for a key of this namespace. */
   encodeKey(key: K): Uint8Array {
+    return this.#pooledKey(key).slice();
+  }
+
+  /** Encodes a key that the program does not get to see. */
+  #pooledKey(key: K): Uint8Array {
     return encodeBehind(this.#prefix, this.#key, key);
   }
 
   /** The key of this namespace that a key of the database stands for. */
   #decodeKey(key: Uint8Array): K {
-    return this.#key.decode(key.subarray(this.#prefix.length));
+    return this.#key.decode(key.slice(this.#prefix.length));
   }
 
   /** The bounds in the database of a range, which lie inside the namespace. */
@@ -304,7 +321,10 @@ export class Namespace<K, V> {
    * ```
    */
   getSync(key: K, options?: ReadOptions): V | undefined {
-    const value = this.#target.getSync(this.encodeKey(key), options);
+    const encoded = this.#pooledKey(key);
+    const value = this.#reader === undefined
+      ? this.#target.getSync(encoded, options)
+      : this.#reader.getPooled(encoded, options);
     return value && this.#value.decode(value);
   }
 
@@ -357,7 +377,7 @@ export class Namespace<K, V> {
 
   /** Whether the key has a value, which is not decoded. */
   hasSync(key: K, options?: ReadOptions): boolean {
-    return this.#target.getSync(this.encodeKey(key), options) !== undefined;
+    return this.#target.getSync(this.#pooledKey(key), options) !== undefined;
   }
 
   /**
@@ -395,7 +415,7 @@ export class Namespace<K, V> {
    * ```
    */
   async put(key: K, value: V, options?: PutOptions): Promise<void> {
-    const operation = putOperation(this.encodeKey(key), this.#value.encode(value), options);
+    const operation = putOperation(this.#pooledKey(key), encodePooled(this.#value, value), options);
     await this.#target.write([operation], options && { sync: options.sync });
   }
 
@@ -459,7 +479,7 @@ export class Namespace<K, V> {
     }
     const result = (old === undefined ? value : combine(old as number | bigint, value)) as V;
     // The read and the write are in one step: only the way to the disk is waited for.
-    const expires = this.#target.expiresSync?.(this.encodeKey(key));
+    const expires = this.#target.expiresSync?.(this.#pooledKey(key));
     const lives = expires !== undefined && expires !== Infinity;
     await this.put(key, result, { ...options, ...(lives ? { expires } : {}) });
     return result;

@@ -50,8 +50,7 @@ export interface TransactionOptions {
   readonly sync?: boolean | undefined;
   /**
    * How often to run again after a conflict. From the third retry on, other transactions wait with
-   * their commits, so only writes outside transactions can use up the retries. It gives up sooner
-   * if the function itself causes the conflict, by writing through the database.
+   * their commits, so only writes outside transactions can use up the retries.
    *
    * @default {16}
    */
@@ -127,6 +126,7 @@ export class Transaction {
   constructor(db: Database, options: TransactionOptions, clock: Clock = callerClock) {
     this.#clock = clock;
     this.#db = db;
+    shareOwner(db, this);
     this.isolation = options.isolation ?? "serializable";
     this.readOnly = options.readOnly ?? false;
     this.#tracks = this.isolation === "serializable" && !this.readOnly;
@@ -345,7 +345,7 @@ export class Transaction {
    */
   namespace<K, V>(namespace: Namespace<K, V>): Namespace<K, V> {
     this.#usable();
-    return namespace.within(shareOwner(this.#db, this));
+    return namespace.within(this);
   }
 
   static {

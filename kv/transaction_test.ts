@@ -1,10 +1,10 @@
 // Slow: it reaches limits with large inputs.
 import { assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
+import { captureContext } from "../_internal/async_context.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { IS_SOAK } from "../_internal/testing/settings.ts";
-import { collectWarnings } from "../_internal/testing/warnings.ts";
 import {
   Database,
   DatabaseClosedError,
@@ -18,9 +18,11 @@ import {
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (value: Uint8Array) => new TextDecoder().decode(value);
 
+const OUTSIDE = captureContext();
+/** Writes as somebody else would, while a transaction runs. */
+const elsewhere = <T>(write: () => T): T => OUTSIDE.run(write);
+
 async function withDatabase(run: (db: Database) => Promise<void>): Promise<void> {
-  // The tests stand in for other writers by writing through the database inside a transaction.
-  using _warnings = collectWarnings();
   const path = await Deno.makeTempDir();
   try {
     await using db = await Database.open(path);
@@ -45,10 +47,12 @@ async function conflict(
   between: () => Promise<void>,
 ): Promise<string | undefined> {
   try {
-    await db.transaction({ retries: 0, ...options }, async (tx) => {
-      first(tx);
-      await between();
-    });
+    await elsewhere(() =>
+      db.transaction({ retries: 0, ...options }, async (tx) => {
+        first(tx);
+        await elsewhere(between);
+      })
+    );
     return undefined;
   } catch (error) {
     if (!(error instanceof TransactionConflictError)) throw error;
@@ -348,7 +352,7 @@ ifAllowed.test("`Database.transaction()` conflicts with a run that was ingested 
     // What was committed before it began is not in its way, though another was open then.
     await db.transaction({}, async (tx) => {
       tx.getSync(bytes("a"));
-      await db.put(bytes("l"), bytes("1"));
+      await elsewhere(() => db.put(bytes("l"), bytes("1")));
       assertEquals(await conflict(db, {}, scan, () => db.put(bytes("x"), bytes("1"))), undefined);
     });
   }));
@@ -359,7 +363,7 @@ ifAllowed.test("`Database.transaction()` that has written nothing, or is read-on
     for (const readOnly of [false, true]) {
       const seen = await db.transaction({ readOnly, retries: 0 }, async (tx) => {
         const before = list(tx);
-        await db.put(bytes("a"), bytes(`${readOnly}`));
+        await elsewhere(() => db.put(bytes("a"), bytes(`${readOnly}`)));
         assertEquals(list(tx), before);
         return before;
       });
@@ -380,7 +384,7 @@ ifAllowed.test("`Database.transaction()` runs again after a conflict until its r
       runs = 0;
       return db.transaction({ retries }, async (tx) => {
         const value = (await tx.get(key))?.[0] ?? 0;
-        if (runs++ < times) await db.put(key, Uint8Array.of(value + 10));
+        if (runs++ < times) await elsewhere(() => db.put(key, Uint8Array.of(value + 10)));
         tx.put(key, Uint8Array.of(value + 1));
       });
     };
@@ -417,7 +421,7 @@ ifAllowed.test("`Database.transaction()` ends with the reason of its signal, in 
     let runs = 0;
     const running = db.transaction({ signal, retries: 1e9 }, async (tx) => {
       if (++runs === 5) setTimeout(() => controller.abort(new RangeError("enough")), 0);
-      await db.put(key, bytes("other"));
+      await elsewhere(() => db.put(key, bytes("other")));
       tx.put(key, bytes("own"));
     });
     await assertRejects(() => running, RangeError, "enough");
@@ -461,7 +465,7 @@ ifAllowed.test("`Database.transaction()` conflicts without a key when too much w
     // A younger transaction is judged by what came behind it.
     const outer = db.transaction({ retries: 0 }, async (tx) => {
       write("a")(tx);
-      await flood(65_000)();
+      await elsewhere(flood(65_000));
       assertEquals(await conflict(db, {}, write("b"), flood(900)), undefined);
       assertEquals(await conflict(db, {}, write("8"), flood(9)), "written 8");
     });
@@ -700,16 +704,15 @@ Deno.test("`Database.transaction()` gives nobody up when 50 tasks wait inside 5,
 });
 
 Deno.test("`Database.transaction()` that has its turn alone may run another, and takes a signal", async () => {
-  using _warnings = collectWarnings();
   await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
   let runs = 0;
   const inner: number[] = [];
   const done = db.transaction({ retries: 16 }, async (tx) => {
     tx.getSync(bytes("a"));
     // Somebody else's write gets in the way again and again.
-    if (++runs < 6) await db.put(bytes("a"), bytes(String(runs)));
+    if (++runs < 6) await elsewhere(() => db.put(bytes("a"), bytes(String(runs))));
     if (runs >= 5) {
-      inner.push(await db.transaction((other) => (other.put(bytes("b"), bytes("1")), runs)));
+      inner.push(await db.transaction((other) => (other.getSync(bytes("b")), runs)));
     }
     tx.put(bytes("a"), bytes("done"));
   });
@@ -721,7 +724,7 @@ Deno.test("`Database.transaction()` that has its turn alone may run another, and
   let attempts = 0;
   const holder = db.transaction({ retries: 16 }, async (tx) => {
     tx.getSync(bytes("c"));
-    if (++attempts <= 3) await db.put(bytes("c"), bytes(String(attempts)));
+    if (++attempts <= 3) await elsewhere(() => db.put(bytes("c"), bytes(String(attempts))));
     else await promise;
     tx.put(bytes("c"), bytes("held"));
   });

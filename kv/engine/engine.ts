@@ -176,6 +176,8 @@ export class Engine {
   readonly counters = { gets: 0, batches: 0, operations: 0, writtenBytes: 0, flushes: 0, syncs: 0 };
   readonly #lock: StorageLock;
   readonly #slab: Slab;
+  /** For bytes that never reach the program. */
+  readonly #pool = new Slab();
   /** The size from which the manifest is written anew. */
   #manifestLimitBytes = MANIFEST_BYTES;
   readonly #lookUp: LookUp;
@@ -276,6 +278,14 @@ export class Engine {
   }
 
   get(key: Uint8Array, options: ReadOptions | undefined): Uint8Array | undefined {
+    return this.#get(key, options, this.#slab);
+  }
+
+  getPooled(key: Uint8Array, options: ReadOptions | undefined): Uint8Array | undefined {
+    return this.#get(key, options, this.#pool);
+  }
+
+  #get(key: Uint8Array, options: ReadOptions | undefined, slab: Slab): Uint8Array | undefined {
     if (this.closed) throw new DatabaseClosedError("database");
     if (!(key instanceof Uint8Array)) throw notBytes("key", key);
     this.counters.gets++;
@@ -284,9 +294,9 @@ export class Engine {
     if (found === undefined) return undefined;
     const { bytes, start, length } = found;
     const { rowCache } = this;
-    return bytes === rowCache.ring && (start & 3) === 0 && this.#slab.isPooled
-      ? this.#slab.copyWords(rowCache.words, start, length)
-      : this.#slab.copy(bytes, start, length);
+    return bytes === rowCache.ring && (start & 3) === 0 && slab.isPooled
+      ? slab.copyWords(rowCache.words, start, length)
+      : slab.copy(bytes, start, length);
   }
 
   has(key: Uint8Array, options: ReadOptions | undefined): boolean {

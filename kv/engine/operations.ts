@@ -181,7 +181,7 @@ export function readableValue(
   if (Number.isNaN(expires)) {
     throw new CorruptionError(engine.files.path, 0, "a value has no envelope");
   }
-  const value = stored.subarray(envelopeBytes(stored, 0));
+  const value = stored.slice(envelopeBytes(stored, 0));
   return expires === Infinity ? { type: "put", key, value } : { type: "put", key, value, expires };
 }
 

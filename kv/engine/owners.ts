@@ -1,16 +1,18 @@
-/** Notices a namespace, or an operation of one, that is used with another database. */
-import { warnOnce } from "../../_internal/warn_once.ts";
+/** Refuses a namespace, or an operation of one, that is used with another database. */
+import { DatabaseOptionsError } from "../errors.ts";
 
+/** A database is known by its place, so that its namespaces outlast a reopening. */
 interface Owner {
   readonly path: string;
-  readonly warn: (message: string) => void;
+  /** Its file system, unless that is the machine's. */
+  readonly fileSystem: object | undefined;
 }
 
 const OWNERS = new WeakMap<object, Owner>();
 
-/** Registers a database. It is known by its path, so that its namespaces outlast a reopening. */
-export function addOwner(database: object, path: string): void {
-  OWNERS.set(database, { path, warn: warnOnce("GROUNDWORK_FOREIGN_NAMESPACE") });
+/** Registers a database. */
+export function addOwner(database: object, owner: Owner): void {
+  OWNERS.set(database, owner);
 }
 
 /** Records that `item` belongs to the same database as `source`, and returns it. */
@@ -20,15 +22,16 @@ export function shareOwner<Item extends object>(source: object, item: Item): Ite
   return item;
 }
 
-/** Warns, once for each database, if `item` belongs to another database than `target`. */
+/** @throws {DatabaseOptionsError} If `item` belongs to another database than `target`. */
 export function checkOwner(target: object, item: object): void {
   const origin = OWNERS.get(item);
   if (origin === undefined) return;
 
   const owner = OWNERS.get(target);
-  if (owner === undefined || owner.path === origin.path) return;
-  owner.warn(
-    `A namespace of the database ${origin.path} was used with ${owner.path}, which gets the ` +
-      "reads and writes. A batch or a transaction cannot span two databases.",
+  if (owner === undefined) return;
+  if (owner.path === origin.path && owner.fileSystem === origin.fileSystem) return;
+  throw new DatabaseOptionsError(
+    `Cannot use a namespace of the database ${origin.path} with another database, ${owner.path}: ` +
+      "open the namespace on that one. A batch or a transaction cannot span two databases",
   );
 }

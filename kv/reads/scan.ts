@@ -33,7 +33,7 @@ export class Slab {
   copy(source: Uint8Array, start: number, length: number): Uint8Array<ArrayBuffer> {
     if (length > LARGE || !this.isPooled) {
       const own = new Uint8Array(length);
-      own.set(source.subarray(start, start + length));
+      copyRange(source, start, length, own, 0);
       return own;
     }
     if (this.used + length > this.bytes.length) this.renew();

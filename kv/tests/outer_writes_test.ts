@@ -1,38 +1,14 @@
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import {
-  Database,
-  type DatabaseOptions,
-  DatabaseOptionsError,
-  MemoryFileSystem,
-  TransactionConflictError,
-} from "../mod.ts";
+import { assertEquals, assertRejects } from "@std/assert";
+import { Database, DatabaseOptionsError, MemoryFileSystem } from "../mod.ts";
 
-async function openShop(options: DatabaseOptions = {}) {
-  const db = await Database.open("shop", { ...options, fileSystem: new MemoryFileSystem() });
+async function openShop() {
+  const db = await Database.open("shop", { fileSystem: new MemoryFileSystem() });
   const goods = db.namespace("goods", { keyEncoding: "utf8", valueEncoding: "json" });
   await goods.put("stock", 5);
   return { db, goods, [Symbol.asyncDispose]: () => db.close() };
 }
 
-Deno.test("a transaction that conflicts with its own write through the database writes once", async () => {
-  using warnings = collectWarnings();
-  await using shop = await openShop();
-  const { db, goods } = shop;
-
-  const sale = db.transaction(async (tx) => {
-    const left = await tx.namespace(goods).get("stock") as number;
-    await goods.put("stock", left - 1);
-    await tx.namespace(goods).put("sold", true);
-  });
-
-  await assertRejects(() => sale, TransactionConflictError, "through the database");
-  assertEquals([await goods.get("stock"), await goods.get("sold")], [4, undefined]);
-  assertEquals(warnings.messages.length, 1);
-});
-
-Deno.test("a write through the database inside a transaction warns once, and others never", async () => {
-  using warnings = collectWarnings();
+Deno.test("a write beside a transaction, or after it, is not refused", async () => {
   await using shop = await openShop();
   const { db, goods } = shop;
 
@@ -51,16 +27,11 @@ Deno.test("a write through the database inside a transaction warns once, and oth
     mayWrite.resolve();
     await late;
   });
-  assertEquals(warnings.messages, []);
-
-  for (const left of [4, 3]) await db.transaction(() => goods.put("stock", left));
-  assertEquals(await goods.get("stock"), 3);
-  assertEquals(warnings.messages.length, 1);
-  assertMatch(warnings.messages[0]!, /strictTransactions/);
+  assertEquals(await goods.getMany(["beside", "late"]), [1, 1]);
 });
 
-Deno.test("`strictTransactions` refuses every write through the database inside a transaction", async () => {
-  await using shop = await openShop({ strictTransactions: true });
+Deno.test("every write through the database inside a transaction is refused", async () => {
+  await using shop = await openShop();
   const { db, goods } = shop;
   const key = Uint8Array.of(1);
   const before = db.sequence;

@@ -1,9 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 /** What readers, watchers and databases must not share. */
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import { Database, MemoryFileSystem } from "../mod.ts";
+import { codecs, Database, DatabaseOptionsError, MemoryFileSystem } from "../mod.ts";
 
 const KEY = Uint8Array.of(1);
 const VALUE = Uint8Array.of(2);
@@ -37,8 +36,8 @@ Deno.test("`watch()` reports all of a batch that is larger than its queue", asyn
   assertEquals(types, [...Array(20).fill("put"), "delete"]);
 });
 
-Deno.test("with `pooledReads: false`, a result's buffer holds nothing else", async () => {
-  await using db = await open("/db", { pooledReads: false });
+Deno.test("a result's buffer holds nothing else", async () => {
+  await using db = await open("/db");
   await db.put(KEY, VALUE);
   const results = [await db.get(KEY), ...db.keys(), ...db.values()];
 
@@ -52,6 +51,32 @@ Deno.test("with `pooledReads: false`, a result's buffer holds nothing else", asy
   assertEquals(results.map(({ buffer }) => buffer.byteLength), Array(15).fill(1));
 });
 
+Deno.test("the bytes of a namespace, a codec and a change have their own buffer", async () => {
+  await using db = await open("/db", { ttl: true });
+  const files = db.namespace("files");
+  const names = db.namespace("names", { keyEncoding: "utf8" });
+  await using events = files.watch();
+  await files.put(KEY, VALUE, { ttlMs: 1e9 });
+  await using changes = db.changes({ since: 0 });
+
+  const event = (await events.next()).value;
+  const [change] = (await changes.next()).value.operations;
+  const results = [
+    ...[await files.get(KEY), ...[...files.iterator()].flat()],
+    ...await db.transaction((tx) => [...tx.namespace(files).iterator()].flat()),
+    ...[event.key, event.value, change.key, change.value],
+    ...[codecs.utf8.encode("a"), names.encodeKey("a"), names.deleteOperation("a").key],
+    ...[names.putOperation("a", VALUE).key, names.putOperation("a", VALUE).value],
+  ];
+  assertEquals(results.map(({ buffer }) => buffer.byteLength), results.map(({ length }) => length));
+});
+
+Deno.test("with `pooledReads`, small results share a buffer", async () => {
+  await using db = await open("/db", { pooledReads: true });
+  await db.put(KEY, VALUE);
+  assertEquals(db.getSync(KEY).buffer === db.getSync(KEY).buffer, true);
+});
+
 Deno.test("`onCommit()` calls a listener in its own async context", async () => {
   await using db = await open("/db");
   const user = new AsyncLocalStorage();
@@ -62,21 +87,25 @@ Deno.test("`onCommit()` calls a listener in its own async context", async () => 
   assertEquals(seen, ["listener"]);
 });
 
-Deno.test("a database warns of another database's namespace", async () => {
+Deno.test("a database refuses another database's namespace", async () => {
   const uses = [
     (db, users) => db.write([users.putOperation(KEY, VALUE)]),
     (db, users) => db.batch().add(users.deleteOperation(KEY)).write(),
     (db, users) => db.transaction((tx) => tx.write([users.deleteRangeOperation()])),
     (db, users) => db.transaction((tx) => tx.namespace(users.namespace("inner")).put(KEY, VALUE)),
+    (db, users) => db.transaction((tx) => users.within(tx).put(KEY, VALUE)),
   ];
   for (const use of uses) {
-    using warnings = collectWarnings();
     await using a = await open("/a");
-    await using b = await open("/b");
-
     await use(a, a.namespace("users"));
-    assertEquals(warnings.messages, []);
-    await use(a, b.namespace("users"));
-    assertMatch(warnings.messages.join(), /of the database \/b was used with \/a/);
+    const before = a.sequence;
+
+    // The second has the same path, in another file system.
+    for (const path of ["/b", "/a"]) {
+      await using other = await open(path);
+      const run = async () => await use(a, other.namespace("users"));
+      await assertRejects(run, DatabaseOptionsError, `of the database ${path} with another`);
+    }
+    assertEquals(a.sequence, before);
   }
 });

@@ -1,60 +1,20 @@
 /**
- * Notices a transaction's function that writes through the database, and not through the transaction
- * that it was given. Such a write is not rolled back, and is repeated whenever the function runs again.
+ * Refuses a transaction's function that writes through the database, and not through the transaction
+ * that it was given. Such a write would not be rolled back, and be repeated whenever the function runs again.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { bindContext } from "../../_internal/async_context.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
-import { textOf } from "../_bytes.ts";
-import { DatabaseOptionsError, TransactionConflictError } from "../errors.ts";
-import type { Operation } from "../operation.ts";
-
-const MISTAKE = "The database was written to inside a transaction, and not through the transaction";
-const ADVICE = "write through the function's argument, as in tx.put() or tx.namespace(n).put()";
+import { DatabaseOptionsError } from "../errors.ts";
 
 /** One run of a transaction's function. */
-export class Attempt {
+export interface Attempt {
   /** Whether the function has yet to end. What it has left running may write freely after that. */
-  isRunning = true;
-  /** The error that ends the transaction, which must not run again. */
-  refusal: Error | undefined;
-  /** The keys that the function has written through the database. */
-  #outerKeys: Set<string> | undefined;
-  /** The conflict that the run before this one has caused by its own write. */
-  readonly #ownConflict: TransactionConflictError | undefined;
-
-  constructor(ownConflict?: TransactionConflictError) {
-    this.#ownConflict = ownConflict;
-  }
-
-  /** Returns the run that follows a conflict of this one. */
-  next(conflict: TransactionConflictError): Attempt {
-    const isOwn = conflict.key !== undefined && this.#outerKeys?.has(textOf(conflict.key));
-    return new Attempt(isOwn ? conflict : undefined);
-  }
-
-  /** Refuses a write that would cause the same conflict again, since every further run would too. */
-  noteOuterWrite(key: Uint8Array): void {
-    const text = textOf(key);
-    const earlier = this.#ownConflict;
-    if (earlier !== undefined && textOf(earlier.key!) === text) {
-      this.refusal = new TransactionConflictError(earlier.key, earlier.use);
-      this.refusal.message += `, by its own function through the database; ${ADVICE}`;
-      throw this.refusal;
-    }
-    (this.#outerKeys ??= new Set()).add(text);
-  }
+  isRunning: boolean;
 }
 
 /** Watches the transactions of one database. */
 export class OuterWrites {
   readonly #current = new AsyncLocalStorage<Attempt | undefined>();
-  readonly #isStrict: boolean;
-  readonly #warn = warnOnce("GROUNDWORK_OUTER_WRITE");
-
-  constructor(isStrict: boolean) {
-    this.#isStrict = isStrict;
-  }
 
   /** Runs a transaction's function. */
   within<T>(attempt: Attempt, run: () => T): T {
@@ -68,18 +28,11 @@ export class OuterWrites {
   }
 
   /** Is called before each write through the database, and throws to refuse it. */
-  check(operations: readonly Operation[]): void {
-    const attempt = this.#current.getStore();
-    if (!attempt?.isRunning) return;
-    if (this.#isStrict) throw new DatabaseOptionsError(`${MISTAKE}: ${ADVICE}`);
-
-    this.#warn(
-      `${MISTAKE}, so the write is not atomic and may be repeated: ${ADVICE}. ` +
-        "The option strictTransactions makes this an error.",
+  check(): void {
+    if (!this.#current.getStore()?.isRunning) return;
+    throw new DatabaseOptionsError(
+      "Cannot write through the database inside a transaction: write through the function's " +
+        "argument, as in tx.put() or tx.namespace(n).put(), or after the transaction",
     );
-    // The engine reports a malformed batch.
-    for (const operation of Array.isArray(operations) ? operations : []) {
-      if (operation?.key instanceof Uint8Array) attempt.noteOuterWrite(operation.key);
-    }
   }
 }

@@ -10,7 +10,7 @@ import type { Clock } from "../../_internal/time.ts";
 import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { Attempt, type OuterWrites } from "./outer_writes.ts";
+import type { Attempt, OuterWrites } from "./outer_writes.ts";
 import { Turns } from "./_turns.ts";
 import { TransactionConflictError } from "../errors.ts";
 import type { Database } from "../database.ts";
@@ -219,16 +219,12 @@ export class TransactionManager {
       : checkValue("transaction()", "retries", options.retries, "nonNegative", RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
     try {
-      let attempt = new Attempt();
       for (let conflicts = 0;; conflicts++) {
         if (conflicts === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
         try {
-          return await this.#try(options, run, turn, attempt);
+          return await this.#try(options, run, turn);
         } catch (error) {
-          const mayRetry = conflicts < retries && attempt.refusal === undefined;
-          if (!(error instanceof TransactionConflictError && mayRetry)) throw error;
-          // A program that counts its own retries gets them all.
-          attempt = options.retries == null ? attempt.next(error) : new Attempt();
+          if (!(error instanceof TransactionConflictError && conflicts < retries)) throw error;
         }
       }
     } finally {
@@ -240,18 +236,17 @@ export class TransactionManager {
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,
     turn: { end: (() => void) | undefined },
-    attempt: Attempt,
   ): Promise<T> {
     const { signal } = options;
     signal?.throwIfAborted();
     const transaction = this.#begin(options);
+    const attempt: Attempt = { isRunning: true };
     let result: T;
     try {
       const start = () => this.#outerWrites.within(attempt, () => run(transaction));
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
-      if (attempt.refusal !== undefined) throw attempt.refusal;
 
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
         turn.end = await this.#turns.take(signal);
