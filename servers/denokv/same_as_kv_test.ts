@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { captureContext } from "../../_internal/async_context.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
@@ -188,12 +189,13 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     assertEquals(await accounts.getMany(["a", "z"]), [8, 8]);
   },
   async "refuses write skew and phantoms only if it is serializable"(db) {
+    const outside = captureContext();
     for (const other of ["b", "f"]) {
       for (const byRange of [false, true]) {
         const skew = (isolation: "snapshot" | "serializable") =>
           db.transaction(async (tx) => {
             await (byRange ? keysOf(tx.keys({ prefix: bytes(other) })) : tx.get(bytes(other)));
-            await db.put(bytes(other), bytes("1"));
+            await outside.run(() => db.put(bytes(other), bytes("1")));
             tx.put(bytes("a"), bytes(isolation));
           }, { isolation, retries: 0 });
         await db.delete(bytes(other));

@@ -218,6 +218,7 @@ export class DurableState implements DurableStateMachine<Applied> {
       createIfMissing,
       memoryBytes,
       cacheBytes: Math.min(memoryBytes, CACHE_BYTES),
+      pooledReads: true,
       clock,
       compression: "none",
       retainLogBytes: 0,

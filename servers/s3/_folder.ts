@@ -28,7 +28,11 @@ import {
 } from "./_records.ts";
 
 /** Most objects are compressed already. The caches are small beside what streams through. */
-export const INDEX_OPTIONS = { compression: "none", cacheBytes: 16 * 2 ** 20 } as const;
+export const INDEX_OPTIONS = {
+  compression: "none",
+  cacheBytes: 16 * 2 ** 20,
+  pooledReads: true,
+} as const;
 
 /** The advice of `kv`, whose repair would leave the index and the files at odds. */
 const KV_ADVICE = /\. Restore the folder from a backup.*$/;

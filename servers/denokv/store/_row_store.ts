@@ -39,7 +39,7 @@ export async function openRowStore(
   memoryBytes: number,
   log?: Log,
 ): Promise<RowStore> {
-  const options = { fileSystem, memoryBytes, retainLogBytes: 0, log };
+  const options = { fileSystem, memoryBytes, retainLogBytes: 0, pooledReads: true, log };
   const database = await Database.open(path, options).catch((cause) => {
     if (cause instanceof CorruptionError) {
       throw damagedStore(dirname(path), `${cause.file}: ${cause.reason}`, cause);

@@ -76,7 +76,12 @@ const SWEPT_KEYS = 2_000;
 /** The size of the log at which a checkpoint is due. It bounds the time of a start after a crash. */
 const MAX_LOG_BYTES = 4 * 2 ** 20;
 /** The `kv` database holds little, and its log is read at each start. */
-const STORE_OPTIONS = { memtableBytes: 4 * 2 ** 20, cacheBytes: 2 ** 20, retainLogBytes: 0 };
+const STORE_OPTIONS = {
+  memtableBytes: 4 * 2 ** 20,
+  cacheBytes: 2 ** 20,
+  retainLogBytes: 0,
+  pooledReads: true,
+};
 /** Only a garbage collection shows that no snapshot needs a deleted file. One is forced for so many, or so large a one. */
 const MAX_DELETED_FILES = 4, MAX_DELETED_BYTES = 256 * 2 ** 20;
 /** The errors of opening that no repair helps with: memory, the format, a failed write, a taken name. */
