@@ -31,6 +31,8 @@ const LOADING_BACKOFF = { baseMs: 10, maxMs: 250, jitter: 0 };
 const LARGE_BYTES = 1024 * 1024;
 /** How long a reply may take before other nodes of a cluster are preferred. */
 const STALL_MS = 1_000;
+/** How long input is read after a failed write, unless it ends sooner. */
+const LAST_READS_MS = 1_000;
 /** Redis 6 wraps the error of a script's command in one of its own. */
 const READONLY_IN_SCRIPT = /^ERR Error running script .* -?READONLY /;
 
@@ -103,6 +105,7 @@ export class Connection {
   #pinged = false;
   #deadlineTimer: Timer | undefined;
   #aliveTimer: Timer | undefined;
+  #lastReads: Timer | undefined;
   #idle: (() => void)[] = [];
   readonly #done: Promise<void>;
 
@@ -347,8 +350,10 @@ export class Connection {
     else this.#notifyIdle();
   };
 
+  /** Reads on after a failed write: replies to earlier commands may have come before. */
   readonly #failed = (error: Error): void => {
-    void this.#end(this.#lost(error));
+    if (this.#ended !== undefined) return;
+    this.#lastReads = systemClock.after(LAST_READS_MS, () => void this.#end(this.#lost(error)));
   };
 
   #lost(cause: unknown): RedisConnectionError {
@@ -511,6 +516,7 @@ export class Connection {
     this.#ended = error;
     this.#deadlineTimer?.cancel();
     this.#aliveTimer?.cancel();
+    this.#lastReads?.cancel();
     closeStream(this.#conn);
     const sent = this.#sent;
     const waiting = this.#waiting;

@@ -109,6 +109,8 @@ const MAX_BATCH_BYTES = 256 * 1024;
 const CANCEL_AGAIN_MS = 200;
 /** How long after a `BEGIN` has succeeded on a connection the same one is expected to succeed. */
 const TRUST_BEGIN_MS = 1_000;
+/** How long input is read after a failed write, unless it ends sooner. */
+const LAST_READS_MS = 1_000;
 
 const noop = (): void => {};
 
@@ -215,6 +217,7 @@ export class BasicConnection implements AsyncDisposable {
   #hasCompleted = false;
   #closing: Promise<void> | undefined;
   #lost: unknown;
+  #lastReads: Timer | undefined;
   #cancelling: Promise<void> | undefined;
   #fatal: PostgresError | undefined;
   /** The FATAL error that only an early `BEGIN` has met, until a statement has reported it. */
@@ -931,8 +934,14 @@ export class BasicConnection implements AsyncDisposable {
     const { writer } = this.#channel;
     if (this.#writing || writer.length === 0) return;
     this.#writing = true;
-    this.#transport.write(writer.take()).then(this.#written, this.#lose);
+    this.#transport.write(writer.take()).then(this.#written, this.#writeFailed);
   }
+
+  /** Reads on: earlier results, or the server's reason for closing, may have come before. */
+  readonly #writeFailed = (error: unknown): void => {
+    if (this.#lost !== undefined) return;
+    this.#lastReads = systemClock.after(LAST_READS_MS, () => this.#lose(error));
+  };
 
   readonly #written = (): void => {
     this.#writing = false;
@@ -1137,6 +1146,7 @@ export class BasicConnection implements AsyncDisposable {
   readonly #lose = (reason: unknown): void => {
     if (this.#lost !== undefined) return;
     this.#lost = this.#fatal ?? reason ?? new ConnectError("The connection is closed");
+    this.#lastReads?.cancel();
     this.#transport.close();
     this.#blocker = undefined;
     this.#trailers = 0;
@@ -1266,7 +1276,7 @@ export class BasicConnection implements AsyncDisposable {
     }
     if (this.#cancelling !== undefined) await this.#cancelling;
     if (this.#lost === undefined) {
-      while (this.#writing) await sleep(0);
+      while (this.#writing && this.#lost === undefined) await sleep(0);
       this.#lost ??= new DatabaseError("closed", "The connection is closed");
       const { writer } = this.#channel;
       writeEmpty(writer, MESSAGE.terminate);

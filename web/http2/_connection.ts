@@ -64,6 +64,10 @@ interface Ping {
   readonly reject: (error: unknown) => void;
 }
 
+function brokenBy(cause: unknown): Http2Error {
+  return new Http2Error("connection_lost", "The connection broke", { cause });
+}
+
 export class Connection implements StreamHost, SenderHost {
   readonly streams: Map<number, StreamCore> = new Map();
   readonly sender: Sender;
@@ -106,6 +110,8 @@ export class Connection implements StreamHost, SenderHost {
   /** Why streams fail that are open when the connection ends. */
   #reason = new Http2Error("connection_lost", "The peer closed the connection");
   readonly #finished = Promise.withResolvers<void>();
+  /** Resolves with `true` at the peer's first SETTINGS, or with `false` if the connection ends before. */
+  readonly greeted: PromiseWithResolvers<boolean> = Promise.withResolvers();
 
   constructor(bytes: ByteStream, owner: ConnectionOwner) {
     const { limits } = owner;
@@ -146,7 +152,7 @@ export class Connection implements StreamHost, SenderHost {
         this.#reason = error;
         await this.#refuse(error);
       } else {
-        this.broken(error);
+        this.#lose(brokenBy(error));
       }
     }
     this.#lose(this.#reason);
@@ -185,6 +191,7 @@ export class Connection implements StreamHost, SenderHost {
         throw new Http2Error("protocol_error", "The first frame must be SETTINGS");
       }
       this.#hasSettings = true;
+      this.greeted.resolve(true);
       this.sender.peerStreams = Infinity;
     }
     this.#owedSinceMs = Infinity;
@@ -592,7 +599,7 @@ export class Connection implements StreamHost, SenderHost {
   #finish(): void {
     if (this.#isFinishing) return;
     this.#isFinishing = true;
-    this.#lingerTimer = systemClock.after(LINGER_MS, () => this.close());
+    this.#lingerTimer ??= systemClock.after(LINGER_MS, () => this.close());
     this.sender.output.emptied().then(() => this.#bytes.closeWrite()).catch(() => this.close());
   }
 
@@ -613,8 +620,17 @@ export class Connection implements StreamHost, SenderHost {
     this.#lose(new Http2Error("connection_lost", "The connection was closed"));
   }
 
-  broken(error: unknown): void {
-    this.#lose(new Http2Error("connection_lost", "The connection broke", { cause: error }));
+  /** A client reads on: the server's last responses, and its GOAWAY, may have come before the failure. */
+  writeFailed(error: unknown): void {
+    const reason = brokenBy(error);
+    if (this.#owner.isServer || this.#isClosed || this.streams.size === 0) {
+      return this.#lose(reason);
+    }
+
+    this.isClosing = true;
+    this.#reason = reason;
+    this.#lingerTimer ??= systemClock.after(LINGER_MS, () => this.#lose(reason));
+    this.#owner.changed();
   }
 
   #lose(reason: Http2Error): void {
@@ -632,6 +648,7 @@ export class Connection implements StreamHost, SenderHost {
       // The peer, or an error, closed it first.
     }
     this.#owner.changed();
+    this.greeted.resolve(false);
     this.#finished.resolve();
   }
 

@@ -21,7 +21,7 @@ export interface SenderHost {
   /** This end's half of a stream is complete. */
   localDone(stream: StreamCore): void;
   /** Writing failed. */
-  broken(error: unknown): void;
+  writeFailed(error: unknown): void;
 }
 
 export class Sender implements StreamSender {
@@ -39,7 +39,7 @@ export class Sender implements StreamSender {
 
   constructor(bytes: ByteStream, host: SenderHost) {
     this.#host = host;
-    this.output = new Output(bytes, () => this.sendReady(), (error) => host.broken(error));
+    this.output = new Output(bytes, () => this.sendReady(), (error) => host.writeFailed(error));
   }
 
   // Control frames.

@@ -185,6 +185,15 @@ export class Http2Client implements AsyncDisposable {
     return !this.#connection.isClosing;
   }
 
+  /**
+   * Resolves with `true` once the server has sent its settings, or with `false` if the connection
+   * ends before. Requests need not wait for it, but a server that is closing may drop a connection
+   * that it has not yet taken, without saying that their requests can be sent again.
+   */
+  get ready(): Promise<boolean> {
+    return this.#connection.greeted.promise;
+  }
+
   /** Resolves when the connection has ended, in whatever way. */
   get closed(): Promise<void> {
     return this.#ended;

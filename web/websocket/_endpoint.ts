@@ -36,6 +36,8 @@ export interface Terms {
 }
 
 const BUSY_BUFFER_BYTES = 131_072;
+/** How long a client goes on reading after a failed write. */
+const LINGER_MS = 1_000;
 
 export class Endpoint implements RoomSocket {
   beforeClose: RoomSocket["beforeClose"];
@@ -51,6 +53,8 @@ export class Endpoint implements RoomSocket {
   /** Whether the close frame waits for the last messages of the rooms. */
   #isLeavingRooms = false;
   #wasClean = false;
+  /** Whether the connection is only still read because a write has failed. */
+  #isBroken = false;
   /** The next heartbeat, or the end of the time for closing. */
   #timer: Timer | undefined;
   #silentBeats = 0;
@@ -66,7 +70,10 @@ export class Endpoint implements RoomSocket {
     this.#inbox = new Inbox((error) => this.fail(error), handlers);
     this.#input = new Input(stream, () => {});
     this.#deflate = compression && new MessageDeflate(compression, isServer);
-    this.#writer = new FrameWriter(stream, !isServer, this.#deflate, lose);
+    this.#writer = new FrameWriter(stream, !isServer, this.#deflate, (error) => {
+      if (isServer) lose(error);
+      else this.#readOn(messageOf(error));
+    });
     this.#timer = systemClock.after(limits.heartbeatMs, () => this.#beat());
     outsideTrace(() => this.#run()).then(
       () => this.#end("The connection ended without a close frame"),
@@ -126,6 +133,10 @@ export class Endpoint implements RoomSocket {
       return { code: error.closeCode, reason: error.message, wasClean: false };
     });
     if (last === undefined) return;
+    if (this.#isBroken) {
+      this.#ending = { code: last.code, reason: last.reason };
+      return;
+    }
     // The application may still reply to the messages that came before.
     if (this.isOpen) await sleep(0);
     this.#sendClose(last.code, last.reason);
@@ -272,6 +283,15 @@ export class Endpoint implements RoomSocket {
     this.#writer.write(Opcode.Close, code === CloseCode.NoStatus ? "" : payload);
     this.#timer?.cancel();
     this.#timer = systemClock.after(this.#terms.limits.closeTimeoutMs, () => this.terminate());
+  }
+
+  /** Goes on reading after a failed write: the server's last messages may have come before. */
+  #readOn(reason: string): void {
+    if (!this.isOpen) return this.#end(reason);
+    this.#isBroken = true;
+    this.#ending = { code: CloseCode.Abnormal, reason };
+    this.#timer?.cancel();
+    this.#timer = systemClock.after(LINGER_MS, () => this.#end(reason));
   }
 
   #end(reason: string): void {
