@@ -37,7 +37,7 @@ type Stripped<T, By extends Way, Depth extends 0[] = []> = unknown extends T ? T
   : T extends ArrayBuffer ? Uint8Array & T
   : T extends Method ? never
   : T extends ReadonlyMap<infer Key, infer Item>
-    ? ReadonlyMap<Key, Stripped<Item, By, [...Depth, 0]>> & T
+    ? ReadonlyMap<Stripped<Key, By, [...Depth, 0]>, Stripped<Item, By, [...Depth, 0]>> & T
   : T extends ReadonlySet<infer Item> ? ReadonlySet<Stripped<Item, By, [...Depth, 0]>> & T
   : T extends readonly unknown[] ? { [Index in keyof T]: Stripped<T[Index], By, [...Depth, 0]> }
   : [By, T] extends ["codec", { toJSON(): infer Json }]

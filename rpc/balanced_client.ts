@@ -90,6 +90,13 @@ export interface BalancedClientOptions extends RpcClientOptions {
   outlierEjection?: OutlierEjectionOptions;
   /** How often a resolver that can't watch is asked, in milliseconds. @default {30000} */
   refreshMs?: number;
+  /**
+   * The time without a sign of life after which a server is pinged, in milliseconds. If it stays
+   * silent for as long again, its calls count as having lost their connection.
+   *
+   * @default {10000}
+   */
+  keepAliveMs?: number;
 }
 
 /**
@@ -124,7 +131,8 @@ class Member implements Candidate {
     this.endpoint = endpoint;
     this.breaker = new CircuitBreaker(options.circuitBreaker);
     this.#hangs = new HangDetector(options.circuitBreaker?.now);
-    this.#options = { ...pickOptions(options, CLIENT_RULES), signal: closing };
+    const { keepAliveMs = KEEP_ALIVE_MS } = options;
+    this.#options = { ...pickOptions(options, CLIENT_RULES), keepAliveMs, signal: closing };
   }
 
   client(): Promise<RpcClient> {
@@ -187,6 +195,8 @@ interface Attempt {
 const WINDOW_CALLS = 1_000;
 const MIN_SAMPLES = 20;
 const DEFAULT_RETRIES = 2;
+/** Shorter than for a single server, since others can take the calls of one that is paused. */
+const KEEP_ALIVE_MS = 10_000;
 const ALL_REST = "all endpoints rest after failures";
 /** The most endpoints that a call tries only because others turned it away. */
 const MAX_ENDPOINTS_TRIED = 16;

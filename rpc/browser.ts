@@ -31,7 +31,6 @@ export {
   type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
-export { classCodec } from "./class_codec.ts";
 export { CodecError } from "./codec_error.ts";
 export { HttpRpcClient, type HttpRpcClientOptions } from "./http/client.ts";
 export type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";

@@ -8,7 +8,7 @@ import {
   MAX_DEPTH,
   tooDeep,
 } from "./codecs/byte_reader.ts";
-import { checkInstance, fromRawJson, jsonOf } from "./codecs/instances.ts";
+import { bytesOf, checkInstance, fromRawJson, jsonOf } from "./codecs/instances.ts";
 import { encodeValue, magnitudeBytes, type ValueWriter } from "./codecs/value_writer.ts";
 import { CodecError } from "./codec_error.ts";
 import {
@@ -277,7 +277,7 @@ function writeObject(w: ValueWriter, value: object, depth: number): void {
 /** Objects with a form of their own; false for those that are written by their members. */
 function writeSpecial(w: ValueWriter, value: object, depth: number): boolean {
   if (value instanceof Uint8Array || value instanceof ArrayBuffer) {
-    const bytes = value instanceof Uint8Array ? value : new Uint8Array(value);
+    const bytes = value instanceof Uint8Array ? value : bytesOf(value);
     writeHead(w, 0x40, bytes.length);
     w.append(bytes);
   } else if (value instanceof Map) {

@@ -1,4 +1,4 @@
-import { warnOnce } from "../_internal/warn_once.ts";
+import { extensionOf, fromExtension } from "./codecs/class_extensions.ts";
 import { DIRECT } from "./codecs/direct.ts";
 import type { ByteReader } from "./codecs/byte_reader.ts";
 import { checkExact, checkJsonInstances, checkJsonNumber, replaced } from "./codecs/instances.ts";
@@ -76,8 +76,8 @@ export interface DirectCodec extends StandaloneCodec {
   readonly [DIRECT]: true;
   /** Appends a value to a writer. */
   write(writer: ValueWriter, value: unknown): void;
-  /** Reads a value up to the reader's end. */
-  read(reader: ByteReader): unknown;
+  /** Reads a value up to the reader's end. MessagePack converts its extensions with `extension`. */
+  read(reader: ByteReader, extension?: (type: number, data: Uint8Array) => unknown): unknown;
 }
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
@@ -143,16 +143,16 @@ function markingCodec(
     encode: (value) => encodeWith(marked, value),
     decode,
     write: marked,
-    read(reader) {
+    read(reader, extension) {
       reader.preservesTypes = true;
-      return read(reader);
+      return read(reader, extension);
     },
   };
 }
 
 /**
  * MessagePack, the default: bytes, `Date`, `bigint`, `Map`, `Set` and `undefined` items arrive as
- * they were sent.
+ * they were sent. So do a `URL`, an `ArrayBuffer` and Temporal's values among a call's arguments.
  *
  * @category Codecs
  */
@@ -164,7 +164,8 @@ export const messagePackCodec: StandaloneCodec = /* @__PURE__ */ markingCodec(
 );
 
 /**
- * CBOR, which preserves the same types as MessagePack.
+ * CBOR, which preserves the same types as MessagePack, but refuses a `URL`, an `ArrayBuffer` and
+ * Temporal's values among a call's arguments.
  *
  * @category Codecs
  */
@@ -214,6 +215,18 @@ export function strictCodec(codec: RpcCodec): StandaloneCodec {
   return strict;
 }
 
+/** MessagePack between two ends that both have the extensions for built-in classes. */
+const WITH_CLASSES = "msgpack+classes";
+
+/** Returns the codecs that an end offers: MessagePack with built-in classes, and for other peers without. */
+export function offeredCodecs(codecs: readonly RpcCodec[] = DEFAULT_CODECS): readonly RpcCodec[] {
+  return codecs.flatMap((codec) =>
+    DIRECT in codec && codec.name === messagePackCodec.name
+      ? [{ ...codec, name: WITH_CLASSES }, codec]
+      : codec
+  );
+}
+
 /** Appends a value with any codec. */
 export function writeValue(
   codec: RpcCodec,
@@ -225,11 +238,11 @@ export function writeValue(
   else writer.append(codec.encode(value, message));
 }
 
-const warnOfJson = /* @__PURE__ */ warnOnce("GROUNDWORK_SENT_AS_JSON");
-
 /**
- * Appends a value as `writeValue()` does, and warns if a method gets an instance's `toJSON()`. A
- * client's types show what a result has lost, but a method's cannot.
+ * Appends a value as `writeValue()` does. A client's types show what a result has lost, but a
+ * method's cannot, so what a method gets keeps its built-in classes.
+ *
+ * @throws {CodecError} If the codec cannot carry one of them.
  */
 export function writeInput(
   codec: RpcCodec,
@@ -237,20 +250,31 @@ export function writeInput(
   value: unknown,
   message: CodecMessage,
 ): void {
-  replaced.className = undefined;
-  writeValue(codec, writer, value, message);
-  if (replaced.className === undefined || message.kind === "response" || !(DIRECT in codec)) return;
+  if (message.kind === "response" || !(DIRECT in codec)) {
+    return writeValue(codec, writer, value, message);
+  }
 
-  warnOfJson(
-    `${message.service}.${message.method}() gets the toJSON() of a ${replaced.className}, ` +
-      "not the instance. Send that, or use classCodec",
+  replaced.className = undefined;
+  if (codec.name === WITH_CLASSES) writer.extensionOf = extensionOf;
+  try {
+    writeValue(codec, writer, value, message);
+  } finally {
+    writer.extensionOf = undefined;
+  }
+  if (replaced.className === undefined) return;
+
+  throw new CodecError(
+    "unsupported",
+    `Cannot send an instance of ${replaced.className} to ${message.service}.${message.method}(): ` +
+      `the server would not get one in ${codec.name}. Convert it to text or a Uint8Array`,
   );
 }
 
 /** Reads the value that fills the rest of the reader with any codec. */
 export function readValue(codec: RpcCodec, reader: ByteReader, message: CodecMessage): unknown {
   if (!(DIRECT in codec)) return codec.decode(reader.bytes(reader.end - reader.pos), message);
-  const value = (codec as DirectCodec).read(reader);
+  const hasClasses = message.kind !== "response" && codec.name === WITH_CLASSES;
+  const value = (codec as DirectCodec).read(reader, hasClasses ? fromExtension : undefined);
   if (reader.pos !== reader.end) {
     throw new CodecError("invalid", "Cannot read: bytes follow the value");
   }

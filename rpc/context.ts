@@ -12,7 +12,7 @@ export interface RpcContext {
   readonly service: string;
   /** The method's name. */
   readonly method: string;
-  /** The arguments; an interceptor may change them before it goes on. */
+  /** The arguments. An interceptor sees them before the method's schema has checked them, and may change them. */
   args: unknown[];
   /** The metadata that the client sent, such as a token. */
   readonly metadata: Readonly<Record<string, string>>;

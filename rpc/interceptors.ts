@@ -8,7 +8,8 @@ import type { RpcContext } from "./context.ts";
 
 /**
  * Runs around the methods of a server: it may look at the call, change its arguments, refuse it by throwing, and change the result
- * that `next()` gives. For a stream that result is the iterable, before its first item.
+ * that `next()` gives. For a stream that result is the iterable, before its first item. The method's schema runs inside
+ * `next()`, so `args` are unchecked until then.
  *
  * The client gets the message of a refusal by an interceptor or a schema. If either fails because
  * of the network, a file or a database, it gets only "The call failed". A `catch` here does not see

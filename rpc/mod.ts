@@ -43,7 +43,6 @@ export {
   type StandaloneCodec,
   strictCodec,
 } from "./codec.ts";
-export { classCodec } from "./class_codec.ts";
 export { CodecError } from "./codec_error.ts";
 export { CallVariable } from "./call_variable.ts";
 export { callContext, type RpcContext } from "./context.ts";

@@ -97,7 +97,7 @@ function ask(
     throw new RpcError(
       "unavailable",
       `The registry at ${url.host} responds ${response.status}: ${text.trim().slice(0, 200)}`,
-      { notStarted: method === "GET" || response.status < 500 },
+      { notStarted: method === "GET" || response.status < 500, status: response.status },
     );
   });
 }

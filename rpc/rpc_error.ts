@@ -79,7 +79,7 @@ export class RpcError extends CodedError {
   readonly code: RpcErrorCode;
   /** Whether the call never reached its method, or got a `NotHereError`, so that calling again does no harm. */
   readonly notStarted: boolean;
-  /** The status of the response, if a proxy or middleware answered an `HttpRpcClient` in the server's place. */
+  /** The status of the response, if a proxy or middleware answered over HTTP in the server's place. */
   declare readonly status?: number;
   /** The issues, up to 100, if a schema has refused the arguments. The code is then `invalid_argument`. */
   declare readonly issues?: readonly RpcIssue[];
@@ -104,8 +104,9 @@ export class RpcError extends CodedError {
     if (options.issues !== undefined) this.issues = options.issues;
   }
 
-  /** The failure in words that all systems share. It is `outcome_unknown` if the method may have run. */
+  /** The failure in words that all systems share. It is `outcome_unknown` if the method may have run, and `denied` for the statuses 401 and 403. */
   override get kind(): ErrorKind {
+    if (this.status === 401 || this.status === 403) return "denied";
     return !this.notStarted && INTERRUPTIONS.includes(this.code) ? "outcome_unknown" : super.kind;
   }
 }
@@ -123,7 +124,7 @@ export class RemoteError extends Error {
   override readonly name: string;
   /** The `code` that the error had, if any. */
   declare readonly code?: string | number;
-  /** The `kind` that the error had, if it was a {@linkcode CodedError}. */
+  /** The `kind` that the error had, if it was a {@linkcode CodedError}, or `denied` for the code `unauthenticated`. */
   declare readonly kind?: ErrorKind;
 
   /** Makes an error as the server described it. */

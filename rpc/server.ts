@@ -287,7 +287,8 @@ export class RpcServer implements AsyncDisposable {
     const { remoteAddr } = connection;
     const { clock, limits } = this.#host;
     if (this.#connections.size >= limits.connections || this.#closing !== undefined) {
-      connection.refuse(Refusal.BUSY, "it has too many connections, or is closing");
+      if (this.#closing !== undefined) connection.refuseAsClosing();
+      else connection.refuse(Refusal.BUSY, "it has too many connections");
       await connection.channel.finish();
       return;
     }
@@ -418,7 +419,8 @@ export class RpcServer implements AsyncDisposable {
 
   /**
    * Refuses new calls, waits for the running ones, and closes all connections. An open stream is a
-   * running call: see `shutdownSignal()` and the option `endStreamsOnClose`.
+   * running call: see `shutdownSignal()` and the option `endStreamsOnClose`. Each client then has up
+   * to 2 s to read its last results.
    *
    * @example
    * ```ts

@@ -61,14 +61,21 @@ const kindOf = async (run) => (await assertRejects(async () => await run())).kin
 
 ifAllowed.test("a call that nobody has received is `unavailable`", async () => {
   const nowhere = `http://127.0.0.1:${await freePort()}/`;
-  await using registry = await RpcRegistry.start({ port: 0, password: "secret" });
   const calls = [
     () => new HttpRpcClient(nowhere).call("S.write"),
     () => registerEndpoint(nowhere, "S", "tcp://a:1"),
-    () => registerEndpoint(registry.url, "S", "tcp://a:1", { token: "wrong" }),
     () => registryResolver(nowhere, "S").resolve(new AbortController().signal),
   ];
   for (const call of calls) assertEquals(await kindOf(call), "unavailable", String(call));
+});
+
+ifAllowed.test("a login that the registry refuses is `denied`", async () => {
+  await using registry = await RpcRegistry.start({ port: 0, password: "secret" });
+  const calls = [
+    () => registerEndpoint(registry.url, "S", "tcp://a:1", { token: "wrong" }),
+    () => registryResolver(registry.url, "S").resolve(new AbortController().signal),
+  ];
+  for (const call of calls) assertEquals(await kindOf(call), "denied", String(call));
 });
 
 ifAllowed.test("a topic's creation is `unavailable` while the broker is down (e2e)", async () => {

@@ -7,7 +7,7 @@ import { copyArguments } from "../codecs/copy_arguments.ts";
 import { Deadlines } from "./deadlines.ts";
 import { KeepAlive } from "../connection/keep_alive.ts";
 import { connectedWithin, outerCall } from "../balancing/outer_call.ts";
-import { DEFAULT_CODECS, type RpcCodec } from "../codec.ts";
+import { offeredCodecs, type RpcCodec } from "../codec.ts";
 import type { RpcClientInterceptor } from "../interceptors.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
@@ -146,7 +146,7 @@ export abstract class BaseRpcClient implements AsyncDisposable {
     const opening = this.#open(abandoned.signal);
     try {
       const stream = await Promise.race([opening, late.promise]);
-      const { codecs = DEFAULT_CODECS } = this.#options;
+      const codecs = offeredCodecs(this.#options.codecs);
       connection = new ClientConnection(
         stream,
         codecs,
@@ -161,10 +161,12 @@ export abstract class BaseRpcClient implements AsyncDisposable {
       else connection.end(error as RpcError);
       const isDenied = error instanceof Error && error.name === "NotCapable";
       if (error instanceof RpcError || isDenied) throw error;
+
+      const { message, status } = error as Error & { status?: unknown };
       throw new RpcError(
         "unavailable",
-        `Cannot connect to ${this.#address}: ${(error as Error).message}`,
-        { cause: error, notStarted: true },
+        `Cannot connect to ${this.#address}: ${message}`,
+        { cause: error, notStarted: true, ...typeof status === "number" && { status } },
       );
     } finally {
       timer.cancel();

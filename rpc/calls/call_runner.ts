@@ -1,4 +1,4 @@
-/** Runs the calls of a server, whichever way they came: schemas, interceptors, deadlines and errors. */
+/** Runs the calls of a server, whichever way they came: interceptors, schemas, deadlines and errors. */
 import {
   type AsyncContext,
   bindContext,
@@ -65,6 +65,8 @@ const UNDESCRIBED: ErrorData = { name: "Error", message: "The call failed" };
 /** A call on a server, which its method sees as its context. */
 export class ServerCall implements RpcContext, Deadline {
   args: unknown[] = [];
+  /** The output of the method's schema, once that has run. */
+  checkedArgs: unknown[] | undefined;
   metadata: Readonly<Record<string, string>> = NO_METADATA;
   /** Whether the method itself was entered. */
   started = false;
@@ -255,12 +257,9 @@ export abstract class CallRunner {
     call.latencies = bound.latencies;
     bound.latencies.active++;
     try {
-      result = inCall(call, () => {
-        const args = bound.schema === undefined ? call.args : checkArguments(bound.schema, call);
-        return Array.isArray(args)
-          ? this.#run(call, bound, args)
-          : this.#runLater(call, bound, args);
-      });
+      const { intercept } = this.host;
+      const run = () => this.#checkAndRun(call, bound);
+      result = intercept === undefined ? run() : inCall(call, () => intercept(call, run));
     } catch (error) {
       this.#failInvoked(call, error);
       return;
@@ -281,21 +280,22 @@ export abstract class CallRunner {
     });
   }
 
-  #run(call: ServerCall, bound: BoundMethod, args: unknown[]): unknown {
-    const { intercept } = this.host;
-    call.args = args;
-    if (intercept === undefined) return call.invoke(bound);
-    return intercept(call, () => call.invokeIntercepted(bound));
+  /** Checks the arguments and runs the method. Only a call that the interceptors let in gets here. */
+  #checkAndRun(call: ServerCall, bound: BoundMethod): unknown {
+    const { schema } = bound;
+    // An interceptor that tries again must not have the arguments transformed twice.
+    if (schema === undefined || call.args === call.checkedArgs) return this.#run(call, bound);
+
+    const runWith = (args: unknown[]) => {
+      call.args = call.checkedArgs = args;
+      return this.#run(call, bound);
+    };
+    const checked = inCall(call, () => checkArguments(schema, call));
+    return Array.isArray(checked) ? runWith(checked) : checked.then(runWith);
   }
 
-  /** Runs a call when its asynchronous schema has accepted the arguments. */
-  async #runLater(
-    call: ServerCall,
-    bound: BoundMethod,
-    checked: Promise<unknown[]>,
-  ): Promise<unknown> {
-    const args = await checked;
-    return inCall(call, () => this.#run(call, bound, args));
+  #run(call: ServerCall, bound: BoundMethod): unknown {
+    return this.host.intercept === undefined ? call.invoke(bound) : call.invokeIntercepted(bound);
   }
 
   /** Fails a call with what its schema, an interceptor or its method threw. */

@@ -106,7 +106,8 @@ export function restoreError(data: unknown, depth = MAX_CAUSES): Error {
 }
 
 function createError(data: Partial<ErrorData>, depth: number): Error {
-  const { name, message, code, cause, kind, notStarted, issues } = data;
+  const { name, message, code, cause, notStarted, issues } = data;
+  const kind = data.kind ?? (code === "unauthenticated" ? "denied" : undefined);
   const inner = cause === undefined || depth <= 0 ? undefined : restoreError(cause, depth - 1);
   if (typeof notStarted === "boolean") {
     return new RpcError(code as RpcErrorCode, String(message), {

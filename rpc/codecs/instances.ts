@@ -42,8 +42,14 @@ export function builtInNameOf(value: object): string | undefined {
   return (value as { [Symbol.toStringTag]?: string })[Symbol.toStringTag];
 }
 
-/** The last built-in class, apart from `Date`, that a codec has replaced by its `toJSON()`. */
+/** The last built-in class, apart from `Date`, whose instance a codec has written as something else. */
 export const replaced: { className: string | undefined } = { className: undefined };
+
+/** Returns the bytes of an `ArrayBuffer`, which arrive as a `Uint8Array`. */
+export function bytesOf(buffer: ArrayBuffer): Uint8Array {
+  replaced.className = "ArrayBuffer";
+  return new Uint8Array(buffer);
+}
 
 /** Calls an instance's `toJSON()`. */
 export function jsonOf(value: object): unknown {

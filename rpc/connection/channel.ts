@@ -3,7 +3,8 @@
  *
  * The client begins with `GWRPC`, the version, the length of a list and the list: the codecs that it can use, separated by commas, the
  * preferred one first. The server replies with `GWRPC`, the version, a status (0 for yes), the number of calls that may run at once and
- * the size of the largest frame in four bytes each, then with its length the codec's name, or why it refuses.
+ * the size of the largest frame in four bytes each, then with its length the codec's name, or why it refuses. A server that is closing
+ * refuses as a busy one does, and allows no calls.
  *
  * A frame has the length of what follows in four bytes, a type in one, the number of the call in four, and its content.
  */
@@ -73,6 +74,8 @@ export interface FrameHandler {
   frame(type: number, id: number, reader: ByteReader): void;
   /** A frame that is longer than the limit came and is passed over. */
   tooLarge(type: number, id: number, size: number): void;
+  /** A write has failed, and all later output is dropped. The handler must end the connection, at once or soon. */
+  writeFailed(): void;
 }
 
 /** One connection: frames in by callback, frames out in batches. */
@@ -92,6 +95,8 @@ export class FrameChannel {
   #writing = false;
   #scheduled = false;
   #open = false;
+  #isBroken = false;
+  #handler: FrameHandler | undefined;
   #drained: PromiseWithResolvers<void> | undefined;
 
   constructor(stream: RpcStream, maxFrameBytes: number, clock: Clock) {
@@ -151,7 +156,9 @@ export class FrameChannel {
 
   /** Sends what was written, unless that is happening. */
   flush(): void {
-    if (!this.#writing && this.writer.length > 0 && !this.closed) void this.#drain();
+    if (!this.#writing && this.writer.length > 0 && !this.closed && !this.#isBroken) {
+      void this.#drain();
+    }
   }
 
   async #drain(): Promise<void> {
@@ -171,8 +178,9 @@ export class FrameChannel {
         if (full.bytes.length <= LARGEST_READ_BYTES) this.#spare = full;
       }
     } catch {
-      // The reading side learns the same and ends the connection.
-      this.close();
+      this.#isBroken = true;
+      if (this.#handler === undefined) this.close();
+      else this.#handler.writeFailed();
     } finally {
       this.#writing = false;
       this.#drained?.resolve();
@@ -188,6 +196,7 @@ export class FrameChannel {
 
   /** Reads until the connection ends. */
   async run(handler: FrameHandler): Promise<void> {
+    this.#handler = handler;
     let buffer = new Uint8Array(FIRST_READ_BYTES);
     let reader = new ByteReader(buffer, 0);
     let start = 0;

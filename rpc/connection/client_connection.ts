@@ -1,7 +1,7 @@
 import { Deque } from "@std/data-structures/deque";
 import { bindContext } from "../../_internal/async_context.ts";
 import { pickOptions } from "../../_internal/options.ts";
-import { systemClock } from "../../_internal/time.ts";
+import { systemClock, type Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { activeSpan } from "../../_internal/trace/active_trace.ts";
 import type { ByteReader } from "../codecs/byte_reader.ts";
@@ -10,6 +10,7 @@ import {
   isStream,
   MAGIC,
   MAX_NAME_BYTES,
+  Refusal,
   Release,
   ResultKind,
   Special,
@@ -43,7 +44,7 @@ interface Handle {
 
 /** Calls that wait for others to end, beyond which a client refuses more. */
 const MAX_QUEUED = 65_536;
-/** How long closing waits for a server that does not read. */
+/** How long closing waits for a server that does not read, and how long input is read after a failed write. */
 const LINGER_MS = 1_000;
 
 class Pending implements Deadline {
@@ -110,6 +111,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   #maxCalls = 0;
   maxMessageBytes = 0;
   #reason: RpcError | undefined;
+  #lastReads: Timer | undefined;
 
   constructor(
     stream: RpcStream,
@@ -150,11 +152,14 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     } catch (error) {
       cause = error;
     }
-    this.end(
-      cause instanceof RpcError
-        ? cause
-        : new RpcError("unavailable", "The connection to the server is gone", { cause }),
-    );
+    this.end(cause instanceof RpcError ? cause : connectionGone(cause));
+  }
+
+  /** Reads on: the server's last results, and its `GOAWAY`, may have come before the failure. */
+  writeFailed(): void {
+    if (this.#reason !== undefined) return;
+    this.leaving = true;
+    this.#lastReads = systemClock.after(LINGER_MS, () => this.end(connectionGone(undefined)));
   }
 
   /** Ends the connection; calls in progress fail with `reason`. */
@@ -162,9 +167,10 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     if (this.#reason !== undefined) return;
     this.#reason = reason;
     this.leaving = true;
+    this.#lastReads?.cancel();
     this.channel.close();
-    this.#ready.reject(reason);
     const notSent = new RpcError(reason.code, reason.message, { cause: reason, notStarted: true });
+    this.#ready.reject(reason.notStarted ? reason : notSent);
     this.#queue.clear();
     for (const pending of [...this.#pending.values(), ...this.#unsent.values()]) {
       const taken = pending.sequence > 0 && pending.sequence <= this.#taken;
@@ -191,13 +197,9 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     const text = new TextDecoder().decode(bytes.subarray(16, 16 + bytes[15]!));
     if (bytes[6] !== 0) {
-      throw new RpcError(
-        bytes[6] === 3 ? "overloaded" : "unsupported",
-        `The server refuses: ${text}`,
-        {
-          notStarted: true,
-        },
-      );
+      const busy = view.getUint32(7) === 0 ? "unavailable" : "overloaded";
+      const code = bytes[6] === Refusal.BUSY ? busy : "unsupported";
+      throw new RpcError(code, `The server refuses: ${text}`, { notStarted: true });
     }
     const codec = this.#codecs.find((own) => own.name === text);
     if (codec === undefined) throw new RpcError("protocol", `The server chose the codec '${text}'`);
@@ -589,6 +591,10 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       };
     });
   }
+}
+
+function connectionGone(cause: unknown): RpcError {
+  return new RpcError("unavailable", "The connection to the server is gone", { cause });
 }
 
 /** The options of calls on an object: those of the call that returned it. */

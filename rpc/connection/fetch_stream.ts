@@ -58,7 +58,8 @@ export async function openFetchStream(
     if (response.status === status && !signal.aborted) return response;
     await response.body?.cancel().catch(ignore);
     const what = response.type === "opaqueredirect" ? "a redirect" : response.status;
-    throw new Error(`${url.origin}${url.pathname} responds with ${what}`);
+    const message = `${url.origin}${url.pathname} responds with ${what}`;
+    throw Object.assign(new Error(message), { status: response.status });
   };
   const reader = (await post(OPEN, 200, null)).body!.getReader();
   const read = readFrom(reader);

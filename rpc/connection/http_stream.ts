@@ -6,6 +6,7 @@ import { RpcError } from "../rpc_error.ts";
 export const UPGRADE_NAME = "groundwork-rpc";
 /** A server that cannot hand over its connection answers 426, or 200 with its page. */
 const NO_TUNNEL = /^HTTP\/1\.1 (?:426|200)/;
+const STATUS_LINE = /^HTTP\/1\.1 (\d{3})/;
 const MAX_HEAD_BYTES = 16_384;
 
 /**
@@ -39,12 +40,13 @@ export async function leaveHttp(
 
   const refusal = `${url.origin}${url.pathname} responds with ${upgraded}`;
   if (openWebSocket === undefined || !NO_TUNNEL.test(upgraded)) {
-    throw new RpcError("unavailable", refusal);
+    const status = Number(STATUS_LINE.exec(upgraded)?.[1]);
+    throw new RpcError("unavailable", refusal, { notStarted: true, ...status > 0 && { status } });
   }
   try {
     return await openWebSocket(url.origin.replace("http", "ws") + path);
   } catch (cause) {
-    throw new RpcError("unavailable", refusal, { cause });
+    throw new RpcError("unavailable", refusal, { cause, notStarted: true });
   }
 }
 
@@ -55,19 +57,23 @@ async function ask(connection: RpcStream, url: URL, request: string): Promise<Rp
     const buffer = new Uint8Array(MAX_HEAD_BYTES);
     for (let end = 0; end < buffer.length;) {
       const count = await connection.read(buffer.subarray(end));
-      if (count === null) throw new RpcError("unavailable", `${url.host} ended the connection`);
+      if (count === null) {
+        throw new RpcError("unavailable", `${url.host} ended the connection`, { notStarted: true });
+      }
       end += count;
       const head = new TextDecoder("latin1").decode(buffer.subarray(0, end));
       const headEnd = head.indexOf("\r\n\r\n");
       if (headEnd < 0) continue;
-      const status = /^HTTP\/1\.1 (\d{3})/.exec(head)?.[1];
+      const status = STATUS_LINE.exec(head)?.[1];
       if (status !== (request.startsWith("CONNECT") ? "200" : "101")) {
         connection.close();
         return head.split("\r\n", 1)[0]!;
       }
       return withRest(connection, buffer.slice(headEnd + 4, end));
     }
-    throw new RpcError("protocol", `${url.host} sends a response without an end`);
+    throw new RpcError("protocol", `${url.host} sends a response without an end`, {
+      notStarted: true,
+    });
   } catch (error) {
     connection.close();
     throw error;

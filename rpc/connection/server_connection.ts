@@ -1,4 +1,5 @@
 import { captureContext } from "../../_internal/async_context.ts";
+import { systemClock } from "../../_internal/time.ts";
 import type { ByteReader } from "../codecs/byte_reader.ts";
 import {
   CallFlag,
@@ -44,6 +45,12 @@ import { RpcTarget } from "../rpc_target.ts";
 const MAX_METHODS = 4_096;
 /** Streams and references stand among the first so many arguments. */
 const MAX_SPECIAL_ARGUMENTS = 256;
+/** The number of the `PING` after a closing server's last result. */
+const LAST_PING = 1;
+/** A client answers no `PING` while its own output waits, so the last one is repeated. */
+const LAST_PING_INTERVAL_MS = 100;
+/** How long a closing server waits for a client to read its last results. */
+const LINGER_MS = 2_000;
 
 /** An object that the client has a reference to. */
 interface HeldObject {
@@ -68,6 +75,8 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
   #lastObject = 0;
   /** Calls that came, until none are taken any more. */
   #taken = 0;
+  /** Resolves when the client has read all that a closing server had to say, or is gone. */
+  #allRead: PromiseWithResolvers<void> | undefined;
 
   constructor(
     host: ServerHost,
@@ -115,9 +124,14 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     for (const held of this.#objects.values()) held.release();
     this.#objects.clear();
     this.idle?.resolve();
+    this.#allRead?.resolve();
   }
 
-  /** Takes no more calls; resolves when those that run have ended. */
+  writeFailed(): void {
+    this.channel.close();
+  }
+
+  /** Takes no more calls; resolves when those that run have ended, and the client has their results. */
   async drain(): Promise<void> {
     // The client learns which of its calls were never seen, and may send those elsewhere.
     if (this.greeted) this.channel.send(Frame.GOAWAY, this.#taken);
@@ -125,6 +139,23 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     for (const call of this.calls.values()) this.#endStreamIfClosing(call);
     if (this.calls.size > 0) await (this.idle = Promise.withResolvers()).promise;
     await this.channel.finish();
+    if (this.greeted && !this.channel.closed) await this.#linger();
+  }
+
+  /**
+   * Waits for the client to catch up. A write to a closed socket resets the connection, which can
+   * destroy what the client has not read. Unlike a half-close, a ping works on every transport.
+   */
+  async #linger(): Promise<void> {
+    const { promise, resolve } = this.#allRead = Promise.withResolvers<void>();
+    const ping = () => this.channel.send(Frame.PING, LAST_PING);
+    const pings = systemClock.every(LAST_PING_INTERVAL_MS, ping);
+    const limit = systemClock.after(LINGER_MS, resolve);
+
+    ping();
+    await promise;
+    pings.cancel();
+    limit.cancel();
   }
 
   #endStreamIfClosing(call: ServerCall): void {
@@ -147,7 +178,8 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     const { codecs } = this.host;
     const offered = names.map((name) => codecs.find((codec) => codec.name === name));
     const codec = offered.find((found) => found !== undefined);
-    if (bytes[head - 2] !== VERSION) {
+    if (this.shutdownReason !== undefined) this.refuseAsClosing();
+    else if (bytes[head - 2] !== VERSION) {
       this.refuse(Refusal.VERSION, `only version ${VERSION} is spoken here`);
     } else if (codec === undefined) {
       const known = codecs.map((own) => own.name).join(", ");
@@ -161,12 +193,17 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
   }
 
   /** Says why no call can be made, and ends the connection. */
-  refuse(status: number, reason: string): void {
-    this.#greet(status, reason);
+  refuse(status: number, reason: string, maxCalls?: number): void {
+    this.#greet(status, reason, maxCalls);
     void this.channel.finish().then(() => this.channel.close());
   }
 
-  #greet(status: number, text: string): void {
+  /** Tells a new client to go to another server. */
+  refuseAsClosing(): void {
+    this.refuse(Refusal.BUSY, "it is closing", 0);
+  }
+
+  #greet(status: number, text: string, maxCalls = this.host.limits.callsPerConnection): void {
     const { limits } = this.host;
     const content = new TextEncoder().encode(text);
     const reply = new Uint8Array(MAGIC.length + 11 + content.length);
@@ -174,7 +211,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
     reply.set(MAGIC);
     reply[5] = VERSION;
     reply[6] = status;
-    view.setUint32(7, Math.min(limits.callsPerConnection, 0xffff_ffff));
+    view.setUint32(7, Math.min(maxCalls, 0xffff_ffff));
     view.setUint32(11, Math.min(limits.messageBytes, 0xffff_ffff));
     reply[15] = content.length;
     reply.set(content, 16);
@@ -218,6 +255,7 @@ export class ServerConnection extends CallRunner implements FrameHandler, Stream
         this.channel.send(Frame.PONG, id);
         return;
       case Frame.PONG:
+        if (id === LAST_PING) this.#allRead?.resolve();
         return;
       default:
         throw new RpcError("protocol", `There is no frame of type ${type}`);

@@ -229,7 +229,16 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
     if (this.#heldBytes > WINDOW_BYTES + ITEM_BYTES) {
       throw new RpcError("protocol", "A stream sends more than its window");
     }
-    const value = readValue(this.#host.codec, reader, this.#message);
+
+    let value: unknown;
+    try {
+      value = readValue(this.#host.codec, reader, this.#message);
+    } catch (error) {
+      // A class that this server lacks fails the call, and not the others on its connection.
+      if (this.#message.kind !== "request") throw error;
+      return this.end(true, error);
+    }
+
     const waiting = this.#waiting.shift();
     if (waiting === undefined) {
       this.#items.pushBack({ value, size });

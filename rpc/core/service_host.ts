@@ -15,7 +15,7 @@ import {
   schemaOf,
 } from "../calls/methods.ts";
 import { limitsOf } from "../_options.ts";
-import { DEFAULT_CODECS } from "../codec.ts";
+import { offeredCodecs } from "../codec.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";
 import { DEFAULT_RPC_SERVER_LIMITS } from "../limits.ts";
 import { RpcError } from "../rpc_error.ts";
@@ -64,7 +64,7 @@ export class ServiceHost implements ServerHost {
     Keeper: new (clock: Clock) => DeadlineKeeper,
   ) {
     const options = checkOptions(owner, given, SERVER_RULES, POLICY);
-    this.codecs = options.codecs ?? DEFAULT_CODECS;
+    this.codecs = offeredCodecs(options.codecs);
     this.limits = limitsOf(owner, DEFAULT_RPC_SERVER_LIMITS, options.limits);
     this.clock = options.clock ?? systemClock;
     this.tracer = options.tracer;

@@ -21,7 +21,9 @@ import {
 } from "../internal.ts";
 import { CHANNEL_RULES, withCheckedTls } from "./_options.ts";
 import {
+  balancedMembers,
   type Connector,
+  endBackoff,
   GrpcChannel,
   type GrpcChannelOptions,
   type ServerNameOptions,
@@ -67,6 +69,7 @@ class Member implements Candidate {
   constructor(endpoint: Endpoint, options: BalancedChannelOptions) {
     this.endpoint = endpoint;
     this.channel = new GrpcChannel(endpoint.url, pickOptions(options, CHANNEL_RULES));
+    balancedMembers.add(this.channel);
     this.breaker = options.circuitBreaker && new CircuitBreaker(options.circuitBreaker);
   }
 }
@@ -94,6 +97,8 @@ export class BalancedChannel implements Connector, AsyncDisposable {
   readonly #members = new Map<string, Member>();
   readonly #closing = new AbortController();
   #resolving: Promise<void> | undefined;
+  /** Whether a call has had a connection since all servers were last tried afresh. */
+  #wasInUse = false;
 
   /** Makes a channel to the servers that a resolver knows, or to a list of them. */
   constructor(
@@ -178,6 +183,7 @@ export class BalancedChannel implements Connector, AsyncDisposable {
   track(connection: Http2Client): (code: StatusCode) => void {
     const member = this.#owners.get(connection);
     if (member === undefined) return () => {};
+    this.#wasInUse = true;
     member.active++;
     member.breaker?.begin();
     return (code) => {
@@ -204,6 +210,10 @@ export class BalancedChannel implements Connector, AsyncDisposable {
       const connection = await this.#dial(chosen).catch(() => undefined);
       if (connection !== undefined) return connection;
     }
+
+    // The last server has just left. In a rolling restart, those that left before it are back.
+    if (this.#wasInUse) { for (const { channel } of this.#members.values()) endBackoff(channel); }
+    this.#wasInUse = false;
     try {
       return await Promise.any(this.#usable().map((member) => this.#dial(member)));
     } catch (error) {

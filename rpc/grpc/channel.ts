@@ -53,6 +53,24 @@ export type ConnectivityState =
 /** The pauses after failures to connect, as gRPC has them: 1 s, growing to 120 s, each 20 % longer or shorter. */
 const RECONNECT_BACKOFF = { baseMs: 1_200, maxMs: 144_000, multiplier: 1.6, jitter: 1 / 3 };
 
+/** Lets a channel whose last attempt failed connect again at once. */
+export let endBackoff: (channel: GrpcChannel) => void;
+
+/** The channels of a `BalancedChannel`, whose calls can go elsewhere until a server has answered. */
+export const balancedMembers: WeakSet<GrpcChannel> = new WeakSet();
+
+/** Waits for the server's settings: until then, a closing server may drop the connection unseen. */
+async function untilReady(connection: Http2Client, signal: AbortSignal): Promise<void> {
+  const giveUp = () => void connection.close();
+  if (signal.aborted) giveUp();
+  signal.addEventListener("abort", giveUp);
+  const isReady = await connection.ready;
+  signal.removeEventListener("abort", giveUp);
+
+  signal.throwIfAborted();
+  if (!isReady) throw new Error("the connection ended before the server's first frame");
+}
+
 /**
  * A channel to a server. It connects on the first call, and reconnects when the connection is lost.
  * Several clients can share one.
@@ -69,6 +87,10 @@ export class GrpcChannel implements Connector, AsyncDisposable {
   #failures = 0;
   #retryAtMs = 0;
   readonly #closing = new AbortController();
+
+  static {
+    endBackoff = (channel) => channel.#retryAtMs = 0;
+  }
 
   /**
    * Makes a channel to `host:port` or `unix:/path`. It connects when it is needed.
@@ -152,6 +174,7 @@ export class GrpcChannel implements Connector, AsyncDisposable {
     const signal = eitherSignal(timeout, this.#closing.signal);
     try {
       const connection = await this.#open(signal);
+      if (balancedMembers.has(this)) await untilReady(connection, signal);
       this.#connection = connection;
       this.#connections.add(connection);
       void connection.closed.then(() => this.#connections.delete(connection));

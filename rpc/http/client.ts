@@ -14,7 +14,7 @@ import { CODECS, FUNCTIONS } from "../_options.ts";
 import { outerCall } from "../balancing/outer_call.ts";
 import { HANDLE } from "../connection/stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
-import { DEFAULT_CODECS, messagePackCodec, type RpcCodec, writeInput } from "../codec.ts";
+import { messagePackCodec, offeredCodecs, type RpcCodec, writeInput } from "../codec.ts";
 import type { RpcClientInterceptor } from "../interceptors.ts";
 import { encodeMessagePack } from "../message_pack.ts";
 import type { Remote } from "../remote.ts";
@@ -157,7 +157,7 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#options = checkOptions("HttpRpcClient", options, RULES);
     this.#url = httpUrlOf(url);
     this.#authorization = takeCredentials(this.#url);
-    this.#codecs = this.#options.codecs ?? DEFAULT_CODECS;
+    this.#codecs = offeredCodecs(this.#options.codecs);
     if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
 
     this.#caller = new Caller(
@@ -271,9 +271,21 @@ export class HttpRpcClient implements AsyncDisposable {
     refuseConnected(call);
     const { retries = 5 } = this.#options;
 
+    let hasStartedOver = false;
     for (let attempt = 0;;) {
       const codec = this.#codecs[0]!;
-      const written = await bodyOf(call, codec).catch((error) => Promise.reject(markUnsent(error)));
+      let written: BodyInit;
+      try {
+        written = await bodyOf(call, codec);
+      } catch (error) {
+        // The next request may reach a server that has a codec which an earlier one lacked.
+        const offered = offeredCodecs(this.#options.codecs);
+        if (hasStartedOver || codec.name === offered[0]!.name) throw markUnsent(error);
+        hasStartedOver = true;
+        this.#codecs = offered;
+        continue;
+      }
+
       const { kind, status, body } = await this.#post(call, written);
       if (kind === Reply.VALUE) return decode(codec, body, call.name.response);
       if (kind === Reply.UNDEFINED) return undefined;
@@ -293,7 +305,7 @@ export class HttpRpcClient implements AsyncDisposable {
 
   #dropCodec(refused: RpcCodec, offered: readonly string[]): void {
     const common = this.#codecs.filter((codec) =>
-      codec !== refused && offered.includes(codec.name)
+      codec.name !== refused.name && offered.includes(codec.name)
     );
     if (common.length === 0) {
       const message = `The server refuses: its codecs are ${offered.join(", ")}`;

@@ -13,7 +13,6 @@
  */
 export { CallVariable } from "../call_variable.ts";
 export { cborCodec, jsonCodec, messagePackCodec, strictCodec } from "../codec.ts";
-export { classCodec } from "../class_codec.ts";
 export { CodecError } from "../codec_error.ts";
 export { callContext, type RpcContext } from "../context.ts";
 export type { RpcLogEntry, RpcServerOptions } from "../core/server_options.ts";

@@ -222,7 +222,7 @@ ifAllowed.test("the codec is negotiated; one that the server lacks is refused", 
   const refused = await assertRejects(
     () => RpcClient.connect(rpc.server.url, { codecs: [own] }),
     RpcError,
-    "the codecs here are msgpack/4, json, cbor/3",
+    "the codecs here are msgpack+classes, msgpack/4, json, cbor/3",
   );
   assertEquals(refused.code, "unsupported");
   await using second = await RpcClient.connect(rpc.server.url, { codecs: [own, jsonCodec] });

@@ -2,7 +2,6 @@
 // Needs Deno: it tests `Deno.serve()` and Temporal.
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { App, compress, logger } from "../../web/mod.ts";
 import { RpcClient, RpcServer } from "../mod.ts";
 
@@ -22,13 +21,12 @@ for (const [place, appOf] of Object.entries(APPS)) {
   });
 }
 
-Deno.test("a `URL` and a Temporal value reach a method as strings, which a schema can restore", async () => {
-  using _ = collectWarnings();
+Deno.test("a `URL` and a Temporal value reach a method and its schema as instances", async () => {
   const service = { typeOf: (link) => typeof link, year: (day) => day.year };
   const schemas = { year: ([day]) => [Temporal.PlainDate.from(day)] };
   await using server = new RpcServer().register("Cal", service, { schemas });
   await using client = await RpcClient.connect(server);
 
-  assertEquals(await client.call("Cal.typeOf", [new URL("https://example.com/")]), "string");
+  assertEquals(await client.call("Cal.typeOf", [new URL("https://example.com/")]), "object");
   assertEquals(await client.call("Cal.year", [Temporal.PlainDate.from("2025-01-15")]), 2025);
 });

@@ -56,7 +56,7 @@ Deno.test("A peer with another version of the marks is refused", async () => {
   await assertRejects(
     () => RpcClient.connect(server, { codecs }),
     rpc.RpcError,
-    "the codecs here are msgpack/4, json, cbor/3",
+    "the codecs here are msgpack+classes, msgpack/4, json, cbor/3",
   );
 });
 
