@@ -49,7 +49,6 @@ import type {
   PutOptions,
   WriteOptions,
 } from "./operation.ts";
-import { copyOf } from "./transactions/write_set.ts";
 
 /**
  * An encoding: the name of one of the codecs, or a codec.
@@ -551,8 +550,8 @@ export class Namespace<K, V> {
   putOperation(key: K, value: V, options?: PutOptions): PutOperation {
     const encodedKey = this.encodeKey(key);
     // A codec may return the caller's bytes, or a buffer that it reuses.
-    const encoded = this.#value.encode(value);
-    const fixed = encoded instanceof Uint8Array ? copyOf(encoded) : encoded;
+    const encoded = encodePooled(this.#value, value);
+    const fixed = encoded instanceof Uint8Array ? new Uint8Array(encoded) : encoded;
     return shareOwner(this.#target, putOperation(encodedKey, fixed, options));
   }
 
