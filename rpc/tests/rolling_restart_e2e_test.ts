@@ -9,7 +9,7 @@ import { sleep } from "../../_internal/time.ts";
 import { BrowserRpcClient } from "../browser.ts";
 import { Items } from "../grpc/_test_service.ts";
 import { BalancedChannel, grpcClient } from "../grpc/mod.ts";
-import { BalancedClient, HttpRpcClient, RpcError } from "../mod.ts";
+import { BalancedClient, RpcError } from "../mod.ts";
 import type { AnyClient } from "./_test_clients.ts";
 import type { Setup } from "./_test_restarting_server.ts";
 
@@ -73,7 +73,7 @@ function grpc(urls: string[]): Promise<AnyClient> {
 }
 
 /** Stands in for a load balancer: a call moves on only if it certainly has not run. */
-function inTurn(connect: (url: string) => AnyClient | Promise<AnyClient>): Transport["connect"] {
+function inTurn(connect: (url: string) => Promise<AnyClient>): Transport["connect"] {
   return async (urls) => {
     const clients = await Promise.all(urls.map(connect));
     let turn = 0;
@@ -96,6 +96,7 @@ function inTurn(connect: (url: string) => AnyClient | Promise<AnyClient>): Trans
   };
 }
 
+/** `HttpRpcClient` is not here: HTTP/1.1 cannot say that a request met a closed connection unread. */
 const TRANSPORTS: Record<string, Transport> = {
   "TCP": { kind: "socket", scheme: "tcp", connect: balanced },
   "TLS": { kind: "socket", scheme: "tls", connect: balanced },
@@ -112,11 +113,6 @@ const TRANSPORTS: Record<string, Transport> = {
     kind: "web",
     scheme: "http",
     connect: inTurn((url) => BrowserRpcClient.connect(url, { transport: "fetch" })),
-  },
-  "single requests": {
-    kind: "web",
-    scheme: "http",
-    connect: inTurn((url) => new HttpRpcClient(url, { retries: 0 })),
   },
   "gRPC": { kind: "grpc", scheme: "http", connect: grpc },
   "gRPC with TLS": { kind: "grpc", scheme: "https", connect: grpc },
