@@ -5,7 +5,9 @@
  * Where lines repeat, another diff may be as good and give another place. So each such place is
  * checked, whichever way the diff was found. Lines that are unique, and then runs that are
  * (`_sure_runs.ts`), narrow the question down to a window, and an exact search settles it there
- * (`_likeliest_edit.ts`). What stays in doubt counts as changed, and so becomes a conflict.
+ * (`_likeliest_edit.ts`). If one block was added or removed, and could lie at several lines, the
+ * indentation may tell where (`_whole_blocks.ts`). What stays in doubt counts as changed, and so
+ * becomes a conflict.
  *
  * @module
  */
@@ -13,6 +15,7 @@ import { UNMATCHED } from "./_alignment.ts";
 import { EditSearch } from "./_likeliest_edit.ts";
 import type { Point } from "./_myers.ts";
 import { surePairs } from "./_sure_runs.ts";
+import { indentationConfirms } from "./_whole_blocks.ts";
 import { type LineChange, type LineDiffOptions, numberVersions } from "./line_diff.ts";
 import type { Lines } from "./lines.ts";
 
@@ -46,9 +49,10 @@ export function widenDoubtfulChanges(
   if (inOurs.length + inTheirs.length === 0) return [ours, theirs];
 
   const { numbers, versions } = numberVersions(base, sides, options);
+  const checkOf = (at: 0 | 1) => new PlaceCheck(base, numbers, sides[at], versions[at]!);
   return [
-    widen(ours, new PlaceCheck(numbers, versions[0]!, ours).doubtfulWindows(inOurs)),
-    widen(theirs, new PlaceCheck(numbers, versions[1]!, theirs).doubtfulWindows(inTheirs)),
+    widen(ours, checkOf(0).doubtfulWindows(inOurs)),
+    widen(theirs, checkOf(1).doubtfulWindows(inTheirs)),
   ];
 }
 
@@ -105,12 +109,16 @@ function widen(changes: readonly LineChange[], windows: readonly Window[]): Line
 class PlaceCheck {
   readonly #a: Int32Array;
   readonly #b: Int32Array;
+  readonly #base: Lines;
+  readonly #side: Lines;
   readonly #partners: Int32Array;
   /** How often each line occurs in the window at hand, on both sides together. */
   readonly #counts: Int32Array;
   readonly #search = new EditSearch();
 
-  constructor(a: Int32Array, b: Int32Array, changes: readonly LineChange[]) {
+  constructor(base: Lines, a: Int32Array, { lines, changes }: Side, b: Int32Array) {
+    this.#base = base;
+    this.#side = lines;
     this.#a = a;
     this.#b = b;
     this.#counts = new Int32Array(a.length + 1);
@@ -143,7 +151,12 @@ class PlaceCheck {
     }
 
     const inside = places.map(({ x, y }) => ({ x: x - start.x, y: y - start.y }));
-    return this.#search.confirms(a, b, inside) ? [] : [window];
+    const isSure = this.#search.confirms(a, b, inside) || indentationConfirms(
+      { numbers: a, lines: this.#base, start: start.x },
+      { numbers: b, lines: this.#side, start: start.y },
+      inside,
+    );
+    return isSure ? [] : [window];
   }
 
   #isUnchanged({ start, end }: Window): boolean {

@@ -35,7 +35,7 @@ export interface MergeFileOptions extends LineDiffOptions {
    * have changed it, each in its own way, the result is `ours` with one conflict, unless `favor`
    * names a side.
    *
-   * @default {false}
+   * @default {true}
    */
   detectBinary?: boolean;
   /** The style of conflict markers. @default {"merge"} */
@@ -102,8 +102,7 @@ const CARRIAGE_RETURN = 13;
 /**
  * Merges `ours` and `theirs`, which both come from `base`.
  *
- * It merges any bytes by lines. Pass `detectBinary: true` if a file may be binary, such as an upload:
- * otherwise two versions of an image can merge cleanly into a broken one.
+ * A binary file is not merged by lines: if both sides have changed it, the result is one conflict.
  *
  * @throws {GitError} With the code `usage` if a version is not bytes, or an option is unknown or wrong.
  *
@@ -129,10 +128,11 @@ export function mergeFile(
     checkValue("mergeFile()", name, data, "bytes", USAGE_POLICY);
   }
   options = checkOptions("mergeFile()", options, RULES, USAGE_POLICY);
-  return mergeWithByteLabels(base, ours, theirs, { ...options, labels: encodeLabels(options) });
+  const rules = { ...options, detectBinary: options.detectBinary ?? true };
+  return mergeWithByteLabels(base, ours, theirs, { ...rules, labels: encodeLabels(options) });
 }
 
-/** {@linkcode mergeFile} for labels that are byte strings, such as the names of refs and paths. */
+/** {@linkcode mergeFile} for labels that are byte strings, such as the names of refs and paths. Its callers have their own test for binary files. */
 export function mergeWithByteLabels(
   base: Uint8Array,
   ours: Uint8Array,

@@ -12,12 +12,12 @@ function mergeWithNul(options) {
   return [toByteString(data), conflicts];
 }
 
-Deno.test("`mergeFile()` merges a text with a NUL by lines", () => {
-  assertEquals(mergeWithNul({}), ["A\n\0\nB\n", 0]);
+Deno.test("`mergeFile()` merges a text with a NUL by lines, without `detectBinary`", () => {
+  assertEquals(mergeWithNul({ detectBinary: false }), ["A\n\0\nB\n", 0]);
 });
 
-Deno.test("`mergeFile()` takes a text with a NUL whole, with `detectBinary`", () => {
-  assertEquals(mergeWithNul({ detectBinary: true }), ["A\n\0\nb\n", 1]);
+Deno.test("`mergeFile()` takes a text with a NUL whole", () => {
+  assertEquals(mergeWithNul({}), ["A\n\0\nb\n", 1]);
 });
 
 Deno.test("`mergeFile()` writes labels as UTF-8", () => {

@@ -146,7 +146,8 @@ function findResolution(
   for (const variant of variantsOf(context, id)) {
     const before = readFileIfAny(imagePath(context, variant, "preimage")),
       after = readFileIfAny(imagePath(context, variant, "postimage"));
-    const merged = before && after && mergeFile(before, fromByteString(text), after);
+    const merged = before && after &&
+      mergeFile(before, fromByteString(text), after, { detectBinary: false });
     if (merged?.conflicts === 0) return { variant, data: merged.data };
   }
   return undefined;
