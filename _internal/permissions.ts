@@ -32,6 +32,11 @@ export function isPermitted(descriptor: Deno.PermissionDescriptor): boolean {
   return stateOf(descriptor) === "granted";
 }
 
+/** Tells whether something is neither allowed nor denied by a flag. */
+export function isUnlisted(descriptor: Deno.PermissionDescriptor): boolean {
+  return stateOf(descriptor) === "prompt";
+}
+
 /**
  * Warns if `--deny-env` names a variable that counts as unset. A program that may read no variable at
  * all expects none to count.
