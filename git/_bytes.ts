@@ -97,6 +97,11 @@ export function decodeText(text: ByteString): string {
   return NON_ASCII.test(text) ? decoder.decode(fromByteString(text)) : text;
 }
 
+/** Whether a byte string is valid UTF-8, so that {@linkcode decodeText} loses nothing. */
+export function isUtf8(text: ByteString): boolean {
+  return encodeText(decodeText(text)) === text;
+}
+
 /** Git's whitespace characters. Others that JavaScript knows, such as 0xa0, are parts of characters. */
 function isSpace(code: number): boolean {
   return code === 32 || code === 10 || code === 9 || code === 13;

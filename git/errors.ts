@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { CodedError } from "../_internal/coded_error.ts";
+import { CodedError, type ErrorKind, KindError } from "../_internal/coded_error.ts";
 
 /**
  * The kind of failure, as a stable code for programs:
@@ -60,6 +60,14 @@ export type GitErrorReason =
   | "invalid"
   | "not_found";
 
+const KINDS: Readonly<Partial<Record<GitErrorReason, ErrorKind>>> = {
+  authentication_failed: "denied",
+  conflict: "conflict",
+  exists: "conflict",
+  invalid: "invalid_argument",
+  not_found: "not_found",
+};
+
 /**
  * Every failure of the module: hostile or damaged data, names that do not resolve, locks that are
  * held, transactions that lost a race.
@@ -99,6 +107,12 @@ export class GitError extends CodedError {
     this.code = code;
     this.reason = options?.reason;
     this.exitCode = options?.exitCode;
+  }
+
+  /** The failure in words that all systems share. Where `code` does not tell it, `reason` does. */
+  override get kind(): ErrorKind {
+    const kind = super.kind;
+    return kind === "other" && this.reason !== undefined ? KINDS[this.reason] ?? kind : kind;
   }
 
   /**
@@ -148,6 +162,11 @@ export function followingLinks<Result>(named: readonly string[], read: () => Res
   } catch (error) {
     throw lostIfUnnamed(error, named);
   }
+}
+
+/** The error for a server that cannot be reached. Its `kind` is `unavailable`. */
+export function unreachable(message: string, cause: unknown): GitError {
+  return new GitError("io", message, { cause: new KindError("unavailable", message, { cause }) });
 }
 
 /** Shorthand for "this data is damaged". */

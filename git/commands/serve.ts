@@ -10,6 +10,7 @@ import { runCommands } from "../../_internal/cli/run_commands.ts";
 import { readServerFlags, serverFlags } from "../../_internal/cli/server_options.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
+import { isLoopback } from "../../_internal/net/address.ts";
 import { isPortTaken, startOnFreePort } from "../../_internal/net/free_port.ts";
 import { Secrets } from "../../_internal/net/secret.ts";
 import { type Arrival, SiteGuard } from "../../_internal/net/site_guard.ts";
@@ -40,6 +41,7 @@ export const SERVE: Command<Cli, typeof OPTIONS> = {
   summary: "Host the repositories below a folder: plain git clones from it and pushes to it.",
   options: OPTIONS,
   details: `A push to a repository that is not there makes it, unless --read-only is given.
+With a --host other than loopback, pushes need --auth or --password-file.
 A push runs the repository's hooks, such as pre-receive. They are listed at the start.
 
 Each line of the --auth file grants access; everything else is refused:
@@ -96,7 +98,8 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     console.error,
   );
   if (root === undefined) throw new UsageError("--data needs the folder of the repositories.");
-  const readOnly = flags["read-only"];
+  const isOpen = !auth && password === undefined && !isLoopback(hostname);
+  const readOnly = flags["read-only"] || isOpen;
   const hooks = !flags["no-hooks"];
   const rules = rulesOf(cli, auth, password);
   const stopping = new AbortController();
@@ -139,10 +142,8 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     throw new Error(`${cause.message}; choose another with --port`, { cause });
   });
   using _signals = onStopSignal(() => void server.close());
-  if (!readOnly && !auth && !password && !/^(?:127\.|localhost$|::1$)/.test(hostname)) {
-    console.log(
-      "Warning: everybody who reaches this address can push; --password-file, --auth or --read-only prevents it.",
-    );
+  if (isOpen && !flags["read-only"]) {
+    console.log(`Read-only: on ${hostname}, pushes need --auth or --password-file.`);
   }
   console.log(`Hosting ${root} on ${server.url}/`);
   console.log(`git clone ${server.url}/<repository>`);

@@ -14,20 +14,11 @@ function host(root, options = { hooks: true }, variables = {}) {
     cwd: root,
     env: { ...env, ...variables, HOME: root, GIT_CONFIG_GLOBAL: `${root}/global` },
   };
-  const handler = withProcess(process, () => createGitHost({ root, ...options }));
+  const handler = withProcess(
+    process,
+    () => createGitHost({ root, authorize: () => true, ...options }),
+  );
   return serve({ port: 0, hostname: "127.0.0.1" }, handler);
-}
-
-async function warningsOf(run) {
-  const { warn } = console;
-  const warnings = [];
-  console.warn = (text) => warnings.push(text);
-  try {
-    await run();
-  } finally {
-    console.warn = warn;
-  }
-  return warnings;
 }
 
 function hook(path, script) {
@@ -108,16 +99,16 @@ testWithGit("a pushed file never runs as a hook", async ({ root, sh }) => {
   }
 });
 
-testWithGit("a host without the option warns once of a skipped hook", async ({ root, sh }) => {
+testWithGit("a host without the option refuses a push that has a hook", async ({ root, sh }) => {
   await sh(BARE);
   hook(`${root}/app.git/hooks/pre-receive`, "exit 1");
   await using server = host(root, {});
 
-  const warnings = await warningsOf(() =>
-    sh(`for name in b c; do git -C up push ${server.url}/app.git main:$name; done`)
-  );
-  assertEquals(warnings.length, 1);
-  assertMatch(warnings[0], /pre-receive.*hooks: true/);
+  const said = await sh(`! git -C up push ${server.url}/app.git main:new 2>&1`);
+  assertMatch(said, /pre-receive.*"hooks"/);
+
+  await using skipping = host(root, { hooks: false });
+  await sh(`git -C up push ${skipping.url}/app.git main:new`);
 });
 
 for (const name of ["pre-receive", "update", "post-receive"]) {
@@ -180,11 +171,35 @@ testWithGit("the host says why it refuses another user's hooks", async ({ root, 
   assertEquals(await sh("test ! -e app.git/ran; git -C app.git branch --list new"), "");
 });
 
-testWithGit("the host warns of the hooks that it cannot run", async ({ root, sh }) => {
-  await sh(`${BARE}; echo 'exit 1' > app.git/hooks/pre-receive`);
-  hook(`${root}/app.git/hooks/pre-auto-gc`, "exit 1");
-  await using server = host(root);
+testWithGit("the host refuses a push that needs a hook which it lacks", async ({ root, sh }) => {
+  await sh(`${BARE}; git -C app.git config receive.procReceiveRefs refs/heads/old
+    git clone -q up site; git -C site config receive.denyCurrentBranch updateInstead
+    cd up; save a three`);
+  hook(`${root}/app.git/hooks/proc-receive`, "exit 1");
+  hook(`${root}/site/.git/hooks/push-to-checkout`, "exit 1");
+  const state = "git ls-remote app.git; git ls-remote site";
+  const before = await sh(state);
+  await using running = host(root);
+  await using undecided = host(root, {});
 
-  const warnings = await warningsOf(() => sh(`git -C up push ${server.url}/app.git main:new`));
-  assertMatch(warnings.join("\n"), /pre-auto-gc: .*not supported.*pre-receive: .*not executable/s);
+  for (const { url } of [running, undecided]) {
+    assertStringIncludes(await sh(`! git -C up push ${url}/app.git main:old 2>&1`), "proc-receive");
+    assertMatch(await sh(`! git -C up push ${url}/site main 2>&1`), /push-to-checkout|needs hooks/);
+  }
+  assertEquals(await sh(state), before);
+});
+
+testWithGit("the host packs only when `pre-auto-gc` agrees", async ({ root, sh }) => {
+  await sh(`${BARE}; git -C app.git repack -adq; git -C app.git config gc.autoPackLimit 1
+    git -C app.git config receive.unpackLimit 1; cp -R app.git agreeing.git`);
+  hook(`${root}/app.git/hooks/pre-auto-gc`, "exit 1");
+  hook(`${root}/agreeing.git/hooks/pre-auto-gc`, "exit 0");
+  const packed = Promise.withResolvers();
+  const onPacked = (...outcome) => packed.resolve(outcome);
+  await using server = host(root, { hooks: true, onPacked });
+
+  // Repositories are packed in the order of their pushes.
+  await sh(`cd up; save a three
+    for name in app agreeing; do git push ${server.url}/$name.git main; done`);
+  assertEquals(await packed.promise, ["agreeing.git", undefined]);
 });

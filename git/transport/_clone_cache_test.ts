@@ -15,7 +15,7 @@ Deno.test({
     using root = temporaryDirectory();
     await using server = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen() {} },
-      createGitHost({ root: root.path }),
+      createGitHost({ root: root.path, authorize: () => true }),
     );
     const change = (line: string) =>
       shell(

@@ -1,5 +1,5 @@
 /**
- * A host's policy on hook programs: which of them it runs, refuses, or skips with a warning.
+ * A host's policy on hook programs: which of them it runs, and which refuse a push.
  *
  * @module
  */
@@ -23,13 +23,19 @@ import { listWorktrees } from "../worktree/worktree_list.ts";
 import {
   findHook,
   type HookCall,
-  hookPath,
+  needsProcReceive,
   type ReceiveHooks,
   receiveHooks,
 } from "./receive_hooks.ts";
 
-const SUPPORTED = ["pre-receive", "update", "reference-transaction", "post-receive", "post-update"];
-const UNSUPPORTED = ["pre-auto-gc", "proc-receive", "push-to-checkout"];
+const HOOKS = [
+  "pre-receive",
+  "update",
+  "reference-transaction",
+  "post-receive",
+  "post-update",
+  "pre-auto-gc",
+];
 const FOREIGN_OWNER = "another user owns the repository; list it in the host's safe.directory";
 /** The most output of one hook that the client gets. */
 const MAX_OUTPUT_BYTES = 1 << 20;
@@ -75,6 +81,10 @@ function isInWorktree(repository: Repository, file: ByteString): boolean {
   );
 }
 
+function undecided(hook: ByteString): string {
+  return `the repository has the hook ${hook}; remove it, or set "hooks" of createGitHost()`;
+}
+
 interface HostHooksOptions {
   readonly root: ByteString;
   /** The host's option `hooks`. */
@@ -85,7 +95,6 @@ interface HostHooksOptions {
 export class HostHooks {
   readonly #options: HostHooksOptions;
   readonly #variables: Record<string, string>;
-  readonly #warned = new Set<ByteString>();
 
   /** The environment in which repositories are opened. It leads to the user's settings. */
   readonly environment: Environment = {
@@ -99,30 +108,29 @@ export class HostHooks {
 
   /** The programs that a push to a repository runs. */
   programsOf(repository: Repository): ByteString[] {
-    return SUPPORTED.flatMap((name) => findHook(repository, name) ?? []);
+    return HOOKS.flatMap((name) => findHook(repository, name) ?? []);
   }
 
   /** The callbacks for one push. They refuse it if the hooks cannot be trusted. */
   forPush(repository: Repository, user: string | undefined): ReceiveHooks {
     const { root, isEnabled, timeoutMs } = this.#options;
-    const find = (names: string[]) => names.flatMap((name) => findHook(repository, name) ?? []);
     if (isEnabled === false) return {};
 
     const programs = this.programsOf(repository);
-    this.#warn(find(UNSUPPORTED), "it is not supported");
-    if (!isEnabled) {
-      this.#warn(programs, "createGitHost() needs `hooks: true` to run it");
-      return {};
+    if (isEnabled === undefined) {
+      return {
+        preReceive: () => programs[0] && undecided(baseName(programs[0])),
+        update: (command) =>
+          needsProcReceive(repository, command) ? undecided("proc-receive") : undefined,
+      };
     }
-
-    const present = SUPPORTED.map((name) => hookPath(repository, name)).filter(exists);
-    this.#warn(present.filter((path) => !programs.includes(path)), "it is not executable");
 
     // The settings of a repository with a worktree can name programs too, as filters.
     const updatesFiles = !repository.bare &&
       repository.config.entry("receive.denycurrentbranch")?.value?.toLowerCase() ===
         "updateinstead";
-    if (programs.length === 0 && !updatesFiles) return {};
+    const hasRules = updatesFiles || repository.config.has("receive.procreceiverefs");
+    if (programs.length === 0 && !hasRules) return {};
 
     const { gitDir, workTree = gitDir } = repository.paths;
     if (
@@ -141,10 +149,14 @@ export class HostHooks {
     return receiveHooks(repository, (call) => runConcurrently(call, timeoutMs), variables);
   }
 
-  #warn(paths: readonly ByteString[], reason: string): void {
-    for (const path of paths.filter((path) => !this.#warned.has(path))) {
-      this.#warned.add(path);
-      console.warn(`The Git host skips the hook ${decodeText(path)}: ${reason}.`);
-    }
+  /** The run of `pre-auto-gc` after an accepted push. It returns whether the host may pack. */
+  beforePacking(repository: Repository): (() => Promise<boolean>) | undefined {
+    const { isEnabled, timeoutMs } = this.#options;
+    const path = isEnabled ? findHook(repository, "pre-auto-gc") : undefined;
+    if (path === undefined) return undefined;
+
+    const env = { ...this.#variables, GIT_DIR: "." };
+    const call = { command: [path], cwd: repository.paths.gitDir, env, input: "", say() {} };
+    return () => runConcurrently(call, timeoutMs);
   }
 }

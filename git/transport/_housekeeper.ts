@@ -31,6 +31,8 @@ export interface PackRequest {
   readonly sharing: ByteString | undefined;
 }
 
+type Consent = () => Promise<boolean>;
+
 interface Clutter {
   readonly looseObjects: number;
   readonly packs: number;
@@ -48,8 +50,8 @@ export class Housekeeper {
     this.#options = options;
   }
 
-  /** Returns at once: repositories are packed in a thread, one at a time. */
-  afterPush(name: string, repository: Repository): void {
+  /** Returns at once: repositories are packed in a thread, one at a time, if `mayPack` agrees. */
+  afterPush(name: string, repository: Repository, mayPack?: Consent): void {
     if (this.#pushedSince.has(name)) return void this.#pushedSince.set(name, true);
     const { directory } = repository.objects;
     const request: PackRequest = {
@@ -61,16 +63,22 @@ export class Housekeeper {
       removeLeftovers(directory, systemClock.now() - this.#options.pushTimeoutMs);
       const limits = readLimits(repository);
       if (isDue(directory, limits, this.#remainders.get(name))) {
-        this.#enqueue(name, directory, limits, request);
+        this.#enqueue(name, directory, limits, request, mayPack);
       }
     } catch (error) {
       this.#options.report?.(name, error as Error);
     }
   }
 
-  #enqueue(name: string, directory: ByteString, limits: Clutter, request: PackRequest): void {
+  #enqueue(
+    name: string,
+    directory: ByteString,
+    limits: Clutter,
+    request: PackRequest,
+    mayPack: Consent | undefined,
+  ): void {
     this.#pushedSince.set(name, false);
-    this.#queue = this.#queue.then(() => this.#pack(name, directory, limits, request));
+    this.#queue = this.#queue.then(() => this.#pack(name, directory, limits, request, mayPack));
   }
 
   async #pack(
@@ -78,10 +86,13 @@ export class Housekeeper {
     directory: ByteString,
     limits: Clutter,
     request: PackRequest,
+    mayPack: Consent | undefined,
   ): Promise<void> {
     const { signal, report } = this.#options;
     let failure: Error | undefined, isDueAgain = false;
     try {
+      if (mayPack !== undefined && !await mayPack()) return void this.#pushedSince.delete(name);
+
       this.#pushedSince.set(name, false);
       await pack(request, signal).finally(() => {
         // The packs of a push that came during the run are new, and must count toward the next run.
@@ -92,7 +103,7 @@ export class Housekeeper {
       failure = error as Error;
     }
     this.#pushedSince.delete(name);
-    if (isDueAgain) this.#enqueue(name, directory, limits, request);
+    if (isDueAgain) this.#enqueue(name, directory, limits, request, mayPack);
     if (!signal?.aborted) report?.(name, failure);
   }
 }

@@ -21,7 +21,11 @@ ifAllowed.test({
     await Deno.utime(`${hosted}/objects/tmp_objdir-incoming-killed`, twoHoursAgo, twoHoursAgo);
     const before = [Deno.cwd(), Deno.env.get("GIT_DIR")];
     const packed = Promise.withResolvers();
-    const host = createGitHost({ root, onPacked: (name, error) => packed.resolve([name, error]) });
+    const host = createGitHost({
+      root,
+      authorize: () => true,
+      onPacked: (name, error) => packed.resolve([name, error]),
+    });
     await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, host);
     for (const message of ["one", "two", "three"]) {
       await realGit(work, "commit", "--allow-empty", "-qm", message);

@@ -36,6 +36,8 @@ export class IncomingPush {
   readonly shallow: ObjectId[] = [];
   /** Why the pack was not stored. */
   packFailure: string | undefined;
+  /** Whether the refs that have not been written yet stay as they are. */
+  isHalted = false;
   readonly #commands: PushCommand[] = [];
   readonly #refusals = new Map<PushCommand, string>();
   readonly #messages: Uint8Array[] = [];
@@ -75,6 +77,11 @@ export class IncomingPush {
 
   get hasSideBand(): boolean {
     return this.#capabilities.has("side-band-64k");
+  }
+
+  /** All commands, also those that have been refused. */
+  get requested(): readonly PushCommand[] {
+    return this.#commands;
   }
 
   /** The commands against which nothing speaks so far. */

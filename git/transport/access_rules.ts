@@ -5,8 +5,7 @@
  */
 import { refuseLiteralSecret } from "../../_internal/net/literal_secret.ts";
 import { digestOf, isSameDigest, readAuthorization } from "../../_internal/net/secret.ts";
-import { warnOnce } from "../../_internal/warn_once.ts";
-import { fromHex } from "../_bytes.ts";
+import { encodeText, fromHex } from "../_bytes.ts";
 import { splitWords, withoutComment } from "../system/program.ts";
 import { GitError } from "../errors.ts";
 import { matchesGlob } from "../text/glob.ts";
@@ -24,9 +23,12 @@ const LOGIN_WORDS = 2;
 
 const DIGEST = /^sha256:(?<hex>[0-9a-f]{64})$/i;
 /** An exclusion, a parameter, a regular expression or a URL's path, none of which a glob has. */
-const FOREIGN_PATTERN = /^[!^~/]|(?:^|\/):|\$$|[{(|]/;
+const FOREIGN_PATTERN = /^[!^~/-]|(?:^|\/):|\$$|[{(|]/;
+/** Brackets match one byte, so a longer character in them would let others in. */
+const WIDE_BRACKET = /\[[^\]]*\P{ASCII}/u;
 
-const authenticated = new WeakMap<Request, string>();
+/** The user of each request that the rules have seen; `undefined` if they know none. */
+const authenticated = new WeakMap<Request, string | undefined>();
 
 function credentialOf(request: Request): { name?: string; secret: string } | undefined {
   const given = readAuthorization(request.headers.get("authorization"));
@@ -36,7 +38,10 @@ function credentialOf(request: Request): { name?: string; secret: string } | und
 
 /** The user behind a request: the one whom the rules recognised, else the one it names. */
 export function userOf(request: Request): string {
-  return authenticated.get(request) ?? credentialOf(request)?.name ?? "anonymous";
+  const user = authenticated.has(request)
+    ? authenticated.get(request)
+    : credentialOf(request)?.name;
+  return user ?? "anonymous";
 }
 
 /** The user whom the rules recognised, which a client cannot choose. */
@@ -64,17 +69,19 @@ function parseRule(line: string, at: number): Rule[] {
 
   const place = `line ${at + 1} of the access rules`;
   if (hex === undefined) refuseLiteralSecret(`the secret in ${place}`, secret);
-  for (const pattern of patterns.filter((pattern) => FOREIGN_PATTERN.test(pattern))) {
-    warnOnce("GROUNDWORK_IDLE_GUARD")(
-      `"${pattern}" in ${place} is read as a glob of repository names. ` +
-        "It has only *, ? and [...], and cannot exclude a repository.",
+  const foreign = patterns.find((text) => FOREIGN_PATTERN.test(text) || WIDE_BRACKET.test(text));
+  if (foreign !== undefined) {
+    throw new GitError(
+      "invalid",
+      `"${foreign}" in ${place} is not a glob of repository names, which has only *, ? and ` +
+        "[...] of ASCII characters. No rule can exclude a repository: list those that it grants.",
     );
   }
   return [{
     name,
     digest: name === "*" ? undefined : hex ?? digestOf(secret).toHex(),
     write: access === "write",
-    patterns,
+    patterns: patterns.map(encodeText),
   }];
 }
 
@@ -84,8 +91,10 @@ function parseRule(line: string, at: number): Rule[] {
  * A secret is the user's password or a bearer token, as it is or as `sha256:<hex>`. `* -` stands for
  * everybody. Repositories are glob patterns in which `*` also matches slashes; `.git` may be left
  * out. A `#` begins a comment at the start of a line, or unquoted among the repositories.
- * Throws `GitError` ("invalid") for any other line. A secret that looks like another kind of hash is
- * taken literally, with a warning.
+ *
+ * @throws {GitError} With the code `invalid` for any other line, and for a pattern that is not a
+ * glob, such as `!secret`.
+ * @throws {TypeError} For a secret that looks like another kind of hash.
  *
  * @example
  * ```ts
@@ -93,6 +102,8 @@ function parseRule(line: string, at: number): Rule[] {
  *
  * createGitHost({ root: "/srv/git", authorize: accessRules("ci t0ken write *\n* - read public/*") });
  * ```
+ *
+ * @category Hosting
  */
 export function accessRules(text: string): (access: HostAccess) => boolean | "challenge" {
   // floor-ignore: a caller may have read the string with its mark
@@ -104,11 +115,12 @@ export function accessRules(text: string): (access: HostAccess) => boolean | "ch
       credential && rule.digest && isSameDigest(fromHex(rule.digest), digest) &&
       (credential.name ?? rule.name) === rule.name
     );
-    authenticated.set(request, own[0]?.name ?? "anonymous");
+    authenticated.set(request, own[0]?.name);
+    const path = encodeText(repository);
     const grants = (rule: Rule) =>
       (rule.write || !write) &&
       rule.patterns.some((pattern) =>
-        matchesGlob(pattern, repository) || matchesGlob(`${pattern}.git`, repository)
+        matchesGlob(pattern, path) || matchesGlob(`${pattern}.git`, path)
       );
     if (rules.some((rule) => (rule.name === "*" || own.includes(rule)) && grants(rule))) {
       return true;

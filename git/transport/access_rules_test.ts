@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
 import { createHash } from "node:crypto";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { GitError } from "../errors.ts";
 import { accessRules } from "./access_rules.ts";
 
 function readable(rules, secret = "tok") {
@@ -33,21 +33,29 @@ Deno.test("`accessRules()` reads a SHA-256 in any case", () => {
   }
 });
 
-Deno.test("`accessRules()` refuses other hashes, and warns of patterns that are not globs", () => {
+Deno.test("`accessRules()` refuses other hashes, and patterns that are not globs", () => {
   const secrets = [
     `SHA256:${"A".repeat(43)}`,
     `$2y$05$${"a".repeat(53)}`,
     `sha1:${"a".repeat(40)}`,
   ];
-  const patterns = ["!secret", "team/:name", "team/{a,b}", "^team/.*", "team/a$", "/team/*"];
+  const patterns = [
+    "!secret",
+    "team/:name",
+    "team/{a,b}",
+    "^team/.*",
+    "team/a$",
+    "/team/*",
+    "-a",
+    "[ü]*",
+  ];
   for (const secret of [...secrets, "${PASSWORD}"]) {
     assertThrows(() => accessRules(`ada tok read *\nci ${secret} read *`), TypeError, "line 2");
   }
 
   for (const line of patterns.map((pattern) => `ci tok read * ${pattern}`)) {
-    using warnings = collectWarnings();
-    accessRules(`ada tok write team/[ab]? "my project"\n${line}`);
-    assertEquals(warnings.messages.map((message) => /line \d/.exec(message)[0]), ["line 2"], line);
+    const rules = `ada tok write team/[ab]? "my project"\n${line}`;
+    assertThrows(() => accessRules(rules), GitError, "line 2", line);
   }
 });
 

@@ -277,7 +277,7 @@ ifAllowed.test("`FetchSession.negotiate()` and thin packs spare what the other s
       ),
     );
     let received = 0;
-    const handler = createGitHost({ root });
+    const handler = createGitHost({ root, authorize: () => true });
     await using server = listen((request) => {
       const length = Number(request.headers.get("content-length") ?? "0");
       if (request.method === "POST") received += length;

@@ -32,7 +32,7 @@ async function hosted(root: string, by: "callback" | "setting") {
 
   if (by === "setting") await git.setConfig("transfer.hideRefs", HIDDEN);
   const hideRef = (_: string, name: string) => HIDDEN.some((start) => name.startsWith(start));
-  const host = createGitHost(by === "callback" ? { root, hideRef } : { root });
+  const host = createGitHost({ root, authorize: () => true, ...by === "callback" && { hideRef } });
   return { git, shown, secret, host };
 }
 

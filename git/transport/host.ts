@@ -21,22 +21,28 @@ import { Repository } from "../repository.ts";
 import { Housekeeper } from "./_housekeeper.ts";
 import { RequestScope } from "./_request_scope.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
-import {
-  type PushCommand,
-  type PushContext,
-  type PushVerdict,
-  receivePack,
-} from "./receive_pack.ts";
+import { type PushCommand, receivePack } from "./receive_pack.ts";
 import { pushOffers, receiveSettings, uploadSettings } from "./service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from "./upload_pack.ts";
 import { HostHooks } from "./_host_hooks.ts";
-import { hostedNames, NAME } from "./_hosted_names.ts";
-import { verifiedUserOf } from "./access_rules.ts";
+import {
+  bindCallbacks,
+  clientOf,
+  type HostClient,
+  type PushCallbacks,
+  runCallback,
+} from "./_host_callbacks.ts";
+import { hostedNames, isHostedName } from "./hosted_names.ts";
 
 export { accessRules } from "./access_rules.ts";
-export type { PushCommand, PushContext, PushVerdict } from "./receive_pack.ts";
+export type { HostClient, PushCallbacks, PushCommand, PushContext } from "./_host_callbacks.ts";
+export type { PushVerdict } from "./receive_pack.ts";
 
-/** The access that a request asks for. */
+/**
+ * The access that a request asks for.
+ *
+ * @category Hosting
+ */
 export interface HostAccess {
   /**
    * Path of the repository's folder below the root, without slashes at the ends: one name, whichever
@@ -49,15 +55,21 @@ export interface HostAccess {
   readonly request: Request;
 }
 
-/** Options of {@linkcode createGitHost}. */
-export interface GitHostOptions {
+/**
+ * Options of {@linkcode createGitHost}.
+ *
+ * @category Hosting
+ */
+export interface GitHostOptions extends PushCallbacks {
   /** Directory that holds the repositories. */
   readonly root: string;
   /** Path below which they are served. Default `/`. */
   readonly basePath?: string;
   /**
    * Decides who may do what. `true` alone allows, "challenge" asks for Basic credentials, anything
-   * else is 403. Without it all may read and write.
+   * else is 403.
+   *
+   * @default {everybody may read, and nobody may push}
    */
   readonly authorize?: (
     access: HostAccess,
@@ -71,32 +83,18 @@ export interface GitHostOptions {
    * such as `HEAD`, is hidden while it leads to a hidden ref. The settings
    * `transfer.hideRefs`, `uploadpack.hideRefs` and `receive.hideRefs` of a repository hide refs too;
    * as in Git, a version 2 client that knows an id gets what they lead to.
+   *
+   * @default {none}
    */
-  readonly hideRef?: (repository: string, name: string) => boolean;
+  readonly hideRef?: (repository: string, name: string, client: HostClient) => boolean;
   /**
    * Run each repository's hook programs after the callbacks, and obey the user's global settings
    * and `receive.denyCurrentBranch=updateInstead`. A hook is killed after `timeoutMs`, except
-   * `reference-transaction`. By default, hooks are skipped with a warning, which `false` turns off.
+   * `reference-transaction`. `false` skips the hooks.
+   *
+   * @default {a push to a repository that has a hook is refused}
    */
   readonly hooks?: boolean;
-  /** Called before a push changes refs; a text refuses it. */
-  readonly preReceive?: (
-    repository: string,
-    commands: readonly PushCommand[],
-    context: PushContext,
-  ) => PushVerdict | Promise<PushVerdict>;
-  /** Called for each ref before it changes; a text refuses it. */
-  readonly update?: (
-    repository: string,
-    command: PushCommand,
-    context: PushContext,
-  ) => PushVerdict | Promise<PushVerdict>;
-  /** Called after a push. Its failure is printed, and the push succeeds. */
-  readonly postReceive?: (
-    repository: string,
-    commands: readonly PushCommand[],
-    context: PushContext,
-  ) => void | Promise<void>;
   /** Serve partial clones where `uploadpack.allowFilter` of the repository does not say. Default true. */
   readonly allowFilter?: boolean;
   /** Largest body of a push, inflated (bytes). Default 2 GiB. */
@@ -123,14 +121,13 @@ export interface GitHostOptions {
    * Called when a repository has been packed, with the error if that failed. After a push the host packs
    * in a thread of its own where `gc.auto` (1,000 loose objects) or `gc.autoPackLimit` (50) is exceeded;
    * `receive.autogc = false` turns that off.
+   *
+   * @default {none}
    */
   readonly onPacked?: (repository: string, error?: Error) => void;
-  /** Ends packing, which would otherwise keep the process alive until it is done. */
+  /** Ends packing, which would otherwise keep the process alive until it is done. @default {none} */
   readonly signal?: AbortSignal;
 }
-
-/** Longest path of a repository below the root. */
-const MAX_NAME = 1000;
 
 /** Work goes on in slices of this length (milliseconds); between them others have their turn. */
 const SLICE_MS = 20;
@@ -306,6 +303,9 @@ const HOST_OPTIONS: OptionRules<GitHostOptions> = {
   signal: "signal",
 };
 const HOST_POLICY: OptionPolicy = { required: ["root"] };
+/** The options that have no effect unless somebody may push. */
+const PUSH_OPTIONS = ["create", "preReceive", "update", "postReceive"] as const;
+const OPEN_HOST = "To take anybody's push, pass authorize: () => true";
 
 /**
  * Makes a fetch handler that serves every repository below a root to Git clients: clone, fetch
@@ -315,10 +315,12 @@ const HOST_POLICY: OptionPolicy = { required: ["root"] };
  * comes goes to a quarantine directory on disk. Work is done in slices of some 20 ms, is paced by
  * the client's reading, and ends when the client goes away. A push is connected and checked before
  * it counts; the `receive.*`, `uploadpack.*` and `transfer.*` settings of each repository hold. Its
- * hook programs run only with the option `hooks`.
+ * hook programs run only with the option `hooks`. Without `authorize`, the host only reads.
  *
  * A bundled host packs its repositories in the main thread, so requests wait meanwhile. To avoid
  * that, set `gc.auto` to 0 and run `git gc` yourself.
+ *
+ * @throws {TypeError} If `create` or a callback of a push is given without `authorize`.
  *
  * @example
  * ```ts
@@ -330,9 +332,14 @@ const HOST_POLICY: OptionPolicy = { required: ["root"] };
  * assertEquals(answer.status, 404);
  * await answer.body?.cancel();
  * ```
+ *
+ * @category Hosting
  */
 export function createGitHost(options: GitHostOptions): (request: Request) => Promise<Response> {
   options = checkOptions("createGitHost()", options, HOST_OPTIONS, HOST_POLICY);
+  const idle = options.authorize === undefined && PUSH_OPTIONS.find((name) => options[name]);
+  if (idle) throw new TypeError(`"${idle}" of createGitHost() needs "authorize". ${OPEN_HOST}.`);
+
   const base = (options.basePath ?? "/").replace(/\/+$/, "");
   const root = decodeText(absolutePath(encodeText(options.root))).replace(/\/+$/, "");
   const bodyLimit = options.maxBodySize ?? 2 * 1024 ** 3;
@@ -371,9 +378,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     } catch {
       return plain(400, "Bad path");
     }
-    if (name.length > MAX_NAME || !NAME.test(name) || /\.lock(\/|$)/.test(name)) {
-      return plain(404, "Not found");
-    }
+    if (!isHostedName(name)) return plain(404, "Not found");
     const action = match[2]!;
     if (action.startsWith("info/lfs/")) {
       if (active >= maxConcurrent) return busy();
@@ -436,7 +441,8 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       if (config.bool(write ? "http.receivepack" : "http.uploadpack") === false) {
         return plain(403, "Forbidden by the repository's settings");
       }
-      const hidden = hideRefs(options, name);
+      const client = clientOf(request);
+      const hidden = hideRefs(options, name, client);
       if (action === "info/refs") {
         const settings = write ? receiveSettings(config) : uploadSettings(config);
         return advertised(advertise(repository, service, version, {
@@ -447,8 +453,8 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       let parts: Parts;
       if (write) {
         const settings = receiveSettings(config);
-        const { preReceive, update, postReceive } = options;
-        const programs = hooks.forPush(repository, verifiedUserOf(request));
+        const callbacks = bindCallbacks(options, name, repository, client);
+        const programs = hooks.forPush(repository, client.user);
         const maxPackSize = options.maxPackSize ??
           (config.int("receive.maxinputsize") || bodyLimit);
         parts = receivePack(repository, bodyChunks(request, bodyLimit, scope), {
@@ -460,20 +466,17 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
           maxCommands: options.maxCommands ?? 100_000,
           signal: scope.signal,
           ...programs,
-          preReceive: async (list, context) => {
-            const verdict = await runHook(() => preReceive?.(name, list, context));
-            return verdict === undefined ? programs.preReceive?.(list, context) : verdict;
-          },
-          update: async (command, context) => {
-            const verdict = await runHook(() => update?.(name, command, context));
-            return verdict === undefined ? programs.update?.(command, context) : verdict;
-          },
+          preReceive: async (list, context) =>
+            await callbacks.preReceive(list, context) ?? programs.preReceive?.(list, context),
+          update: async (command, context) =>
+            await callbacks.update(command, context) ?? programs.update?.(command, context),
           postReceive: async (list, context) => {
             adoptHead(repository, list);
-            housekeeper.afterPush(name, repository);
+            housekeeper.afterPush(name, repository, hooks.beforePacking(repository));
             // The refs have changed: as in Git, the push succeeds whatever these hooks do.
-            await runHook(() => postReceive?.(name, list, context)).catch(printFailure);
-            await runHook(() => programs.postReceive?.(list, context)).catch(printFailure);
+            for (const { postReceive } of [callbacks, programs]) {
+              await runCallback(() => postReceive?.(list, context)).catch(printFailure);
+            }
           },
         });
       } else {
@@ -506,16 +509,6 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
   };
 }
 
-/** Runs a callback. The message of a `GitError` would go to the client, so such an error is wrapped. */
-async function runHook<Result>(hook: () => Result | Promise<Result>): Promise<Result> {
-  try {
-    return await hook();
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    throw new Error("A callback of the Git host failed", { cause: error });
-  }
-}
-
 function printFailure(error: unknown): void {
   console.error("A callback of the Git host failed:", error);
 }
@@ -529,8 +522,12 @@ function plain(status: number, text: string, headers: Record<string, string> = {
 
 /** The response to an access that is not allowed. */
 async function refusal(options: GitHostOptions, access: HostAccess): Promise<Response | undefined> {
-  const allowed = options.authorize === undefined ||
-    await runHook(() => options.authorize!(access));
+  const { authorize } = options;
+  if (authorize === undefined) {
+    return access.write ? plain(403, `This host only reads. ${OPEN_HOST}.`) : undefined;
+  }
+
+  const allowed = await runCallback(() => authorize(access));
   if (allowed === "challenge") {
     return plain(401, "Authentication required", { "www-authenticate": 'Basic realm="git"' });
   }
@@ -589,8 +586,9 @@ async function listPage(
   if (challenge && (names.length === 0 || new URL(request.url).searchParams.has("login"))) {
     return challenge;
   }
-  // `NAME` lets nothing through that HTML would read.
-  const items = names.sort().map((name) => `<li><code>${name}</code></li>\n`).join("");
+  // Of the characters that HTML would read in a text, a name can have only this one.
+  const items = names.sort()
+    .map((name) => `<li><code>${name.replaceAll("&", "&amp;")}</code></li>\n`).join("");
   return new Response(
     `<!doctype html>\n<html lang="en"><meta name="viewport" content="width=device-width"><title>Repositories</title>\n<h1>Repositories</h1>\n<p>To clone one, append its name to the address of this page.</p>\n<ul>\n${items}</ul>\n${
       challenge ? '<a href="?login">Sign in</a>' : ""
@@ -644,6 +642,7 @@ function isInsideRepository(root: string, name: string): boolean {
 function hideRefs(
   options: GitHostOptions,
   repository: string,
+  client: HostClient,
 ): (own: UploadPackOptions["hideRef"]) => Pick<UploadPackOptions, "hideRef"> {
   const { hideRef } = options;
   return (own) => {
@@ -651,7 +650,7 @@ function hideRefs(
     const hides = (ref: string): boolean => {
       // A callback that fails, or returns a promise, hides the ref.
       let verdict: unknown = true;
-      callSafely(() => verdict = hideRef(repository, ref), printFailure);
+      callSafely(() => verdict = hideRef(repository, decodeText(ref), client), printFailure);
       return Boolean(verdict);
     };
     return { hideRef: (ref) => hides(ref) || (own?.(ref) ?? false) };

@@ -36,7 +36,7 @@ const http: HttpClient = {
 
 Deno.test("`createGitHost()` serves clone, fetch and push to isomorphic-git", async () => {
   const root = await Deno.makeTempDir();
-  await using server = listen(createGitHost({ root, create: true }));
+  await using server = listen(createGitHost({ root, authorize: () => true, create: true }));
   try {
     const commits = makeRepository(`${root}/one.git`, { commits: 12 });
     const url = `${server.url}/one.git`;
@@ -78,7 +78,7 @@ Deno.test({
   ignore: !HAVE_GIT,
   async fn() {
     const root = await Deno.makeTempDir();
-    await using server = listen(createGitHost({ root }));
+    await using server = listen(createGitHost({ root, authorize: () => true }));
     try {
       const commits = makeRepository(`${root}/one.git`, { commits: 40, files: 4 });
       const url = `${server.url}/one.git`;
@@ -136,6 +136,7 @@ Deno.test({
     const seen: string[] = [];
     await using server = listen(createGitHost({
       root,
+      authorize: () => true,
       preReceive: (_name, _commands, { options, say }) => {
         seen.push(...options);
         say("looked at\n");
@@ -233,7 +234,7 @@ Deno.test({
   async fn() {
     const many = IS_SOAK ? 10_000 : 300;
     const root = await Deno.makeTempDir();
-    await using server = listen(createGitHost({ root, create: true }));
+    await using server = listen(createGitHost({ root, authorize: () => true, create: true }));
     try {
       const commits = makeRepository(`${root}/source.git`, { commits: many, files: 20 });
       const url = `${server.url}/group/new.git`;

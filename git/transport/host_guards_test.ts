@@ -38,7 +38,7 @@ ifAllowed.test("`createGitHost()` lets in for a clear yes alone", async () => {
     const later = (() => Promise.resolve(verdict)) as typeof authorize;
     assertEquals([verdict, await ask({ root, authorize: later }, "a.git")], [verdict, status]);
   }
-  assertEquals(await ask({ root }, "a.git"), 200);
+  assertEquals(await ask({ root }, "a.git"), 403);
   await Deno.remove(root, { recursive: true });
 });
 
@@ -72,7 +72,7 @@ Deno.test({
   async fn() {
     const root = await Deno.makeTempDir();
     const work = await Deno.makeTempDir();
-    const handler = createGitHost({ root, create: true });
+    const handler = createGitHost({ root, authorize: () => true, create: true });
     const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, handler);
     const url = `http://127.0.0.1:${server.addr.port}/project.git`;
     await realGit(work, "init", "-q", "-b", "trunk", ".");
@@ -99,7 +99,10 @@ ifAllowed.test("`git serve` refuses an option that it does not know", async () =
 
 ifAllowed.test("a host keeps its root after a change of directory, and says when it cannot store a push", async () => {
   using root = temporaryDirectory();
-  const host = withProcess({ cwd: root.path, env: {} }, () => createGitHost({ root: "." }));
+  const host = withProcess(
+    { cwd: root.path, env: {} },
+    () => createGitHost({ root: ".", authorize: () => true }),
+  );
   Repository.init(`${root.path}/full`, { bare: true, fsync: false }).close();
   const git = await Git.init(`${root.path}/work`, { env: ENV });
   const id = await git.commit("one", { allowEmpty: true });
@@ -126,7 +129,10 @@ Deno.test({
     await realGit(`${root}/work`, "commit", "-qm", "first", "--allow-empty");
     for (const hook of ["authorize", "hideRef", "preReceive", "update", "postReceive"]) {
       Repository.init(`${root}/${hook}.git`, { bare: true }).close();
-      await using server = serve({ port: 0 }, createGitHost({ root, [hook]: fail }));
+      await using server = serve(
+        { port: 0 },
+        createGitHost({ root, authorize: () => true, [hook]: fail }),
+      );
       const { code, err } = await realGit(
         `${root}/work`,
         "push",
@@ -153,7 +159,11 @@ ifAllowed.test("`createGitHost()` takes no `want` after the wants have been chec
   });
   repository.close();
 
-  const host = createGitHost({ root, hideRef: (_, name) => name === "refs/tags/hidden" });
+  const host = createGitHost({
+    root,
+    authorize: () => true,
+    hideRef: (_, name) => name === "refs/tags/hidden",
+  });
   const lines = [packet(`want ${shown}\n`), FLUSH, packet(`want ${hidden}\n`), packet("done\n")];
   const response = await host(
     new Request("http://localhost/a.git/git-upload-pack", {

@@ -30,6 +30,7 @@ function hosted(options: Partial<GitHostOptions> = {}): {
   return {
     handler: createGitHost({
       root,
+      authorize: () => true,
       hideRef: (_name, ref) => ref.startsWith("refs/secret/"),
       ...options,
     }),
@@ -236,7 +237,7 @@ ifAllowed.test("`createGitHost()` gives up on clients that are silent, slow or g
   }
   {
     // Nobody reads the answer.
-    const handler = createGitHost({ root, idleTimeoutMs: 40 });
+    const handler = createGitHost({ root, authorize: () => true, idleTimeoutMs: 40 });
     const body = bytes("command=fetch", DELIMITER, `want ${commits[3]}\n`, "done\n", FLUSH);
     const response = await handler(post("upload-pack", body, V2));
     await new Promise((resolve) => setTimeout(resolve, 120));
@@ -275,7 +276,7 @@ ifAllowed.test("`createGitHost()` gives up on clients that are silent, slow or g
         ));
       },
     });
-    const handler = createGitHost({ root });
+    const handler = createGitHost({ root, authorize: () => true });
     const answered = handler(
       new Request("http://localhost/one.git/git-receive-pack", {
         method: "POST",

@@ -14,6 +14,7 @@ Deno.test({
     const pushed: string[] = [];
     const handler = createGitHost({
       root,
+      authorize: () => true,
       create: true,
       postReceive: (name, commands) =>
         void pushed.push(...commands.map((command) => `${name} ${command.name}`)),
@@ -81,7 +82,7 @@ Deno.test({
 });
 
 ifAllowed.test("`createGitHost()` refuses paths outside its root and unknown services", async () => {
-  const handler = createGitHost({ root: "/nonexistent" });
+  const handler = createGitHost({ root: "/nonexistent", authorize: () => true });
   for (
     const [path, status] of [
       ["/../x/info/refs?service=git-upload-pack", 404],
@@ -105,7 +106,7 @@ Deno.test({
     const root = await Deno.makeTempDir();
     const server = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen() {} },
-      createGitHost({ root }),
+      createGitHost({ root, authorize: () => true }),
     );
     try {
       await realGit(root, "init", "-q", "-b", "master", "one");

@@ -7,7 +7,7 @@ import { immediate } from "../../_internal/time.ts";
 import { decodeText, encodeText } from "../_bytes.ts";
 import { Repository } from "../repository.ts";
 import { HostHooks } from "./_host_hooks.ts";
-import { hostedNames } from "./_hosted_names.ts";
+import { hostedNames } from "./hosted_names.ts";
 
 /** Returns the paths of the programs that pushes to the repositories below a root would run. */
 export async function listHostedHooks(root: string, signal: AbortSignal): Promise<string[]> {

@@ -50,6 +50,20 @@ async function fetchUnverified(
   });
 }
 
+const UNSET = /^(?:false|)$/i;
+/** The settings `http.*` that are not implemented, with the values that change nothing. */
+const UNREAD: Readonly<Record<string, RegExp>> = {
+  cookieFile: UNSET,
+  curloptResolve: UNSET,
+  pinnedPubkey: UNSET,
+  proxySSLCAInfo: UNSET,
+  proxySSLCert: UNSET,
+  proxySSLKey: UNSET,
+  sslCipherList: UNSET,
+  // The runtimes speak nothing older than TLS 1.2.
+  sslVersion: /^(?:tlsv1(?:\.[012])?|)$/i,
+};
+
 /** The client for an address. The variables `GIT_SSL_*` win over the settings. */
 export function httpClient(
   url: URL,
@@ -57,6 +71,11 @@ export function httpClient(
   environment?: Environment,
 ): HttpClient {
   const setting = (key: string) => httpSettings(config, url, key).at(-1);
+  for (const [key, harmless] of Object.entries(UNREAD)) {
+    if (harmless.test(setting(key.toLowerCase()) ?? "")) continue;
+    throw new GitError("refused", `http.${key} is not supported by this Git; unset it`);
+  }
+
   const path = (name: string) =>
     expandHome(
       environment?.get(`GIT_SSL_${name}`) ?? setting(`ssl${name.toLowerCase()}`) ?? "",

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import { concat } from "@std/bytes";
 import { isDenial } from "../../_internal/permissions.ts";
+import { concat } from "@std/bytes";
 import { systemClock } from "../../_internal/time.ts";
 import { zlib } from "../system/builtins.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
-import { GitError } from "../errors.ts";
+import { GitError, unreachable } from "../errors.ts";
 import type { Environment } from "../ident.ts";
 import { type HttpClient, httpClient, httpSettings } from "./http_client.ts";
 import { explanationOf, mediaTypeOf } from "./http_explanation.ts";
@@ -286,11 +286,10 @@ export class HttpTransport implements Transport {
         : await inTime(answer, this.#pace, () => stop.abort());
     } catch (error) {
       if (this.#options.signal?.aborted || error instanceof GitError) throw error;
-      throw new GitError(
-        "io",
-        `unable to access '${this.#shown}': ${encodeText((error as Error).message)}`,
-        { cause: error },
-      );
+      const message = `unable to access '${this.#shown}': ${encodeText((error as Error).message)}`;
+      // A request with a body may have arrived.
+      const isDown = request.makeBody === undefined && !isDenial(error);
+      throw isDown ? unreachable(message, error) : new GitError("io", message, { cause: error });
     }
   }
 

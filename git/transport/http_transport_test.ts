@@ -27,7 +27,7 @@ ifAllowed.test("a refused token in a URL is a failed authentication", async () =
 
 ifAllowed.test("a push whose response is lost is not reported as rejected", async () => {
   using root = temporaryDirectory();
-  const host = createGitHost({ root: `${root.path}/host`, create: true });
+  const host = createGitHost({ root: `${root.path}/host`, authorize: () => true, create: true });
   await using server = serve({ port: 0 }, (request) => host(request));
   const git = await Git.init(`${root.path}/work`, { env: { ...ENV, HOME: root.path } });
   await git.commit("first", { allowEmpty: true });
@@ -50,7 +50,7 @@ ifAllowed.test("a push whose response is lost is not reported as rejected", asyn
 ifAllowed.test("an LFS download that ends early is retried", async () => {
   using root = temporaryDirectory();
   const content = "large ".repeat(1000);
-  const host = createGitHost({ root: `${root.path}/host`, create: true });
+  const host = createGitHost({ root: `${root.path}/host`, authorize: () => true, create: true });
   let cuts = 1;
   await using server = serve({ port: 0 }, (request) => {
     const isDownload = request.method === "GET" && /[\da-f]{64}$/.test(request.url);

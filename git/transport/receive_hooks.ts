@@ -29,7 +29,7 @@ export type ReceiveHooks = Pick<
 >;
 
 /** The path at which a hook is looked for. */
-export function hookPath(repository: Repository, name: string): ByteString {
+function hookPath(repository: Repository, name: string): ByteString {
   const { config, environment, paths } = repository;
   const folder = config.get("core.hookspath") ?? `${paths.commonDir}/hooks`;
   return joinPath(paths.gitDir, `${expandHome(folder, environment.get("HOME"))}/${name}`);
@@ -56,7 +56,11 @@ function pushVariables({ options }: PushContext): Variables {
   };
 }
 
-function quarantineVariables({ objects }: Repository, { quarantine }: PushContext): Variables {
+/** The variables with which a program sees the objects of a push that is not accepted yet. */
+export function quarantineVariables(
+  { objects }: Repository,
+  { quarantine }: PushContext,
+): Record<string, string> {
   // A push that only deletes refs has no quarantine.
   if (!isDirectory(quarantine)) return {};
   return {
@@ -64,6 +68,22 @@ function quarantineVariables({ objects }: Repository, { quarantine }: PushContex
     GIT_ALTERNATE_OBJECT_DIRECTORIES: objects.directories().map(decodeText).join(":"),
     GIT_QUARANTINE_PATH: decodeText(quarantine),
   };
+}
+
+/** A value of `receive.procReceiveRefs` (git-config). */
+const PROC_RECEIVE_RULE = /^(?:(?<modifiers>[^:]*):)?(?<prefix>.*?)\/*$/s;
+
+/** Whether the settings leave a command to the hook `proc-receive`. */
+export function needsProcReceive(
+  { config, algorithm: { zero } }: Repository,
+  { name, oldId, newId }: PushCommand,
+): boolean {
+  const action = oldId === zero ? "a" : newId === zero ? "d" : "m";
+  return config.all("receive.procreceiverefs").some((value) => {
+    const { modifiers = "adm", prefix } = PROC_RECEIVE_RULE.exec(value)!.groups!;
+    const coversAction = modifiers.includes(action) || !/[adm]/.test(modifiers);
+    return coversAction && `${name}/`.startsWith(`${prefix}/`) !== modifiers.includes("!");
+  });
 }
 
 function commandLines(commands: readonly PushCommand[]): ByteString {
@@ -104,12 +124,15 @@ export function receiveHooks(
 
   const passes = (call: HookCall | undefined) => call === undefined || run(call);
   return {
-    async preReceive(commands, push) {
+    async preReceive(_commands, push) {
       watchTransactions(push);
-      const call = prepare(push, ["pre-receive"], commandLines(commands));
+      const call = prepare(push, ["pre-receive"], commandLines(push.requested));
       return await passes(call) ? undefined : "pre-receive hook declined";
     },
-    async update({ name, oldId, newId }, push) {
+    async update(command, push) {
+      if (needsProcReceive(repository, command)) return "the hook proc-receive is not supported";
+
+      const { name, oldId, newId } = command;
       const call = prepare(push, ["update", name, oldId, newId]);
       return await passes(call) ? undefined : "hook declined";
     },
@@ -117,6 +140,9 @@ export function receiveHooks(
       await passes(prepare(push, ["post-receive"], commandLines(commands)));
       await passes(prepare(push, ["post-update", ...commands.map(({ name }) => name)]));
     },
-    updateWorktree: (command) => updateWorktree(repository, command),
+    updateWorktree: (command) =>
+      findHook(repository, "push-to-checkout") === undefined
+        ? updateWorktree(repository, command)
+        : "the hook push-to-checkout is not supported",
   };
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { systemClock } from "../../_internal/time.ts";
-import { type ByteString, decodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, isUtf8 } from "../_bytes.ts";
 import {
   exists,
   listDirectory,
@@ -48,13 +48,19 @@ export interface PushCommand {
 export interface PushContext {
   /** Options the client sent along (`git push -o`). */
   readonly options: readonly ByteString[];
+  /** All commands of the push, also those that have been refused. */
+  readonly requested: readonly PushCommand[];
   /** Where the objects of the push are until it is accepted. */
   readonly quarantine: ByteString;
   /** Shows text to the client (lines, each with its line feed). */
   say(text: ByteString): void;
 }
 
-/** The result of a callback: a string rejects the push, and gives the reason. */
+/**
+ * The result of a callback: a string rejects the push, and gives the reason.
+ *
+ * @category Hosting
+ */
 export type PushVerdict = string | undefined;
 
 /** Callbacks and limits of a push. */
@@ -71,7 +77,7 @@ export interface ReceivePackOptions {
   ) => PushVerdict | Promise<PushVerdict>;
   /** Called after refs changed. */
   postReceive?: (commands: readonly PushCommand[], context: PushContext) => void | Promise<void>;
-  /** Called for a branch that is checked out where `receive.denyCurrentBranch` is `updateInstead`; a text refuses it. */
+  /** Called for a branch that is checked out where `receive.denyCurrentBranch` is `updateInstead`. A text refuses it, and so does the lack of this callback. */
   updateWorktree?: (command: PushCommand) => string | undefined;
   /** Largest pack (bytes). Default: the setting `receive.maxInputSize`, else 2 GiB less one. */
   maxPackSize?: number;
@@ -128,7 +134,12 @@ export async function* receivePack(
     options,
     stream,
     push,
-    context: { options: push.options, quarantine, say: (text) => push.say(text) },
+    context: {
+      options: push.options,
+      requested: push.requested,
+      quarantine,
+      say: (text) => push.say(text),
+    },
     storedName: ({ name }) => prefix + name,
     deletes: ({ newId }) => newId === repository.algorithm.zero,
   };
@@ -294,6 +305,10 @@ function screenNames(reception: Reception): void {
     );
   }
 
+  // Neither a file's name nor a hook's argument could hold these bytes.
+  push.refuse(push.standing.filter(({ name }) => !isUtf8(name)), "the ref's name is not UTF-8");
+  if (!push.options.every(isUtf8)) push.refuse(push.standing, "a push option is not UTF-8");
+
   for (const group of byFinalRef(reception).values()) {
     const moves = new Set(group.map(({ oldId, newId }) => oldId + newId));
     if (moves.size > 1) push.refuse(group, "the push has two values for one ref");
@@ -329,8 +344,9 @@ function moveWorktree({ repository, push, options, storedName, deletes }: Recept
   );
   if (current[0] === undefined) return;
 
+  const { updateWorktree = () => "receive.denyCurrentBranch=updateInstead needs hooks" } = options;
   try {
-    push.refuse(current, options.updateWorktree?.({ ...current[0], name: storedName(current[0]) }));
+    push.refuse(current, updateWorktree({ ...current[0], name: storedName(current[0]) }));
   } catch (error) {
     push.refuse(current, describeFailure(error));
   }
@@ -392,6 +408,9 @@ interface Write {
 /** Writes refs in one transaction. Unless the push is atomic, a failure is narrowed down to its refs. */
 function writeBatch(reception: Reception, batch: readonly Write[]): void {
   const { repository, push } = reception;
+  const commands = batch.flatMap(({ commands }) => commands);
+  if (push.isHalted) return push.refuse(commands, "a hook has ended the push");
+
   try {
     repository.refs.transaction(batch.map(({ update }) => update));
   } catch (error) {
@@ -400,10 +419,9 @@ function writeBatch(reception: Reception, batch: readonly Write[]): void {
       for (const half of halves(batch)) writeBatch(reception, half);
     } else {
       push.say(`error: ${failure}\n`);
-      push.refuse(
-        batch.flatMap(({ commands }) => commands),
-        push.isAtomic ? "transaction failed" : "failed to update ref",
-      );
+      push.refuse(commands, push.isAtomic ? "transaction failed" : "failed to update ref");
+      // As in Git, no later ref changes once `reference-transaction` has refused one.
+      push.isHalted = error instanceof GitError && error.code === "refused";
     }
   }
 }

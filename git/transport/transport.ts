@@ -4,15 +4,15 @@
  *
  * @module
  */
+import { throwIfDenial } from "../../_internal/permissions.ts";
 import { concat } from "@std/bytes";
 import { importOutsideContext } from "../../_internal/async_context.ts";
 import type { Connection } from "../../_internal/net/byte_stream.ts";
-import { throwIfDenial } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
 import { holdsRepository, readGitFile } from "../repository/git_directory.ts";
 import { childSettings } from "../system/program.ts";
-import { GitError } from "../errors.ts";
+import { GitError, lostIfUnnamed, unreachable } from "../errors.ts";
 import { Repository } from "../repository.ts";
 import { type BundleHeader, bundleHeaderAt } from "./bundle.ts";
 import { PacketStream } from "./packet_stream.ts";
@@ -160,9 +160,10 @@ export class LocalTransport implements Transport {
     const settings = this.#options.upload?.(repository) ?? {};
     return new PacketStream((async function* () {
       try {
-        yield* serve(repository, whole, settings);
+        yield* serve(repository, whole, { ...settings, onFailure: throwDamage });
       } catch (error) {
         if (!(error instanceof GitError)) throw error;
+        throwDamage(error);
         yield errorPacket(error.message);
       } finally {
         repository.close();
@@ -173,6 +174,12 @@ export class LocalTransport implements Transport {
   close(): Promise<void> {
     return Promise.resolve();
   }
+}
+
+/** Throws the damage of a repository on this machine, whose kind the protocol could not carry. */
+function throwDamage(error: GitError): void {
+  const failure = lostIfUnnamed(error, []) as GitError;
+  if (failure.code === "corrupt") throw failure;
 }
 
 /** A bundle file, which answers like a server that has one pack to give. */
@@ -360,10 +367,9 @@ export class DaemonTransport extends StreamTransport {
     try {
       connection = await dial({ hostname: decodeText(this.#host), port: this.#port });
     } catch (error) {
-      throw new GitError(
-        "io",
-        `Cannot connect to ${this.#host}: ${encodeText((error as Error).message)}`,
-      );
+      throwIfDenial(error);
+      const message = `Cannot connect to ${this.#host}: ${encodeText((error as Error).message)}`;
+      throw unreachable(message, error);
     }
     const write = async (data: Uint8Array): Promise<void> => {
       for (let at = 0; at < data.length;) at += await connection.write(data.subarray(at));

@@ -117,7 +117,7 @@ async function timed(child: Deno.ChildProcess): Promise<number> {
 
 ifAllowed.test("a client that is killed while it fetches or pushes leaves both sides sound (seeded)", async () => {
   const root = await Deno.makeTempDir();
-  await using server = listen(createGitHost({ root }));
+  await using server = listen(createGitHost({ root, authorize: () => true }));
   try {
     makeRepository(`${root}/source.git`, { commits: COMMITS, files: 12 });
     // A clone that already has something of its own.

@@ -167,7 +167,7 @@ Deno.test({
     const root = await Deno.makeTempDir();
     try {
       const source = await sample(root);
-      await using server = serve(createGitHost({ root }));
+      await using server = serve(createGitHost({ root, authorize: () => true }));
       for (const version of [0, 2]) {
         assertEquals(
           await cloneInto(`${root}/h${version}`, new HttpTransport(`${server.url}/one.git`), {
@@ -217,6 +217,7 @@ Deno.test({
       await using ours = serve(
         createGitHost({
           root,
+          authorize: () => true,
           preReceive: (_, commands) =>
             commands.some((command) => command.name.endsWith("/no")) ? "not that one" : undefined,
         }),
@@ -262,7 +263,7 @@ Deno.test({
     try {
       await sample(root);
       const seen: (string | null)[] = [];
-      const host = createGitHost({ root });
+      const host = createGitHost({ root, authorize: () => true });
       await using open = serve((request) => {
         seen.push(request.headers.get("authorization"));
         return host(request);

@@ -35,6 +35,8 @@ export interface UploadPackSource {
 
 /** Options of the serving side. */
 export interface UploadPackOptions {
+  /** Sees the error that ends a pack, before the client is told. It may throw. @default {none} */
+  onFailure?: (error: GitError) => void;
   /** Refs that are not shown and cannot be fetched, even through a symbolic ref. */
   hideRef?: (name: ByteString) => boolean;
   /** Serves only the refs of this namespace (gitnamespaces). */
@@ -565,7 +567,9 @@ function* authorise(
   version: number,
 ): Generator<Uint8Array, void> {
   for (const id of request.wants) {
-    if (!source.objects.has(id)) throw new GitError("protocol", `upload-pack: not our ref ${id}`);
+    if (source.objects.has(id)) continue;
+    const isLost = source.refs.list().some((ref) => ref.id === id);
+    throw new GitError(isLost ? "corrupt" : "protocol", `upload-pack: not our ref ${id}`);
   }
   const { allow, strictWants = false } = options;
   const free = allowsAnyWant(options, version);
@@ -769,6 +773,7 @@ function* inBands(
     }
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
+    options.onFailure?.(error);
     yield* sideBand(3, fromByteString(`fatal: ${error.message}\n`), size);
     return;
   }

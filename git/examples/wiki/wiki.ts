@@ -67,7 +67,8 @@ async function withStatus<Result>(call: Promise<Result>): Promise<Result> {
 export async function createWiki({ root, users }: WikiOptions): Promise<App<{ username: string }>> {
   const options = { config: CONFIG, bare: true, initialBranch: "main" };
   const pages = await Pages.open(await Git.init(`${root}/wiki.git`, options));
-  const host = createGitHost({ root, basePath: "/git" });
+  // The login below covers the host too.
+  const host = createGitHost({ root, basePath: "/git", authorize: () => true });
 
   const app = new App<{ username: string }>();
   app.use(secureHeaders(), basicAuth({ users, realm: "Wiki" }), csrf());
