@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { throwIfDenial } from "../_internal/permissions.ts";
+import { isUnlisted, throwIfDenial } from "../_internal/permissions.ts";
 import { syncFolderWith } from "../_internal/platform_rules.ts";
 import {
   type ByteString,
@@ -61,6 +61,11 @@ export function readStartIfAny(path: ByteString, length: number): Uint8Array | u
 export function readTextIfAny(path: ByteString): ByteString | undefined {
   const data = readFileIfAny(path);
   return data === undefined ? undefined : toByteString(data);
+}
+
+/** Whether `--allow-read` has a list that lacks a path. The user's files there do not count. */
+export function isOutOfReach(path: ByteString): boolean {
+  return isUnlisted({ name: "read", path: nativePath(path) });
 }
 
 /** Whether an error says that nothing is at a path. */

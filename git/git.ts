@@ -11,6 +11,8 @@ import {
   directoryName,
   exists,
   isDirectory,
+  isOutOfReach,
+  makeDirectories,
   readTextIfAny,
   writeFile,
 } from "./_files.ts";
@@ -29,7 +31,15 @@ import {
 } from "./methods/history.ts";
 import { readFiles, type ReadFilesOptions } from "./methods/read_files.ts";
 import { type CallKind, CallQueue } from "./methods/call_queue.ts";
-import { dateOf, idOf, literal, nameOf, refNames, uncheckedIdOf } from "./methods/names.ts";
+import {
+  dateOf,
+  idOf,
+  literal,
+  nameOf,
+  refNames,
+  refuseAmbiguous,
+  uncheckedIdOf,
+} from "./methods/names.ts";
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
 import { storeSetting, textEntries } from "./methods/settings.ts";
 import { checkCall, type ConfigValue, holdsOptions, misuse } from "./methods/signatures.ts";
@@ -42,7 +52,7 @@ import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
 import { MissingObjects, prefetchChanges, withLazyFetch } from "./verbs/lazy_fetch.ts";
 import type { Outcome } from "./verbs/nested.ts";
-import { checkSettings, exportSettings } from "./verbs/settings.ts";
+import { checkSettings, exportSettings, refuseUnreadSettings } from "./verbs/settings.ts";
 import { add } from "./verbs/add.ts";
 import type { Bisect } from "./verbs/bisect.ts";
 import { deleteBranches } from "./verbs/branch.ts";
@@ -69,6 +79,8 @@ import {
   type ListedEntry,
   listTree,
   type ListTreeOptions,
+  mergeBase,
+  textOf,
 } from "./methods/trees.ts";
 import { SwitchError } from "./worktree.ts";
 import {
@@ -115,7 +127,7 @@ export interface GitOptions {
  * @category The class Git
  */
 export interface Integration {
-  /** Where `HEAD`, or the branch that was named, is now. */
+  /** Where `HEAD`, or the branch that was named, is now. After a `dryRun`, where it would be. */
   head: ObjectId;
   /**
    * The paths in conflict; empty when it is finished. In a working tree, resolve and stage them before
@@ -150,6 +162,7 @@ async function loadPick(
   const { refuseShallowEnd } = await loadBareMerge();
 
   return async (context) => {
+    refuseAmbiguous(context, revision);
     const range = { names: [nameOf(revision)] };
     const { ids } = commitsOf(context, action, range);
     refuseShallowEnd(context, action, ids);
@@ -167,6 +180,16 @@ function fastForwardOf(
   if (noFastForward) return "never";
   const option = configured === "only" ? fastForwardOnly : noFastForward;
   return option === false && configured !== undefined ? "preferred" : undefined;
+}
+
+/** The folder from which a repository is created: the current one, if the program may read it. */
+function startFolder(directory: string): string {
+  if (!isOutOfReach(encodeText(Deno.cwd()))) return Deno.cwd();
+
+  const parent = directoryName(encodeText(directory));
+  const folder = isOutOfReach(parent) ? encodeText(directory) : parent;
+  makeDirectories(folder);
+  return decodeText(folder);
 }
 
 function expectSuccess(code: number): void {
@@ -218,7 +241,8 @@ const QUERIES = new Set([
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
  *
- * On Deno, local work needs `--allow-read` and `--allow-write`. The other permissions are optional:
+ * On Deno, local work needs `--allow-read` and `--allow-write`, which may be limited to the
+ * repository's folder. Settings files outside that list are not read. The other permissions are optional:
  *
  * - `--allow-env` for the user's settings. Without it, pass `user.name` and `user.email` in
  *   `config`.
@@ -326,7 +350,7 @@ export class Git {
           initialBranch: initialBranch && nameOf(initialBranch),
           quiet: true,
         }),
-      Deno.cwd(),
+      startFolder(git.directory),
     );
     return git;
   }
@@ -375,16 +399,19 @@ export class Git {
       submodules: submodules ? ["."] : [],
       quiet: true,
     };
+    const start = startFolder(git.directory);
+    const isPath = start !== Deno.cwd() && !nameOf(url).includes(":");
+    const source = isPath ? absolutePath(nameOf(url)) : nameOf(url);
     await git.#call(async (context) => {
       const { cloneAndCheckOut, leaveRepository } = await loadClone();
       leaveRepository();
       expectSuccess(
-        await cloneAndCheckOut(context, nameOf(url), encodeText(git.directory), {
+        await cloneAndCheckOut(context, source, encodeText(git.directory), {
           ...request,
           transfer: transferOf(context, rest),
         }),
       );
-    }, Deno.cwd());
+    }, start);
     return git;
   }
 
@@ -454,7 +481,8 @@ export class Git {
   #perform(command: string, verb: Verb<number>): Promise<void> {
     return this.#call(async (context) => {
       checkSettings(context, command);
-      expectSuccess(await verb(context));
+      const code = await verb(context);
+      if (code !== 0) throw new Exit(code, "", context.failureCause);
     });
   }
 
@@ -811,8 +839,8 @@ export class Git {
 
   /**
    * Commits files as {@linkcode Git.commitFiles} does, and merges them with whatever has been
-   * committed since `base`. An edit follows its file through the renames of those commits. Its own
-   * renames are those that `renamedFrom` states. If the changes overlap, or both change a binary
+   * committed since `base`. An edit follows its file through the commits that renamed it without
+   * changing it. Its own renames are those that `renamedFrom` states. If the changes overlap, or both change a binary
    * file, nothing is committed and the result has the conflicts.
    *
    * @throws {GitError} As {@linkcode Git.commitFiles}, except for files that have changed since `base`.
@@ -875,7 +903,8 @@ export class Git {
 
   /**
    * Lists the files that a commit changes, or that differ between `from` and it. All files of a
-   * first commit are added, and a merge is compared with its first parent.
+   * first commit are added, and a merge is compared with its first parent. `A...B` has the changes
+   * of `B` since it left `A`. The zero id stands for no files.
    *
    * @throws {GitError} With the code `not_found` for an unknown revision.
    *
@@ -960,7 +989,10 @@ export class Git {
     options: GitBlameOptions = {},
   ): Promise<BlamedLine[]> {
     const { signal } = checkCall("blame", arguments, options);
-    return await this.#walk((context) => blameText(context, revision, path), signal);
+    return await this.#walk((context) => {
+      refuseUnreadSettings(context, "blame");
+      return blameText(context, revision, path);
+    }, signal);
   }
 
   /**
@@ -968,7 +1000,8 @@ export class Git {
    * bytes by path, in Git's order. Paths that the revision lacks and submodules are left out. This
    * is much faster than a {@linkcode Git.readFile} for each, and other work runs meanwhile.
    *
-   * @throws {GitError} With the code `not_found` for an unknown revision.
+   * @throws {GitError} With the code `not_found` for an unknown revision, or `encoding` for a file
+   * whose name is not UTF-8.
    *
    * @example
    * ```ts
@@ -1068,8 +1101,9 @@ export class Git {
   }
 
   /**
-   * Reads a file of a revision as UTF-8 text. As in `Response.text()`, a byte order mark is dropped,
-   * unless you pass `keepByteOrderMark`.
+   * Reads a file of a revision as UTF-8 text. Saving that text gives the same bytes.
+   *
+   * @throws {GitError} With the code `encoding` if the file is not UTF-8.
    *
    * @example
    * ```ts
@@ -1089,13 +1123,12 @@ export class Git {
     revision: string,
     path: string,
     options: {
-      /** Keeps a byte order mark at the start of the text. @default {false} */
+      /** Keeps a byte order mark at the start of the text. @default {true} */
       keepByteOrderMark?: boolean;
     } = {},
   ): Promise<string> {
-    const { keepByteOrderMark = false } = checkCall("readTextFile", arguments, options);
-    const decoder = new TextDecoder("utf-8", { ignoreBOM: keepByteOrderMark });
-    return decoder.decode(await this.readFile(revision, path));
+    const { keepByteOrderMark = true } = checkCall("readTextFile", arguments, options);
+    return textOf(await this.readFile(revision, path), path, keepByteOrderMark);
   }
 
   /**
@@ -1141,13 +1174,13 @@ export class Git {
     revision: string,
     path: string,
     options: {
-      /** Keeps a byte order mark at the start of the text. @default {false} */
+      /** Keeps a byte order mark at the start of the text. @default {true} */
       keepByteOrderMark?: boolean;
     } = {},
   ): Promise<string | undefined> {
-    const { keepByteOrderMark = false } = checkCall("findTextFile", arguments, options);
+    const { keepByteOrderMark = true } = checkCall("findTextFile", arguments, options);
     const data = await this.findFile(revision, path);
-    return data && new TextDecoder("utf-8", { ignoreBOM: keepByteOrderMark }).decode(data);
+    return data && textOf(data, path, keepByteOrderMark);
   }
 
   /**
@@ -1367,6 +1400,7 @@ export class Git {
       "reset",
       repeatable(async (context) => {
         await waitForRefs(context, headRefs(context), this.#sleep);
+        refuseAmbiguous(context, revision);
         return reset(context, mode, nameOf(revision), [], { quiet: true });
       }),
     );
@@ -1415,7 +1449,7 @@ export class Git {
    * `squash` only stages the changes, which {@linkcode Git.continue} commits with `message`.
    *
    * In a bare repository, or for a `branch` that is not checked out, conflicts change nothing, and no
-   * hook of `merge` runs. Other writers are handled as by {@linkcode Git.commitFiles}.
+   * hook of `merge` runs. There, `squash` commits at once. Other writers are handled as by {@linkcode Git.commitFiles}.
    *
    * @example
    * ```ts
@@ -1458,6 +1492,13 @@ export class Git {
       branch?: string;
       /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
       author?: string;
+      /**
+       * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
+       * merge it with `fastForwardOnly`.
+       *
+       * @default {false}
+       */
+      dryRun?: boolean;
     } = {},
   ): Promise<Integration> {
     const request = checkCall("merge", arguments, options);
@@ -1468,6 +1509,7 @@ export class Git {
         const { standInAuthor } = await loadBareMerge();
         return repeatable(async (context) => {
           const { message, squash } = request;
+          refuseAmbiguous(context, revision);
           standInAuthor(context, "merge", request);
           const code = await mergeRevisions(context, [nameOf(revision)], {
             squash,
@@ -1489,6 +1531,28 @@ export class Git {
         return mergeIntoBranch(context, revision, { ...request, fastForward }, this.#sleep);
       },
     );
+  }
+
+  /**
+   * Returns the newest commit that two revisions share, or `undefined` if they share no history.
+   *
+   * @example
+   * ```ts
+   * import { Git } from "@groundwork/std/git";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const config = { "user.name": "Ada", "user.email": "ada@example.com" };
+   * const git = await Git.init(await Deno.makeTempDir(), { config, bare: true });
+   * const base = await git.commitFiles("Start", { "a.txt": "one" });
+   * await git.commitFiles("Edit", { "a.txt": "two" });
+   * await git.commitFiles("Draft", { "b.txt": "new" }, { branch: "draft", base });
+   *
+   * assertEquals(await git.mergeBase("HEAD", "draft"), base);
+   * ```
+   */
+  async mergeBase(first: string, second: string): Promise<ObjectId | undefined> {
+    checkCall("mergeBase", arguments);
+    return await this.#read((context) => mergeBase(context, first, second));
   }
 
   /**
@@ -1531,6 +1595,7 @@ export class Git {
       async () => {
         const { rebase } = await loadRebase();
         return async (context) => {
+          for (const name of [upstream, request.onto ?? "HEAD"]) refuseAmbiguous(context, name);
           const onto = request.onto && encodeText(request.onto);
           const names = [nameOf(upstream), onto ?? "HEAD"];
           await prefetchChanges(context, names.flatMap((name) => context.tryCommit(name) ?? []));
@@ -1600,6 +1665,13 @@ export class Git {
     branch?: string;
     /** The author of a new commit, as `Name <mail>`. @default {the configured user} */
     author?: string;
+    /**
+     * Makes the commit and returns it as `head`, but changes no branch and no file. To publish it,
+     * merge it with `fastForwardOnly`.
+     *
+     * @default {false}
+     */
+    dryRun?: boolean;
   } = {}): Promise<Integration> {
     const request = checkCall("revert", arguments, options);
     return await this.#integrate(
@@ -1615,6 +1687,7 @@ export class Git {
       async (context) => {
         const { isDirect, revertOnBranch } = await loadBareMerge();
         if (!isDirect(context, request)) return undefined;
+        refuseAmbiguous(context, revision);
         return revertOnBranch(context, revision, request, this.#sleep);
       },
     );
@@ -1653,17 +1726,12 @@ export class Git {
   }
 
   /**
-   * Aborts a merge, squash merge, rebase, cherry-pick, revert or `am`, or a
-   * {@linkcode Git.stashPop} with conflicts, whose stash is kept. It restores the files that the
-   * operation has changed. If you have staged an edit of one that had no conflict, the edit is saved
-   * as `refs/groundwork/aborted`, with a warning. Unlike Git's `--abort`, it keeps your work in
-   * other files, staged or not.
+   * Aborts the merge, squash merge, rebase, cherry-pick, revert or `am` that is in progress. It
+   * restores the files that the operation has changed, and keeps your work in other files, staged or
+   * not. Edits that have to go with the operation are first saved as `refs/groundwork/aborted`.
    *
-   * An unstaged edit in the way of a rebase, and the edit that `checkout -m` has put in conflict, are
-   * also saved there and discarded.
-   *
-   * Throws `GitError`: "conflict" if any other unstaged change is in the way, and "usage" if nothing
-   * is in progress.
+   * @throws {GitError} With the code `usage` if nothing is in progress, or `conflict` if an unstaged
+   * change is in the way.
    */
   abort(options?: {
     /**
@@ -1673,14 +1741,22 @@ export class Git {
      * @default {true}
      */
     keepWork?: boolean;
+    /**
+     * Also undoes conflicts that belong to no operation in progress: those of
+     * {@linkcode Git.stashPop}, `checkout -m`, `apply --3way` and `cherry-pick -n`.
+     *
+     * @default {false}
+     */
+    discardConflicts?: boolean;
   }): Promise<void>;
   /** Aborts as a callback, which ignores the event, error or value that it is given. */
   abort(): Promise<void>;
-  async abort(options?: { keepWork?: boolean }): Promise<void> {
+  async abort(options?: { keepWork?: boolean; discardConflicts?: boolean }): Promise<void> {
     const hasOptions = holdsOptions("abort", options);
-    const { keepWork } = hasOptions ? checkCall("abort", arguments, options) : {};
+    const { keepWork, discardConflicts } = hasOptions ? checkCall("abort", arguments, options) : {};
     return await this.#perform("reset", async (context) => {
-      const { abortOperation, abortWithWork } = await loadResume();
+      const { abortOperation, abortWithWork, refuseLooseConflicts } = await loadResume();
+      if (!discardConflicts) refuseLooseConflicts(context);
       return keepWork === false ? abortWithWork(context) : abortOperation(context);
     });
   }

@@ -73,7 +73,7 @@ ifAllowed.test("`Git.diff()` compares the working tree, the index and revisions"
   assertEquals(await lines({ staged: true }), "-two +three");
   assertEquals(await lines({ from: "HEAD", paths: ["ü"] }), "-two +four");
   assertEquals(await lines({ from: "HEAD~", to: "HEAD" }), "-one +two");
-  assertEquals(await lines({ paths: ["*"] }), undefined);
+  assertEquals(await lines({ paths: ["\\*", "?"] }), undefined);
   await git.run(["apply", "--cached"], await git.diff());
   assertEquals(await git.diff(), "");
   await assertRejects(() => git.diff({ to: "HEAD" }), GitError, "only with from");
@@ -233,9 +233,10 @@ ifAllowed.test("`Git.abort()` undoes the conflicts of a squash merge and of a st
   await Deno.writeTextFile(`${root.path}/ü`, "stashed");
   await git.stash();
   await save(git, "ü", "side");
-  for (const start of [() => git.merge("main", { squash: true }), () => git.stashPop()]) {
-    assertEquals((await start()).conflicts, ["ü"]);
-    await git.abort();
+  for (const isStash of [false, true]) {
+    const { conflicts } = await (isStash ? git.stashPop() : git.merge("main", { squash: true }));
+    assertEquals(conflicts, ["ü"]);
+    await git.abort({ discardConflicts: isStash });
     assertEquals(await git.status(), []);
   }
   assertEquals(await git.readTextFile("stash", "ü"), "stashed");

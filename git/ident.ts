@@ -5,7 +5,7 @@
  */
 import { isPermitted } from "../_internal/permissions.ts";
 import { type ByteString, encodeText } from "./_bytes.ts";
-import { readTextIfAny } from "./_files.ts";
+import { isOutOfReach, readTextIfAny } from "./_files.ts";
 import { userId } from "./_process.ts";
 import type { Config } from "./config.ts";
 import { currentTime, localZone, parseDate } from "./text/date.ts";
@@ -50,7 +50,7 @@ function account(environment: Environment): { name: ByteString; user: ByteString
   const uid = userId();
   let text: string | undefined;
   try {
-    text = readTextIfAny("/etc/passwd");
+    text = isOutOfReach("/etc/passwd") ? undefined : readTextIfAny("/etc/passwd");
   } catch { /* Not readable. */ }
   for (const line of (text ?? "").split("\n")) {
     const fields = line.split(":");

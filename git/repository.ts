@@ -206,6 +206,7 @@ export class Repository {
       hasObject: (id) => this.objects.has(id),
       isCommit: (id) => this.objects.describe(id)?.type === "commit",
       peel: (id) => peelTo(this.objects, id, "any"),
+      isQuarantined: this.environment.get("GIT_QUARANTINE_PATH") !== undefined,
       lockTimeoutMs: this.config.int("core.filesreflocktimeout") ?? 100,
       packedTimeoutMs: this.config.int("core.packedrefstimeout") ?? 1000,
     });

@@ -355,15 +355,14 @@ export function parseDiffOptions(
   return { diff, rest };
 }
 
-/** Warns of the options that {@linkcode parseDiffOptions} has left, and that are not the command's. */
-export function warnOfLeftovers(
-  cli: Cli,
+/** Fails for the options that {@linkcode parseDiffOptions} has left, and that are not the command's. */
+export function refuseLeftovers(
   rest: readonly ByteString[],
   own: readonly string[],
 ): void {
   const end = rest.includes("--") ? rest.indexOf("--") : rest.length;
   for (const word of rest.slice(0, end)) {
-    const isIgnored = /^-./.test(word) && !own.includes(word);
-    if (isIgnored) cli.warn(`${word} is not supported by this command and is ignored`);
+    const isLeft = /^-./.test(word) && !own.includes(word);
+    if (isLeft) die(`${word} is not supported by this command`);
   }
 }

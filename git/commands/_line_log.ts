@@ -23,7 +23,7 @@ import type { LogSettings } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
 import { compilePattern } from "./_pattern.ts";
 import { excludedCommits, singleCommitFilter, startingCommits } from "./_walk.ts";
-import { warnOfIgnored } from "./_ignored_log_options.ts";
+import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 
 /** Lines of a file, counted from 0, without `end`. */
 interface LineRange {
@@ -157,7 +157,7 @@ export function showLineLog(
     include[0]!,
     settings.lineRanges.map((text) => parseLineRange(cli, include[0]!, text)),
   ]]);
-  warnOfIgnored(cli, "log -L", settings);
+  refuseUnfollowed("log -L", settings);
   const keep = singleCommitFilter(cli, settings);
   const found: [WalkedCommit, ByteString][] = [];
   for (

@@ -231,12 +231,12 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--show-signature": (s) => s.showSignature = true,
   "--no-show-signature": (s) => s.showSignature = false,
   "--full-diff": (s) => s.fullDiff = true,
-  "--show-pulls": (_, { name }) => die(`${name} is not supported by this Git`),
   "--dense --use-bitmap-index --progress --always": () => {},
-  "--sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked": (
-    _,
-    { cli, name },
-  ) => cli.warn(`${name} is not supported by this Git and is ignored`),
+  "--show-pulls --sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked":
+    (
+      _,
+      { name },
+    ) => die(`${name} is not supported by this Git`),
 });
 
 /** Takes the options of `log`; what it does not know is left in `rest`. */

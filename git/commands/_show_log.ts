@@ -27,7 +27,7 @@ import {
   singleCommitFilter,
   walkHistory,
 } from "./_walk.ts";
-import { warnOfIgnored } from "./_ignored_log_options.ts";
+import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 
 /** Draws commits with the history beside them. */
 export function showGraph(
@@ -164,7 +164,7 @@ export function printHistory(
         : commit,
     );
   if (settings.walkReflogs) {
-    warnOfIgnored(cli, "log --walk-reflogs", settings);
+    refuseUnfollowed("log --walk-reflogs", settings);
     showReflogs(cli, revs, settings, tree);
     return 0;
   }

@@ -126,17 +126,14 @@ ifAllowed.test("what is not there says so", async () => {
     err: "fatal: --anonymize is not supported by this Git\n",
   });
   assertStringIncludes(
-    (await git("-c", "diff.relative", "diff")).err,
-    "warning: diff.relative is not supported",
+    (await git("-c", "core.ignoreStat", "add", ".")).err,
+    "fatal: core.ignoreStat is not supported",
   );
   assertStringIncludes(
     (await git("-c", "push.gpgSign", "push")).err,
     "fatal: push.gpgSign is not supported",
   );
-  assertStringIncludes(
-    (await git("repack", "-b")).err,
-    "warning: --write-bitmap-index is not supported",
-  );
+  assertEquals((await git("repack", "-bq")).err, "");
 });
 
 ifAllowed.test("no function of a command or verb has more than 150 lines", () => {

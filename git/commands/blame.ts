@@ -29,8 +29,8 @@ const OPTIONS: OptionSpecs = [
   { names: ["contents"], kind: "value" },
   { names: ["date"], kind: "value" },
   { names: ["first-parent"] },
-  { names: ["ignore-rev"], kind: "value", unread: "ignored" },
-  { names: ["ignore-revs-file"], kind: "value", unread: "ignored" },
+  { names: ["ignore-rev"], kind: "value", unread: "refused" },
+  { names: ["ignore-revs-file"], kind: "value", unread: "refused" },
   { names: ["incremental"] },
   { names: ["l"] },
   { names: ["L"], kind: "list" },
@@ -38,28 +38,28 @@ const OPTIONS: OptionSpecs = [
   { names: ["M"], kind: "optional" },
   { names: ["p", "porcelain"] },
   { names: ["progress"] },
-  { names: ["reverse"], unread: "ignored" },
+  { names: ["reverse"], unread: "refused" },
   { names: ["root"] },
   { names: ["s"] },
-  { names: ["S"], kind: "value", unread: "ignored" },
+  { names: ["S"], kind: "value", unread: "refused" },
   { names: ["e", "show-email"] },
   { names: ["f", "show-name"] },
   { names: ["n", "show-number"] },
-  { names: ["after", "since"], kind: "value", unread: "ignored" },
+  { names: ["after", "since"], kind: "value", unread: "refused" },
   { names: ["t"] },
   { names: ["textconv"] },
   { names: ["w"] },
 ];
 
-/** Returns the operands before `--`. The options of `log` and `diff` among them get a warning. */
-function leadingOperands(cli: Cli, o: Options): ByteString[] {
+/** Returns the operands before `--`. The options of `log` and `diff` among them are refused. */
+function leadingOperands(o: Options): ByteString[] {
   const words = o.dashes < 0 ? o.rest : o.rest.slice(0, o.dashes);
   if (words.includes("--exclude-promisor-objects")) throw usageError("", USAGE);
 
   for (const word of words) {
-    if (word.startsWith("-")) cli.warn(`${word} is not supported by this Git and is ignored`);
+    if (word.startsWith("-")) die(`${word} is not supported by this Git`);
   }
-  return words.filter((word) => !word.startsWith("-"));
+  return words;
 }
 
 /** Tells the file from the revisions, which may stand on either side of it. */
@@ -67,7 +67,7 @@ function operandsOf(
   cli: Cli,
   o: Options,
 ): [path: ByteString | undefined, ...revisions: ByteString[]] {
-  const before = leadingOperands(cli, o);
+  const before = leadingOperands(o);
   const [marked, ...trailing] = o.dashes < 0 ? [] : o.rest.slice(o.dashes);
   if (marked !== undefined) {
     return [marked, ...before.length === 0 && trailing.length === 1 ? trailing : before];

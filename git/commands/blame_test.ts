@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { env, save, scene, write } from "../methods/_test_repositories.ts";
 import { runCommand } from "./main.ts";
@@ -26,14 +26,16 @@ ifAllowed.test("`blame` takes every spelling of an option", async () => {
   assertEquals(await blame("-s", "--contents=-"), "00000000 1) other\n");
 });
 
-ifAllowed.test("`blame` warns of each option and setting that it ignores", async () => {
+ifAllowed.test("`blame` refuses each option and setting that it cannot follow", async () => {
   using place = await scene();
-  const args = ["-c", "blame.ignoreRevsFile=x", "blame", "--after", "2020", "--nonsense", "a"];
-  const { code, err } = await runCommand(args, { cwd: place.git.directory, env });
-
-  assertEquals(code, 0);
-  assertMatch(err, /--since.*--nonsense/s);
-  assertEquals(err.match(/ignoreRevsFile/gi)?.length, 1);
+  for (
+    const line of ["-c blame.ignoreRevsFile=x blame", "blame --after 2020", "blame --nonsense"]
+  ) {
+    const args = [...line.split(" "), "a"];
+    const { code, out, err } = await runCommand(args, { cwd: place.git.directory, env });
+    assertEquals([code, out], [128, ""]);
+    assertStringIncludes(err, "is not supported");
+  }
 });
 
 ifAllowed.test("`blame --porcelain` quotes file names", async () => {

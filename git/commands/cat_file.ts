@@ -109,7 +109,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["e"], negatable: false },
   { names: ["filters"], negatable: false },
   { names: ["follow-symlinks"] },
-  { names: ["use-mailmap", "mailmap"], unread: "ignored" },
+  { names: ["use-mailmap", "mailmap"], unread: "refused" },
   { names: ["p"], negatable: false },
   { names: ["path"], kind: "value" },
   { names: ["s"], negatable: false },

@@ -37,7 +37,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    [{ names: ["v", "verbose"] }, { names: ["H", "human-readable"], unread: "ignored" }],
+    [{ names: ["v", "verbose"] }, { names: ["H", "human-readable"], unread: "harmless" }],
     "git count-objects [options]",
   );
   const { objects } = cli.repo;

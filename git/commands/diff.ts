@@ -28,7 +28,7 @@ import {
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
+import { parseDiffOptions, refuseLeftovers } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { combinedDiff } from "./_combined_output.ts";
 import { usageError } from "../verbs/option_parser.ts";
@@ -286,7 +286,7 @@ function filesBelow(path: ByteString): ByteString[] {
 
 function compareOutside(cli: Cli, args: ByteString[]): number {
   const { diff: d, rest } = parseDiffOptions(cli, args);
-  warnOfLeftovers(cli, rest, ["--no-index"]);
+  refuseLeftovers(rest, ["--no-index"]);
   const paths = rest.filter((one) => one !== "--" && (!one.startsWith("-") || one === "-"));
   if (paths.length !== 2) {
     throw new Exit(129, "usage: git diff --no-index [options] OLD NEW\n");

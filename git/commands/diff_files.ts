@@ -9,7 +9,7 @@ import { unlessFailing } from "../errors.ts";
 import { diffIndexWorktree } from "../worktree/status.ts";
 import { makePathspec } from "../verbs/revisions.ts";
 import type { Cli } from "./cli.ts";
-import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
+import { parseDiffOptions, refuseLeftovers } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { usageError } from "../verbs/option_parser.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
@@ -45,7 +45,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   cli.demandWorkTree();
   const { options, paths } = splitArguments(cli, args);
   const { diff: d, rest } = parseDiffOptions(cli, options);
-  warnOfLeftovers(cli, rest, FLAGS);
+  refuseLeftovers(rest, FLAGS);
   const base = rest.includes("-1") || rest.includes("--base")
     ? 1
     : rest.includes("-3") || rest.includes("--theirs")

@@ -10,7 +10,7 @@ import { diffTreeIndex } from "../worktree/status.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Cli } from "./cli.ts";
-import { parseDiffOptions, warnOfLeftovers } from "./_diff_arguments.ts";
+import { parseDiffOptions, refuseLeftovers } from "./_diff_arguments.ts";
 import { diffResult } from "./_diff_result.ts";
 import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
@@ -18,7 +18,7 @@ import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 export function run(cli: Cli, args: ByteString[]): number {
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
   const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
-  warnOfLeftovers(cli, rest, ["--merge-base"]);
+  refuseLeftovers(rest, ["--merge-base"]);
   const ignoresDeleted = d.mergeMode === "m";
   const mergeBase = rest.includes("--merge-base");
   if (revs.names.length !== 1) {

@@ -31,7 +31,7 @@ import { CommitPrinter, envelope, type MailSettings } from "./_commit_printer.ts
 import { optionTable } from "./_option_table.ts";
 import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { walkHistory } from "./_walk.ts";
-import { warnOfIgnored } from "./_ignored_log_options.ts";
+import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 
 /** Columns of statistics in mails. */
 const MAIL_WIDTH = 72;
@@ -121,8 +121,8 @@ const PATCH_OPTIONS = optionTable<PatchOptions>({
   "--progress": () => {},
   "--base": (o, { value }) => o.base = value(),
   "--no-base": (o) => o.base = undefined,
-  "--cover-from-description": (_, { cli, name, value }) =>
-    cli.warn(`${name}=${value()} is not supported by this Git and is ignored`),
+  "--cover-from-description": (_, { name, value }) =>
+    die(`${name}=${value()} is not supported by this Git`),
 });
 
 function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions, ByteString[]] {
@@ -243,7 +243,7 @@ function parseRequest(cli: Cli, args: ByteString[]): Request {
     [o.keepSubject && o.numbered, "Cannot combine -n with -k"],
   ] as const).find(([applies]) => applies) ?? [];
   if (refusal !== undefined) die(refusal);
-  warnOfIgnored(cli, "format-patch", given);
+  refuseUnfollowed("format-patch", given);
 
   const { showNotes = false, notesRefs, defaultNotes } = given.showNotes === undefined
     ? parseLogOptions(cli, notesOptions(cli))

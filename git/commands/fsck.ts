@@ -9,7 +9,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { makeDirectories, stat, writeFileAtomically } from "../_files.ts";
-import { GitError, unlessFailing } from "../errors.ts";
+import { corrupt, GitError, unlessFailing } from "../errors.ts";
 import type { Pack } from "../objects/file_object_store.ts";
 import { ObjectChecker } from "../objects/fsck.ts";
 import { checkerSettings } from "../objects/fsck_settings.ts";
@@ -373,5 +373,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     else cli.err(`${text}\n`);
     code |= damage;
   }
+
+  // A name that is not there is the caller's mistake.
+  const isDamaged = code !== 0 && options.rest.every((name) => cli.tryRevision(name));
+  if (isDamaged) cli.failureCause = corrupt("The repository is damaged");
   return code;
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isPermitted } from "../../_internal/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { type ByteString, encodeText } from "../_bytes.ts";
 import { listDirectory, readTextIfAny, removeFile, stat } from "../_files.ts";
@@ -39,6 +40,9 @@ function clutter({ repo: { config, objects } }: Cli): number {
 /** How long another run is believed to go on (milliseconds). */
 const LONGEST_RUN_MS = 12 * 3600 * 1000;
 
+/** Stands for the name of a machine that may not be asked. Its claims end only with time. */
+const UNKNOWN_HOST = "unknown";
+
 /** The content of `gc.pid`. */
 const CLAIM = /^(?<pid>\d+) (?<host>[^\s\0]+)/;
 
@@ -52,7 +56,6 @@ function compareAndSwap(
   expected: ByteString | undefined,
   text: ByteString,
 ): boolean {
-  if (isOutdated(`${path}.lock`)) removeFile(`${path}.lock`);
   using lock = LockFile.take(path);
   if (readTextIfAny(path) !== expected) return false;
 
@@ -63,10 +66,11 @@ function compareAndSwap(
 
 /** Claims the repository for this process, until the result is disposed of. */
 function claim(path: ByteString, isForced: boolean): Disposable {
-  const here = encodeText(Deno.hostname());
+  const knowsHost = isPermitted({ name: "sys", kind: "hostname" });
+  const here = knowsHost ? encodeText(Deno.hostname()) : UNKNOWN_HOST;
   const seen = readTextIfAny(path);
   const { pid, host } = CLAIM.exec(seen ?? "")?.groups ?? {};
-  const hasEnded = pid === undefined || (host === here && !isAlive(Number(pid))) ||
+  const hasEnded = pid === undefined || (knowsHost && host === here && !isAlive(Number(pid))) ||
     isOutdated(path);
 
   if ((hasEnded || isForced) && compareAndSwap(path, seen, `${Deno.pid} ${here}`)) {
@@ -82,7 +86,8 @@ function isAlive(pid: number): boolean {
     globalThis.process.kill(pid, 0);
     return true;
   } catch (error) {
-    return (error as { code?: string }).code === "EPERM";
+    // Without the permission to ask, the process counts as running.
+    return (error as { code?: string }).code !== "ESRCH";
   }
 }
 

@@ -17,6 +17,7 @@ import { formatPackIndexV1 } from "../objects/pack_index.ts";
 import type { Repository } from "../repository.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { die } from "../verbs/context.ts";
+import { objectFormat } from "./_object_format.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions, usageError } from "../verbs/option_parser.ts";
 
@@ -51,7 +52,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["index-version"], kind: "value" },
   { names: ["rev-index"], unread: "harmless" },
   { names: ["max-input-size"], kind: "value" },
-  { names: ["object-format"], kind: "value", unread: "ignored" },
+  { names: ["object-format"], kind: "value" },
   { names: ["progress-title"], kind: "value", unread: "harmless" },
   { names: ["show-resolving-progress"], unread: "harmless" },
   { names: ["promisor"], kind: "optional" },
@@ -68,7 +69,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     usage,
   );
   const repository = cli.findRepository();
-  const algorithm = repository?.algorithm ?? SHA1;
+  const algorithm = objectFormat(o) ?? repository?.algorithm ?? SHA1;
+  if (o.flag("stdin") && o.given("object-format")) {
+    die("Cannot combine --object-format with --stdin");
+  }
   const strict = o.given("strict") || o.flag("fsck-objects");
   const links = o.given("strict") || o.flag("check-self-contained-and-connected")
     ? new LinkChecker(algorithm)

@@ -87,6 +87,7 @@ async function runLine(
 
     const code = await dispatch(cli, words[0] ?? "--help", words.slice(1), aliases);
     cli.flush();
+    if (code !== 0 && cli.failureCause) onError?.(new Exit(code, "", cli.failureCause));
     return words.length === 0 ? 1 : code;
   } catch (error) {
     onError?.(error);

@@ -14,7 +14,7 @@ import { run as repack } from "./repack.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["auto"] },
-  { names: ["schedule"], kind: "value", unread: "ignored" },
+  { names: ["schedule"], kind: "value", unread: "refused" },
   { names: ["quiet"] },
   { names: ["task"], kind: "list" },
 ];

@@ -112,9 +112,7 @@ async function trial(
   const plain = await ours.plainRun(scene, line);
   const { answer, errors } = await ours.run(scene, line, spelling);
   assert(!errors.includes("unexpected failure"), `${line} ${spelling}: ${errors}`);
-  if (errors !== plain.errors && errors.includes("is not supported")) {
-    return errors.includes("is ignored") ? "warned of" : "refused";
-  }
+  if (errors !== plain.errors && errors.includes("is not supported")) return "refused";
   const fails = FAILURE.test(answer);
   if (!fails && answer !== plain.answer) return "takes effect";
 
@@ -156,7 +154,7 @@ async function judgeAll(options: ManualOption[]): Promise<Record<string, number>
 }
 
 ifAllowed.test({
-  name: `each option in Git's manual takes effect, or is refused or warned of${NEEDS}`,
+  name: `each option in Git's manual takes effect, or is refused${NEEDS}`,
   ignore: !IS_POSSIBLE,
   async fn() {
     const all = Object.keys(COMMANDS).filter(hasManual).flatMap(manualOptions);

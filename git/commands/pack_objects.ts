@@ -71,14 +71,14 @@ const OPTIONS: OptionSpecs = [
   { names: ["depth"], kind: "value" },
   { names: ["filter"], kind: "value" },
   { names: ["honor-pack-keep"] },
-  { names: ["include-tag"], unread: "ignored" },
+  { names: ["include-tag"], unread: "refused" },
   { names: ["incremental"] },
   { names: ["index-version"], kind: "value" },
   { names: ["indexed-objects"], unread: "refused" },
   { names: ["keep-true-parents"], unread: "harmless" },
   { names: ["local"] },
   { names: ["max-pack-size"], kind: "value" },
-  { names: ["missing"], kind: "value", unread: "ignored" },
+  { names: ["missing"], kind: "value", unread: "refused" },
   { names: ["name-hash-version"], kind: "value", unread: "harmless" },
   { names: ["no-reuse-delta"] },
   { names: ["no-reuse-object"] },
@@ -97,7 +97,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["use-bitmap-index"], unread: "harmless" },
   { names: ["window"], kind: "value" },
   { names: ["window-memory"], kind: "value", unread: "harmless" },
-  { names: ["write-bitmap-index"], unread: "ignored" },
+  { names: ["write-bitmap-index"], unread: "harmless" },
 ];
 
 const USAGE = "git pack-objects [options] (--stdout | PREFIX) < OBJECTS";

@@ -10,7 +10,7 @@ import { prune } from "../verbs/packing/prune.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["n", "dry-run"] },
-  { names: ["exclude-promisor-objects"], unread: "ignored" },
+  { names: ["exclude-promisor-objects"], unread: "refused" },
   { names: ["expire"], kind: "value" },
   { names: ["progress"], unread: "harmless" },
   { names: ["v", "verbose"] },

@@ -122,9 +122,9 @@ const OPTIONS: OptionSpecs = [
   { names: ["left-only"] },
   { names: ["right-only"] },
   { names: ["s", "no-patch"] },
-  { names: ["color"], kind: "optional", unread: "ignored" },
-  { names: ["dual-color"], unread: "ignored" },
-  { names: ["notes"], kind: "optional", unread: "ignored" },
+  { names: ["color"], kind: "optional", unread: "harmless" },
+  { names: ["dual-color"], unread: "harmless" },
+  { names: ["notes"], kind: "optional", unread: "refused" },
 ];
 
 /** `git range-diff` */

@@ -29,7 +29,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["apply"], unread: "harmless" },
   { names: ["autosquash"] },
   { names: ["autostash"] },
-  { names: ["C"], kind: "value", unread: "ignored" },
+  { names: ["C"], kind: "value", unread: "refused" },
   { names: ["committer-date-is-author-date"] },
   { names: ["continue"] },
   { names: ["edit-todo"] },
@@ -60,12 +60,12 @@ const OPTIONS: OptionSpecs = [
   { names: ["show-current-patch"] },
   { names: ["signoff"] },
   { names: ["skip"] },
-  { names: ["stat"], unread: "ignored" },
+  { names: ["stat"], unread: "harmless" },
   { names: ["s", "strategy"], kind: "value" },
   { names: ["X", "strategy-option"], kind: "list" },
   { names: ["update-refs"] },
   { names: ["v", "verbose"] },
-  { names: ["whitespace"], kind: "value", unread: "ignored" },
+  { names: ["whitespace"], kind: "value", unread: "refused" },
 ];
 
 /** The options that contradict a choice of the base. */

@@ -27,7 +27,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["unpack-unreachable"], kind: "value" },
   { names: ["window"], kind: "value" },
   { names: ["window-memory"], kind: "value", unread: "harmless" },
-  { names: ["b", "write-bitmap-index"], unread: "ignored" },
+  { names: ["b", "write-bitmap-index"], unread: "harmless" },
   { names: ["m", "write-midx"] },
 ];
 

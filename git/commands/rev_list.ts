@@ -22,7 +22,7 @@ import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { showGraph } from "./_show_log.ts";
 import { boundaryCommits, childrenOf, formatMarks, leftSide, walkHistory } from "./_walk.ts";
 import { reencodeCommit } from "../text/encoding.ts";
-import { warnOfIgnored } from "./_ignored_log_options.ts";
+import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 
 const USAGE = "git rev-list [options] REVISION... [-- PATH...]";
 /** The options that `log` does not share. */
@@ -216,11 +216,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   const query = readQuery(cli, args);
   const { revs, settings, pathspec } = query;
   if (settings.rest.some((word) => word.startsWith("--bisect"))) {
-    warnOfIgnored(cli, "rev-list --bisect", settings);
+    refuseUnfollowed("rev-list --bisect", settings);
     const { commits } = walkHistory(cli, revs, settings, pathspec);
     return showBisection(cli, [...commits].reverse(), settings, settings.rest);
   }
-  warnOfIgnored(cli, settings.objects ? "rev-list --objects" : "rev-list", settings);
+  refuseUnfollowed(settings.objects ? "rev-list --objects" : "rev-list", settings);
   if (settings.objects) return listObjects(cli, query);
 
   const listing = listingOf(cli, query);

@@ -20,7 +20,7 @@ import { dateMode, namesNothing } from "./_revision_arguments.ts";
 import { logSettings, printHistory } from "./_show_log.ts";
 import type { LogSettings } from "./_log_options.ts";
 import { singleCommitFilter } from "./_walk.ts";
-import { warnOfIgnored } from "./_ignored_log_options.ts";
+import { refuseUnfollowed } from "./_unfollowed_log_options.ts";
 
 /** An object to show, with the argument that led to it. */
 interface Item {
@@ -127,7 +127,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const isRange = settings.maxCount >= 0 || revs.names.some(({ negative }) => negative);
   if (isRange) return printHistory(cli, revs, settings, diff, true);
 
-  warnOfIgnored(cli, "show", settings);
+  refuseUnfollowed("show", settings);
   const items = revs.names.flatMap(({ name, id }) => itemsOf(cli, name, id));
   const printer = new CommitPrinter(cli, settings, diff, {
     source: (id) => items.find((item) => item.id === id)?.name,

@@ -171,7 +171,7 @@ function tableView(cli: Cli, branches: readonly Branch[], o: Options, more: numb
 
 const OPTIONS: OptionSpecs = [
   { names: ["a", "all"] },
-  { names: ["color"], kind: "optional", unread: "ignored" },
+  { names: ["color"], kind: "optional", unread: "harmless" },
   { names: ["current"] },
   { names: ["date-order"] },
   { names: ["independent"] },

@@ -273,7 +273,7 @@ function extracted(job: Job, revision: ByteString = job.operands[0] ?? "HEAD"): 
   for (
     const name of o.flag("rejoin") ? [] : ["message", "squash"].filter((name) => o.given(name))
   ) {
-    cli.warn(`--${name} is not supported without a merge and is ignored`);
+    die(`--${name} is not supported without a merge`);
   }
   const commit = split(cli, o, directory, revision);
   const branch = o.text("branch");

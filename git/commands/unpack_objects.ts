@@ -14,7 +14,7 @@ import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
 const OPTIONS: OptionSpecs = [
   { names: ["n"] },
   { names: ["q"], unread: "harmless" },
-  { names: ["r"], unread: "ignored" },
+  { names: ["r"], unread: "refused" },
   { names: ["strict"], kind: "optional" },
   { names: ["max-input-size"], kind: "value", unread: "refused" },
 ];

@@ -302,7 +302,7 @@ class IndexUpdate {
       if (name === "--clear-resolve-undo") index.resolveUndo.clear();
       index.changed = true;
     } else if (name === "--test-untracked-cache") {
-      cli.warn(`${name} is not supported by this Git and is ignored`);
+      die(`${name} is not supported by this Git`);
     } else if (!CACHES.test(name)) {
       throw usageError(
         `error: Unknown option ${name}`,

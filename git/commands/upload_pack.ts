@@ -17,7 +17,7 @@ const OPTIONS: OptionSpecs = [
   { names: ["stateless-rpc"] },
   { names: ["http-backend-info-refs", "advertise-refs"] },
   { names: ["strict"] },
-  { names: ["timeout"], kind: "value", unread: "ignored" },
+  { names: ["timeout"], kind: "value", unread: "harmless" },
 ];
 
 /** `git upload-pack` */

@@ -9,6 +9,7 @@ import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { indexPack } from "../objects/index_pack.ts";
 import { PACK_TYPES, PackFile, WindowedFile } from "../objects/pack_file.ts";
 import { PackIndex } from "../objects/pack_index.ts";
+import { objectFormat } from "./_object_format.ts";
 import type { Cli } from "./cli.ts";
 import { parseOptions } from "../verbs/option_parser.ts";
 
@@ -20,11 +21,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     [
       { names: ["v", "verbose"] },
       { names: ["s", "stat-only"] },
-      { names: ["object-format"], kind: "value", unread: "ignored" },
+      { names: ["object-format"], kind: "value" },
     ],
     "git verify-pack [options] [--] PACK...",
   );
-  const algorithm = cli.findRepository()?.algorithm ?? SHA1;
+  const algorithm = objectFormat(o) ?? cli.findRepository()?.algorithm ?? SHA1;
   let failed = 0;
   for (const name of o.rest) {
     const base = cli.fileArgument(name).replace(/\.(idx|pack)$/, "");

@@ -1,13 +1,13 @@
 /**
- * Finds where the files of one commit are in another. Renames are looked for commit by commit: between
- * the two ends alone, a renamed file may have changed beyond recognition, and a deleted one may
- * resemble a stranger.
+ * Finds where the files of one commit are in another. A rename is a commit that deletes one file
+ * and adds one with the same content. Similar content is not enough, since all records of one schema
+ * are similar.
  *
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type RenameOptions, renameSteps } from "../diff/rename.ts";
-import { diffTrees } from "../diff/tree_diff.ts";
+import { baseName } from "../_files.ts";
+import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
@@ -21,7 +21,6 @@ export interface Place {
 
 interface Search {
   readonly store: ObjectStore;
-  readonly options: RenameOptions;
   /** The number of merges whose other side is being searched. */
   readonly depth: number;
 }
@@ -45,6 +44,25 @@ function* chain(store: ObjectStore, ancestor: ObjectId, tip: ObjectId): Steps<Ob
   return commits;
 }
 
+/** Pairs the deleted and added files that alone have some content, or alone have it under one name. */
+function exactRenames(store: ObjectStore, pairs: readonly DiffPair[]): Map<ByteString, ByteString> {
+  const moves = pairs.filter(({ status }) => status === "A" || status === "D");
+  const sideOf = (pair: DiffPair) => pair.status === "A" ? pair.new : pair.old;
+  const newPaths = new Map<ByteString, ByteString>();
+
+  for (const [id, twins] of Map.groupBy(moves, (pair) => sideOf(pair).id)) {
+    if (twins.length < 2 || store.describe(id)?.size === 0) continue;
+
+    const byName = Map.groupBy(twins, (pair) => baseName(sideOf(pair).path));
+    for (const group of twins.length === 2 ? [twins] : byName.values()) {
+      const deleted = group.find(({ status }) => status === "D");
+      const added = group.find(({ status }) => status === "A");
+      if (group.length === 2 && deleted && added) newPaths.set(deleted.old.path, added.new.path);
+    }
+  }
+  return newPaths;
+}
+
 /** Takes some files from a commit to its child or its parent. */
 function* step(
   search: Search,
@@ -52,17 +70,14 @@ function* step(
   to: ObjectId,
   places: readonly Place[],
 ): Steps<readonly Place[]> {
-  const { store, options, depth } = search;
+  const { store, depth } = search;
   const { tree, parents } = commitLinks(store, to);
   const pairs = diffTrees(store, commitLinks(store, from).tree, tree);
   const statuses = new Map(pairs.map((pair) => [pair.new.path, pair.status]));
   const isAffected = ({ path, isDeleted }: Place) => statuses.get(path) === (isDeleted ? "A" : "D");
   if (!places.some(isAffected)) return places;
 
-  const renames = (yield* renameSteps(store, pairs, options)).filter(({ status }) =>
-    status === "R"
-  );
-  const newPaths = new Map(renames.map((pair) => [pair.old.path, pair.new.path]));
+  const newPaths = exactRenames(store, pairs);
   const targets = new Set(newPaths.values());
   const next = places.map((place): Place => {
     if (!isAffected(place)) return place;
@@ -111,9 +126,8 @@ export function* followFiles(
   from: ObjectId,
   to: ObjectId,
   paths: readonly ByteString[],
-  options: RenameOptions,
 ): Steps<readonly Place[]> {
   const places = paths.map((path) => ({ path, isDeleted: false }));
   if (from === to || paths.length === 0) return places;
-  return yield* travel({ store, options, depth: 0 }, from, to, places);
+  return yield* travel({ store, depth: 0 }, from, to, places);
 }

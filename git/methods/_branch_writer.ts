@@ -39,16 +39,20 @@ function fullNameOf(branch: string): ByteString {
   return `refs/heads/${name}`;
 }
 
-/** The ref that a method writes: that of `branch`, or else the current one. */
-export function branchOf({ repo }: Context, method: string, branch?: string): ByteString {
+/** The ref of `branch`, or else the current one. */
+export function refOf({ repo }: Context, method: string, branch?: string): ByteString {
   const named = branch === undefined ? repo.headBranch() : fullNameOf(branch);
   if (named === undefined) throw misuse(method, 'HEAD is detached, so it needs a "branch"');
   if (!isRefName(named) || (branch !== undefined && named === "refs/heads/HEAD")) {
     refuse("invalid", `'${named}' is not a valid branch`);
   }
+  return repo.refs.resolve(named)?.target ?? named;
+}
 
-  const ref = repo.refs.resolve(named)?.target ?? named;
-  const worktree = checkedOutAt(listWorktrees(repo), ref);
+/** The ref that a method writes, which must not be checked out. */
+export function branchOf(context: Context, method: string, branch?: string): ByteString {
+  const ref = refOf(context, method, branch);
+  const worktree = checkedOutAt(listWorktrees(context.repo), ref);
   if (worktree !== undefined) {
     const advice = method === "merge" || method === "revert"
       ? `Call ${method}() there without "branch"`

@@ -88,11 +88,9 @@ function* withCurrent(
   const tree = context.treeOf(tip);
   const old = files.filter((file) => file.base !== undefined);
   const paths = old.map((file) => file.base!.path);
-  const { renames, renameLimit } = mergeSettings(context);
-  const options = { empty: false, ...renameLimit !== undefined && { limit: renameLimit } };
-  const places = renames === false
+  const places = mergeSettings(context).renames === false
     ? paths.map((path) => ({ path, isDeleted: false }))
-    : yield* followFiles(context.repo.objects, base, tip, paths, options);
+    : yield* followFiles(context.repo.objects, base, tip, paths);
 
   const followed = places.map(({ path, isDeleted }, at) => ({
     ...old[at],

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { warnOnce } from "../../_internal/warn_once.ts";
 import type { ByteString } from "../_bytes.ts";
 import { type GitIndex, makeEntry, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -35,8 +34,8 @@ export function stageAsOnDisk(
   }
 }
 
-/** Saves the index and the tracked files in the form of a stash, and returns its commit. */
-export function saveWork(context: Context): ObjectId {
+/** Saves the index and the tracked files in the form of a stash. */
+export function saveWork(context: Context): void {
   const { repo } = context;
   const head = repo.head();
   const parents = head === undefined ? [] : [head];
@@ -54,14 +53,4 @@ export function saveWork(context: Context): ObjectId {
   const id = commit(writeIndexTree(repo, scratch), [...parents, staged], "Work before an abort\n");
 
   repo.refs.update({ name: SAVED_WORK, newId: id, message: "abort", createReflog: true });
-  return id;
-}
-
-/** Tells the user where to find work that has been discarded without their request. */
-export function announceSavedWork({ repo }: Context, id: ObjectId): void {
-  // Each abort warns, since each may concern another user.
-  warnOnce("GROUNDWORK_ABORTED_WORK")(
-    `Git.abort() has discarded uncommitted changes in ${repo.paths.workTree}. They are saved as ` +
-      `${SAVED_WORK} (${id}). To get a file back, run: git restore --source=${id} -- FILE`,
-  );
 }

@@ -9,7 +9,7 @@ import { makeEntry } from "../index_file.ts";
 import { type Context, Exit } from "../verbs/context.ts";
 import { resetEntries } from "../verbs/reset.ts";
 import { SwitchError } from "../worktree.ts";
-import { announceSavedWork, saveWork, stageAsOnDisk } from "./_saved_work.ts";
+import { saveWork, stageAsOnDisk } from "./_saved_work.ts";
 import { type StagedByUser, stagedByUser } from "./_staged_by_user.ts";
 
 /** An abort that discards all that is staged, keeps unstaged changes, and returns the exit code. */
@@ -52,10 +52,8 @@ async function abortAround(
 
 /** Like {@linkcode abortAround}, but first saves the edits that it discards. */
 async function abortSaving(context: Context, staged: StagedByUser, abort: Abort): Promise<number> {
-  const saved = staged.edited.size > 0 ? saveWork(context) : undefined;
-  const code = await abortAround(context, staged, abort);
-  if (saved !== undefined && code === 0) announceSavedWork(context, saved);
-  return code;
+  if (staged.edited.size > 0) saveWork(context);
+  return await abortAround(context, staged, abort);
 }
 
 /** The tracked files whose changes have kept a rebase from returning to where it began. */

@@ -16,7 +16,14 @@ import { withLazyFetch } from "../verbs/lazy_fetch.ts";
 import { describeHead, mergeTitle } from "../verbs/merging/merge_message.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { cleanupMessage } from "../verbs/message.ts";
-import { advanceBranch, authorOf, branchOf, type Step, writeCommit } from "./_branch_writer.ts";
+import {
+  advanceBranch,
+  authorOf,
+  branchOf,
+  refOf,
+  type Step,
+  writeCommit,
+} from "./_branch_writer.ts";
 import type { LockSleep } from "./lock_wait.ts";
 import { nameOf } from "./names.ts";
 import { misuse } from "./signatures.ts";
@@ -30,6 +37,7 @@ interface Merged {
 interface Target {
   branch?: string;
   author?: string;
+  dryRun?: boolean;
 }
 
 interface MergeRequest extends Target {
@@ -39,7 +47,8 @@ interface MergeRequest extends Target {
 }
 
 /** Whether a call writes a branch directly, and not by way of this working tree. */
-export function isDirect({ repo }: Context, { branch }: Target): boolean {
+export function isDirect({ repo }: Context, { branch, dryRun }: Target): boolean {
+  if (dryRun) return true;
   if (repo.bare || branch === undefined) return repo.bare;
   const name = encodeText(branch);
   return ![name, `refs/heads/${name}`].includes(repo.headBranch() ?? "HEAD");
@@ -93,16 +102,22 @@ function unmoved(head: ObjectId, merge?: MergeTreesResult): Step<Merged> {
 function advance(
   context: Context,
   ref: ByteString,
-  { branch }: Target,
+  { branch, dryRun }: Target,
   sleep: LockSleep,
   plan: (tip: ObjectId | undefined) => Step<Merged>,
 ): Promise<Merged> {
-  return advanceBranch(context, ref, sleep, (tip) => {
+  return advanceBranch(context, ref, sleep, async (tip) => {
     if (tip === undefined && branch !== undefined && ref !== context.repo.headBranch()) {
       refuse("not_found", `There is no branch '${ref}'`);
     }
-    return withLazyFetch(context, () => plan(tip));
+    const step = await withLazyFetch(context, () => plan(tip));
+    return dryRun ? { ...step, newId: undefined } : step;
   });
+}
+
+/** A dry run moves nothing, so its branch may be checked out. */
+function targetOf(context: Context, method: string, { branch, dryRun }: Target): ByteString {
+  return dryRun ? refOf(context, method, branch) : branchOf(context, method, branch);
 }
 
 function configuredFastForward({ config }: Context): MergeRequest["fastForward"] {
@@ -117,28 +132,30 @@ export function mergeIntoBranch(
   request: MergeRequest,
   sleep: LockSleep,
 ): Promise<Merged> {
-  if (request.squash) throw misuse("merge", '"squash" stages changes, so it needs a working tree');
-
   const { objects } = context.repo;
-  const ref = branchOf(context, "merge", request.branch);
+  const ref = targetOf(context, "merge", request);
   const branch = ref.replace(/^refs\/heads\//, "");
   const name = nameOf(revision);
   const theirs = peeledId(context, revision, "commit");
   const fastForward = request.fastForward ?? configuredFastForward(context);
 
   return advance(context, ref, request, sleep, (tip) => {
+    if (tip === undefined && request.squash) refuse("not_found", `'${branch}' has no commits`);
     if (tip === undefined) return moved(theirs, `merge ${name}: Fast-forward`);
     const bases = mergeBases(objects, tip, [theirs]);
     if (bases.includes(theirs)) return unmoved(tip);
-    if (bases.includes(tip) && fastForward !== "never") {
+    if (bases.includes(tip) && fastForward !== "never" && !request.squash) {
       return moved(theirs, `merge ${name}: Fast-forward`);
     }
     if (bases.length === 0) die(`Cannot merge '${name}': it shares no history with '${branch}'`);
-    if (fastForward === "only") die(`Cannot fast-forward '${branch}': '${name}' has diverged`);
+    if (fastForward === "only" && !bases.includes(tip)) {
+      decline("conflict", `Cannot fast-forward '${branch}': '${name}' has diverged`);
+    }
 
     const settings = { ...mergeSettings(context), ours: branch, theirs: name };
     const merge = mergeCommits(objects, tip, theirs, settings, bases);
     if (!merge.clean) return unmoved(tip, merge);
+    if (request.squash && merge.tree === context.treeOf(tip)) return unmoved(tip);
 
     const text = request.message === undefined
       ? mergeTitle(context, [describeHead(context, name, theirs)], branch)
@@ -147,7 +164,8 @@ export function mergeIntoBranch(
     if (message === "") throw misuse("merge", "the message is empty");
 
     const author = authorOf(context, "merge", request);
-    const id = writeCommit(context, { tree: merge.tree, parents: [tip, theirs], author, message });
+    const parents = request.squash ? [tip] : [tip, theirs];
+    const id = writeCommit(context, { tree: merge.tree, parents, author, message });
     return moved(id, `merge ${name}: Merge made`);
   });
 }
@@ -178,7 +196,7 @@ export function revertOnBranch(
   request: Target & { mainline?: number },
   sleep: LockSleep,
 ): Promise<Merged> {
-  const ref = branchOf(context, "revert", request.branch);
+  const ref = targetOf(context, "revert", request);
   const { ids } = commitsOf(context, "revert", { names: [nameOf(revision)] });
   if (ids.length === 0) decline("nothing_to_commit", `'${nameOf(revision)}' has no commits`);
   refuseShallowEnd(context, "revert", ids);

@@ -204,7 +204,6 @@ test("`merge()` works in a bare repository", async ({ git, base, edit }) => {
 
   const main = await edit("1", "one");
   await fails(git.merge("café", { fastForwardOnly: true }), "refused");
-  await fails(git.merge("café", { squash: true }), "usage");
   await fails(git.merge("café", { branch: "typo" }), "not_found");
   const { head } = await git.merge("café", { author: "Zoë <z@example.com>" });
   const [{ id, parents, message, author }] = await git.log();

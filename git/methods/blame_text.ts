@@ -6,6 +6,7 @@
 import { decodeText } from "../_bytes.ts";
 import { blameSteps } from "../blame.ts";
 import type { Steps } from "../history/steps.ts";
+import { readMailmap } from "../mailmap.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Context } from "../verbs/context.ts";
 import { type LoggedCommit, summaryOf } from "./history.ts";
@@ -22,7 +23,7 @@ export interface BlamedLine {
   line: number;
   /** Its text, without the line ending. */
   text: string;
-  /** The commit that last changed it. The lines of one commit share this object. */
+  /** The commit that last changed it, with the names of `.mailmap`. The lines of one commit share this object. */
   commit: LoggedCommit;
   /** The file's path in that commit. */
   path: string;
@@ -46,10 +47,11 @@ export function* blameText(context: Context, revision: string, path: string): St
   const start = peeledId(context, revision, "commit");
   const { lines, entries } = yield* blameSteps(repo.objects, start, storedPath(path), {});
 
+  const mailmap = readMailmap(repo);
   const commits = new Map<ObjectId, LoggedCommit>();
   const blamed: BlamedLine[] = [];
   for (const entry of entries) {
-    const commit = commits.get(entry.commit) ?? summaryOf(repo, entry.commit);
+    const commit = commits.get(entry.commit) ?? summaryOf(repo, entry.commit, mailmap);
     commits.set(entry.commit, commit);
 
     for (let offset = 0; offset < entry.count; offset++) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { decodeText } from "../_bytes.ts";
+import { decodeText, isUtf8, toByteString } from "../_bytes.ts";
 import type { MergeSide } from "../diff/merge_types.ts";
 import { runPaced } from "../history/steps.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -42,7 +42,7 @@ export interface EditConflict {
   current: Uint8Array | undefined;
   /** Its content in the edit. */
   edited: Uint8Array | undefined;
-  /** Both versions as UTF-8 text with conflict markers; `undefined` unless both are text files. */
+  /** Both versions as UTF-8 text with conflict markers; `undefined` unless both are UTF-8 text. */
   merged: string | undefined;
 }
 
@@ -66,12 +66,13 @@ export interface EditResult {
 function describeConflict({ repo }: Context, dispute: Dispute): EditConflict {
   const contentOf = (side: MergeSide | undefined) =>
     side && !isGitlinkMode(side.mode) ? new Uint8Array(readBlob(repo.objects, side.id)) : undefined;
+  const marked = dispute.marked && toByteString(contentOf(dispute.marked)!);
   return {
     path: decodeText(dispute.path),
     base: contentOf(dispute.base),
     current: contentOf(dispute.current),
     edited: contentOf(dispute.edited),
-    merged: dispute.marked && new TextDecoder().decode(contentOf(dispute.marked)),
+    merged: marked !== undefined && isUtf8(marked) ? decodeText(marked) : undefined,
   };
 }
 

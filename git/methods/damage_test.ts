@@ -1,7 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { Git } from "../git.ts";
 import { env, scene } from "./_test_repositories.ts";
 
@@ -104,9 +103,8 @@ ifAllowed.test("a damaged branch can be left and repaired", async () => {
   assertEquals(await git.branches(), ["ahead", "main", "rival", "side"]);
 });
 
-ifAllowed.test("lists of refs skip a damaged one with a warning, unless `HEAD` names it", async () => {
+ifAllowed.test("lists of refs skip a stray file, and fail for a damaged ref", async () => {
   using place = await scene();
-  using warnings = collectWarnings();
   const { git } = place;
   const put = (ref, text) => Deno.writeTextFileSync(`${git.directory}/.git/refs/${ref}`, text);
   put("heads/desktop.ini", "[.ShellClassInfo]\r\n");
@@ -117,14 +115,12 @@ ifAllowed.test("lists of refs skip a damaged one with a warning, unless `HEAD` n
   for (const text of ["", "\0\0\0", "1a2b\n", "junk"]) {
     put("tags/v1", text);
     put("heads/side", text);
-    assertEquals([await git.branches(), await git.tags()], [["ahead", "main", "rival"], []]);
+    assertEquals([await causeOf(git.branches()), await causeOf(git.tags())], [
+      "corrupt",
+      "corrupt",
+    ]);
     assertEquals(await causeOf(git.log("side")), "corrupt");
   }
-  const warned = warnings.messages.map((message) => message.match(/refs\/(.*?)'/)[1]);
-  assertEquals(warned, ["heads/desktop.ini", "tags/Thumbs.db", "heads/side", "tags/v1"]);
-
-  put("heads/main", "junk");
-  assertEquals(await causeOf(git.branches()), "corrupt");
 });
 
 ifAllowed.test("picking the oldest commit of a shallow clone names the cause", async () => {

@@ -42,6 +42,15 @@ async function checkInstance(method, place) {
   assertEquals((await tip(git)).author.name, "Ada");
 }
 
+async function checkDryRun({ git }, method, revision) {
+  const before = await git.resolve("main");
+  const { head } = await git[method](revision, { dryRun: true });
+  assertEquals([await git.resolve("main"), await git.resolve(`${head}~`)], [before, before]);
+  assertEquals(await git.status(), []);
+
+  assertEquals((await git.merge(head, { fastForwardOnly: true })).head, head);
+}
+
 async function checkTransfer(method, { git, root, publish }) {
   const origin = await publish();
   const host = createGitHost({ root, authorize: accessRules("ada secret write *") });
@@ -119,8 +128,20 @@ const CASES = {
   },
   async "findTextFile keepByteOrderMark"({ git }) {
     await save(git, "marked", "\ufeffx");
-    assertEquals(await git.findTextFile("HEAD", "marked"), "x");
-    assertEquals(await git.findTextFile("HEAD", "marked", { keepByteOrderMark: true }), "\ufeffx");
+    assertEquals(await git.findTextFile("HEAD", "marked"), "\ufeffx");
+    assertEquals(await git.findTextFile("HEAD", "marked", { keepByteOrderMark: false }), "x");
+  },
+  async "abort discardConflicts"({ git }) {
+    write(git, "a", "edit");
+    await git.run(["switch", "-m", "rival"]);
+    await refuses(git.abort(), "discardConflicts");
+    await git.abort({ discardConflicts: true });
+    assertEquals(await git.status(), []);
+  },
+  "merge dryRun": (place) => checkDryRun(place, "merge", "side"),
+  "revert dryRun": (place) => checkDryRun(place, "revert", "main"),
+  async mergeBase({ git }) {
+    assertEquals(await git.mergeBase("ahead", "main"), await git.resolve("main"));
   },
   "merge branch author": (place) => checkTarget(place, "merge", "side"),
   "revert branch author": (place) => checkTarget(place, "revert", "main"),
@@ -211,8 +232,8 @@ const CASES = {
   },
   async "readTextFile keepByteOrderMark"({ git }) {
     await git.commitFiles("Mark", { a: "\ufeffx" }, { branch: "side" });
-    assertEquals(await git.readTextFile("side", "a"), "x");
-    assertEquals(await git.readTextFile("side", "a", { keepByteOrderMark: true }), "\ufeffx");
+    assertEquals(await git.readTextFile("side", "a"), "\ufeffx");
+    assertEquals(await git.readTextFile("side", "a", { keepByteOrderMark: false }), "x");
   },
   async resolve({ git }) {
     assertEquals(await git.resolve("ahead~"), (await tip(git)).id);

@@ -8,6 +8,7 @@ import { reencodeCommit } from "../text/encoding.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
+import type { Mailmap } from "../mailmap.ts";
 import type { Repository } from "../repository.ts";
 import { FollowedFile } from "../history/followed_file.ts";
 import { PathFilter } from "../history/path_filter.ts";
@@ -17,7 +18,7 @@ import { commitSteps, type WalkedCommit } from "../rev_list.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import type { Context } from "../verbs/context.ts";
 import { makePathspec, parseRevs } from "../verbs/revisions.ts";
-import { literal, nameOf } from "./names.ts";
+import { filters, literal, nameOf, refuseAmbiguous } from "./names.ts";
 import { misuse } from "./signatures.ts";
 
 /**
@@ -56,7 +57,7 @@ export interface LoggedCommit extends CommitSummary {
 export interface GitLogOptions {
   /** The largest number of commits. @default {no limit} */
   limit?: number;
-  /** Lists only the commits that change these files and folders. @default {all paths} */
+  /** Lists only the commits that change these files, folders or patterns with `*`. @default {all paths} */
   paths?: readonly string[];
   /** The earliest commit date. @default {no bound} */
   since?: Date;
@@ -74,13 +75,13 @@ function personOf(signature: ByteString): CommitSummary["author"] {
 }
 
 /** Reads a commit as text. */
-export function summaryOf({ objects }: Repository, id: ObjectId): LoggedCommit {
+export function summaryOf({ objects }: Repository, id: ObjectId, mailmap?: Mailmap): LoggedCommit {
   const { parents, author, committer, message } = reencodeCommit(readCommit(objects, id), "UTF-8");
   return {
     id,
     parents: [...parents],
-    author: personOf(author),
-    committer: personOf(committer),
+    author: personOf(mailmap?.mapLine(author) ?? author),
+    committer: personOf(mailmap?.mapLine(committer) ?? committer),
     message: decodeText(message),
   };
 }
@@ -143,9 +144,10 @@ export function* listCommits(
   const { algorithm, objects } = context.repo;
   context.mayBeAbsent = (id) => id === algorithm.zero || shallowCommits(objects).size > 0;
 
+  refuseAmbiguous(context, revision);
   const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
   const commitOf = (id: ObjectId) => id === algorithm.zero ? [] : context.tryCommit(id) ?? [];
-  const pathspec = paths && makePathspec(context, literal(paths));
+  const pathspec = paths && makePathspec(context, follow ? literal(paths) : filters(paths));
   const walk = commitSteps(objects, {
     include: include.flatMap(({ id }) => commitOf(id)),
     exclude: exclude.flatMap(commitOf),

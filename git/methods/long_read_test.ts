@@ -157,7 +157,7 @@ ifAllowed.test("`Git.readFiles()` reads files and folders, and leaves out what i
   const read = async (paths) => [...await git.readFiles("main", { paths })];
   assertEquals((await read()).map(([path]) => path), ["*", "a.b", "a/é", "a/田/x", "ab"]);
   assertEquals(await read(["a/", "a/é"]), [["a/é", bytes("2")], ["a/田/x", bytes("")]]);
-  assertEquals(await read(["./ab", "*", "ab/c", "absent"]), [["*", bytes("5")], [
+  assertEquals(await read(["./ab", "\\*", "ab/c", "absent"]), [["*", bytes("5")], [
     "ab",
     bytes("4"),
   ]]);

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, isUtf8 } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { Context } from "../verbs/context.ts";
-import { literal, nameOf } from "./names.ts";
+import { filters, nameOf, refuseAmbiguous } from "./names.ts";
 import { misuse } from "./signatures.ts";
 import { treeBefore } from "./trees.ts";
 
@@ -28,7 +28,7 @@ export interface GitDiffOptions {
   commit?: string;
   /** Whether the index is the new side. @default {false} */
   staged?: boolean;
-  /** The files and folders to compare. Default: all. */
+  /** The files and folders to compare, or patterns with `*`. Default: all. */
   paths?: readonly string[];
 }
 
@@ -52,13 +52,12 @@ export function diffArguments(context: Context, options: GitDiffOptions): string
     : { from: treeBefore(context, commit), to: commit };
   if (to !== undefined && from === undefined) throw misuse("diff", "it takes to only with from");
 
-  const revisions = [from, to].filter((name) => name !== undefined).map(nameOf);
-  const names = [...revisions, "--", ...literal(paths)].map(decodeText);
+  const revisions = [from, to].filter((name) => name !== undefined).map((name) => {
+    refuseAmbiguous(context, name);
+    return name === context.repo.algorithm.zero ? context.treeOf(undefined) : nameOf(name);
+  });
+  const names = [...revisions, "--", ...filters(paths)].map(decodeText);
   return [...PLAIN_PATCH, ...staged ? ["--cached"] : [], ...names];
-}
-
-function isUtf8(text: ByteString): boolean {
-  return encodeText(decodeText(text)) === text;
 }
 
 function firstLine(text: ByteString): ByteString {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, isUtf8 } from "../_bytes.ts";
 import { directoriesAbove } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import type { Steps } from "../history/steps.ts";
@@ -16,8 +16,9 @@ import {
   readTree,
 } from "../objects/object_store.ts";
 import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
+import { matchesGlob } from "../text/glob.ts";
 import type { Context } from "../verbs/context.ts";
-import { storedPath } from "./names.ts";
+import { hasWildcard, storedPath } from "./names.ts";
 import { peeledId } from "./trees.ts";
 
 /**
@@ -26,7 +27,7 @@ import { peeledId } from "./trees.ts";
  * @category The class Git
  */
 export interface ReadFilesOptions {
-  /** The files and folders to read. @default {all files} */
+  /** The files and folders to read, or patterns with `*`. @default {all files} */
   paths?: readonly string[];
   /** Stops the reading. The call then rejects with the signal's reason. @default {none} */
   signal?: AbortSignal;
@@ -40,6 +41,7 @@ function* findBlobs(
 ): Steps<Map<ByteString, ObjectId>> {
   const wanted = new Set(paths);
   const onTheWay = new Set(paths.flatMap(directoriesAbove));
+  const patterns = paths.filter(hasWildcard);
   const blobs = new Map<ByteString, ObjectId>();
   let entryCount = 0;
 
@@ -53,9 +55,10 @@ function* findBlobs(
       const path = base + name;
       const isWanted = takesAll || wanted.has(path);
       if (isTreeMode(mode)) {
-        if (isWanted || onTheWay.has(path)) yield* visit(id, `${path}/`, isWanted, depth + 1);
-      } else if (isWanted && !isGitlinkMode(mode)) {
-        blobs.set(path, id);
+        const mayHaveSome = isWanted || onTheWay.has(path) || patterns.length > 0;
+        if (mayHaveSome) yield* visit(id, `${path}/`, isWanted, depth + 1);
+      } else if (!isGitlinkMode(mode)) {
+        if (isWanted || patterns.some((pattern) => matchesGlob(pattern, path))) blobs.set(path, id);
       }
     }
     yield;
@@ -80,6 +83,10 @@ export function* readFiles(
   repo.objects.prefetch(blobs.values());
 
   for (const [path, id] of blobs) {
+    if (!isUtf8(path)) {
+      throw new GitError("encoding", `The name '${path}' is not UTF-8. Leave it out with "paths".`);
+    }
+
     // The store's bytes may belong to its cache.
     files.set(decodeText(path), new Uint8Array(readBlob(repo.objects, id)));
     yield;

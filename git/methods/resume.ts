@@ -9,24 +9,22 @@ import { committedSequence, resumePick } from "../verbs/cherry_pick.ts";
 import { makeCommit } from "../verbs/commit.ts";
 import type { Context } from "../verbs/context.ts";
 import { endMerge } from "../verbs/merge.ts";
-import { cleanupMessage, commentCharacter } from "../verbs/message.ts";
+import { withoutConflictNote } from "../verbs/message.ts";
 import { nested } from "../verbs/nested.ts";
 import { resumeRebase } from "../verbs/rebase.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { saveWork } from "./_saved_work.ts";
 import { keepingStagedWork } from "./abort.ts";
-import { undoMerge, undoPick, undoUnrecorded } from "./undo_merge.ts";
+import { squashHasConflicts, undoMerge, undoPick, undoUnrecorded } from "./undo_merge.ts";
 
 type Step = "continue" | "abort";
 
-/** Concludes a merge. A subject such as `#12 Merge` is the caller's text, not a comment. */
+/** Concludes a merge. A line such as `#12 Merge` is the caller's text, not a comment. */
 function commitMerge(context: Context): number {
   const draft = readTextIfAny(context.gitPath("MERGE_MSG")) ?? "";
-  const comment = commentCharacter(context);
-  if (!draft.startsWith(comment)) return endMerge(context, "continue");
-
-  const [message] = draft.split(`\n${comment} Conflicts:\n`);
-  return makeCommit(context, { message: [cleanupMessage(message!, "scissors", comment)] });
+  // The message that is made for a tag has comments of its own, about the signature.
+  if (/^Merge .*\btags? '/.test(draft)) return endMerge(context, "continue");
+  return makeCommit(context, { message: [withoutConflictNote(context, draft)] });
 }
 
 /** The call that continues or aborts the operation that Git's files record, if there is one. */
@@ -58,12 +56,26 @@ function resumeSequence(context: Context, step: Step): number | Promise<number> 
 
 /** Continues the operation that has stopped. Returns the exit code. */
 export function continueOperation(context: Context): number | Promise<number> {
+  context.showsDrafts = false;
   const run = resumption(context, "continue");
   if (run !== undefined) return run();
 
   const squashMessage = readTextIfAny(context.gitPath("SQUASH_MSG"));
   if (squashMessage === undefined) return resumeSequence(context, "continue");
   return makeCommit(context, { message: [squashMessage], quiet: true });
+}
+
+/** Fails for conflicts that belong to no operation in progress. They may hold the user's only copy of an edit. */
+export function refuseLooseConflicts(context: Context): void {
+  const isLoose = context.repo.readIndex().unmerged && resumption(context, "abort") === undefined &&
+    !exists(context.gitPath("sequencer")) && !squashHasConflicts(context);
+  if (!isLoose) return;
+
+  throw new GitError(
+    "usage",
+    "no merge, rebase, cherry-pick or revert is in progress. To undo the conflicts of another " +
+      "command, call abort({ discardConflicts: true }).",
+  );
 }
 
 /** Aborts the operation that has stopped, and keeps the user's other work. Returns the exit code. */

@@ -94,7 +94,7 @@ const DIFF: Signature = {
   exclusive: [["to", "staged"], ["commit", "from"], ["commit", "to"], ["commit", "staged"]],
 };
 const PICK: Signature = { parameters: { revision: NAME }, options: { mainline: "nonNegative" } };
-const TARGET = { branch: TEXT, author: TEXT } as const;
+const TARGET = { branch: TEXT, author: TEXT, dryRun: "boolean" } as const;
 const COMMIT_FILES: Signature = {
   parameters: { message: TEXT, files: FILES },
   options: {
@@ -110,7 +110,7 @@ const READ: Signature = { parameters: { revision: TEXT, path: TEXT } };
 
 /** The signatures, by the names of their methods. */
 export const SIGNATURES: Readonly<Record<string, Signature>> = {
-  abort: { options: { keepWork: "boolean" } },
+  abort: { options: { keepWork: "boolean", discardConflicts: "boolean" } },
   bisect: { parameters: { good: NAME, bad: NAME, isGood: "function" } },
   blame: { ...READ, options: { signal: "signal" } },
   branch: {
@@ -193,6 +193,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
     },
     exclusive: [["noFastForward", "fastForwardOnly"]],
   },
+  mergeBase: { parameters: { first: NAME, second: NAME } },
   open: { parameters: { directory: TEXT }, options: INSTANCE },
   pull: { options: { rebase: "boolean", fastForwardOnly: "boolean", ...TRANSFER } },
   push: {

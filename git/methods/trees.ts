@@ -4,16 +4,17 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
-import { commitLinks } from "../merge_base.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { flattenTree, readBlob, readTree } from "../objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, isTreeMode, MODE_EXECUTABLE } from "../objects/objects.ts";
 import { findInTree, relativeTo } from "../revision.ts";
 import { type Context, refuse } from "../verbs/context.ts";
 import { makePathspec } from "../verbs/revisions.ts";
-import { idOf, literal } from "./names.ts";
+import { filters, idOf } from "./names.ts";
 
 /**
  * An entry of {@linkcode Git.listTree}.
@@ -63,7 +64,7 @@ export interface ChangedFile {
 export interface ChangedFilesOptions {
   /** The revision on the old side. Default: the first parent, or nothing for a first commit. */
   from?: string;
-  /** The files and folders to compare. Default: all. */
+  /** The files and folders to compare, or patterns with `*`. Default: all. */
   paths?: readonly string[];
   /** Whether a deleted and an added file that are similar count as a rename. Default false. */
   renames?: boolean;
@@ -136,6 +137,39 @@ export function findFile(context: Context, revision: string, path: string): Uint
   return new Uint8Array(readBlob(repo.objects, entry.id));
 }
 
+/** Decodes a file. Bytes that are not UTF-8 are an error, since a save would replace them for good. */
+export function textOf(data: Uint8Array, path: string, keepByteOrderMark: boolean): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: keepByteOrderMark }).decode(data);
+  } catch (cause) {
+    const message = `Cannot read '${path}' as text: it is not UTF-8. Use readFile().`;
+    throw new GitError("encoding", message, { cause });
+  }
+}
+
+/** The newest commit that two revisions share. */
+export function mergeBase(context: Context, first: string, second: string): ObjectId | undefined {
+  const [a, b] = [first, second].map((revision) => peeledId(context, revision, "commit"));
+  return mergeBases(context.repo.objects, a!, [b!])[0];
+}
+
+/** The trees to compare. The zero id has no files, and `A...B` is what `B` has changed since the fork. */
+function endsOf(context: Context, revision: string, from?: string): [ObjectId, ObjectId] {
+  const treeOf = (name: string) =>
+    name === context.repo.algorithm.zero
+      ? context.treeOf(undefined)
+      : peeledId(context, name, "tree");
+  if (from !== undefined) return [treeOf(from), treeOf(revision)];
+
+  const range = /^(?<left>[^:{]*?)(?<dots>\.{2,3})(?<right>[^:{]*)$/.exec(revision)?.groups;
+  if (range === undefined) return [treeBefore(context, revision), treeOf(revision)];
+
+  const [left, right] = [range.left || "HEAD", range.right || "HEAD"];
+  const start = range.dots === ".." ? left : mergeBase(context, left, right) ??
+    refuse("not_found", encodeText(`'${left}' and '${right}' share no history`));
+  return [treeOf(start), treeOf(right)];
+}
+
 /** Lists the files that differ between two revisions, in Git's order. */
 export function changedFiles(
   context: Context,
@@ -143,11 +177,9 @@ export function changedFiles(
   { from, paths, renames }: ChangedFilesOptions,
 ): ChangedFile[] {
   const { objects } = context.repo;
-  const before = from === undefined
-    ? treeBefore(context, revision)
-    : peeledId(context, from, "tree");
-  const pathspec = paths && makePathspec(context, literal(paths));
-  const pairs = diffTrees(objects, before, peeledId(context, revision, "tree"), { pathspec });
+  const [before, after] = endsOf(context, revision, from);
+  const pathspec = paths && makePathspec(context, filters(paths));
+  const pairs = diffTrees(objects, before, after, { pathspec });
 
   return (renames ? detectRenames(objects, pairs) : pairs).map((pair) => ({
     path: decodeText(pair.new.path),

@@ -24,7 +24,7 @@ import {
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { resetTo } from "../verbs/reset.ts";
 import { switchTree } from "../worktree.ts";
-import { announceSavedWork, saveWork, stageAsOnDisk } from "./_saved_work.ts";
+import { saveWork, stageAsOnDisk } from "./_saved_work.ts";
 import { isStagedAs, mayBeStaged } from "./_staged_change.ts";
 
 /** The record of a squash that must not be undone. It has no trees, and so reads as no change. */
@@ -78,6 +78,20 @@ export function undoMerge(context: Context): boolean {
   undo(context, change);
   finishAutostash(context, isSquash);
   return true;
+}
+
+/** Whether the present conflicts are those of a squash merge, and not of a later command. */
+export function squashHasConflicts(context: Context): boolean {
+  if (!exists(context.gitPath("SQUASH_MSG"))) return false;
+
+  const index = context.repo.readIndex();
+  const squash = readChange(context, "AUTO_MERGE_SQUASH") ?? repeatSquash(context, index);
+  if (squash === undefined) return false;
+
+  // Git writes the message only for a squash that has run, and lists its conflicts in another.
+  const note = readTextIfAny(context.gitPath("MERGE_MSG")) ?? "";
+  const isRecorded = lastChange(context)?.after === squash.after;
+  return isRecorded || (lastChange(context) === undefined && note.includes(" Conflicts:\n"));
 }
 
 /** The files of the operations that are aborted as a whole, with any pick inside them. */
@@ -153,24 +167,23 @@ export function undoUnrecorded(context: Context): boolean {
   }
 
   // What was staged before the operation cannot be told from its changes, and goes with them.
-  const saved = saveWork(context);
+  saveWork(context);
   const after = conflictedTree(context, index);
   if (after === undefined) {
     resetTo(context, "merge");
-    announceSavedWork(context, saved);
   } else {
     const isSquash = exists(context.gitPath("SQUASH_MSG"));
-    undo(context, { before: context.treeOf(context.repo.head()), after }, saved);
+    undo(context, { before: context.treeOf(context.repo.head()), after }, true);
     finishAutostash(context, isSquash);
   }
   return true;
 }
 
-/** Undoes a change. `saved` is the commit of the user's work, if that has been saved already. */
-function undo(context: Context, change: Change, saved?: ObjectId): void {
+/** Undoes a change. `isSaved` says that the user's work has been saved already. */
+function undo(context: Context, change: Change, isSaved = false): void {
   const { repo } = context;
   const { own, edited } = affectedPaths(repo, repo.readIndex(), change);
-  if (edited.length > 0) saved ??= saveWork(context);
+  if (edited.length > 0 && !isSaved) saveWork(context);
 
   repo.updateIndex((index) => {
     stageAsOnDisk(context, index, edited);
@@ -188,5 +201,4 @@ function undo(context: Context, change: Change, saved?: ObjectId): void {
   });
 
   forgetOperations(context);
-  if (saved !== undefined) announceSavedWork(context, saved);
 }

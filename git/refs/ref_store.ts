@@ -132,6 +132,8 @@ export interface RefStoreOptions {
   peel?: (id: ObjectId) => ObjectId | undefined;
   /** Flush to disk. Default true. */
   fsync?: boolean;
+  /** Refuse transactions, since the objects of a push may still be discarded. Default false. */
+  isQuarantined?: boolean;
   /** How long to wait for a lock, milliseconds. Default 100. */
   lockTimeoutMs?: number;
   /** How long to wait for `packed-refs.lock`, milliseconds. Default 1000. */

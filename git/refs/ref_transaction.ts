@@ -6,7 +6,7 @@
 import { throwIfDenial } from "../../_internal/permissions.ts";
 import type { ByteString } from "../_bytes.ts";
 import { exists, lstat, removeEmptyDirectories } from "../_files.ts";
-import { GitError, unlessFailing } from "../errors.ts";
+import { GitError } from "../errors.ts";
 import { reason } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { cannotLock, planChanges, type RefChange } from "./ref_plan.ts";
@@ -68,6 +68,10 @@ export class RefTransaction {
 
   /** Locks and compares every ref. Throws `GitError`; call {@linkcode abort} then. */
   prepare(): void {
+    if (this.#store.options.isQuarantined) {
+      throw new GitError("refused", "Cannot change refs before the push is accepted");
+    }
+
     const changes = planChanges(this.#store, this.#updates);
 
     for (const { holder, stored } of changes) this.#reserve(holder, stored);
@@ -151,11 +155,8 @@ export class RefTransaction {
     if (exists(draft)) throw new GitError("locked", `Cannot create ${draft}: it already exists`);
 
     // Without the lock, a concurrent `pack-refs` could pack a loose ref just before its file goes.
-    // A lock that does not come free is taken for a leftover, which matters only to packed refs.
-    const isPacked = () => names.some((name) => store.isPacked(name));
-    const lock = isPacked() ? store.lockPacked() : unlessFailing(() => store.lockPacked());
-    this.#cleanup.use(lock);
-    if (!isPacked()) return [];
+    const lock = this.#cleanup.use(store.lockPacked());
+    if (!names.some((name) => store.isPacked(name))) return [];
 
     const dropNames = (packed: Map<ByteString, unknown>) => {
       for (const name of names) packed.delete(name);

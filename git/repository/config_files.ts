@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, trimSpace } from "../_bytes.ts";
-import { absolutePath, readTextIfAny, realPath } from "../_files.ts";
+import { absolutePath, isOutOfReach, readTextIfAny, realPath } from "../_files.ts";
 import { NO_ENVIRONMENT } from "./git_directory.ts";
 import {
   canonicalKey,
@@ -106,8 +106,8 @@ export function loadConfig(options: LoadConfigOptions = {}): Config {
     readConfigText(text, { scope, originType: "file", origin, path }, context, entries);
   };
   const { system, global } = configPaths(environment);
-  if (system !== undefined) read(system, "system");
-  for (const path of global) read(path, "global");
+  if (system !== undefined && !isOutOfReach(system)) read(system, "system");
+  for (const path of global) if (!isOutOfReach(path)) read(path, "global");
   if (paths !== undefined) {
     read(`${paths.commonDir}/config`, "local");
     const extension = entries.findLast((entry) => entry.key === "extensions.worktreeconfig");

@@ -8,6 +8,7 @@ import {
   directoriesAbove,
   directoryName,
   isAbsolute,
+  isOutOfReach,
   joinPath,
   lstat,
   normalisePath,
@@ -63,11 +64,14 @@ function* searchRange(origin: ByteString, environment: Environment): Generator<B
   yield origin;
 
   const ceilings = (environment.get("GIT_CEILING_DIRECTORIES") ?? "").split(":")
-    .filter(isAbsolute).map((path) => realPath(normalisePath(path)));
+    .filter((path) => isAbsolute(path) && !isOutOfReach(path)).map((path) =>
+      realPath(normalisePath(path))
+    );
   const crossesDevices = environment.get("GIT_DISCOVERY_ACROSS_FILESYSTEM") === "1";
   const device = crossesDevices ? undefined : stat(origin)?.dev;
   const isInRange = (folder: ByteString) =>
-    !ceilings.includes(folder) && (device === undefined || stat(folder)?.dev === device);
+    !ceilings.includes(folder) && !isOutOfReach(folder) &&
+    (device === undefined || stat(folder)?.dev === device);
 
   const parents = directoriesAbove(origin).map((folder) => directoryName(`${folder}/`)).reverse();
   for (const folder of isAbsolute(origin) ? parents : [...parents, "."]) {

@@ -1,7 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { env } from "../methods/_test_repositories.ts";
 import { Git } from "../mod.ts";
 import { HAVE_GIT, shell } from "./_test_support.ts";
@@ -18,15 +17,14 @@ const BRANCHES = `git init -q -b main .; echo base | tee f > g; git add .; git c
 function testInRepository(name, run) {
   withGit(name, async () => {
     using folder = temporaryFolder();
-    using _warnings = collectWarnings();
     const sh = async (script) => (await shell(folder.path, script)).out.trim();
     await sh(BRANCHES);
     await run(await Git.open(folder.path, { env }), sh);
   });
 }
 
-const statusAfterAbort = (git, sh) =>
-  git.abort().then(() => sh("git status --short"), (error) => `throws ${error.code}`);
+const statusAfterAbort = (git, sh, options) =>
+  git.abort(options).then(() => sh("git status --short"), (error) => `throws ${error.code}`);
 
 testInRepository("No file of an aborted merge reaches the next commit", async (git, sh) => {
   await git.merge("side");
@@ -52,7 +50,9 @@ const UNRECORDED = {
 for (const [name, script] of Object.entries(UNRECORDED)) {
   testInRepository(`\`Git.abort()\` cleans up after ${name}`, async (git, sh) => {
     await sh(script);
-    assertEquals(await statusAfterAbort(git, sh), "");
+    const discardConflicts = !name.includes("squash");
+    if (discardConflicts) assertEquals(await statusAfterAbort(git, sh), "throws usage");
+    assertEquals(await statusAfterAbort(git, sh, { discardConflicts }), "");
   });
 }
 

@@ -1,6 +1,5 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
 import { Git } from "../git.ts";
 import { env } from "../methods/_test_repositories.ts";
 import { testWithGit } from "./_test_workshop.ts";
@@ -40,7 +39,7 @@ testWithGit("`Git.abort()` keeps work that follows an abandoned squash", async (
 testWithGit("`Git.abort()` saves the edit that `checkout -m` has carried", async ({ root, sh }) => {
   await sh(`${BRANCHES}; printf 'edit\\0' > a; git checkout -qm rival`);
 
-  await (await Git.open(`${root}/up`, { env })).abort();
+  await (await Git.open(`${root}/up`, { env })).abort({ discardConflicts: true });
   assertEquals(await sh(`${STATUS}; cat up/a`), "rival");
   assertEquals(await sh("git -C up show groundwork/aborted^2:a | tr -d '\\0'"), "edit");
 });
@@ -54,7 +53,7 @@ testWithGit("`Git.abort()` keeps what was staged before a stash", async ({ root,
 
   assertEquals((await git.stashPop()).conflicts, ["a"]);
   await git.run(["gc", "--prune=now"]);
-  await git.abort();
+  await git.abort({ discardConflicts: true });
   assertEquals(await sh(state), before);
 });
 
@@ -136,7 +135,7 @@ for (const line of OPERATIONS) {
     await sh(`${WORK}; echo staged | tee new shared > gone; git add new shared gone
       echo unstaged > shared`);
 
-    await git.abort();
+    await git.abort({ discardConflicts: line.includes(" -n ") });
     assertEquals(await sh(STATUS), "A  k");
     assertEquals(
       await sh(
@@ -152,7 +151,7 @@ for (const line of OPERATIONS) {
     await begin();
     await sh(WORK);
 
-    await git.abort({ keepWork: false });
+    await git.abort({ keepWork: false, discardConflicts: line.includes(" -n ") });
     assertEquals(await sh(`${STATUS}; git -C up show groundwork/aborted:k`), "work");
   });
 }
@@ -174,7 +173,7 @@ for (const line of ["stash pop", "apply --3way ../patch"]) {
       git checkout -q main; echo earlier > edited; git stash -q; git stash pop; git checkout edited
       ! git ${line}`);
 
-    await (await Git.open(`${root}/up`, { env })).abort();
+    await (await Git.open(`${root}/up`, { env })).abort({ discardConflicts: true });
     assertEquals(await sh(STATUS), "");
   });
 }
@@ -249,7 +248,7 @@ for (
     await assertRejects(() => git.run(line.split(" ")));
     await git.run(["gc", "--prune=now"]);
 
-    await git.abort();
+    await git.abort({ discardConflicts: true });
     assertEquals(await sh(STATE), before);
   });
 }
@@ -263,7 +262,7 @@ for (const command of ["rebase", "merge"]) {
       await git.run([command, "--autostash", "main"]);
       assertEquals(await sh(STATUS), "UU a");
 
-      await git.abort();
+      await git.abort({ discardConflicts: true });
       assertEquals(await sh(`${STATUS}; git -C up show stash:a`), "mine");
     });
   }
@@ -455,18 +454,27 @@ testWithGit("`Git.abort()` restores the autostash of a squash", async ({ root, s
   assertEquals(await sh(`${STATUS}; git -C up stash list; cat up/a`), " M a\nmine");
 });
 
-testWithGit("`Git.abort()` warns each time that it saves work", async ({ root, sh }) => {
-  await sh(BRANCHES);
-  const git = await Git.open(`${root}/up`, { env });
+for (
+  const [line, setup] of [
+    ["switch -m rival", "echo edit > a"],
+    ["stash pop", "echo edit > a; git stash -q; save a three"],
+    ["cherry-pick -n rival", ":"],
+    ["apply --3way ../patch", "git diff side rival > ../patch"],
+  ]
+) {
+  testAfter(line, "leaves conflicts that are not an operation's", async ({ git, sh, begin }) => {
+    await sh(`${BRANCHES}; ${setup}`);
+    await begin();
+    const before = await sh(`${STATE}; cat a`);
+    assertEquals(await sh(STATUS), "UU a");
 
-  using warnings = collectWarnings();
-  for (const count of [1, 2]) {
-    await sh("cd up; printf 'edit\\0' > a; git checkout -qm rival");
-    await git.abort();
-    assertEquals(warnings.messages.length, count);
-    await sh("git -C up checkout -q -");
-  }
-});
+    for (const options of [{}, { keepWork: false }]) {
+      const call = () => git.cherryPick("side").catch(() => git.abort(options));
+      await assertRejects(call, Error, "discardConflicts");
+      assertEquals(await sh(`${STATE}; cat a`), before);
+    }
+  });
+}
 
 testWithGit("`Git.abort()` refuses a misspelt or mistyped option", async ({ root, sh }) => {
   await sh(BRANCHES);

@@ -62,20 +62,22 @@ testInRepository("A damaged branch is `corrupt`, not an empty repository", async
   assertEquals(actual, Array(5).fill("corrupt"));
 });
 
-const SOUND_REFS = [["main"], ["v1"], "Start\n", "corrupt"];
-testInRepository("A damaged ref hides no other ref, and stops `prune`", async (git) => {
-  await git.tag("v1");
-  for (const ref of ["heads/old", "tags/v0"]) {
-    Deno.writeTextFileSync(`${git.directory}/refs/${ref}`, "");
-  }
-  const actual = await outcomes(
-    () => git.branches(),
-    () => git.tags(),
-    () => git.run(["log", "--all", "--format=%s"]),
-    () => git.run(["prune"]),
-  );
-  assertEquals(actual, SOUND_REFS);
-});
+testInRepository(
+  "A damaged ref stops the lists of refs and `prune`, but not `log`",
+  async (git) => {
+    await git.tag("v1");
+    for (const ref of ["heads/old", "tags/v0"]) {
+      Deno.writeTextFileSync(`${git.directory}/refs/${ref}`, "");
+    }
+    const actual = await outcomes(
+      () => git.branches(),
+      () => git.tags(),
+      () => git.run(["log", "--all", "--format=%s"]),
+      () => git.run(["prune"]),
+    );
+    assertEquals(actual, ["corrupt", "corrupt", "Start\n", "corrupt"]);
+  },
+);
 
 testInRepository("`log --all` reports a branch whose commit is lost", async (git) => {
   Deno.writeTextFileSync(`${git.directory}/refs/heads/lost`, `${UNKNOWN}\n`);

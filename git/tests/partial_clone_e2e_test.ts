@@ -26,7 +26,7 @@ ifAllowed.test("a partial clone fetches from a host in the same process", async 
   await source.run(["clone", "--bare", ".", "../host/r.git"]);
   const hosted = await Git.open(`${root.path}/host/r.git`, options);
   await hosted.setConfig("uploadpack.allowFilter", "true");
-  const host = createGitHost({ root: `${root.path}/host` });
+  const host = createGitHost({ root: `${root.path}/host`, authorize: () => true });
   await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, host);
   const url = `http://127.0.0.1:${server.addr.port}/r.git`;
   await source.run(["clone", "--filter=blob:none", url, "../a"]);
@@ -95,7 +95,7 @@ ifAllowed.test("a bundled program uses a partial clone and packs what it hosts",
     await (await Git.open("host/r.git")).setConfig("gc.autoPackLimit", "1");
     await (await Git.open("host/r.git")).setConfig("receive.unpackLimit", "1");
     const packed = Promise.withResolvers();
-    const host = createGitHost({ root: "host", onPacked: (_, error) => packed.resolve(error) });
+    const host = createGitHost({ root: "host", authorize: () => true, onPacked: (_, error) => packed.resolve(error) });
     const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, host);
     for (const message of ["5", "6"]) {
       await source.commit(message, { allowEmpty: true });

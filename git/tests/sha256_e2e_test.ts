@@ -56,7 +56,7 @@ ifAllowed.test({
     await Deno.mkdir(served);
     const server = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen() {} },
-      createGitHost({ root: served }),
+      createGitHost({ root: served, authorize: () => true }),
     );
     const host = `http://127.0.0.1:${server.addr.port}`;
     try {

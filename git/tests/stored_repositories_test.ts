@@ -90,7 +90,7 @@ ifAllowed.test("`Git.abort()` undoes a squash or a stash by its stored record, a
     await git.stage(["notes"]);
     assertEquals(await linesOf(git, "status --short"), ["UU a", "A  notes"]);
 
-    await git.abort();
+    await git.abort({ discardConflicts: true });
     assertEquals(await linesOf(git, "status --short"), ["A  notes"]);
     await assertWhole(git);
   }));

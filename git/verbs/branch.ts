@@ -166,6 +166,7 @@ export function deleteRef(context: Context, name: ByteString): boolean {
   } catch (error) {
     if (!(error instanceof GitError)) throw error;
     if (error.is("conflict")) context.failureReason = "conflict";
+    else if (error.is("locked")) context.failureCause = error;
     context.error(`Cannot delete ${name}: ${error.message}`);
     return false;
   }

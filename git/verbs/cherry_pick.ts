@@ -11,7 +11,13 @@ import { reportNewCommit } from "./_commit_summary.ts";
 import { type Context, die, Exit } from "./context.ts";
 import { mergeSettings } from "./merging/merge_settings.ts";
 import { forgetOperations, removeSequence, undoRecord } from "./merging/merge_state.ts";
-import { addSignoff, cleanupMessage, commentCharacter, conflictNote } from "./message.ts";
+import {
+  addSignoff,
+  cleanupMessage,
+  commentCharacter,
+  conflictNote,
+  withoutConflictNote,
+} from "./message.ts";
 import { prepareMessage, recordCommit } from "./record_commit.ts";
 import { rerere } from "./merging/rerere.ts";
 import { resetTo } from "./reset.ts";
@@ -589,9 +595,15 @@ class Picker {
   }
 
   #commitResolution(): number {
+    const { context } = this;
+    const draft = context.showsDrafts ? undefined : readTextIfAny(context.gitPath("MERGE_MSG"));
+    if (draft !== undefined) {
+      return makeCommit(context, { message: [withoutConflictNote(context, draft)] });
+    }
+
     const edit = this.settings.edit ?? currentProcess().isTerminal("stdin");
     // The draft lists the conflicts in comments, which by default only an editing session strips.
-    return makeCommit(this.context, { edit, cleanup: edit ? undefined : "strip" });
+    return makeCommit(context, { edit, cleanup: edit ? undefined : "strip" });
   }
 
   /** The commit at which the operation began. */

@@ -40,7 +40,7 @@ import { registerPartialClone } from "./fetching/download.ts";
 import { withLazyFetch } from "./lazy_fetch.ts";
 import { prefetchLfs } from "./lfs.ts";
 import { asArguments, mustRun, nested, succeeds } from "./nested.ts";
-import { reportUnreadSettings } from "./settings.ts";
+import { refuseUnreadSettings } from "./settings.ts";
 import { type Context, die, Exit, refuse } from "./context.ts";
 import { defaultBranchOf, templateOf } from "./init.ts";
 import { adviseDetached } from "./switch.ts";
@@ -144,7 +144,7 @@ function openJob(
 ): CloneJob {
   const settings = (options.config ?? []).map(parseSetting);
   const config = outsideConfig(context, settings);
-  reportUnreadSettings(context, "clone", config);
+  refuseUnreadSettings(context, "clone", config);
 
   const shape = readShape(context, config, options);
   const source = describeSource(config, name, options);
@@ -434,7 +434,10 @@ function publish(repo: Repository, { options, shape, source }: CloneJob, plan: C
   // A folder's history is trusted to be whole, which keeps a local clone from reading all of it.
   const promised = source.store !== undefined || options.filter !== undefined;
   if (!isConnected(repo, [...plan.tips, ...arrived.map(([, id]) => id)], { promised })) {
-    refuse("protocol", "The remote's history is incomplete");
+    refuse(
+      source.store === undefined ? "protocol" : "corrupt",
+      "The remote's history is incomplete",
+    );
   }
 
   const message = `clone: from ${anonymousUrl(source.url)}`;

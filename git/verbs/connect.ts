@@ -210,6 +210,10 @@ export function connectHttp(
   config: Config = context.config,
 ): HttpTransport {
   allowed(context, config, /^https:/i.test(url) ? "https" : "http");
+  if (config.get("transfer.credentialsinurl") === "die" && /^\w+:\/\/[^/@]*:[^/@]+@/.test(url)) {
+    die("The URL has a password, which transfer.credentialsInUrl forbids");
+  }
+
   return new HttpTransport(url, {
     config,
     environment: context.env,

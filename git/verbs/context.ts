@@ -158,6 +158,8 @@ export class Context {
    * The command line takes any whole id, and passes over a damaged ref.
    */
   checksRevisions = false;
+  /** Whether a user sees a stopped commit's message again. If not, a line with `#` is text. */
+  showsDrafts = true;
   /** The exceptions to {@linkcode Context.checksRevisions}: ids that need not name an object. */
   mayBeAbsent: (id: ObjectId) => boolean = () => false;
   /** LFS pointers that were checked out as they are: a checkout cannot wait for the network. */
@@ -167,6 +169,8 @@ export class Context {
     currentProcess().beforeLazyFetch;
   /** The cause of a failure that a verb reports by its exit code. */
   failureReason: GitErrorReason | undefined;
+  /** The error behind an exit code, where a verb has printed it and gone on. */
+  failureCause: GitError | undefined;
   /** The people that a verb acts for. The environment could not hold a name that is not UTF-8. */
   standIns: Partial<Record<"author" | "committer", ByteString>> = {};
   /** A program's own signal and credentials for HTTP requests. */

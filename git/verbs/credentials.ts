@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { isAbsolute, readTextIfAny } from "../_files.ts";
+import { isAbsolute, isOutOfReach, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { runProgram, shellCommand } from "../system/program.ts";
 import { type Config, parseBool } from "../config.ts";
@@ -100,9 +100,10 @@ export class CommandCredentials implements CredentialSource {
   // deno-lint-ignore require-await
   async fill(url: URL, username: string | undefined): Promise<Credential | undefined> {
     let user = username ?? this.#settings(url, "username").map(decodeText).at(-1);
-    const stored = this.#netrc
+    const netrc = `${this.#context.env.get("HOME")}/.netrc`;
+    const stored = this.#netrc && !isOutOfReach(netrc)
       ? netrcCredential(
-        readTextIfAny(`${this.#context.env.get("HOME")}/.netrc`) ?? "",
+        readTextIfAny(netrc) ?? "",
         url.hostname,
         user,
       )

@@ -67,6 +67,12 @@ export const SCISSORS = "# ------------------------ >8 ------------------------\
   "# The message ends at the line above, so leave that line as it is.\n" +
   "#\n";
 
+/** The message of a draft, without the list of conflicts at its end. Other comments stay. */
+export function withoutConflictNote(context: Context, draft: ByteString): ByteString {
+  const note = /^(?<comment>\S) Conflicts:\n(?:\k<comment>\t.*\n)+(?![^])/m;
+  return cleanupMessage(draft.replace(note, ""), "scissors", commentCharacter(context));
+}
+
 /** The comment that lists the conflicts of a merge below its message. */
 export function conflictNote(
   context: Context,

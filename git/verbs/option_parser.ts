@@ -92,9 +92,9 @@ export interface OptionSpec {
   readonly negatable?: boolean;
   /**
    * Set if the command does not read the option. A `harmless` option cannot change the result
-   * (progress, threads), an `ignored` option gets a warning, and a `refused` option is an error.
+   * (progress, threads, colors), and a `refused` option is an error.
    */
-  readonly unread?: "harmless" | "ignored" | "refused";
+  readonly unread?: "harmless" | "refused";
 }
 
 /** The options of a command, in the order of its help. */
@@ -291,12 +291,9 @@ function accumulated(
   return String(number);
 }
 
-function objectIfUnread(cli: Context, { key, unread }: Spec, value: ByteString | boolean): void {
+function objectIfUnread({ key, unread }: Spec, value: ByteString | boolean): void {
   if (/^(no|false|never)$/.test(String(value))) return;
   if (unread === "refused") die(`${optionName(key)} is not supported by this Git`);
-  if (unread === "ignored") {
-    cli.warn(`${optionName(key)} is not supported by this Git and is ignored`);
-  }
 }
 
 /** Parses arguments; fails with 129 on what is not known. */
@@ -324,7 +321,7 @@ export function parseOptions(
   const record = (mention: Mention): void => {
     const spec = mention.spec ?? answerWithHelp(mention.typed);
     const value = valueOf(spec, mention, words);
-    objectIfUnread(cli, spec, value);
+    objectIfUnread(spec, value);
     o.order.push([spec.key, value]);
     o.values.set(spec.key, accumulated(o, spec, value, mention.typed));
   };

@@ -18,6 +18,7 @@ import { outline } from "./rebasing/outline.ts";
 import { isInPlace, type Plan, planSteps, readPlan } from "./rebasing/plan.ts";
 import { checkedSteps, runSteps, takeUp } from "./rebasing/sequencer.ts";
 import { formatStep, formatSteps, isIdle, type Step } from "./rebasing/todo.ts";
+import { refuseUnreadSettings } from "./settings.ts";
 import { setOrigHead } from "./record_commit.ts";
 import { requireClean } from "./stash_commit.ts";
 import { type Context, die, Exit } from "./context.ts";
@@ -109,6 +110,7 @@ export async function resumeRebase(
       folder.remove(false);
       return 0;
     case "edit-todo": {
+      refuseUnreadSettings(context, "rebase -i");
       const steps = editList(folder, readTextIfAny(`${folder.path}/${TODO}`) ?? "");
       if (steps === undefined) return 1;
       folder.write({ [TODO]: formatSteps(steps) });
@@ -332,6 +334,7 @@ export function rebase(
   names: readonly ByteString[],
   options: RebaseOptions,
 ): number {
+  if (options.interactive) refuseUnreadSettings(context, "rebase -i");
   const mode = options.rebaseMerges;
   if (typeof mode === "string" && !/^((no-)?rebase-cousins)?$/.test(mode)) {
     die(`--rebase-merges takes rebase-cousins or no-rebase-cousins, not '${mode}'`);

@@ -1,71 +1,90 @@
 /**
  * Checks of the settings before a verb runs. Those that would change a result and are not implemented
- * are reported; those that only tune speed or looks are ignored silently.
+ * are refused; those that only tune speed or looks are ignored silently.
  *
  * @module
  */
 import { decodeText, shellQuote } from "../_bytes.ts";
-import { exists } from "../_files.ts";
+import { readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { type Config, parseBool } from "../config.ts";
 import { defaultAbbreviation } from "../revision.ts";
 import { type Context, die, type GlobalOptions } from "./context.ts";
 
-const NETWORK = "clone fetch pull push ls-remote lfs";
-
-/** Keys, by the commands that warn of them. */
-const IGNORED: Readonly<Record<string, string>> = {
-  "add": "core.ignoreStat core.checkRoundtripEncoding",
-  "apply am": "apply.ignoreWhitespace",
-  "blame": "blame.ignoreRevsFile blame.markUnblamableLines blame.markIgnoredLines",
-  "branch": "submodule.propagateBranches",
-  "clone submodule": "clone.filterSubmodules submodule.alternateLocation",
-  "notes": "notes.mergeStrategy",
-  "diff": "diff.relative",
-  "format-patch":
-    "format.forceInBodyFrom format.coverFromDescription format.signatureFile format.encodeEmailHeaders format.useAutoBase",
-  "rebase cherry-pick revert": "pull.twohead",
-  "mergetool": "mergetool.hideResolved mergetool.keepTemporaries",
-  "rebase": "rebase.missingCommitsCheck rebase.instructionFormat",
-  [NETWORK]:
-    "core.gitProxy http.cookieFile http.saveCookies http.curloptResolve http.emptyAuth http.delegation http.proxyAuthMethod http.proxySSLCert http.proxySSLCAInfo http.sslVersion http.sslCipherList http.sslCertPasswordProtected transfer.credentialsInUrl",
-};
-
-/** Protections: going on without them would not be what the user wants. */
-const REFUSED: Readonly<Record<string, string>> = {
-  push: "push.gpgSign",
-  [NETWORK]: "http.pinnedPubkey",
-};
-
-function setFor(
-  config: Config,
-  command: string,
-  table: Readonly<Record<string, string>>,
-): string[] {
-  const keys = Object.entries(table).flatMap(([commands, keys]) =>
-    commands.split(" ").includes(command) ? keys.split(" ") : []
-  );
-  return keys.filter((name) => {
-    const entry = config.entries.findLast(({ key }) =>
-      key.replace(/^http\..*\./, "http.") === name.toLowerCase()
-    );
-    return entry !== undefined && parseBool(entry.value) !== false;
-  });
+/** A setting that is not implemented. It is accepted while it asks for what happens anyway. */
+interface Unread {
+  readonly key: string;
+  readonly commands: readonly string[];
+  /** The values that change nothing. Default: those that mean false. */
+  readonly harmless?: RegExp;
+  /** Whether it matters only below the top of the working tree. */
+  readonly needsSubfolder?: boolean;
 }
 
-/** Warns of, or fails for, the settings that a command is not going to follow. */
-export function reportUnreadSettings(
+const NETWORK = ["clone", "fetch", "pull", "push", "ls-remote"];
+
+/** `transport/http_client.ts` checks `http.*`, which depends on the address. */
+const UNREAD: readonly Unread[] = [
+  { key: "apply.ignoreWhitespace", commands: ["apply", "am"], harmless: /^(no|none|never|false)$/ },
+  { key: "blame.ignoreRevsFile", commands: ["blame", "annotate"] },
+  { key: "core.checkRoundtripEncoding", commands: ["add"], harmless: /^(shift-jis|false|)$/ },
+  { key: "core.gitProxy", commands: NETWORK, harmless: /^(none|false|)$/ },
+  { key: "core.ignoreStat", commands: ["add", "update-index"] },
+  { key: "diff.relative", commands: ["diff", "log", "show", "format-patch"], needsSubfolder: true },
+  {
+    key: "format.coverFromDescription",
+    commands: ["format-patch"],
+    harmless: /^(default|message)$/,
+  },
+  { key: "format.encodeEmailHeaders", commands: ["format-patch"], harmless: /^(true|yes|on|1)$/ },
+  { key: "format.forceInBodyFrom", commands: ["format-patch"] },
+  { key: "format.signatureFile", commands: ["format-patch"] },
+  { key: "format.useAutoBase", commands: ["format-patch"] },
+  { key: "mergetool.hideResolved", commands: ["mergetool"] },
+  { key: "mergetool.<name>.hideResolved", commands: ["mergetool"] },
+  { key: "mergetool.keepTemporaries", commands: ["mergetool"] },
+  {
+    key: "pull.twohead",
+    commands: ["rebase", "cherry-pick", "revert"],
+    harmless: /^(ort|recursive)$/,
+  },
+  { key: "push.gpgSign", commands: ["push"] },
+  { key: "rebase.missingCommitsCheck", commands: ["rebase -i"], harmless: /^(ignore|false)$/ },
+  { key: "remote.<name>.vcs", commands: NETWORK },
+  { key: "submodule.propagateBranches", commands: ["branch"] },
+];
+
+/** The commands with which the user gets rid of grafts. */
+const WORK_WITH_GRAFTS = ["config", "replace"];
+
+function asksForChange(config: Config, { key: name, harmless }: Unread): boolean {
+  const entry = config.entries.findLast(({ key }) =>
+    key.replace(/\..*\./, ".<name>.") === name.toLowerCase()
+  );
+  if (entry === undefined) return false;
+  return harmless === undefined
+    ? parseBool(entry.value) !== false
+    : !harmless.test(entry.value?.toLowerCase() ?? "true");
+}
+
+/** Fails for a setting that would change the result of a command, and that it cannot follow. */
+export function refuseUnreadSettings(
   context: Context,
   command: string,
   config: Config = context.config,
 ): void {
   const commonDir = context.repositoryIfAny()?.paths.commonDir;
-  if (commonDir && exists(`${commonDir}/info/grafts`)) {
-    context.warn("info/grafts is ignored by this Git; use 'git replace --graft'");
+  const grafts = commonDir && readTextIfAny(`${commonDir}/info/grafts`);
+  if (grafts && /^[0-9a-f]/m.test(grafts) && !WORK_WITH_GRAFTS.includes(command)) {
+    die("info/grafts is not supported by this Git; use 'git replace --graft', and delete the file");
   }
-  for (const key of setFor(config, command, REFUSED)) die(`${key} is not supported by this Git`);
-  for (const key of setFor(config, command, IGNORED)) {
-    context.warn(`${key} is not supported by this Git and is ignored`);
+
+  for (const setting of UNREAD) {
+    const applies = setting.commands.includes(command) &&
+      !(setting.needsSubfolder && context.prefix === "");
+    if (applies && asksForChange(config, setting)) {
+      die(`${setting.key} is not supported by this Git; unset it`);
+    }
   }
 }
 
@@ -86,7 +105,7 @@ const CORE_BOOLEANS = [
 /** Settings that are a boolean or one other word. */
 const CORE_BOOLEANS_OR_WORD = { autocrlf: "input", logallrefupdates: "always", safecrlf: "warn" };
 
-/** Fails for bad values of `core.*`, and reports the settings that a command is not going to follow. */
+/** Fails for bad values of `core.*`, and for the settings that a command cannot follow. */
 export function checkSettings(context: Context, command: string): void {
   for (const name of CORE_BOOLEANS) context.config.bool(`core.${name}`);
   for (const [name, word] of Object.entries(CORE_BOOLEANS_OR_WORD)) {
@@ -98,7 +117,7 @@ export function checkSettings(context: Context, command: string): void {
   if (repository !== undefined && context.config.has("core.abbrev")) {
     defaultAbbreviation(repository);
   }
-  reportUnreadSettings(context, command);
+  refuseUnreadSettings(context, command);
 }
 
 /** Puts settings that win over all files into the environment, where hooks and aliases find them too. */

@@ -107,6 +107,8 @@ export function collectStatus(
   if (options.renames) {
     const setting = context.config.entry("status.renames") ?? context.config.entry("diff.renames");
     staged = detectRenames(repo.objects, staged, {
+      limit: context.config.int("status.renamelimit") ?? context.config.int("diff.renamelimit") ??
+        1000,
       copies: /^cop(?:y|ies)$/i.test(setting?.value ?? ""),
       ...(options.score !== undefined && { minimumScore: options.score }),
     });

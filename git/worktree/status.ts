@@ -9,6 +9,7 @@ import { unlessDenied } from "../../_internal/permissions.ts";
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import {
   isAbsolute,
+  isOutOfReach,
   listDirectory,
   lstat,
   readFileIfAny,
@@ -737,7 +738,7 @@ export function ignoreRulesOf(repository: Repository, index?: GitIndex): IgnoreR
   const xdg = repository.environment.get("XDG_CONFIG_HOME") ||
     (home === undefined ? undefined : `${home}/.config`);
   const globalPath = configured === undefined
-    ? (xdg === undefined ? undefined : `${xdg}/git/ignore`)
+    ? (xdg === undefined || isOutOfReach(`${xdg}/git/ignore`) ? undefined : `${xdg}/git/ignore`)
     : configured === ""
     ? undefined
     : expandHome(configured, home);

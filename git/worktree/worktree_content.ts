@@ -5,7 +5,7 @@
  */
 import { concat } from "@std/bytes";
 import { type ByteString, fromByteString, shellQuote, toByteString } from "../_bytes.ts";
-import { lstat, readFileIfAny, readPieces, readTextIfAny } from "../_files.ts";
+import { isOutOfReach, lstat, readFileIfAny, readPieces, readTextIfAny } from "../_files.ts";
 import { runProgram, shellCommand } from "../system/program.ts";
 import { isRawName } from "../system/raw_names.ts";
 import { Attributes, type AttributeValue } from "./attributes.ts";
@@ -54,7 +54,9 @@ export function attributesFrom(
   const { environment, config, paths } = repository;
   const home = environment.get("HOME");
   const xdg = environment.get("XDG_CONFIG_HOME") || (home && `${home}/.config`);
-  const file = config.get("core.attributesfile") ?? (xdg && `${xdg}/git/attributes`);
+  const usual = xdg && `${xdg}/git/attributes`;
+  const file = config.get("core.attributesfile") ??
+    (usual && !isOutOfReach(usual) ? usual : undefined);
   return new Attributes(
     (path) => {
       const data = read(path);

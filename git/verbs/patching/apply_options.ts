@@ -39,7 +39,7 @@ export const APPLY_OPTIONS: OptionSpecs = [
   { names: ["stat"] },
   { names: ["summary"] },
   { names: ["unidiff-zero"] },
-  { names: ["unsafe-paths"], unread: "ignored" },
+  { names: ["unsafe-paths"], unread: "refused" },
   { names: ["v", "verbose"], kind: "count" },
   { names: ["whitespace"], kind: "value" },
   { names: ["z"] },

@@ -4,7 +4,9 @@
  * @module
  */
 import type { ByteString } from "../../_bytes.ts";
+import { readTextIfAny } from "../../_files.ts";
 import type { MakeCommitOptions } from "../commit.ts";
+import { withoutConflictNote } from "../message.ts";
 import { type Effect, NO_PICK } from "./_effects.ts";
 import { foldTexts, NO_FOLD, openingOf, readFold } from "./_fold.ts";
 import type { RebaseFolder } from "./folder.ts";
@@ -54,10 +56,15 @@ function refusal(reason: ByteString): Completion {
 }
 
 function offeredMessage(folder: RebaseFolder): MakeCommitOptions {
-  return {
-    edit: true,
-    file: folder.read("message") === undefined ? undefined : `${folder.path}/message`,
-  };
+  const file = `${folder.path}/message`;
+  const draft = readTextIfAny(file);
+  if (draft === undefined) return { edit: true };
+
+  // The draft of a fold has comments between its messages.
+  const isAsWritten = !folder.context.showsDrafts && readFold(folder).members.length === 0;
+  return isAsWritten
+    ? { message: [withoutConflictNote(folder.context, draft)] }
+    : { edit: true, file };
 }
 
 function commit(folder: RebaseFolder, options: MakeCommitOptions): Effect[] {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Cli } from "./cli.ts";
+import { die } from "../verbs/context.ts";
 import type { LogSettings } from "./_log_options.ts";
 
 /** Options by name, each with the test for whether it was given. */
@@ -24,8 +24,8 @@ const PLACES: Options = {
   "--boundary": (s) => s.boundary,
   "--children": (s) => s.children,
   "--left-right": (s) => s.leftRight,
-  "--source": (s) => s.source,
 };
+const SOURCE: Options = { "--source": (s) => s.source };
 /** These replace the walk. */
 const MODES: Options = {
   "--follow": (s) => s.follow,
@@ -46,21 +46,22 @@ const REV_LIST: Options = {
   "--show-signature": (s) => s.showSignature,
 };
 
-const IGNORED = {
+const UNFOLLOWED = {
   "format-patch": {
     ...MODES,
     "--boundary": (s) => s.boundary,
     "--graph": (s) => s.graph,
     "--pretty": (s) => !["", "email", "mboxrd"].includes(s.pretty),
   },
-  "log --walk-reflogs": { ...SELECTION, ...PLACES },
-  "log -L": { ...SELECTION, ...PLACES, "--walk-reflogs": (s) => s.walkReflogs },
+  "log --walk-reflogs": { ...SELECTION, ...PLACES, ...SOURCE },
+  "log -L": { ...SELECTION, ...PLACES, ...SOURCE, "--walk-reflogs": (s) => s.walkReflogs },
   "rev-list": { ...REV_LIST, "--filter": (s) => s.filter },
   "rev-list --bisect": { ...REV_LIST, ...FILTERS },
   "rev-list --objects": {
     ...REV_LIST,
     ...SELECTION,
     ...PLACES,
+    ...SOURCE,
     ...FILTERS,
     "--graph": (s) => s.graph,
     "--parents": (s) => s.parents,
@@ -77,13 +78,12 @@ const IGNORED = {
   "whatchanged": { "-L": (s) => s.lineRanges.length > 0 },
 } satisfies Record<string, Options>;
 
-/** Warns of each given option that a command does not follow. */
-export function warnOfIgnored(
-  cli: Cli,
-  command: keyof typeof IGNORED,
+/** Fails for a given option that a command does not follow. */
+export function refuseUnfollowed(
+  command: keyof typeof UNFOLLOWED,
   settings: LogSettings,
 ): void {
-  for (const [name, isGiven] of Object.entries<Options[string]>(IGNORED[command])) {
-    if (isGiven(settings)) cli.warn(`${name} is not supported by 'git ${command}' and is ignored`);
+  for (const [name, isGiven] of Object.entries<Options[string]>(UNFOLLOWED[command])) {
+    if (isGiven(settings)) die(`${name} is not supported by 'git ${command}'`);
   }
 }
