@@ -48,8 +48,10 @@ const MAX_SUBJECT_LENGTH = 72;
 /** `main`, else `master`, else the branch that was pushed first. */
 function defaultBranch(repository: Repository, commands: readonly PushCommand[]) {
   const pushed = commands.map(({ name }) => name).filter((name) => name.startsWith(BRANCHES));
-  return [`${BRANCHES}main`, `${BRANCHES}master`, repository.headBranch(), ...pushed]
-    .find((name) => name && (pushed.includes(name) || repository.refs.id(name) !== undefined));
+  const head = decodeText(repository.headBranch() ?? "");
+  const exists = (name: string) => repository.refs.id(encodeText(name)) !== undefined;
+  return [`${BRANCHES}main`, `${BRANCHES}master`, head, ...pushed]
+    .find((name) => name && (pushed.includes(name) || exists(name)));
 }
 
 /**
@@ -70,7 +72,9 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
     { quarantine }: PushContext,
     say: (line: string) => void,
   ): Promise<void> {
-    using store = new FileObjectStore(quarantine, algorithm, { alternates: objects.directories() });
+    using store = new FileObjectStore(encodeText(quarantine), algorithm, {
+      alternates: objects.directories(),
+    });
     const subject = decodeText(readCommit(store, commit).message).split("\n")[0]!;
     const note = `${commit.slice(0, 7)} ${subject.slice(0, MAX_SUBJECT_LENGTH)}`
       .replace(/\p{C}/gu, " ").trim();
@@ -102,19 +106,20 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
     const say = (line: string) => {
       if (isOver) return;
       if (band.isWanted) band.say(line);
-      else context.say(encodeText(`${line}\n`));
+      else context.say(`${line}\n`);
     };
     const branch = defaultBranch(repository, commands);
     const command = commands.find(({ name }) => name === branch);
     try {
       if (command === undefined) {
-        const shown = decodeText(branch?.slice(BRANCHES.length) ?? "main");
+        const shown = branch?.slice(BRANCHES.length) ?? "main";
         say(`Nothing is deployed: that takes a push to ${shown}`);
         return undefined;
       }
       if (NO_COMMIT.test(command.newId)) return "the branch that is deployed can't be deleted";
       // The host would notice only after the deploy.
-      if ((repository.refs.id(command.name) ?? repository.algorithm.zero) !== command.oldId) {
+      const current = repository.refs.id(encodeText(command.name)) ?? repository.algorithm.zero;
+      if (current !== command.oldId) {
         return "another push came first: fetch, and push again";
       }
       await deploy(name, repository, command.newId, context, say);
@@ -137,6 +142,7 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
     root,
     basePath: "/git",
     create: true,
+    authorize: () => true, // The node has checked the token.
     maxBodySize: PLATFORM_LIMITS.releaseBytes,
     signal,
     preReceive,
@@ -146,7 +152,8 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
         repository,
         commands.filter((one) => !NO_COMMIT.test(one.newId)),
       );
-      if (branch && branch !== repository.headBranch()) repository.refs.setSymbolic("HEAD", branch);
+      const ref = branch && encodeText(branch);
+      if (ref && ref !== repository.headBranch()) repository.refs.setSymbolic("HEAD", ref);
     },
   });
 

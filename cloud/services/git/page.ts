@@ -1,4 +1,5 @@
 /** The console's page for the Git host: its repositories, and what is in them. */
+import { isHostedName } from "../../../git/internal.ts";
 import { GitError, readCommit, Repository } from "../../../git/plumbing.ts";
 import type { Context } from "../../../web/mod.ts";
 import { GIT } from "./definition.ts";
@@ -144,7 +145,6 @@ const MAX_FOLDERS = 2_000;
 const MAX_DEPTH = 4;
 const MAX_SKIP = 100_000;
 const MAX_INPUT = 4_096;
-const NAME = /^(?:[A-Za-z0-9_][A-Za-z0-9._-]*\/)*[A-Za-z0-9_][A-Za-z0-9._-]*$/;
 
 /** What hosts the repositories. */
 interface Host {
@@ -169,7 +169,7 @@ export async function listRepositories(root: string): Promise<string[]> {
     }
     for (const name of names.sort()) {
       const whole = path === "" ? name : `${path}/${name}`;
-      if (!NAME.test(whole)) continue;
+      if (!isHostedName(whole)) continue;
       if (await headOf(root, whole)) out.push(whole);
       else if (depth < MAX_DEPTH) folders.push([whole, depth + 1]);
       if (out.length >= MAX_REPOSITORIES) return out;
@@ -178,11 +178,17 @@ export async function listRepositories(root: string): Promise<string[]> {
   return out;
 }
 
+/** Escapes a name for a URL that people paste into a shell. */
+function shellSafePath(name: string): string {
+  return encodeURIComponent(name).replaceAll("%2F", "/")
+    .replace(/[!'()]/g, (character) => `%${character.charCodeAt(0).toString(16)}`);
+}
+
 function describe(root: string, name: string, url: string): Record<string, string> {
   const row = {
     name,
     href: linkTo({ repo: name }),
-    clone: `${url}${name}`,
+    clone: url + shellSafePath(name),
     branch: "",
     subject: "no commits yet",
     when: "",
@@ -237,7 +243,7 @@ export function gitPage(
         const skip = Math.min(Number(/^\d{1,6}$/.exec(parameter("skip"))?.[0] ?? 0), MAX_SKIP);
         try {
           // Asked for before it is opened: opening looks for a repository further up too.
-          const head = NAME.test(name) ? await headOf(current.root, name) : false;
+          const head = isHostedName(name) ? await headOf(current.root, name) : false;
           if (!head) throw new GitError("not_found", "There is no such repository.");
           using repository = Repository.open(`${current.root}/${name}`);
           const place: Place = {
@@ -248,7 +254,11 @@ export function gitPage(
             rev: parameter("rev"),
             path: parameter("path"),
           };
-          return console.render(c, { clone: `${base}${name}`, ...showRepository(place) }, options);
+          return console.render(
+            c,
+            { clone: base + shellSafePath(name), ...showRepository(place) },
+            options,
+          );
         } catch (error) {
           if (!(error instanceof GitError) && !(error instanceof Deno.errors.NotFound)) throw error;
           const problem = error instanceof GitError

@@ -22,7 +22,7 @@ export interface GitServiceOptions {
 /**
  * A service that hosts Git repositories, kept in the folder `git` of the data folder, under `/git/`
  * of the console's port, and shows them on a page of the console. A push to a repository that is not
- * there makes it.
+ * there makes it. Beyond loopback, it takes pushes only if the stack has a password.
  */
 export function gitService(options: GitServiceOptions = {}): Service {
   return new GitService(checkOptions("gitService()", options, { create: "boolean" }));
@@ -56,6 +56,8 @@ class GitService extends DefinedService {
         root,
         basePath: "/git",
         create: this.#create,
+        // The console has checked the password, if there is one.
+        authorize: ({ write }) => !(write && context.access?.isOpen),
         signal: context.signal,
         onPacked: (name, error) =>
           context.record?.({

@@ -69,6 +69,16 @@ async function withStack(
   }
 }
 
+ifAllowed.test("The Git page lists every name that the host serves", async () => {
+  await withStack(async ({ url, dataDir, get }) => {
+    makeRepository(`${dataDir}/git/café (R&D).git`);
+    const path = "git/caf%C3%A9%20%28R%26D%29.git";
+
+    assertStringIncludes(await get("git"), `git clone ${url}${path}`);
+    assertStringIncludes(await get(`${path}/info/refs?service=git-upload-pack`), "refs/heads/");
+  });
+});
+
 ifAllowed.test("The Git page lists repositories and shows tree, file, log, commit and blame", async () => {
   await withStack(async ({ url, dataDir, get }) => {
     assertStringIncludes(await get("git"), "No repositories");
