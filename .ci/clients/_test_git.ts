@@ -172,7 +172,7 @@ export async function startGitServers({ hasLfs }) {
   const folder = temporaryFolder();
   const root = folder.path;
   await makeTemplates(root, hasLfs);
-  const host = createGitHost({ root });
+  const host = createGitHost({ root, authorize: () => true });
   const sites = await startSites();
 
   async function run(scene, driver) {
