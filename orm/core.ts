@@ -22,6 +22,7 @@
  * @module
  */
 export * from "./models/mod.ts";
+export { outsideTransaction } from "./base/enclosing.ts";
 export { Database } from "./database.ts";
 export { checkSchema } from "./migrations/introspect.ts";
 export {

@@ -238,24 +238,37 @@ export class Database extends Session implements AsyncDisposable {
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
-    return await withDeadline(
+    const afterCommit: (() => unknown)[] = [];
+    const result = await withDeadline(
       this.#withDefault(options),
-      (signal) => this.#retry(run, { ...options, signal }),
+      (signal) => this.#retry(run, { ...options, signal }, afterCommit),
     );
+
+    for (const callback of afterCommit) {
+      try {
+        await callback();
+      } catch (error) {
+        // A rejection would tell the caller that nothing was committed.
+        console.error("A callback of afterCommit() failed:", error);
+      }
+    }
+    return result;
   }
 
   async #retry<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions,
+    afterCommit: (() => unknown)[],
   ): Promise<T> {
     const retries = Math.min(options.retries ?? 0, MAX_RETRIES);
     for (let attempt = 0;; attempt++) {
       try {
-        return await this.#attempt(run, options);
+        return await this.#attempt(run, options, afterCommit);
       } catch (error) {
         const again = error instanceof DatabaseError &&
           (error.code === "serialization" || error.code === "busy");
         if (!again || attempt >= retries) throw error;
+        afterCommit.length = 0;
         options = { ...options, acquireSignal: undefined };
         await sleep(backoffMs(attempt, RETRY_BACKOFF), { signal: options.signal });
       }
@@ -265,13 +278,21 @@ export class Database extends Session implements AsyncDisposable {
   async #attempt<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions,
+    afterCommit: (() => unknown)[],
   ): Promise<T> {
     const { signal } = options;
     const connection = await acquireWithin(options, (either) => this.#driver.acquire(either));
     this.#root.#transactions++;
     try {
       const begin = this.dialect.begin(options);
-      const inner = new Transaction(connection, this.inherited(), this.dialect, 0, signal);
+      const inner = new Transaction(
+        connection,
+        this.inherited(),
+        this.dialect,
+        0,
+        signal,
+        afterCommit,
+      );
       const runInner = () => inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
       if (beginsEarly(connection)) return await connection.transact(begin, signal, runInner);
 

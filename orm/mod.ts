@@ -29,6 +29,7 @@
  * @module
  */
 export type { DeadlineOptions } from "./base/deadline.ts";
+export { outsideTransaction } from "./base/enclosing.ts";
 export {
   add,
   type ArithmeticOperator,

@@ -1,4 +1,4 @@
-import { checkOptions } from "../_internal/options.ts";
+import { checkOptions, checkValue } from "../_internal/options.ts";
 import {
   abortedError,
   acquireWithin,
@@ -11,7 +11,7 @@ import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import type { Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
-import { GUARDS_TRANSACTION } from "./base/options.ts";
+import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type {
   Actor,
@@ -52,6 +52,7 @@ export class Transaction extends Session {
   readonly #depth: number;
   readonly #lane: Lane;
   readonly #signal: AbortSignal | undefined;
+  readonly #afterCommit: (() => unknown)[];
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -61,11 +62,13 @@ export class Transaction extends Session {
     dialect: Dialect,
     depth = 0,
     signal?: AbortSignal,
+    afterCommit: (() => unknown)[] = [],
   ) {
     super(dialect, inherited.options, inherited.hooks, inherited.actor);
     this.#connection = connection;
     this.#depth = depth;
     this.#signal = signal;
+    this.#afterCommit = afterCommit;
     this.#lane = new Lane(inherited.options.waitTimeoutMs);
   }
 
@@ -116,6 +119,37 @@ export class Transaction extends Session {
       yield batch;
       if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
     }
+  }
+
+  /**
+   * Adds a function to call once the outermost transaction has committed. It is never called after a
+   * rollback, also of this savepoint or of an attempt that is retried, nor after `unknown_outcome`.
+   *
+   * The functions run in order, after the connection is released, and `transaction()` waits for
+   * them. They may use the database. An error goes to `console.error()`, and neither fails the
+   * transaction nor stops the other functions. A crash loses them: for work that must happen, queue
+   * a job of `orm/jobs`.
+   *
+   * @throws {DatabaseError} With code `closed` if the transaction has ended.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * const steps: string[] = [];
+   * await db.transaction(async (tx) => {
+   *   tx.afterCommit(() => steps.push("committed"));
+   *   await tx.ping();
+   *   steps.push("queried");
+   * });
+   * assertEquals(steps, ["queried", "committed"]);
+   * ```
+   */
+  afterCommit(run: () => unknown): void {
+    this.check();
+    this.#afterCommit.push(checkValue("afterCommit()", "run", run, "function", BAD_QUERY));
   }
 
   /**
@@ -172,7 +206,10 @@ export class Transaction extends Session {
         signal,
       );
       const release = `RELEASE SAVEPOINT ${name}`;
-      return await inner.runWithin(this, run, release, `ROLLBACK TO SAVEPOINT ${name}; ${release}`);
+      const rollback = `ROLLBACK TO SAVEPOINT ${name}; ${release}`;
+      const result = await inner.runWithin(this, run, release, rollback);
+      for (const callback of inner.#afterCommit) this.#afterCommit.push(callback);
+      return result;
     } finally {
       this.#lane.release();
     }

@@ -1,5 +1,14 @@
-import { assertEquals, assertRejects } from "@std/assert";
-import { DatabaseError, integer, memory, open, sql, table } from "./mod.ts";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import {
+  DatabaseError,
+  integer,
+  memory,
+  open,
+  outsideTransaction,
+  sql,
+  table,
+  type Transaction,
+} from "./mod.ts";
 import { cluster, serverTest } from "./postgres/_test_cluster.ts";
 import { databaseTest } from "./testdata/databases.ts";
 
@@ -88,4 +97,99 @@ databaseTest("A transaction survives a caught error that a savepoint contains", 
     await tx.insert(keys).values({ id: 2 });
   });
   assertEquals(await db.select().from(keys).count(), 2);
+});
+
+databaseTest("`afterCommit()` calls back in order, and only for what has committed", async (db) => {
+  await db.createTables(numbers);
+  const calls: unknown[] = [];
+  const undo = (name: string) => (tx: Transaction) => {
+    tx.afterCommit(() => calls.push(name));
+    return Promise.reject(new Error("Undo"));
+  };
+
+  await assertRejects(() => db.transaction(undo("rolled back")));
+  let attempts = 0;
+  const ended = await db.transaction(async (tx) => {
+    const attempt = ++attempts;
+    tx.afterCommit(() => calls.push(`attempt ${attempt}`));
+    if (attempt === 1) throw new DatabaseError("serialization", "Again");
+
+    await tx.insert(numbers).values({ n: 1 }).run();
+    await assertRejects(() => tx.transaction(undo("savepoint")));
+    await assertRejects(() =>
+      tx.transaction(async (outer) => {
+        await outer.transaction((inner) => Promise.resolve(inner.afterCommit(() => calls.push(0))));
+        throw new Error("Undo");
+      })
+    );
+    await tx.transaction((inner) => Promise.resolve(inner.afterCommit(() => calls.push("kept"))));
+    tx.afterCommit(async () => calls.push(await db.select().from(numbers).count()));
+    assertEquals(calls, []);
+    return tx;
+  }, { retries: 1 });
+
+  assertEquals(calls, ["attempt 2", "kept", 1]);
+  assertThrows(() => ended.afterCommit(() => {}), DatabaseError, "has ended");
+});
+
+Deno.test("`afterCommit()` reports a callback's error, and the transaction succeeds", async () => {
+  await using db = memory();
+  const seen: unknown[] = [];
+  const { error } = console;
+  console.error = (_, cause) => seen.push(cause.message);
+  try {
+    const result = await db.transaction((tx) => {
+      tx.afterCommit(() => Promise.reject(new Error("No mail")));
+      tx.afterCommit(() => seen.push("next"));
+      return Promise.resolve("committed");
+    });
+    assertEquals([result, seen], ["committed", ["No mail", "next"]]);
+  } finally {
+    console.error = error;
+  }
+});
+
+serverTest("`afterCommit()` does not call back when the commit itself fails", async () => {
+  await using db = open(await cluster.createDatabase());
+  let calls = 0;
+  await assertRejects(() =>
+    db.transaction(async (tx) => {
+      tx.afterCommit(() => calls++);
+      await tx.run(sql`SELECT 1 / 0`).catch(() => {});
+    })
+  );
+  assertEquals(calls, 0);
+});
+
+serverTest("`outsideTransaction()` reads and writes beside the transaction", async () => {
+  await using db = open(await cluster.createDatabase());
+  await db.createTables(numbers);
+  const undone = db.transaction(async (tx) => {
+    await tx.insert(numbers).values({ n: 1 }).run();
+    assertEquals(await outsideTransaction(() => db.select().from(numbers).count()), 0);
+    await outsideTransaction(() => db.insert(numbers).values({ n: 2 }).run());
+    await db.ping();
+  });
+  await assertRejects(() => undone, DatabaseError, "outsideTransaction()");
+  assertEquals(await db.select().from(numbers).find(), [{ n: 2 }]);
+});
+
+databaseTest(
+  "`outsideTransaction()` lets a transaction start work that outlasts it",
+  async (db) => {
+    await db.createTables(numbers);
+    const { work } = await db.transaction(async (tx) => {
+      const work = outsideTransaction(() => db.insert(numbers).values({ n: 2 }).run());
+      await tx.insert(numbers).values({ n: 1 }).run();
+      return { work };
+    });
+    await work;
+    assertEquals(await db.select().from(numbers).count(), 2);
+  },
+);
+
+Deno.test("`outsideTransaction()` on SQLite fails with `busy` if the transaction waits for it", async () => {
+  await using db = memory({ waitTimeoutMs: 1 });
+  const waiting = db.transaction(() => outsideTransaction(() => db.ping()));
+  assertEquals((await assertRejects(() => waiting, DatabaseError)).code, "busy");
 });

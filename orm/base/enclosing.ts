@@ -29,7 +29,27 @@ export async function runEnclosed<T>(session: object, run: () => T | Promise<T>)
   }
 }
 
-/** Runs a function as if no transaction enclosed it. */
+/**
+ * Runs a function as if no transaction enclosed it, so that it may use the database's own handle.
+ * Its statements commit by themselves, and do not see what the transaction has written.
+ *
+ * They need a connection of their own. On SQLite, and while a pool has none to spare, they wait for
+ * the transaction to end, so the transaction must not wait for them.
+ *
+ * @example
+ * ```ts
+ * import { open, outsideTransaction, sql } from "@groundwork/std/orm";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using db = open("engine::memory:");
+ * const rates = await db.transaction(() => {
+ *   return outsideTransaction(() => db.query(sql`SELECT 19 AS rate`));
+ * });
+ * assertEquals(rates, [{ rate: 19 }]);
+ * ```
+ *
+ * @category Database
+ */
 export function outsideTransaction<T>(run: () => T): T {
   return enclosing.getStore() === undefined ? run() : enclosing.run(undefined, run);
 }
@@ -41,7 +61,8 @@ export function refuseWithin(session: object): void {
       throw asCallerError(
         new DatabaseError(
           "bad_query",
-          "Refused to leave the transaction: use the handle that its function is given",
+          "Refused to leave the transaction: use the handle that its function is given, " +
+            "or outsideTransaction()",
         ),
       );
     }

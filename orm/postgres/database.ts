@@ -19,6 +19,7 @@ import type { ConnectionOptions } from "../wire/options.ts";
 import { ORM_SETTINGS, poolDriver, toPoolOptions } from "./pool_driver.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
 
+export { outsideTransaction } from "../base/enclosing.ts";
 export type { Database };
 
 /**
