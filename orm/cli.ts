@@ -1,5 +1,5 @@
 /**
- * The command line of `orm`: migrations, a SQL shell, models out of a database.
+ * The command line of `orm`: migrations, jobs, a SQL shell, models out of a database.
  *
  * @module
  */
@@ -14,6 +14,7 @@ import { printable } from "./shell/box.ts";
 import { withErrorCodes } from "./shell/database_command.ts";
 import { HISTORY_HELP, runInput, talk } from "./shell/terminal.ts";
 import { modelNotes } from "./adoption/model_notes.ts";
+import { JobQueue, type JobRecord, type JobState } from "./jobs.ts";
 import { TIMESTAMP_FORMATS } from "./values/times.ts";
 import {
   adoptDatabase,
@@ -518,6 +519,92 @@ branches of migrations that are not joined yet.`,
   },
 };
 
+const JOB_OPTIONS = { "--database <url>": "The database." } as const;
+const JOB_STATES: readonly JobState[] = [
+  "delayed",
+  "ready",
+  "running",
+  "done",
+  "failed",
+  "cancelled",
+];
+
+function rowOfJob({ id, name, state, runAt, tenant, role, errors }: JobRecord): string[] {
+  const error = errors.at(-1)?.split("\n")[0] ?? "";
+  return [id, name, state, runAt.toJSON() ?? "", tenant ?? role ?? "", error].map(printable);
+}
+
+function jobCommand(action: "retry" | "cancel", summary: string, refusal: string): Command<void> {
+  return databaseCommand({
+    summary,
+    usage: "ID...",
+    words: [1, Infinity],
+    options: JOB_OPTIONS,
+    examples: ["019b8f2e-6c00-7000-8a3d-5f1c2b7e9d40 --database sqlite:app.db"],
+    async run({ words, text }) {
+      await using db = openDatabase(text.database);
+      const jobs = new JobQueue();
+      let exitCode = 0;
+      for (const id of words) {
+        if (await jobs[action](db, id)) {
+          console.log(`${action === "retry" ? "retried" : "cancelled"} ${id}`);
+        } else {
+          console.error(`Cannot ${action} the job ${id}: ${refusal}`);
+          exitCode = 1;
+        }
+      }
+      return exitCode;
+    },
+  });
+}
+
+const JOBS: Group<void> = {
+  summary: "List, retry and cancel background jobs.",
+  details: URL_HELP,
+  commands: {
+    list: databaseCommand({
+      summary: "List jobs, oldest first, each with its last error.",
+      options: {
+        ...JOB_OPTIONS,
+        "--state <state>": `Only the jobs in this state: ${JOB_STATES.join(", ")}.`,
+        "--name <name>": "Only the jobs of this name.",
+        "--limit <number>": "The most jobs to list. [default: 100]",
+        "--after <id>": "The last job of the previous page.",
+        "--json": "Print JSON, with each job's input and all of its errors.",
+      },
+      examples: ["--database sqlite:app.db --state failed"],
+      async run({ text, flags }) {
+        const state = JOB_STATES.find((state) => state === text.state);
+        if (state !== text.state) {
+          throw new UsageError(`--state takes one of ${JOB_STATES.join(", ")}.`);
+        }
+        const limit = readNumber("limit", text.limit, 1) ?? 100;
+
+        await using db = openDatabase(text.database);
+        const jobs = await new JobQueue().list(db, {
+          limit,
+          ...state !== undefined && { state },
+          ...text.name !== undefined && { name: text.name },
+          ...text.after !== undefined && { after: text.after },
+        });
+        if (flags.json) console.log(JSON.stringify(jobs));
+        else if (jobs.length > 0) console.log(formatTable(jobs.map(rowOfJob)));
+        if (jobs.length === limit) console.error(`For more, add --after ${jobs.at(-1)!.id}`);
+      },
+    }),
+    retry: jobCommand(
+      "retry",
+      "Run failed, cancelled or delayed jobs now.",
+      "it does not exist, or is ready, running or done",
+    ),
+    cancel: jobCommand(
+      "cancel",
+      "Cancel jobs that are waiting, running or have failed.",
+      "it does not exist, or is done or cancelled",
+    ),
+  },
+};
+
 /** These commands are the server's, which the library's own commands do not load. */
 async function loadPostgres(): Promise<Group<void>> {
   const server = await import("../servers/postgres/cli.ts");
@@ -537,6 +624,7 @@ export const COMMANDS: Group<void> = {
 --allow-env for its settings and the home folder. The module of the models runs with them.`,
   commands: {
     migrate: MIGRATE,
+    jobs: JOBS,
     shell: databaseCommand({
       summary: "Run statements from standard input or at a prompt.",
       usage: "URL",

@@ -7,6 +7,8 @@ import { makeCertificates } from "../_internal/testing/certificates.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { main } from "./cli.ts";
+import { JobQueue, jobTables } from "./jobs.ts";
+import { open } from "./mod.ts";
 import { cluster, freePort, postgresTest } from "./postgres/_test_cluster.ts";
 import { PostgresConnection } from "./postgres/mod.ts";
 
@@ -457,3 +459,32 @@ postgresTest("`main()` logs in with `PGPASSWORD`, unless the URL has a password"
     Deno.env.delete("PGPASSWORD");
   }
 }, { needsPrivate: true });
+
+ifAllowed.test("`main()` lists, retries and cancels jobs", async () => {
+  using folder = temporaryFolder();
+  const database = `sqlite:${folder.path}/a.db`;
+  await using db = open(database);
+  await db.createTables(...jobTables());
+  const queue = new JobQueue();
+  const mail = queue.define("mail", {
+    retries: 0,
+    run: () => Promise.reject(new Error("Bounced")),
+  });
+  const id = (await mail.enqueue(db, undefined, { runAt: new Date(0) }))!;
+  await queue.runDue(db);
+
+  const jobs = (...args: string[]) => running("jobs", ...args, "--database", database);
+  const [line] = (await jobs("list", "--state", "failed")).lines;
+  assertEquals(line!.split(/ {2,}/), [
+    id,
+    "mail",
+    "failed",
+    new Date(0).toJSON(),
+    "Error: Bounced",
+  ]);
+  assertEquals(await jobs("retry", id), { code: 0, lines: [`retried ${id}`] });
+  assertEquals((await jobs("retry", id)).code, 1);
+  assertEquals(await jobs("cancel", id), { code: 0, lines: [`cancelled ${id}`] });
+  assertEquals(JSON.parse((await jobs("list", "--json")).lines[0]!)[0].state, "cancelled");
+  assertEquals((await jobs("list", "--state", "lost")).code, 2);
+});

@@ -71,7 +71,8 @@ const ORM_LAYERS: Readonly<Record<string, readonly string[]>> = {
   ],
   drivers: ["sqlite/", "postgres/", "open.ts"],
   migrations: ["migrations/", "adoption/"],
-  entries: ["mod.ts", "core.ts", "models/", "lint.ts"],
+  jobs: ["jobs/"],
+  entries: ["mod.ts", "core.ts", "jobs.ts", "models/", "lint.ts"],
   commands: ["cli.ts", "shell.ts", "shell/", "internal.ts", "examples/", "query_bench.ts"],
 };
 

@@ -75,7 +75,7 @@ export async function runInSpan<Result>(
 }
 
 /** Continues a trace that OpenTelemetry began, outside of any span of a `Tracer`. */
-const OTEL_TRACER: SpanStarter = {
+export const OTEL_TRACER: SpanStarter = {
   startSpan(name, { kind = "internal", attributes, parent = activeSpan() } = {}) {
     const api = otelApi();
     const start = { name, kind, attributes, parent: parent ? toOtelSpan(parent) : undefined };

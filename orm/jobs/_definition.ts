@@ -1,0 +1,127 @@
+/** A job's checked options, and the way of its input into the table and back. */
+import type { Backoff } from "../../_internal/backoff.ts";
+import { stringifyWhole } from "../../_internal/json_loss.ts";
+import { messageOf } from "../../_internal/message_of.ts";
+import { checkOptions, checkValue, type CustomRule, integer } from "../../_internal/options.ts";
+import { checkSchema, describePath, type StandardSchema } from "../../_internal/standard_schema.ts";
+import { BAD_QUERY, guarding } from "../base/options.ts";
+import { DatabaseError } from "../errors.ts";
+import { Cron } from "./_cron.ts";
+import type { JobContext, JobOptions } from "./types.ts";
+
+const MAX_INPUT_BYTES = 1_048_576;
+const MAX_ISSUES = 5;
+/** About 300 years. It keeps every sum of times a safe integer. */
+const MAX_DURATION_MS = 1e13;
+
+export const DURATION: CustomRule = {
+  expected: "a finite number of milliseconds that is not negative",
+  isRange: true,
+  test: (value) => typeof value === "number" && value >= 0 && value <= MAX_DURATION_MS,
+};
+export const PRIORITY: CustomRule = integer(-1_000_000, 1_000_000);
+
+const NAME: CustomRule = {
+  expected: "1 to 100 letters, digits or characters of _.:/-",
+  test: (value) => typeof value === "string" && /^[\p{L}\p{N}_.:/-]{1,100}$/u.test(value),
+};
+const RULES = {
+  input: {
+    expected: "a Standard Schema",
+    test: (value: unknown) => typeof (value as StandardSchema)?.["~standard"] === "object",
+  },
+  run: "function",
+  retries: integer(0, 1_000),
+  backoffMs: DURATION,
+  maxBackoffMs: DURATION,
+  timeoutMs: "nonNegative",
+  concurrency: integer(1),
+  priority: PRIORITY,
+  keepMs: DURATION,
+  schedule: "object",
+} as const;
+const POLICY = { ...guarding("input", "concurrency"), required: ["run"] };
+const SCHEDULE_RULES = { cron: "string", timeZone: "string", input: "any" } as const;
+const SCHEDULE_POLICY = { ...guarding("timeZone"), required: ["cron"] };
+
+export class Definition {
+  readonly name: string;
+  readonly run: (input: unknown, job: JobContext) => unknown;
+  readonly retries: number;
+  readonly backoff: Backoff;
+  /** 0 for no limit. */
+  readonly timeoutMs: number;
+  readonly concurrency: number | undefined;
+  readonly priority: number;
+  readonly keepMs: number;
+  readonly schedule: { readonly cron: Cron; readonly input: string | null } | undefined;
+  /** The monotonic time from which a new schedule counts. */
+  readonly definedMs: number;
+  readonly #schema: StandardSchema | undefined;
+
+  constructor(name: string, given: JobOptions<unknown, unknown>, definedMs: number) {
+    this.name = checkValue("define()", "name", name, NAME, BAD_QUERY);
+    const options = checkOptions(`the job ${name}`, given, RULES, POLICY);
+    const { backoffMs: baseMs = 1_000, maxBackoffMs: maxMs = Math.max(baseMs, 3_600_000) } =
+      options;
+    this.run = options.run;
+    this.retries = options.retries ?? 20;
+    this.backoff = { baseMs, maxMs, jitter: 0.25 };
+    this.timeoutMs = options.timeoutMs ?? 0;
+    this.concurrency = options.concurrency;
+    this.priority = options.priority ?? 0;
+    this.keepMs = Math.ceil(options.keepMs ?? 0);
+    this.definedMs = definedMs;
+    this.#schema = options.input;
+
+    if (options.schedule === undefined) return;
+    const { cron, timeZone = "UTC", input } = checkOptions(
+      `the schedule of ${name}`,
+      options.schedule,
+      SCHEDULE_RULES,
+      SCHEDULE_POLICY,
+    );
+    this.schedule = { cron: new Cron(cron, timeZone), input: this.#stringify(input) };
+  }
+
+  /** Returns the JSON of an input, having checked it in the form in which a worker will get it. */
+  async encode(input: unknown): Promise<string | null> {
+    const json = this.#stringify(input);
+    await this.decode(json);
+    return json;
+  }
+
+  #stringify(input: unknown): string | null {
+    let json: string | null;
+    try {
+      json = stringifyWhole(`queue the job ${this.name}`, input, { refusesText: true }) ?? null;
+    } catch (cause) {
+      this.#refuse(messageOf(cause).replace(/^Cannot queue the job \S+ /, ""), cause);
+    }
+    const mayBeLarge = json !== null && json.length * 3 > MAX_INPUT_BYTES;
+    if (mayBeLarge && new TextEncoder().encode(json!).length > MAX_INPUT_BYTES) {
+      this.#refuse("it has over 1 MiB; store the data in a table, and pass its key");
+    }
+    return json;
+  }
+
+  /** Returns the schema's output for a stored input. */
+  async decode(json: string | null): Promise<unknown> {
+    if (this.#schema === undefined) {
+      if (json !== null) this.#refuse('it takes none; give its definition a schema as "input"');
+      return undefined;
+    }
+
+    const result = await checkSchema(this.#schema, json === null ? undefined : JSON.parse(json));
+    if (result.issues === undefined) return result.value;
+    const problems = result.issues.slice(0, MAX_ISSUES)
+      .map(({ path, message }) => path?.length ? `${describePath(path)}: ${message}` : message);
+    this.#refuse(problems.join("; "), result.issues);
+  }
+
+  #refuse(reason: string, cause?: unknown): never {
+    throw new DatabaseError("bad_value", `Invalid input for the job ${this.name}: ${reason}`, {
+      cause,
+    });
+  }
+}

@@ -1,0 +1,98 @@
+/** Runs SQL that is written once for both databases, with named parameters. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { type Clock, systemClock } from "../../_internal/time.ts";
+import type { DriverValue } from "../dialect.ts";
+import type { DriverResult } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
+import type { Session } from "../session.ts";
+import { FORMAT } from "./job_tables.ts";
+
+/** The words in which the databases differ. */
+interface Phrases {
+  readonly skipLocked: string;
+  /** The present time. On a server it is the server's, so the workers' clocks need not agree. */
+  readonly now: string;
+  /** A value that tells listening workers of a job, at the commit. */
+  readonly notify: string;
+  /** A value that makes the server end the transaction of a client that is silent for `:idleMs`. */
+  readonly limitIdling: string;
+  /** Whether a job's id is among those of a select. */
+  idIn(select: string): string;
+  /** Whether a job's id is among `:ids`. */
+  readonly idInList: string;
+  list(ids: readonly string[]): string;
+}
+
+export const CHANNEL = "groundwork_jobs";
+
+const POSTGRES: Phrases = {
+  skipLocked: "FOR UPDATE SKIP LOCKED",
+  now: "coalesce(CAST(:now AS bigint), " +
+    "CAST(floor(date_part('epoch', statement_timestamp()) * 1000) AS bigint))",
+  notify: `CAST(pg_notify('${CHANNEL}', '') AS text)`,
+  limitIdling: "set_config('idle_in_transaction_session_timeout', :idleMs, true)",
+  // An array is looked up in the primary key whatever the statistics say; a join may scan the table.
+  idIn: (select) => `id = ANY(ARRAY(${select}))`,
+  idInList: "id = ANY(CAST(:ids AS uuid[]))",
+  list: (ids) => `{${ids.join(",")}}`,
+};
+
+const SQLITE: Phrases = {
+  skipLocked: "",
+  now: "CAST(:now AS integer)",
+  notify: "NULL",
+  limitIdling: "NULL",
+  idIn: (select) => `id IN (${select})`,
+  idInList: "id IN (SELECT value FROM json_each(:ids))",
+  list: (ids) => JSON.stringify(ids),
+};
+
+/** Says what to do about tables that are missing, or of another version. */
+function explain(error: unknown): unknown {
+  if (!(error instanceof DatabaseError)) return error;
+  const isOtherFormat = error.code === "missing_column" || error.code === "check";
+  if (!isOtherFormat && error.code !== "missing_table") return error;
+
+  const problem = isOtherFormat ? `are not in format ${FORMAT}` : "do not exist";
+  return new DatabaseError(
+    error.code,
+    `The tables of jobs ${problem}: add this version's jobTables() to your models, and migrate`,
+    { cause: error, sqlState: error.sqlState, query: error.query },
+  );
+}
+
+export class Statements {
+  readonly phrases: Phrases;
+  readonly #clock: Clock | undefined;
+  readonly #compiled = new Map<string, { text: string; names: string[] }>();
+
+  /** Without a clock, the time is the database's. */
+  constructor(isSqlite: boolean, clock: Clock | undefined) {
+    this.phrases = isSqlite ? SQLITE : POSTGRES;
+    this.#clock = clock ?? (isSqlite ? systemClock : undefined);
+  }
+
+  async run(
+    session: Session,
+    source: string,
+    values: Readonly<Record<string, DriverValue | undefined>> = {},
+  ): Promise<DriverResult> {
+    const { text, names } = getOrInsert(this.#compiled, source, () => this.#compile(source));
+    const now = this.#clock?.now();
+    const parameters = names.map((name) => (name === "now" ? now : values[name]) ?? null);
+    try {
+      return await session.execute({ text, parameters }, false);
+    } catch (error) {
+      throw explain(error);
+    }
+  }
+
+  #compile(source: string): { text: string; names: string[] } {
+    const names: string[] = [];
+    const text = source.replaceAll(/\s+/g, " ").replaceAll(/:(\w+)/g, (_, name: string) => {
+      const number = names.push(name);
+      return this.phrases === SQLITE ? "?" : `$${number}`;
+    });
+    return { text, names };
+  }
+}

@@ -1,0 +1,74 @@
+/** The work that time brings: delays end, leases run out, schedules fire, and old jobs are removed. */
+import type { Clock } from "../../_internal/time.ts";
+import type { Site } from "./_attempt.ts";
+import type { Definition } from "./_definition.ts";
+import { NO_ORIGIN } from "./_origin.ts";
+import { newJobId } from "./_store.ts";
+
+interface Scheduled {
+  readonly definition: Definition;
+  /** The last firing that was read, and the time that follows from it. */
+  firedMs?: number;
+  nextMs?: number;
+}
+
+export class Upkeep {
+  readonly #site: Site;
+  readonly #scheduled = new Map<string, Scheduled>();
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** Registers the names, which also shows that the tables exist and have our format. */
+  async prepare(definitions: Iterable<Definition>, clock: Clock): Promise<void> {
+    const { db, store } = this.#site;
+    for (const definition of definitions) {
+      const { name, schedule, definedMs } = definition;
+      if (schedule !== undefined) {
+        await definition.decode(schedule.input);
+        this.#scheduled.set(name, { definition });
+      }
+      const ageMs = Math.floor(clock.monotonic() - definedMs);
+      await store.register(db, name, schedule?.cron.text ?? "", ageMs);
+    }
+  }
+
+  /** Does one round, and returns whether more is left to do. */
+  async run(mayRescue: boolean): Promise<boolean> {
+    const { db, store } = this.#site;
+    if (this.#scheduled.size > 0) await this.#fireSchedules();
+
+    let hasMore = false;
+    for (const state of await store.overdueStates(db)) {
+      if (state === "running" && !mayRescue) continue;
+      if (await store.advance(db, state)) hasMore = true;
+    }
+    return hasMore;
+  }
+
+  async #fireSchedules(): Promise<void> {
+    const { db, store, leaseMs } = this.#site;
+    for (const [name, firedMs, nowMs] of await store.firings(db)) {
+      const scheduled = this.#scheduled.get(name);
+      if (scheduled === undefined) continue;
+
+      const { schedule, priority } = scheduled.definition;
+      if (scheduled.firedMs !== firedMs) {
+        scheduled.firedMs = firedMs;
+        scheduled.nextMs = schedule!.cron.next(firedMs);
+      }
+      if (scheduled.nextMs! > nowMs) continue;
+
+      const job = {
+        ...NO_ORIGIN,
+        id: newJobId(),
+        name,
+        input: schedule!.input,
+        priority,
+        runAtMs: scheduled.nextMs,
+      };
+      await store.fire(db, job, firedMs, nowMs, leaseMs);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+/**
+ * The tables of jobs, in format 1. Times are epoch milliseconds.
+ *
+ * `groundwork_jobs` has a row for each job. Its `wake_at` is the time at which the state ends by
+ * itself: a delay is over, a lease runs out, or a finished job is removed. Only a job that is `ready`
+ * is in the index that workers take from, so neither delayed jobs nor those of other names are read.
+ *
+ * `groundwork_job_types` has a row for each name. Its lock guards the name's concurrency limit, and
+ * it holds the time at which the name's schedule last fired.
+ *
+ * Each row states its format, and a check holds its table to that format.
+ */
+import { checkOptions, either } from "../../_internal/options.ts";
+import { guarding } from "../base/options.ts";
+import { integer, text, uuid } from "../column.ts";
+import { currentSetting } from "../current_setting.ts";
+import { DatabaseError } from "../errors.ts";
+import { desc } from "../expressions/order.ts";
+import { policy } from "../policy.ts";
+import { raw, type Sql, sql } from "../sql.ts";
+import { quoteText } from "../sql_text/sql_tokens.ts";
+import { table, type TableBase, type TableOptions } from "../table.ts";
+
+/** The version of the tables. */
+export const FORMAT = 1;
+
+/**
+ * Options of {@linkcode jobTables}. Either one turns on row-level security for the jobs, which needs
+ * PostgreSQL. A tenant then reads, queues and changes only jobs that run with its own role and its
+ * own value of the setting.
+ *
+ * @category Start here
+ */
+export interface JobTablesOptions {
+  /**
+   * The roles that tenants take with `actAs()`. They get `SELECT`, `INSERT` and `UPDATE` on the jobs.
+   *
+   * @default {tenants keep the login's role}
+   */
+  tenantRole?: string | readonly string[];
+  /**
+   * The setting that names the tenant, such as `app.tenant`.
+   *
+   * @default {each role is one tenant}
+   */
+  tenantSetting?: string;
+}
+
+type Guards = Pick<TableOptions, "policies" | "forceRowSecurity" | "grants">;
+
+const RULES = { tenantRole: either("string", "strings"), tenantSetting: "string" } as const;
+
+/** A condition that is written in the same way for both databases. */
+function portable(condition: string): Sql {
+  return raw(condition).reads("dynamic");
+}
+
+function guardsOf(roles: readonly string[], setting: string | undefined, tenant: Sql): Guards {
+  const isLogin = raw(
+    ["current_user = session_user", ...roles.map((role) => `current_user <> ${quoteText(role)}`)]
+      .join(" AND "),
+  );
+  const isWorker = sql`${isLogin} AND ${tenant} = ''`;
+  const isOwn = sql`("role" = current_user OR ("role" = '' AND ${isLogin})) AND tenant = ${tenant}`;
+  const runsAsOwn = setting === undefined
+    ? isOwn
+    : sql`${isOwn} AND coalesce(settings::jsonb ->> ${raw(quoteText(setting))}, '') = tenant`;
+
+  return {
+    policies: [
+      policy("own_jobs", {
+        using: sql`(${isWorker}) OR (${isOwn})`,
+        withCheck: sql`(${isWorker}) OR (${runsAsOwn})`,
+      }),
+    ],
+    ...roles.length === 0 && { forceRowSecurity: true },
+    grants: Object.fromEntries(roles.map((role) => [role, ["select", "insert", "update"]])),
+  };
+}
+
+/**
+ * Returns the models of the two tables that jobs need. Export both beside your own models, and the
+ * next migration creates them.
+ *
+ * @throws {DatabaseError} With code `bad_query` for an option that is unknown, empty or `undefined`.
+ *
+ * @example
+ * ```ts
+ * import { jobTables } from "@groundwork/std/orm/jobs";
+ *
+ * export const [jobRows, jobTypes] = jobTables();
+ * ```
+ *
+ * @category Start here
+ */
+export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, types: TableBase] {
+  const guards = guarding(...Object.keys(RULES));
+  const { tenantRole, tenantSetting } = checkOptions("jobTables()", options, RULES, guards);
+  if (tenantRole?.length === 0) {
+    throw new DatabaseError("bad_query", 'Cannot use jobTables(): "tenantRole" names no role');
+  }
+  const roles = [tenantRole ?? []].flat();
+  const setting = tenantSetting?.toLowerCase();
+  const hasTenants = roles.length > 0 || setting !== undefined;
+  const tenant = setting === undefined
+    ? sql<string>`''`
+    : sql<string>`coalesce(${currentSetting(setting)}, '')`;
+
+  const jobs = table("groundwork_jobs", {
+    id: uuid().primaryKey(),
+    format: integer().notNull(),
+    priority: integer().notNull(),
+    run_at: integer().notNull(),
+    wake_at: integer(),
+    /** The attempts that have thrown. */
+    failures: integer().notNull().default(0),
+    /** The leases that have run out. */
+    crashes: integer().notNull().default(0),
+    /** 1 for a job that may be what crashes its workers. */
+    is_suspect: integer().notNull().default(0),
+    bypasses_policies: integer().notNull().default(0),
+    /** The fencing token of the claim that holds the job. */
+    lease: uuid(),
+    name: text().notNull(),
+    state: text().notNull(),
+    key: text(),
+    /** Empty for the login's own. */
+    role: text().notNull().default(""),
+    tenant: text().notNull().default(setting === undefined ? "" : tenant),
+    /** A JSON object of texts. */
+    settings: text().notNull().default("{}"),
+    /** W3C's `traceparent`, a space and `tracestate`. */
+    trace: text(),
+    /** JSON. */
+    input: text(),
+    /** Texts that each end with U+001E. */
+    errors: text().notNull().default(""),
+  }, (t) => ({
+    checks: { groundwork_jobs_format: portable(`format = ${FORMAT}`) },
+    indexes: [
+      {
+        name: "groundwork_jobs_ready",
+        columns: [t.name, t.is_suspect, desc(t.priority), t.run_at, t.id],
+        where: portable("state = 'ready'"),
+      },
+      {
+        name: "groundwork_jobs_wake",
+        columns: [t.state, t.wake_at],
+        where: portable("wake_at IS NOT NULL"),
+      },
+      {
+        name: "groundwork_jobs_key",
+        unique: true,
+        // Unless the tenant is declared, any setting may be what tells tenants apart.
+        columns: [t.name, t.key, t.role, hasTenants ? t.tenant : t.settings],
+        where: portable(`"key" IS NOT NULL AND state <> 'failed' AND state <> 'cancelled'`),
+      },
+    ],
+    ...hasTenants && guardsOf(roles, setting, tenant),
+  }));
+
+  const types = table("groundwork_job_types", {
+    name: text().primaryKey(),
+    format: integer().notNull(),
+    schedule: text().notNull(),
+    fired_at: integer().notNull(),
+  }, () => ({ checks: { groundwork_job_types_format: portable(`format = ${FORMAT}`) } }));
+
+  return [jobs, types];
+}

@@ -1,0 +1,259 @@
+import type { Log } from "../../_internal/log.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
+import type { Tracer } from "../../_internal/trace/tracer.ts";
+import type { Database } from "../database.ts";
+import type { Session, TransactionOptions } from "../session.ts";
+import type { Transaction } from "../transaction.ts";
+
+/**
+ * A kind of job, as {@linkcode JobQueue.define} returns it.
+ *
+ * @category Jobs
+ */
+export interface Job<Input> {
+  /** The name under which its jobs are stored. */
+  readonly name: string;
+  /**
+   * Queues a job, which exists exactly if the session's transaction commits. It will run with the
+   * role and the settings of the session's `actAs()`, in the trace that is active now.
+   *
+   * @returns The job's id, or `undefined` if another job has its `key`.
+   * @throws {DatabaseError} With code `bad_value` if the schema refuses the input, JSON cannot hold
+   * it, or it has over 1 MiB. Nothing has been sent then, so the transaction can go on.
+   */
+  enqueue(session: Session, input: Input, options?: EnqueueOptions): Promise<string | undefined>;
+}
+
+/**
+ * Options of {@linkcode Job.enqueue}.
+ *
+ * @category Jobs
+ */
+export interface EnqueueOptions {
+  /** The time to wait before the job runs, in milliseconds. @default {0} */
+  delayMs?: number;
+  /** The earliest time at which the job runs, in place of `delayMs`. @default {at once} */
+  runAt?: Date;
+  /** Of the jobs that are due, those with a higher priority start first. @default {the job's} */
+  priority?: number;
+  /**
+   * A text of up to 500 characters. The job is not queued if one with the same name, tenant and key
+   * is waiting, running, or kept as done.
+   *
+   * @default {none}
+   */
+  key?: string;
+}
+
+/**
+ * Options of {@linkcode JobQueue.define}.
+ *
+ * @category Jobs
+ */
+export interface JobOptions<Input, Output> {
+  /**
+   * A Standard Schema. It checks the input when a job is queued, and again before it runs.
+   *
+   * @default {the job takes no input}
+   */
+  input?: StandardSchema<Input, Output>;
+  /** Does the work, with the schema's output. The job is done when it returns, and fails if it throws. */
+  run: (input: Output, job: JobContext) => unknown;
+  /** How often a job runs again after an error, up to 1,000. @default {20} */
+  retries?: number;
+  /**
+   * The wait before the first retry, in milliseconds. It doubles with each further one, and is
+   * shortened at random by up to a quarter.
+   *
+   * @default {1000}
+   */
+  backoffMs?: number;
+  /** The longest wait before a retry, in milliseconds. @default {3600000} */
+  maxBackoffMs?: number;
+  /** Fails an attempt after this many milliseconds, and aborts its signal. @default {no limit} */
+  timeoutMs?: number;
+  /** The most jobs of this name that run at once, on all workers together. @default {no limit} */
+  concurrency?: number;
+  /** The priority of jobs that are queued without one. @default {0} */
+  priority?: number;
+  /** How long a job that is done stays in the table and holds its key, in milliseconds. @default {0} */
+  keepMs?: number;
+  /** Queues the job at fixed times, while any worker runs it. @default {none} */
+  schedule?: JobSchedule<NoInfer<Input>>;
+}
+
+/**
+ * The times at which a job is queued. Times that pass while no worker runs give one job together.
+ *
+ * A time that the clocks skip in spring moves forward by the gap. A time that they repeat in autumn
+ * counts once, unless the schedule names every hour.
+ *
+ * @category Jobs
+ */
+export interface JobSchedule<Input> {
+  /** The five fields of a crontab: minute, hour, day of the month, month and day of the week. */
+  cron: string;
+  /** An IANA name, such as `Europe/Berlin`. @default {"UTC"} */
+  timeZone?: string;
+  /** The input of each job. @default {none} */
+  input?: Input;
+}
+
+/**
+ * The running job, as its handler sees it.
+ *
+ * @category Jobs
+ */
+export interface JobContext {
+  /** A UUID that is the same in every attempt. Use it as the idempotency key of other services. */
+  readonly id: string;
+  /** The number of this attempt, from 1. */
+  readonly attempt: number;
+  /** The time for which the job was queued or scheduled. Retries do not change it. */
+  readonly runAt: Date;
+  /** The database, with the role and the settings that queued the job. */
+  readonly db: Database;
+  /** Aborts when the job times out, is cancelled, loses its lease, or outlasts a shutdown. */
+  readonly signal: AbortSignal;
+  /**
+   * Runs a transaction of {@linkcode db} that also finishes the job, so its writes happen exactly
+   * once. PostgreSQL ends it if it sends nothing for the worker's `leaseMs`.
+   *
+   * @throws {DatabaseError} With code `stale` if the job is no longer this worker's, `aborted` if
+   * its signal has aborted, and `bad_query` if it has finished already.
+   */
+  transaction<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    options?: Pick<TransactionOptions, "isolation" | "retries" | "timeoutMs">,
+  ): Promise<T>;
+}
+
+/**
+ * The state of a job:
+ *
+ * - `delayed`: its time, or that of its retry, has not come;
+ * - `ready`: it waits for a worker that knows its name;
+ * - `running`: a worker holds its lease;
+ * - `done`: it has succeeded, and stays for its `keepMs`;
+ * - `failed`: it has used up its retries, and stays until it is retried or cancelled;
+ * - `cancelled`: it will not run, and stays for a week.
+ *
+ * @category Stored jobs
+ */
+export type JobState = "delayed" | "ready" | "running" | "done" | "failed" | "cancelled";
+
+/**
+ * A job in the table.
+ *
+ * @category Stored jobs
+ */
+export interface JobRecord {
+  /** Its UUID. */
+  readonly id: string;
+  /** The name of its definition. */
+  readonly name: string;
+  /** Its state. */
+  readonly state: JobState;
+  /** Its input as JSON text, if it has one. */
+  readonly input: string | undefined;
+  /** Its priority. */
+  readonly priority: number;
+  /** Its key against duplicates. */
+  readonly key: string | undefined;
+  /** The time for which it was queued. */
+  readonly runAt: Date;
+  /** The role that queued it. */
+  readonly role: string | undefined;
+  /** The value of the tenants' setting when it was queued. */
+  readonly tenant: string | undefined;
+  /** The error of each attempt that failed, oldest first, with its stack. */
+  readonly errors: readonly string[];
+}
+
+/**
+ * Options of {@linkcode JobQueue.list}.
+ *
+ * @category Stored jobs
+ */
+export interface ListJobsOptions {
+  /** Lists only the jobs in this state. @default {all} */
+  state?: JobState;
+  /** Lists only the jobs of this name. @default {all} */
+  name?: string;
+  /** The most jobs to list. @default {100} */
+  limit?: number;
+  /** The last id of the previous page. @default {none} */
+  after?: string;
+}
+
+/**
+ * Options of {@linkcode JobQueue.start}.
+ *
+ * @category Workers
+ */
+export interface JobWorkerOptions {
+  /** The most jobs that this worker runs at once. @default {10} */
+  concurrency?: number;
+  /** The jobs that this worker runs. @default {all that the queue has when the worker starts} */
+  only?: readonly Job<never>[];
+  /**
+   * How long a silent worker keeps its jobs, in milliseconds. It renews its leases three times in
+   * that time, so a handler must not block the event loop for as long.
+   *
+   * @default {30000}
+   */
+  leaseMs?: number;
+  /**
+   * How often to look for jobs that have become due, or of which no notice came, in milliseconds.
+   *
+   * @default {1000}
+   */
+  pollMs?: number;
+  /**
+   * A direct connection to PostgreSQL on which to hear of new jobs, if the database is behind a pooler.
+   *
+   * @default {the worker's database, unless it is behind a pooler or has `prepare: false`}
+   */
+  listenOn?: Database;
+  /** Starts the shutdown when it aborts. @default {none} */
+  signal?: AbortSignal;
+  /**
+   * How long a shutdown waits for running jobs, in milliseconds. Then it aborts their signals, and
+   * takes up to two more seconds to hand them back.
+   *
+   * @default {8000}
+   */
+  shutdownTimeoutMs?: number;
+  /** Gets the errors of jobs and of the database. @default {they go to `console.error()`} */
+  log?: Log;
+  /** Makes a span for each attempt. @default {OpenTelemetry's, for a job that was queued in a trace} */
+  tracer?: Pick<Tracer, "run">;
+}
+
+/**
+ * The counts of a worker.
+ *
+ * @category Workers
+ */
+export interface JobWorkerStats {
+  /** The jobs that are running. */
+  readonly running: number;
+  /** The attempts that have succeeded. */
+  readonly done: number;
+  /** The attempts that have thrown or timed out. */
+  readonly failed: number;
+}
+
+/**
+ * A running worker, as {@linkcode JobQueue.start} returns it.
+ *
+ * @category Workers
+ */
+export interface JobWorker extends AsyncDisposable {
+  /** Resolves when the worker has stopped. */
+  readonly finished: Promise<void>;
+  /** Returns its counts. */
+  stats(): JobWorkerStats;
+  /** Starts no further job, and waits for those that are running, up to `shutdownTimeoutMs`. */
+  close(): Promise<void>;
+}
