@@ -1,11 +1,13 @@
 /** The routes. The stores are passed in, so that each test can have its own. */
 import type { Database } from "@groundwork/orm/core";
+import type { JobQueue } from "@groundwork/orm/jobs";
+import { JsonSchema } from "@groundwork/parser/json";
 import { App, type Context } from "@groundwork/web/app";
 import { bodyLimit, csrf, FormState, session, validate } from "@groundwork/web/middleware";
 import { rateLimit, SlidingLog } from "@groundwork/web/rate-limit";
 import { WebSocketRooms } from "@groundwork/web/websocket";
 import { logIn, signUp } from "./accounts.ts";
-import { addMessage, MAX_MESSAGE_LENGTH } from "./messages.ts";
+import { addMessage, findMessage, MAX_MESSAGE_LENGTH } from "./messages.ts";
 import { BoardPage, LoginPage, MessageItem, ProfilePage } from "./pages.tsx";
 import { findProfile, Profile, saveProfile } from "./profiles.ts";
 
@@ -22,8 +24,18 @@ async function field(c: Pick<Context, "req">, name: string): Promise<string> {
   return typeof value === "string" ? value : "";
 }
 
-export function createApp(kv: Deno.Kv, db: Database) {
+export function createApp(kv: Deno.Kv, db: Database, jobs: JobQueue) {
   const rooms = new WebSocketRooms();
+  const announce = jobs.define("announce_message", {
+    input: JsonSchema.strict({ type: "integer" }),
+    // One at a time, so that the browsers get the messages in order.
+    concurrency: 1,
+    async run(id, job) {
+      const message = await findMessage(job.db, id);
+      rooms.broadcast(EVERYONE, await (<MessageItem message={message} />).toHtml());
+    },
+  });
+
   const attempts = rateLimit(new SlidingLog({ limit: 10, windowMs: 60_000 }));
   const app = new App()
     .use(csrf())
@@ -58,8 +70,7 @@ export function createApp(kv: Deno.Kv, db: Database) {
       return c.text(`A message has 1 to ${MAX_MESSAGE_LENGTH} characters.`, 400);
     }
 
-    const message = await addMessage(db, c.get("session").get("user")!, body);
-    rooms.broadcast(EVERYONE, await (<MessageItem message={message} />).toHtml());
+    await addMessage(db, announce, c.get("session").get("user")!, body);
     return c.redirect("/", 303);
   });
 

@@ -1,4 +1,5 @@
 import { open } from "@groundwork/orm/core";
+import { JobQueue } from "@groundwork/orm/jobs";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { createApp } from "./app.tsx";
 import { prepare } from "./messages.ts";
@@ -12,8 +13,12 @@ async function startBoard() {
   const db = stack.use(open("sqlite::memory:"));
   await prepare(db);
 
+  const jobs = new JobQueue();
+  const app = createApp(kv, db, jobs);
+  stack.use(await jobs.start(db));
+
   const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
-  const server = stack.use(Deno.serve(options, createApp(kv, db).fetch));
+  const server = stack.use(Deno.serve(options, app.fetch));
   return Object.assign(stack, { url: `http://127.0.0.1:${server.addr.port}` });
 }
 
@@ -103,7 +108,7 @@ Deno.test("a message reaches another user as text, until that user logs out", as
   const live = await alan.listen();
 
   await ada.send("/messages", { body: "<i>Hi</i>" });
-  const item = "<li><b>ada</b>: &lt;i&gt;Hi&lt;/i&gt;</li>";
+  const item = '<li id="message-1"><b>ada</b>: &lt;i&gt;Hi&lt;/i&gt;</li>';
   assertEquals(await live.message, item);
   assertStringIncludes((await alan.send("/")).text, item);
 

@@ -1,5 +1,6 @@
 /** The entry point for `deno serve`. Everything that the board stores is in `data/`. */
 import { open } from "@groundwork/orm/core";
+import { JobQueue } from "@groundwork/orm/jobs";
 import { createApp } from "./app.tsx";
 import { prepare } from "./messages.ts";
 
@@ -8,4 +9,8 @@ const kv = await Deno.openKv("data/accounts.kv");
 const db = open("sqlite:data/messages.db");
 await prepare(db);
 
-export default createApp(kv, db) satisfies Deno.ServeDefaultExport;
+const jobs = new JobQueue();
+const app = createApp(kv, db, jobs);
+await jobs.start(db);
+
+export default app satisfies Deno.ServeDefaultExport;

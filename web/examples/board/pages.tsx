@@ -16,14 +16,18 @@ const STYLE = safeCss(`
   li { overflow-wrap: anywhere }
 `);
 
-/** Runs in the browser. The server sends each new message as HTML that it has escaped. */
+/**
+ * Runs in the browser. The server sends each new message as HTML that it has escaped. A job can run
+ * late or twice, so the page may have the message already.
+ */
 const LIVE_UPDATES = safeJs(`
   const status = document.querySelector("#status");
   const socket = new WebSocket("/live");
   socket.onopen = () => status.textContent = "Live";
   socket.onclose = () => status.textContent = "Offline: reload the page";
   socket.onmessage = ({ data }) => {
-    document.querySelector("#messages").insertAdjacentHTML("afterbegin", data);
+    const item = document.createRange().createContextualFragment(data).firstChild;
+    if (!document.getElementById(item.id)) document.querySelector("#messages").prepend(item);
   };
 `);
 
@@ -103,7 +107,7 @@ export function ProfilePage({ form }: { form: FormState }) {
 
 export function MessageItem({ message }: { message: Message }) {
   return (
-    <li>
+    <li id={`message-${message.id}`}>
       <b>{message.author}</b>: {message.body}
     </li>
   );
