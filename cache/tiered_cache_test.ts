@@ -261,3 +261,14 @@ Deno.test("a cache follows `FakeTime`, also one that was made before it", () => 
   time.tick(60_000);
   assertEquals(earlier.get("a"), undefined);
 });
+
+Deno.test("a `TieredCache` refuses a prefix whose keys would run into another's", () => {
+  const cacheOf = (store: Map<string, unknown>, prefix: string) =>
+    new TieredCache(new LruCache({ maxEntries: 9, ttlMs: 100 }), store, { prefix });
+  for (const [one, other] of [["shop1", "shop12"], ["shop12", "shop1"]] as const) {
+    const store = new Map();
+    cacheOf(store, one);
+    assertThrows(() => cacheOf(store, other), TypeError, 'End each prefix with ":"');
+    for (const prefix of [one, "shop2", "sale1:", "sale12:", ""]) cacheOf(store, prefix);
+  }
+});

@@ -15,6 +15,8 @@ const RULES: OptionRules<EventChannelOptions> = {
   maxQueuedBytes: /* @__PURE__ */ integer(0),
 };
 const DEFAULT_MAX_QUEUED_BYTES = 16_777_216;
+/** The channel replaces the `id` of an event that is passed on. */
+const EVENT_FIELDS = ["data", "event", "retryMs", "id"];
 const SEND_RULES = { signal: "signal" } as const;
 
 /**
@@ -64,7 +66,11 @@ export interface EventChannelOptions {
 }
 
 /** Returns the payload of an event, which later changes to its data do not reach. */
-function toPayload({ event, retryMs, data }: Omit<SseEvent, "id">): string {
+function toPayload(given: Omit<SseEvent, "id">): string {
+  if (typeof given !== "object" || Object.keys(given).some((key) => !EVENT_FIELDS.includes(key))) {
+    throw new TypeError("Cannot publish the event: put its content into { data }");
+  }
+  const { event, retryMs, data } = given;
   const fixed: SseEvent = {};
   if (event !== undefined) fixed.event = event;
   if (retryMs !== undefined) fixed.retryMs = retryMs;

@@ -3,6 +3,7 @@ import { isDenoKv, refuseUnopened } from "../../_internal/deno_kv/table.ts";
 import type { DenoKv } from "../../_internal/deno_kv/types.ts";
 import { denoKvTier } from "./_deno_kv_tier.ts";
 import { mapTier, ownTier } from "./_own_tiers.ts";
+import { claimPrefix } from "./_prefixes.ts";
 import type { CacheStore } from "./cache_store.ts";
 import { type CacheDatabase, databaseTier } from "./database_tier.ts";
 import { type RedisStoreClient, redisTier } from "./redis_tier.ts";
@@ -55,6 +56,8 @@ export function chooseTier<K, V>(
 
 /** Takes the keys without a prefix for one local cache, and returns a function that gives them back. */
 export function claimKeys({ owner, prefix }: Placed<never, unknown>, local: object): () => void {
+  const joinsNames = owner instanceof Map || "command" in owner;
+  if (prefix && joinsNames) claimPrefix(owner, prefix);
   if (prefix !== undefined) return () => {};
 
   if ((unprefixed.get(owner) ?? local) !== local) {

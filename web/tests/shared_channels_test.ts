@@ -199,15 +199,15 @@ Deno.test("channels and rooms refuse options that cannot work", async () => {
   const promised = Promise.resolve(backend) as never;
   assertThrows(() => new WebSocketRooms({ backend: promised }), TypeError, "a ChannelBackend");
   const resume = () =>
-    new WebSocketRooms({ backend }).join("a", {} as never, { lastId: undefined });
+    new WebSocketRooms({ backend, name: "n" }).join("a", {} as never, { lastId: undefined });
   assertThrows(resume, TypeError, "needs rooms with frames: true");
   assertThrows(() => new WebSocketRooms({ backend }).broadcast("a", {} as never), TypeError);
 });
 
 ifAllowed.test("`WebSocketRooms` on a backend reach other servers, and skip the sender", async () => {
   await using backend = new MemoryChannelBackend();
-  await using a = serveRooms(new WebSocketRooms({ backend, frames: true }));
-  await using b = serveRooms(new WebSocketRooms({ backend, frames: true }));
+  await using a = serveRooms(new WebSocketRooms({ backend, name: "chat", frames: true }));
+  await using b = serveRooms(new WebSocketRooms({ backend, name: "chat", frames: true }));
   await using ada = await connectWebSocket(a.url, { compression: false });
   await using bob = await connectWebSocket(b.url, { compression: false });
   await using eve = await connectWebSocket(b.url);
@@ -352,4 +352,41 @@ ifAllowed.test("a member that does not read is cut off by its socket's `maxBuffe
   }
   assertEquals(healthy.isOpen, true);
   for (const socket of [stuck, slow, reading]) socket.terminate();
+});
+
+ifAllowed.test("without a backend, a socket gets its messages in the order of the calls", async () => {
+  await using server = serveSockets("ours");
+  const rooms = new WebSocketRooms();
+  const [client, member] = await server.connect();
+  for (const room of ["all", "ada"]) rooms.join(room, member);
+
+  rooms.broadcast("all", "1");
+  rooms.broadcast("ada", "2");
+  member.send("3");
+  rooms.broadcast("all", "4");
+  member.close();
+  assertEquals(await Array.fromAsync(client), ["1", "2", "3", "4"]);
+  await member.closed;
+});
+
+Deno.test("rooms are not merged by accident", async () => {
+  await using backend = new MemoryChannelBackend();
+  const rooms = new WebSocketRooms({ backend });
+  assertThrows(() => new WebSocketRooms({ backend }), TypeError, "without a name");
+  new WebSocketRooms({ backend, name: "" });
+
+  for (const room of [{ id: 1 }, undefined, NaN] as never[]) {
+    assertThrows(() => rooms.join(room, {} as never), TypeError, "room");
+    assertThrows(() => rooms.broadcast(room, "Hello"), TypeError, "room");
+    await assertRejects(() => rooms.send(room, "Hello"), TypeError, "room");
+  }
+  await rooms.send(7 as never, "Hello");
+});
+
+Deno.test("`EventChannel` refuses an event whose content would not be sent", async () => {
+  const channel = new EventChannel();
+  for (const event of [{ price: 3 }, "Hello", 3, { event: "sale", price: 3 }] as never[]) {
+    assertThrows(() => channel.publish(event), TypeError, "data");
+    await assertRejects(() => channel.send(event), TypeError, "data");
+  }
 });

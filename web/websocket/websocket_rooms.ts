@@ -3,6 +3,7 @@ import type { ChannelBackend } from "../../_internal/channels/types.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { onAbort } from "../../_internal/sync/wait_list.ts";
 import { privateChannel } from "../memory_channel_backend.ts";
+import { DirectBackend } from "./_direct_backend.ts";
 import { toPayload } from "./_room_formats.ts";
 import { RoomMember } from "./_room_member.ts";
 import type { WebSocketConnection } from "./websocket_connection.ts";
@@ -32,7 +33,8 @@ export interface WebSocketRoomsOptions {
    */
   frames?: boolean;
   /**
-   * Keeps these rooms apart from others in the same backend. It is refused without a backend.
+   * Keeps these rooms apart from others in the same backend. It is refused without a backend, and
+   * required for all instances on a backend but one.
    *
    * @default {""}
    */
@@ -75,13 +77,45 @@ interface Membership {
   readonly stopWatching: (() => void) | undefined;
 }
 
+/** The backends that have rooms without a name. */
+const withUnnamed = new WeakSet<ChannelBackend>();
+
+/** Returns the backend of new rooms, and their name in it. */
+function placeOf(
+  { backend, name, frames }: WebSocketRoomsOptions,
+): { backend: ChannelBackend; name?: string } {
+  if (backend === undefined) {
+    if (name !== undefined) {
+      throw new TypeError('Cannot use WebSocketRooms: "name" needs a backend');
+    }
+    return frames ? privateChannel() : { backend: new DirectBackend() };
+  }
+  if (name !== undefined) return { backend, name };
+
+  if (withUnnamed.has(backend)) {
+    throw new TypeError(
+      "Cannot use WebSocketRooms: others use this backend without a name, so the two would get " +
+        `each other's messages. Pass { name: "NAME" }, or { name: "" } to share them`,
+    );
+  }
+  withUnnamed.add(backend);
+  return { backend };
+}
+
+/** Returns a room's name. As text, all objects would be one room. */
+function nameOf(room: unknown): string {
+  if (typeof room === "string") return room;
+  if (typeof room === "bigint" || Number.isFinite(room)) return String(room);
+  throw new TypeError(`Cannot use a room of the type ${typeof room}: pass its name or its id`);
+}
+
 /**
  * Named groups of WebSockets. A socket leaves its rooms when it closes, and a room exists while it has
  * members. A slow member holds up nobody: its own `maxBufferedBytes` cuts it off.
  *
  * A message reaches those who were members when it was sent, even if they leave or are closed right
- * afterwards. With a `backend`, it reaches the members in all processes, in one order. With `frames`,
- * a client that connects again can get what it missed.
+ * afterwards. With a `backend`, it reaches the members in all processes, in one order for each
+ * room. With `frames`, a client that connects again can get what it missed.
  *
  * @example
  * ```ts
@@ -107,19 +141,13 @@ export class WebSocketRooms {
   /** Makes rooms without members. */
   constructor(options: WebSocketRoomsOptions = {}) {
     options = checkOptions("WebSocketRooms", options, RULES);
-    const isPrivate = options.backend === undefined;
-    if (isPrivate && options.name !== undefined) {
-      throw new TypeError('Cannot use WebSocketRooms: "name" needs a backend');
-    }
     this.#hasFrames = options.frames ?? false;
     this.#maxQueued = options.maxQueued ?? Infinity;
 
-    const { backend, name = "" } = isPrivate ? privateChannel() : options;
-    // Only a client that resumes and another process read the history.
-    const isHistoryRead = this.#hasFrames || !isPrivate;
-    this.#publisher = new Publisher(backend!, {
+    const { backend, name = "" } = placeOf(options);
+    this.#publisher = new Publisher(backend, {
       messages: options.history ?? DEFAULT_HISTORY.messages,
-      bytes: isHistoryRead ? options.historyBytes ?? DEFAULT_HISTORY.bytes : 0,
+      bytes: options.historyBytes ?? DEFAULT_HISTORY.bytes,
     });
     this.#prefix = `rooms:${encodeURIComponent(name)}:`;
   }
@@ -131,7 +159,7 @@ export class WebSocketRooms {
 
   /** This process's sockets in a room. */
   members(room: string): ReadonlySet<WebSocketConnection> {
-    return this.#members.get(room) ?? new Set();
+    return this.#members.get(nameOf(room)) ?? new Set();
   }
 
   /**
@@ -164,6 +192,7 @@ export class WebSocketRooms {
       signal?: AbortSignal;
     } = {},
   ): void {
+    room = nameOf(room);
     const { lastId, signal } = checkOptions("join()", options, JOIN_RULES);
     // The first connection has no id yet, and its client expects frames all the same.
     if ("lastId" in options && !this.#hasFrames) {
@@ -194,6 +223,7 @@ export class WebSocketRooms {
 
   /** Takes a socket out of a room. It still gets the messages that were sent before. */
   leave(room: string, socket: WebSocketConnection): void {
+    room = nameOf(room);
     const rooms = this.#joined.get(socket);
     const membership = rooms?.get(room);
     rooms?.delete(room);
@@ -227,7 +257,7 @@ export class WebSocketRooms {
    */
   broadcast(room: string, message: WebSocketMessage, options: BroadcastOptions = {}): number {
     const { except } = checkOptions("broadcast()", options, BROADCAST_RULES);
-    this.#publisher.publish(this.#prefix + room, toPayload(message, except));
+    this.#publisher.publish(this.#prefix + nameOf(room), toPayload(message, except));
 
     const members = this.members(room);
     return members.size - (except !== undefined && members.has(except) ? 1 : 0);
@@ -253,7 +283,7 @@ export class WebSocketRooms {
     options: BroadcastOptions = {},
   ): Promise<void> {
     const { except } = checkOptions("send()", options, BROADCAST_RULES);
-    await this.#publisher.send(this.#prefix + room, toPayload(message, except));
+    await this.#publisher.send(this.#prefix + nameOf(room), toPayload(message, except));
   }
 
   /**

@@ -1,0 +1,35 @@
+/** Keeps one prefix from running into another, where a key's name follows it directly. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
+
+/** A character after which nothing shows where a prefix ends. */
+const IN_WORD = /[\p{L}\p{N}]/gu;
+
+interface Prefixes {
+  readonly whole: Set<string>;
+  /** A prefix for each beginning that ends within a word. */
+  readonly byBeginning: Map<string, string>;
+}
+
+const prefixesOf = new WeakMap<object, Prefixes>();
+
+/** Notes a store's prefix. Refuses `shop1` beside `shop12`, whose keys 23 and 3 would be the same. */
+export function claimPrefix(store: object, prefix: string): void {
+  const { whole, byBeginning } = getOrInsert(
+    prefixesOf,
+    store,
+    (): Prefixes => ({ whole: new Set(), byBeginning: new Map() }),
+  );
+  const beginnings = [...prefix.matchAll(IN_WORD)]
+    .map(({ 0: character, index }) => prefix.slice(0, index + character.length))
+    .filter((beginning) => beginning !== prefix);
+  const rival = byBeginning.get(prefix) ?? beginnings.find((beginning) => whole.has(beginning));
+  if (rival !== undefined) {
+    throw new TypeError(
+      `Cannot use TieredCache: the prefixes "${prefix}" and "${rival}" would share keys. ` +
+        'End each prefix with ":"',
+    );
+  }
+
+  whole.add(prefix);
+  for (const beginning of beginnings) byBeginning.set(beginning, prefix);
+}
