@@ -89,3 +89,6 @@ export function writeFixed64(bytes: Uint8Array, at: number, value: number): void
   writeFixed32(bytes, at, value >>> 0);
   writeFixed32(bytes, at + 4, Math.floor(value / 0x1_0000_0000));
 }
+
+/** The longest key. */
+export const MAX_KEY: number = 2 ** 20;

@@ -72,7 +72,7 @@ import type {
 } from "./operation.ts";
 import { Watchers } from "./engine/watchers.ts";
 import type { Snapshot } from "./snapshot.ts";
-import type { Transaction, TransactionOptions } from "./transaction.ts";
+import { end, Transaction, type TransactionOptions } from "./transaction.ts";
 import { TransactionManager } from "./transactions/transaction_manager.ts";
 
 const MIB = 2 ** 20;
@@ -888,6 +888,33 @@ export class Database implements AsyncDisposable {
       throw new DatabaseOptionsError("A transaction is a function that reads and writes");
     }
     return await this.#transactions.run(options as TransactionOptions | undefined ?? {}, run);
+  }
+
+  /**
+   * @internal Runs a synchronous function as a transaction, which can have no conflict, and commits
+   * it at once. A failed write throws from this call or from `drainSync()`, which must follow in the
+   * same tick.
+   */
+  transactionSync<T>(run: (transaction: Transaction) => T): T {
+    const transaction = new Transaction(
+      this,
+      { isolation: "snapshot" },
+      this.#engine.options.clock,
+    );
+    let result: T;
+    try {
+      result = run(transaction);
+    } catch (error) {
+      end(transaction);
+      throw error;
+    }
+    this.#engine.writeSync(end(transaction).writes.operations());
+    return result;
+  }
+
+  /** @internal Hands the commits of `transactionSync()` to the operating system, or throws. */
+  drainSync(): void {
+    this.#engine.drainSync();
   }
 
   /**

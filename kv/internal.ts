@@ -1,8 +1,16 @@
 /** The parts of `kv` that other units of the package use. Users cannot import this file. */
-export { compareBytes, EMPTY, readFixed32, readFixed64, textOf, writeFixed64 } from "./_bytes.ts";
+export {
+  compareBytes,
+  EMPTY,
+  MAX_KEY,
+  readFixed32,
+  readFixed64,
+  textOf,
+  writeFixed64,
+} from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";
 export { after } from "./reads/range.ts";
-export { unescapeBytes } from "./escape.ts";
+export { escapeBytes, unescapeBytes } from "./escape.ts";

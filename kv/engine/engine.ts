@@ -725,6 +725,21 @@ export class Engine {
     return turn === undefined ? done : done.then(() => turn);
   }
 
+  /** Makes a batch visible. Call `drainSync()` in the same tick: nobody else hears of a failure. */
+  writeSync(given: readonly Operation[]): void {
+    this.writable();
+    const operations = prepare(this, given);
+    const size = sizeOfBatch(operations, this.ttl);
+    if (operations.length > 0) this.#commit(operations, operations.length, size);
+  }
+
+  /** Hands all batches to the operating system, or throws. */
+  drainSync(): void {
+    this.writable();
+    this.guard("a write", () => this.drainLog(), true);
+    this.recordWritten();
+  }
+
   #commit(operations: readonly CommittedOperation[], count: number, size: number): void {
     this.compactor.pace(size);
     this.#makeRoom(size);

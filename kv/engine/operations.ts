@@ -1,7 +1,7 @@
 /** What happens to operations before they are written: limits, lifetimes, deletions of ranges. */
 import { checkOptions, checkValue } from "../../_internal/options.ts";
 import { POLICY, PUT_RULES, RANGE_RULES } from "../_arguments.ts";
-import { EMPTY, textOf } from "../_bytes.ts";
+import { EMPTY, MAX_KEY, textOf } from "../_bytes.ts";
 import { boundsOf, isBounded } from "../reads/range.ts";
 import type { KeyRange } from "../iterator.ts";
 import type { Engine } from "./engine.ts";
@@ -17,8 +17,7 @@ import type {
   PutOptions,
 } from "../operation.ts";
 
-/** The longest key. */
-export const MAX_KEY: number = 2 ** 20;
+export { MAX_KEY };
 /** The longest value. */
 export const MAX_VALUE: number = 2 ** 30;
 /** The largest batch, with 16 bytes for each operation. */
