@@ -1,5 +1,7 @@
 /** Commands as this user runs them, for help, errors and pages. */
 
+const CLONE_TASK = "deno task groundwork";
+
 let typedProgram: string | undefined;
 let standInName: string | undefined;
 
@@ -22,13 +24,21 @@ export function isUnderGroundwork(): boolean {
 export function programName(): string {
   if (typedProgram !== undefined) return typedProgram;
   if (!import.meta.url.startsWith("file:")) return "deno run -A jsr:@groundwork/std/cli";
-  if (import.meta.url.endsWith(".ts")) return "deno task groundwork";
+  if (import.meta.url.endsWith(".ts")) return CLONE_TASK;
   return "Deno" in globalThis ? "deno run -A npm:@groundwork/std/cli" : "npx groundwork";
 }
 
 /** Returns a command that can be pasted: `npx groundwork redis serve` for `redis serve`. */
 export function commandLine(words: string): string {
   return `${programName()} ${words}`.trimEnd();
+}
+
+/** Like {@linkcode commandLine}, for a library's error: its user's program is not in the clone that has the task. */
+export function portableCommandLine(words: string): string {
+  if (isUnderGroundwork() || programName() !== CLONE_TASK) return commandLine(words);
+  const config = decodeURI(new URL(import.meta.url).pathname)
+    .replace(/_internal\/cli\/[^/]+$/, "deno.json");
+  return `deno task --config ${config} groundwork ${words}`;
 }
 
 /** Returns a command of the program that runs, for its help. That program may be a stand-in. */
