@@ -16,6 +16,7 @@ export {
 export { replaceLog } from "./storage/replace_log.ts";
 export { Roster, UNKNOWN } from "./replica/roster.ts";
 export { SnapshotFiles } from "./storage/snapshot_files.ts";
+export { StateFolder } from "./storage/state_folder.ts";
 export { readWalOwner, type WalMetadata, WalReader } from "./storage/wal_reader.ts";
 export { decodeConfChange, encodeConfChange } from "./conf_change.ts";
 export { type Disk, type DiskFile, RealDisk } from "./disk.ts";

@@ -9,7 +9,7 @@
  * - {@linkcode RaftError} tells whether a failed write may have happened.
  * - {@linkcode MemoryNetwork} connects members in one process, for tests.
  *
- * `raft/core` has the protocol alone, without clock or I/O. Left out: many groups on shared connections.
+ * `raft/kv` has a ready-made state machine on disk. `raft/core` has the protocol alone, without clock or I/O. Left out: many groups on shared connections.
  *
  * @example
  * ```ts
@@ -45,10 +45,11 @@ export {
   type RecoverClusterOptions,
   type RecoveryReport,
 } from "./recover_cluster.ts";
-export { repairLog, type RepairLogOptions } from "./repair_log.ts";
+export { repairLog } from "./repair_log.ts";
 export { restoreBackup, type RestoreBackupOptions } from "./restore_backup.ts";
 export type {
   DurableStateMachine,
+  OpenContext,
   SnapshotPosition,
   StateExport,
   StateMachine,
@@ -80,6 +81,7 @@ export type {
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
+export type { FileSystem, StorageFile, StorageLock } from "../_internal/disk/file_system.ts";
 export type { LogEntry } from "../_internal/log.ts";
 export type { Clock, Timer } from "../_internal/time.ts";
 export type { RpcStream } from "../rpc/core/internal.ts";

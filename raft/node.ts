@@ -17,7 +17,8 @@ import { absolutePath } from "../_internal/platform.ts";
 import { AddressBook } from "./network/address_book.ts";
 import { checkChange } from "./network/check_change.ts";
 import { encodeBackup } from "./storage/backup_file.ts";
-import { withAdvice } from "./storage/damage.ts";
+import { withAdvice, withDiskPath } from "./storage/damage.ts";
+import { refuseUnfinished } from "./storage/data_folder.ts";
 import { Deadline, type LateCode, type OperationOptions } from "./replica/deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
 import { diskFullError, inDoubt, RaftError, removedError } from "./errors.ts";
@@ -44,7 +45,7 @@ import {
 import { MEMBER_ID, OPERATION_RULES, POLICY } from "./_options.ts";
 import { Outbox } from "./network/outbox.ts";
 import { type Outcome, type Position, Replica } from "./replica/replica.ts";
-import { isDurable, lackOf, type Lifecycle, lifecycleOf } from "./replica/machine_checks.ts";
+import { isDurable } from "./replica/machine_checks.ts";
 import {
   assertReachable,
   entryOf,
@@ -56,7 +57,7 @@ import { Requests } from "./replica/requests.ts";
 import { Responder } from "./replica/responder.ts";
 import { SnapshotTransfer } from "./replica/snapshot_transfer.ts";
 import { SnapshotPacer } from "./replica/snapshot_pacer.ts";
-import { chunksOf } from "./replica/snapshot_stream.ts";
+import { chunksOf, exportState } from "./replica/snapshot_stream.ts";
 import type { DurableStateMachine, SnapshotPosition } from "./state_machine.ts";
 import { RpcTransport } from "./rpc_transport.ts";
 import type { Transport } from "./transport.ts";
@@ -182,7 +183,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly #options: RaftNodeOptions<Result>;
   /** The state machine, if it has storage of its own. */
   readonly #durable: DurableStateMachine<Result> | undefined;
-  readonly #lifecycle: Lifecycle | undefined;
   readonly #pacer: SnapshotPacer | undefined;
   readonly #clock: Clock;
   /** That of `start()`, for the functions in the options. */
@@ -233,7 +233,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#finish.promise.catch(() => {});
-    this.#lifecycle = lifecycleOf(stateMachine);
     if (isDurable(stateMachine)) this.#durable = stateMachine;
     else this.#pacer = this.#createPacer();
 
@@ -301,7 +300,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Opens the log, restores the state machine and begins to listen. A leader may not be known yet.
    *
    * Rejects with a `RaftError`: `corrupted` where files are damaged, `wrong_member` and `wrong_cluster`
-   * where they belong to others, `locked` where another process has them, `invalid_argument`.
+   * where they belong to others, `locked` where another process has them, `disk` if the disk is full,
+   * `invalid_argument`.
    *
    * Some problems with the data folder are detected only after contact with other members. The node
    * then stops, and `finished` rejects: with `wrong_member` if it has lost the data that it once
@@ -332,11 +332,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const lack = lackOf(this.#options.stateMachine);
-    if (lack !== undefined) {
-      this.#alert("warn", `${lack}. The member will fail when it needs a missing method`);
-    }
-
     try {
       await this.#open();
       await new Promise<void>((resolve) => this.#identity.start(resolve));
@@ -356,7 +351,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       const error = this.#failure ?? thrown;
       await this.#stop();
       const { dataDir } = this.#options;
-      throw withAdvice(error, dataDir && absolutePath(dataDir));
+      if (dataDir === undefined) throw error;
+      const directory = absolutePath(dataDir);
+      throw withDiskPath(withAdvice(error, directory), "start a member in", directory);
     }
     this.#timer = this.#clock.every(this.#tickMs, () => this.#tick());
     // A single voter need not wait for an election timeout.
@@ -393,7 +390,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Why nothing can be written at the moment, such as a full disk. */
   get diskError(): Error | undefined {
-    return this.#replica.diskError ?? this.#lifecycle?.diskError;
+    return this.#replica.diskError ?? this.#durable?.diskError;
   }
 
   /** Whether a member was heard from within the longest election timeout. Only a leader hears from all. */
@@ -506,6 +503,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     // A machine with its own storage only has to sync it, so it can afford to keep less of the log in memory.
     const { snapshotBytes = (this.#durable ? 8 : 64) * 2 ** 20 } = this.#options;
     const directory = dataDir === undefined ? undefined : absolutePath(dataDir);
+    if (directory !== undefined) refuseUnfinished(disk, directory);
     const file = directory === undefined ? undefined : new IdentityFile(disk, directory);
     const isLogNew = directory === undefined ||
       !WriteAheadLog.exists(disk, `${directory}/member/wal`);
@@ -546,8 +544,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         sendSavedSnapshot: this.#durable ? undefined : (sent) => this.#snapshots.send(sent, true),
         snapshotFailed: (error) =>
           this.#alert("error", `snapshot() has failed, trying again: ${error.message}`, error),
-        strict: this.#options.strict === true,
-        warn: (message) => this.#alert("warn", message),
         failed: (error) => this.#fail(error),
         changed: () => this.#changed(),
         membersChanged: (entry, before, after) => {
@@ -856,7 +852,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /**
    * Returns a backup with all that was committed before the call, for {@linkcode restoreBackup}.
-   * It needs a quorum. Read the stream to its end, or cancel it. `timeoutMs` is 60,000 by default,
+   * It needs a quorum, but no room on the member's disk. Read the stream to its end, or cancel it. `timeoutMs` is 60,000 by default,
    * and does not cover the reading.
    *
    * Rejects like {@linkcode readIndex} and {@linkcode snapshot}.
@@ -876,18 +872,27 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async backup(options: OperationOptions = {}): Promise<ReadableStream<Uint8Array>> {
     using deadline = this.#longDeadline("RaftNode.backup()", options);
     await this.#read(deadline);
-    if (this.#durable !== undefined) {
-      this.#assertOpen();
-      return encodeBackup(
-        { ...this.#replica.position, isDurable: true },
-        this.#durable.exportState(),
-      );
+    if (this.#durable === undefined && await this.#trySnapshot(deadline)) {
+      const newest = this.#replica.storage.snapshot()!;
+      const data = await this.#replica.readSnapshot(newest);
+      return encodeBackup({ ...newest, isDurable: false }, chunksOf(data));
     }
 
-    await this.#snapshot(deadline);
-    const newest = this.#replica.storage.snapshot()!;
-    const data = await this.#replica.readSnapshot(newest);
-    return encodeBackup({ ...newest, isDurable: false }, chunksOf(data));
+    this.#assertOpen();
+    const header = { ...this.#replica.position, isDurable: this.#durable !== undefined };
+    return encodeBackup(header, await exportState(this.#options.stateMachine, this.#replica));
+  }
+
+  /** Saves a snapshot, for which a slow leader first hands over. Returns false if the disk has no room for it. */
+  async #trySnapshot(deadline: Deadline): Promise<boolean> {
+    if (this.diskError !== undefined) return false;
+    try {
+      await this.#snapshot(deadline);
+      return true;
+    } catch (error) {
+      if (error instanceof RaftError && error.code === "disk") return false;
+      throw error;
+    }
   }
 
   #longDeadline(owner: string, options: OperationOptions): Deadline {
@@ -961,7 +966,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Rejects like {@linkcode propose}; with `invalid_argument` for an unknown type, an id out of
    * range, a malformed address or a new voter whose address the transport lacks; and with
    * `invalid_change` where the change does not fit. That includes a voter at the address of another
-   * running member, and with `strict`, the removal or update of an id that never was a member.
+   * running member, and the removal or update of an id that never was a member.
    *
    * Start new voters first. After `outcome_unknown`, keep the old voters running until
    * `status().members` shows the new `voters` and no `votersOutgoing`.
@@ -1006,7 +1011,6 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       // A transport of the program's own may reach several members through one address.
       addresses: () =>
         this.#transport instanceof RpcTransport ? this.#addressBook.addresses : new Map(),
-      isStrict: this.#options.strict === true,
       wasRemoved: (id) => this.#identity.roster.seats.get(id)?.isRemoved ?? false,
       catchUp: () => this.#read(deadline),
       isRunning: (id) => this.#isRunning(id, deadline),
@@ -1372,10 +1376,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     await this.#transport.close();
     await this.#identity?.close();
     await this.#snapshots.idle();
-    if (this.#lifecycle !== undefined) {
-      await (async () => await this.#lifecycle!.close?.())().catch((error) =>
-        this.#failure ??= error
-      );
+    try {
+      await this.#durable?.close();
+    } catch (error) {
+      this.#failure ??= error as Error;
     }
     await this.#disk?.idle?.();
     if (this.#failure === undefined) this.#finish.resolve();

@@ -4,6 +4,7 @@ import type { Clock } from "../_internal/time.ts";
 import { MEMBER_ID, MEMBERS, PATH, requiring } from "./_options.ts";
 import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
+import { lackOf } from "./replica/machine_checks.ts";
 import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
 import type { Transport } from "./transport.ts";
 import type { TransportTls } from "./transport_tls.ts";
@@ -121,12 +122,6 @@ export interface RaftNodeOptions<Result> {
    */
   leaseReads?: boolean;
   /**
-   * Refuses two likely mistakes. The member stops if `apply()` returns fewer results than entries,
-   * and `changeMembership()` rejects the removal or update of an id that never was a member.
-   * Default: false.
-   */
-  strict?: boolean;
-  /**
    * Selects the preferred leaders, for example by region. Any other leader hands over to a
    * preferred voter that is up to date. Default: no preference.
    */
@@ -166,7 +161,6 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   maxUncommittedBytes: "nonNegative",
   maxProposalBytes: "positive",
   leaseReads: "boolean",
-  strict: "boolean",
   isPreferredLeader: "function",
   transport: "object",
   // The transport checks it, so that `null` is refused and does not mean plain text.
@@ -190,6 +184,8 @@ export function checkNodeOptions<Result>(given: RaftNodeOptions<Result>): RaftNo
   if (options.tls !== undefined && options.transport !== undefined) {
     invalid("tls is for the default transport; give it to your RpcTransport instead");
   }
+  const lack = lackOf(options.stateMachine);
+  if (lack !== undefined) invalid(lack);
   if (!join && !members.has(id)) invalid(`member ${id} is not among the members`);
   if (electionMs < 2 * heartbeatMs) {
     invalid(`electionMs (${electionMs}) must be at least twice heartbeatMs (${heartbeatMs})`);

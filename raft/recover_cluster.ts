@@ -9,6 +9,7 @@ import { RaftError } from "./errors.ts";
 import { Membership } from "./protocol/membership.ts";
 import { Roster, UNKNOWN } from "./replica/roster.ts";
 import { unlessDamaged } from "./storage/damage.ts";
+import { markRewritten } from "./storage/data_folder.ts";
 import { IdentityFile, type StoredIdentity } from "./storage/identity_file.ts";
 import { DurableLogStore } from "./storage/log_store.ts";
 import { lockForRepair, readRemains, replaceMember } from "./storage/remains.ts";
@@ -60,13 +61,14 @@ export interface RecoveryReport {
 /**
  * Brings back a cluster that has lost its quorum for good. The stopped member in `dataDir` becomes
  * the only voter, with every entry that its log has. Start it as before, and add new members with
- * empty folders. The old files are moved aside.
+ * empty folders. The old files are moved aside. A `DurableStateMachine` keeps all that it has
+ * applied, and the log goes on beyond that.
  *
  * **Acknowledged writes that had not reached this member are lost.** Recover only one survivor, and
  * keep the other old members stopped. The recovered cluster ignores them, but a majority of them
  * would go on as a second cluster.
  *
- * Rejects with a `RaftError`: `locked` while the member runs, `invalid_argument` for a folder
+ * Rejects with a `RaftError`: `locked` while the member runs, `disk` if the disk is full, `invalid_argument` for a folder
  * without a member's log, and `corrupted` if the log does not continue a sound snapshot.
  *
  * @example
@@ -113,6 +115,7 @@ export async function recoverCluster(
   const identity = newIdentity(survivor.identity, report);
 
   const keptIn = await replaceMember(dataDir, async (directory) => {
+    await markRewritten(disk, directory);
     const place = { disk, directory, metadata, segmentBytes: SEGMENT_BYTES };
     const store = (await promisify(DurableLogStore.open)(place))!;
     using _store = { [Symbol.dispose]: () => store.close() };
@@ -191,7 +194,12 @@ function warningsOf(
         "then. Recover another member if there is one.",
     );
   }
-  if (isDamaged) warnings.push(`The log is damaged. What it had after entry ${lastIndex} is lost.`);
+  if (isDamaged) {
+    warnings.push(
+      `The log is damaged. What it had after entry ${lastIndex} is lost, unless a durable state ` +
+        "machine has applied it.",
+    );
+  }
   if (commitIndex < lastIndex) {
     warnings.push(
       `Entries ${commitIndex + 1} to ${lastIndex} were not known to be committed. They take ` +

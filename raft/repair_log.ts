@@ -1,8 +1,9 @@
 import { promisify } from "node:util";
-import { commandLine } from "../_internal/cli/command_name.ts";
-import { checkOptions, checkValue, integer } from "../_internal/options.ts";
+import { portableCommandLine } from "../_internal/cli/command_name.ts";
+import { checkValue } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { unlessDamaged } from "./storage/damage.ts";
+import { markRewritten } from "./storage/data_folder.ts";
 import { membersOf } from "./replica/identity.ts";
 import { IdentityFile } from "./storage/identity_file.ts";
 import { DurableLogStore } from "./storage/log_store.ts";
@@ -18,20 +19,7 @@ import { SnapshotFiles } from "./storage/snapshot_files.ts";
 import { SEGMENT_BYTES } from "./storage/wal.ts";
 import { decodeConfChange } from "./conf_change.ts";
 import { RealDisk } from "./disk.ts";
-import { type Entry, type MemberId, NO_BYTES, NO_MEMBER, type Snapshot } from "./types.ts";
-
-/**
- * Options of {@linkcode repairLog}.
- *
- * @category Disk and repair
- */
-export interface RepairLogOptions {
-  /**
-   * The last entry that a `DurableStateMachine` has in its own storage. The log is filled up to there with empty
-   * entries, or the machine would skip new proposals. Default: 0.
-   */
-  appliedIndex?: number;
-}
+import { type Entry, type MemberId, NO_MEMBER, type Snapshot } from "./types.ts";
 
 function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[]): Set<MemberId> {
   const members = new Set(snapshot && membersOf(snapshot.confState));
@@ -45,9 +33,10 @@ function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[])
 
 /**
  * Makes the damaged `dataDir` of a `RaftNode` that is alone in its group usable again. It keeps the newest sound
- * snapshot and the entries that follow it without a gap; later ones are lost. The old files are moved aside.
+ * snapshot and the entries that follow it without a gap; later ones are lost, unless a
+ * `DurableStateMachine` has applied them. The old files are moved aside.
  *
- * Rejects with a `RaftError`: `locked` while the node runs, and `invalid_argument` for one member of several,
+ * Rejects with a `RaftError`: `locked` while the node runs, `disk` if the disk is full, and `invalid_argument` for one member of several,
  * which must be replaced instead.
  *
  * @example
@@ -75,12 +64,7 @@ function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[])
  *
  * @category Disk and repair
  */
-export async function repairLog(
-  dataDir: string,
-  options: RepairLogOptions = {},
-): Promise<RaftRepairReport> {
-  const rules = { appliedIndex: integer(0) };
-  const { appliedIndex = 0 } = checkOptions("repairLog()", options, rules, POLICY);
+export async function repairLog(dataDir: string): Promise<RaftRepairReport> {
   dataDir = absolutePath(checkValue("repairLog()", "dataDir", dataDir, PATH, POLICY));
   const disk = new RealDisk();
   using _lock = lockForRepair(disk, dataDir);
@@ -91,7 +75,7 @@ export async function repairLog(
   const seats = unlessDamaged(() => new IdentityFile(disk, dataDir).read())?.roster.seats ?? [];
   const count = Math.max(members.size, [...seats].filter(([, seat]) => !seat.isRemoved).length);
   if (count > 1) {
-    const command = `${commandLine("raft recover")} ${dataDir}`;
+    const command = `${portableCommandLine("raft recover")} ${dataDir}`;
     throw notAlone(
       dataDir,
       count,
@@ -101,18 +85,16 @@ export async function repairLog(
 
   const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0;
   const term = Math.max(remains.term, entries.at(-1)?.term ?? snapshot?.term ?? 0) + 1;
-  for (let index = lastIndex + 1; index <= appliedIndex; index++) {
-    entries.push({ index, term, type: "EntryNormal", data: NO_BYTES });
-  }
   const keptIn = await replaceMember(dataDir, async (directory) => {
+    await markRewritten(disk, directory);
     const [memberId] = members;
     // With nothing left, the member founds its group again.
-    if (memberId === undefined) return disk.makeDirectory(`${directory}/member`);
+    if (memberId === undefined) return;
     const metadata = { ...remains.metadata, memberId };
     const place = { disk, directory, metadata, segmentBytes: SEGMENT_BYTES };
     const store = (await promisify(DurableLogStore.open)(place))!;
     using _store = { [Symbol.dispose]: () => store.close() };
-    const state = { term, vote: NO_MEMBER, commit: Math.max(lastIndex, appliedIndex) };
+    const state = { term, vote: NO_MEMBER, commit: lastIndex };
     if (snapshot !== undefined) {
       await promisify(store.saveSnapshot.bind(store))(snapshot);
       store.replaceLog(snapshot, state);

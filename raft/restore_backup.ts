@@ -1,16 +1,20 @@
 import * as fs from "node:fs";
 import { promisify } from "node:util";
+import { RealFileSystem } from "../_internal/disk/file_system.ts";
+import { moveToLost } from "../_internal/disk/lost_folder.ts";
 import { checkOptions, checkValue, type OptionRules } from "../_internal/options.ts";
 import { absolutePath, syncFolder } from "../_internal/platform.ts";
 import { MEMBER_ID, MEMBERS, PATH, POLICY, requiring } from "./_options.ts";
 import { RealDisk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import { originOf } from "./replica/identity.ts";
-import { isDurable, lackOf } from "./replica/machine_checks.ts";
+import { isDurable, lackOf, openMachine } from "./replica/machine_checks.ts";
 import { Roster, UNKNOWN } from "./replica/roster.ts";
 import { importState, joinChunks } from "./replica/snapshot_stream.ts";
 import type { DurableStateMachine, SnapshotPosition, StateMachine } from "./state_machine.ts";
 import { type BackupSource, stateOf, verifyBackup } from "./storage/backup_file.ts";
+import { withDiskPath } from "./storage/damage.ts";
+import { MACHINE, RESTORING } from "./storage/data_folder.ts";
 import { IdentityFile } from "./storage/identity_file.ts";
 import { replaceLog } from "./storage/replace_log.ts";
 import { EMPTY_CONF_STATE, type MemberId } from "./types.ts";
@@ -52,9 +56,9 @@ const RULES: OptionRules<RestoreBackupOptions> = {
  * the same backup with the same `members` for each member, and then start them. They ignore the
  * members of the old cluster, and have another {@linkcode RaftNode.epoch}.
  *
- * Rejects with a `RaftError`: `corrupted` if the backup is damaged or has bytes after its end, and
- * `invalid_argument` if the folder has a member's data, or the backup is of the other kind of state
- * machine.
+ * Rejects with a `RaftError`: `corrupted` if the backup is damaged or has bytes after its end, `disk`
+ * if the disk is full, and `invalid_argument` if the folder has a member's data, or the backup is of the other kind of state
+ * machine. A member refuses to start on the folder of a restore that did not finish.
  *
  * @example
  * ```ts
@@ -109,6 +113,17 @@ function refuse(reason: string): never {
 
 async function restore(
   read: BackupSource,
+  options: RestoreBackupOptions,
+): Promise<SnapshotPosition> {
+  try {
+    return await buildMember(read, options);
+  } catch (error) {
+    throw withDiskPath(error, "restore the backup into", absolutePath(options.dataDir));
+  }
+}
+
+async function buildMember(
+  read: BackupSource,
   { dataDir, id, members, clusterId = 1n, stateMachine }: RestoreBackupOptions,
 ): Promise<SnapshotPosition> {
   const { index, term, crc, isDurable: wasDurable } = await verifyBackup(read);
@@ -123,11 +138,13 @@ async function restore(
   if (disk.list(directory).includes("member")) refuse(`${directory} has the data of a member`);
 
   // The files are built aside, so that a restore which is cut short leaves no empty log to start on.
-  const newDir = `${directory}/restoring`;
-  fs.rmSync(newDir, { recursive: true, force: true });
+  const newDir = `${directory}/${RESTORING}`;
+  disk.makeDirectory(newDir);
+  for (const name of disk.list(newDir)) fs.rmSync(`${newDir}/${name}`, { recursive: true });
+
   const voters = [...members.keys()].sort((a, b) => a < b ? -1 : 1);
   const position = { index, term, confState: { ...EMPTY_CONF_STATE, voters } };
-  const data = await (durable ? fill(durable, read) : joinChunks(stateOf(read)));
+  const data = await (durable ? fill(durable, newDir, read) : joinChunks(stateOf(read)));
   const metadata = { memberId: id, clusterId };
   await replaceLog(newDir, metadata, () => Promise.resolve({ ...position, data }));
 
@@ -137,6 +154,12 @@ async function restore(
   const file = new IdentityFile(disk, newDir);
   await promisify(file.write.bind(file))({ directory: UNKNOWN, roster });
 
+  if (disk.list(newDir).includes(MACHINE)) {
+    const target = `${directory}/${MACHINE}`;
+    if (fs.existsSync(target)) moveToLost(new RealFileSystem(), directory, target);
+    fs.renameSync(`${newDir}/${MACHINE}`, target);
+    syncFolder(directory);
+  }
   fs.renameSync(`${newDir}/member`, `${directory}/member`);
   syncFolder(directory);
   fs.rmSync(newDir, { recursive: true });
@@ -144,9 +167,14 @@ async function restore(
 }
 
 /** Gives a durable machine the state, and returns the data of its snapshot. */
-async function fill(machine: DurableStateMachine, read: BackupSource): Promise<Uint8Array> {
+async function fill(
+  machine: DurableStateMachine,
+  dataDir: string,
+  read: BackupSource,
+): Promise<Uint8Array> {
   try {
-    await machine.open({ snapshot: undefined, isNew: true });
+    const context = { snapshot: undefined, isNew: true, directory: `${dataDir}/${MACHINE}` };
+    if (await openMachine(machine, context) > 0) refuse("the storage of stateMachine is not empty");
     return await importState(machine, stateOf(read));
   } finally {
     await machine.close();

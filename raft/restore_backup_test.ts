@@ -21,7 +21,7 @@ const bytesOf = async (node) => await new Response(await node.backup(PATIENT)).b
 /** A durable machine whose storage is an object. Each of its lines is a chunk. */
 function durableOn(storage) {
   return {
-    open: () => Promise.resolve(),
+    open: () => Promise.resolve(storage.index),
     apply: (entries) =>
       entries.map(({ index, data }) => {
         if (index > storage.index) storage.lines.push(decode(data));

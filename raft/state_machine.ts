@@ -1,3 +1,4 @@
+import type { FileSystem } from "../_internal/disk/file_system.ts";
 import type { ConfChange, ConfState, Entry, Snapshot } from "./types.ts";
 
 /**
@@ -18,7 +19,7 @@ export interface SnapshotPosition {
  * The replicated state. All members apply the same entries in the same order, so `apply` may depend
  * on nothing else: put times and random values in the proposal. Calls never overlap. An exception
  * in `apply()` or `restore()` stops the member, since it would differ from the others. Your class
- * may have any other methods and fields; for `open()` and `close()`, see `restore()`.
+ * may have any other methods and fields.
  *
  * @category Start here
  */
@@ -28,24 +29,19 @@ export interface StateMachine<Result = unknown> {
    * entries of the log are not proposals. It must be synchronous, like `restore()`: a promise stops the member.
    * It may keep an entry's `data`, but must not change it, since the log shares it.
    *
-   * Each entry gets the result at its own position, or `undefined`. Too few or too many results
-   * cause one warning, unless there are none. With the option `strict`, too few stop the member.
+   * Each entry gets the result at its own position. An empty list gives each `undefined`. With any
+   * other number of results, the proposals of that call reject with `outcome_unknown`.
    */
   apply(entries: readonly Entry[]): readonly Result[];
   /** Called in the order of the log when a change of membership has come into force. */
   changeMembership?(change: ConfChange, at: SnapshotPosition): void;
   /**
-   * Encodes the whole state after the last `apply()`. Later calls of `apply()` must not affect the
-   * result, so an asynchronous implementation must first copy or freeze the state. If it throws
-   * or rejects, the member goes on and calls it again later.
+   * Encodes the whole state after the last `apply()`. If it returns a promise, no entry is applied
+   * until that settles. To let entries through meanwhile, copy or freeze the state, and return a
+   * function that encodes the copy. After a failure, the member goes on and calls it again later.
    */
-  snapshot(): Uint8Array | Promise<Uint8Array>;
-  /**
-   * Replaces the whole state, at the start or when the member has fallen too far behind. If the
-   * machine has `open()`, the member calls that first and `close()` at the end, as it does for a
-   * `DurableStateMachine`. `open()` must then return a promise. It is left alone only if it is not
-   * `async`, its block returns no value, and the machine has no `close()`.
-   */
+  snapshot(): Uint8Array | Promise<Uint8Array> | (() => Promise<Uint8Array>);
+  /** Replaces the whole state, at the start or when the member has fallen too far behind. */
   restore(data: Uint8Array, at: SnapshotPosition): void;
 }
 
@@ -58,12 +54,31 @@ export interface StateMachine<Result = unknown> {
 export interface StateExport extends Iterable<Uint8Array>, Disposable {}
 
 /**
+ * The argument of {@linkcode DurableStateMachine.open}.
+ *
+ * @category Members and state machines
+ */
+export interface OpenContext {
+  /** The log's last snapshot. The log has only the entries after it. */
+  snapshot: Snapshot | undefined;
+  /** Whether the member has never run on this log. */
+  isNew: boolean;
+  /**
+   * A folder in `dataDir` for the machine's files, which may not exist yet. A member without a
+   * `dataDir` has none.
+   */
+  directory?: string | undefined;
+  /** The file system of `directory`, where that is not the real one, as in `simulate()`. */
+  fileSystem?: FileSystem | undefined;
+}
+
+/**
  * A state machine with storage of its own, whose state need not fit in memory. Its snapshots hold
  * only a small marker, whose content is up to it. It may be ahead of the log, after a start or an
  * import: it keeps the index of its last entry with the state, and `apply()` and
  * `changeMembership()` skip entries up to that index.
  *
- * An object counts as one if it has all the required methods, or has `open()` and lacks `restore()`.
+ * An object counts as one if it has all the required methods. `raft/kv` has a ready-made one.
  *
  * @category Members and state machines
  */
@@ -71,8 +86,12 @@ export interface DurableStateMachine<Result = unknown>
   extends Pick<StateMachine<Result>, "apply" | "changeMembership"> {
   /** Why it cannot write at the moment, such as a full disk. */
   readonly diskError?: Error | undefined;
-  /** Opens the storage. Rejects if the state is older than the log's last snapshot, or exists though the log is new. */
-  open(log: { snapshot: Snapshot | undefined; isNew: boolean }): Promise<void>;
+  /**
+   * Opens the storage, and resolves to the index of the last entry that the state includes, or 0.
+   * After a recovery or a repair, the log goes on beyond that index. It must reject if the state is
+   * older than the log's last snapshot.
+   */
+  open(context: OpenContext): Promise<number>;
   /**
    * Makes all that was applied durable, so that the log before it can be compacted. Resolves to the
    * snapshot's data. A rejection stops the member, as a failed `fsync` does.

@@ -6,8 +6,6 @@ import type { ConfChangeSingle, ConfState, MemberId } from "../types.ts";
 type Change = ConfChangeSingle & { address?: string };
 
 export interface ChangeHost {
-  /** Whether an id that is not a member is refused. */
-  readonly isStrict: boolean;
   confState(): ConfState;
   addresses(): ReadonlyMap<MemberId, string>;
   wasRemoved(id: MemberId): boolean;
@@ -23,8 +21,6 @@ function refuse(reason: string): never {
 
 /** Finds an id that is removed or updated, but is not a member. A removal may be repeated, as a retry does. */
 function strangerIn(changes: readonly Change[], host: ChangeHost): MemberId | undefined {
-  if (!host.isStrict) return undefined;
-
   const known = new Set(membersOf(host.confState()));
   for (const { type, nodeId } of changes) {
     if (type === "ConfChangeAddNode" || type === "ConfChangeAddLearnerNode") known.add(nodeId);

@@ -18,7 +18,7 @@ export interface OperationOptions {
 /** The error code of an operation that took too long. */
 export type LateCode = "timeout" | "outcome_unknown" | "no_leader";
 
-const DEFAULT_TIMEOUT_MS = 5000;
+export const DEFAULT_TIMEOUT_MS = 5000;
 
 /** Bounds everything that one operation waits for. A timer each would cost more than the operation: the owner polls. */
 export class Deadline implements Disposable {

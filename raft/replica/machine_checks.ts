@@ -1,7 +1,6 @@
 /** Checks of a program's state machine: which interface it has, and what its methods return. */
 import { RaftError } from "../errors.ts";
-import type { DurableStateMachine, StateMachine } from "../state_machine.ts";
-import type { Entry } from "../types.ts";
+import type { DurableStateMachine, OpenContext, StateMachine } from "../state_machine.ts";
 
 const IN_MEMORY_METHODS = ["apply", "snapshot", "restore"];
 const DURABLE_METHODS = ["apply", "snapshot", "open", "exportState", "importState", "close"];
@@ -13,14 +12,6 @@ function hasMethod(machine: object, name: string): boolean {
 /** It asks `in` first, since a `Proxy` may answer every name with a function, or throw. */
 function hasOpen(machine: object): boolean {
   return "open" in machine && hasMethod(machine, "open");
-}
-
-/** Whether a function may return a promise. It cannot if it is not `async` and its block returns no value. */
-function mayReturnPromise(method: () => unknown): boolean {
-  if (Reflect.get(method, Symbol.toStringTag) === "AsyncFunction") return true;
-
-  const source = Function.prototype.toString.call(method);
-  return !source.endsWith("}") || /\breturn\b(?!\s*[;}])|\[native code\]/.test(source);
 }
 
 function missingMethods(machine: object, names: readonly string[]): string[] {
@@ -38,32 +29,16 @@ export function isDurable<Result>(
   return missingMethods(machine, DURABLE_METHODS).length === 0 || !hasMethod(machine, "restore");
 }
 
-/** The methods that a member calls when it starts and when it ends. */
-export type Lifecycle =
-  & Pick<DurableStateMachine, "open" | "diskError">
-  & Partial<Pick<DurableStateMachine, "close">>;
+/** Opens a durable machine, and returns the index of its last entry. */
+export async function openMachine(
+  machine: DurableStateMachine,
+  context: OpenContext,
+): Promise<number> {
+  const index = await machine.open(context);
+  if (Number.isSafeInteger(index) && index >= 0) return index;
 
-/**
- * Returns a machine that is to be opened and closed. One with `restore()` may be too, but a lone
- * `open()` that returns nothing is the program's own business, such as opening a sale.
- */
-export function lifecycleOf(machine: StateMachine | DurableStateMachine): Lifecycle | undefined {
-  if (!hasOpen(machine)) return undefined;
-
-  const isOpened = mayReturnPromise(Reflect.get(machine, "open")) || hasMethod(machine, "close") ||
-    isDurable(machine);
-  return isOpened ? machine as Lifecycle : undefined;
-}
-
-/** Checks the result of `open()`. Without a promise, it may be a method that was not meant for us. */
-export function checkOpened(
-  machine: StateMachine | DurableStateMachine,
-  returned: Promise<void>,
-): Promise<void> {
-  if (typeof returned?.then === "function" || isDurable(machine)) return Promise.resolve(returned);
-
-  const reason = "A state machine's open() and close() are called when its member starts and " +
-    "ends, and open() must return a promise. If they mean something else, rename them";
+  const reason = "DurableStateMachine.open() must resolve to the index of the last entry that " +
+    `its state includes, or to 0, not to ${String(index)}`;
   throw new RaftError("invalid_argument", reason);
 }
 
@@ -84,17 +59,13 @@ export function refusePromise(method: string, returned: unknown): void {
   throw new RaftError("invalid_argument", reason);
 }
 
-/** Checks the results of `apply()`. A short list is right if only its last results are missing, so only `isStrict` refuses it. */
-export function checkResults(results: unknown, entries: readonly Entry[], isStrict: boolean): void {
-  const count = typeof results === "object" ? (results as unknown[] | null)?.length : undefined;
-  if (count !== undefined && (!isStrict || count >= entries.length || count === 0)) return;
+/** Checks that `apply()` has returned a list. */
+export function checkResults(results: unknown): void {
+  if (typeof results === "object" && (results as unknown[] | null)?.length !== undefined) return;
 
   refusePromise("apply", results);
-  const found = count === undefined
-    ? `a value of type ${typeof results}`
-    : `${count} for ${entries.length}`;
-  const reason =
-    `StateMachine.apply() must return an array with a result for each entry, not ${found}`;
+  const reason = "StateMachine.apply() must return an array with a result for each entry, not " +
+    `a value of type ${typeof results}`;
   throw new RaftError("invalid_argument", reason);
 }
 

@@ -7,14 +7,8 @@ import { backoffMs } from "../../_internal/backoff.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { decodeConfChange, encodeConfChangeV1 } from "../conf_change.ts";
 import { type CoreOptions, type CoreStatus, RaftCore } from "../core.ts";
-import {
-  checkOpened,
-  checkResults,
-  checkSnapshot,
-  isDurable,
-  lifecycleOf,
-  refusePromise,
-} from "./machine_checks.ts";
+import { checkResults, checkSnapshot, isDurable, refusePromise } from "./machine_checks.ts";
+import { alignLog, assertSameHistory, type Lead, openWithLog } from "./_durable_start.ts";
 import type { Settled } from "./deadline.ts";
 import type { SnapshotPacer } from "./snapshot_pacer.ts";
 import { Membership } from "../protocol/membership.ts";
@@ -83,10 +77,6 @@ export interface ReplicaOptions<Result> {
   sendSavedSnapshot?: ((message: Message) => void) | undefined;
   /** Called when `snapshot()` has failed, and will be tried again. */
   snapshotFailed?: (error: Error) => void;
-  /** Takes a mistake of the state machine with which the member can go on. */
-  warn?: (message: string) => void;
-  /** Whether too few results of `apply()` stop the member. */
-  strict?: boolean;
   /** Called when the member had to stop: nothing more comes from it. */
   failed: (error: Error) => void;
   /** Called when the role, the term or the leader changed. */
@@ -114,6 +104,13 @@ interface SnapshotRequest {
   done: (error: Error | undefined, position?: SnapshotPosition) => void;
 }
 
+/** An entry that is applied. With an `error`, its result is not known. */
+interface Applied<Result> {
+  term: number;
+  result: Result;
+  error?: RaftError | undefined;
+}
+
 type Job =
   | { kind: "append"; message: Message }
   | { kind: "mark"; snapshot: Snapshot }
@@ -131,7 +128,8 @@ export class Replica<Result> {
   #failure: unknown;
   /** The entries on which `apply()` failed, as words to follow the reason. Otherwise empty. */
   failedAt = "";
-  #hasWarnedOfResults = false;
+  /** Set if a durable machine was ahead of the log at the start. */
+  readonly #lead: Lead | undefined;
   /** The term that was told to `changed`. */
   #term = 0;
 
@@ -160,6 +158,9 @@ export class Replica<Result> {
   #snapshotFailures = 0;
   #snapshotRetryTick = 0;
   #snapshotRequests: SnapshotRequest[] = [];
+  /** Calls of an asynchronous `snapshot()` that are pending, and the entries that wait for them. */
+  #encodings = 0;
+  readonly #heldApplies: Message[] = [];
   #ticks = 0;
   /** Members that were sent a snapshot. If the log behind it went meanwhile, they would need another, and so on. */
   readonly #catchingUp = new Map<MemberId, { index: number; lastTick: number }>();
@@ -167,7 +168,7 @@ export class Replica<Result> {
   #waiting = new Map<number, { term: number; settled: Settled<Outcome<Result>> }[]>();
   /** How many proposals are on their way to a leader; see {@linkcode recall}. */
   #forwarded = 0;
-  #recent = new Map<number, { term: number; result: Result }>();
+  #recent = new Map<number, Applied<Result>>();
 
   #readContext: number;
   /** The first question for the reads that wait: over a slow link it is answered after it was repeated. */
@@ -177,8 +178,9 @@ export class Replica<Result> {
   #askedReads: Settled<number>[] = [];
   #confirmedReads: { index: number; settled: Settled<number> }[] = [];
 
-  private constructor(options: ReplicaOptions<Result>, store: LogStore) {
+  private constructor(options: ReplicaOptions<Result>, store: LogStore, lead: Lead | undefined) {
     this.#options = options;
+    this.#lead = lead;
     this.#store = store;
     this.#machine = options.stateMachine;
     const { restored, storage } = store;
@@ -202,19 +204,23 @@ export class Replica<Result> {
     options: ReplicaOptions<Result>,
     done: (error: Error | undefined, replica?: Replica<Result>) => void,
   ): void {
-    const start = (store: LogStore) => {
+    const { stateMachine: machine } = options;
+    const fail = (store: LogStore, error: unknown) => {
+      store.close();
+      done(error as Error);
+    };
+    const start = (store: LogStore, lead?: Lead) => {
       let replica: Replica<Result>;
       try {
-        replica = new Replica(options, store);
+        replica = new Replica(options, store, lead);
       } catch (error) {
-        store.close();
-        return done(error as Error);
+        return fail(store, error);
       }
       done(undefined, replica);
       replica.flush();
     };
-    const begin = (store: LogStore) => {
-      if (!store.isNew || options.members.length === 0) return start(store);
+    const found = (store: LogStore, next: () => void) => {
+      if (!store.isNew || options.members.length === 0) return next();
       // As in etcd, the log of a new group begins with its members, the same on each of them.
       const entries = options.members.toSorted((a, b) => a.id < b.id ? -1 : 1)
         .map(({ id, context }, i): Entry => ({
@@ -226,22 +232,17 @@ export class Replica<Result> {
       // The first leader continues these entries in their own term, since all members have them.
       store.append({ term: 0, vote: NO_MEMBER, commit: entries.length }, entries);
       store.write();
-      store.sync((error) => error === undefined ? start(store) : done(error));
+      store.sync((error) => error === undefined ? next() : fail(store, error));
     };
     const openMachine = (store: LogStore) => {
-      const machine = options.stateMachine;
-      const fail = (error: unknown) => {
-        store.close();
-        done(error as Error);
-      };
-      try {
-        const lifecycle = lifecycleOf(machine);
-        if (lifecycle === undefined) return begin(store);
-        checkOpened(machine, lifecycle.open({ snapshot: store.restored, isNew: store.isNew }))
-          .then(() => begin(store)).catch(fail);
-      } catch (error) {
-        fail(error);
-      }
+      if (!isDurable(machine)) return found(store, () => start(store));
+
+      const opening = { machine, store, place: options.store, id: options.core.id };
+      const align = (index: number) =>
+        alignLog(opening, index).then((lead) => start(store, lead), (error) => fail(store, error));
+      openWithLog(opening, options.members.length)
+        .then((index) => found(store, () => align(index)))
+        .catch((error) => fail(store, error));
     };
     if (options.store === undefined) return openMachine(new VolatileLogStore());
     DurableLogStore.open(
@@ -283,6 +284,8 @@ export class Replica<Result> {
 
   /** Takes a message of another member. What does not belong is dropped. */
   step(message: Message): void {
+    // The leader sends it again. The entries that are held would be applied on top of it.
+    if (message.type === "MsgSnap" && this.#encodings > 0) return;
     this.#guard(() => {
       try {
         this.core.step(message);
@@ -410,14 +413,13 @@ export class Replica<Result> {
   #settle(
     { term, settled }: { term: number; settled: Settled<Outcome<Result>> },
     index: number,
-    applied: { term: number; result: Result },
+    applied: Applied<Result>,
   ): void {
-    if (applied.term === term) settled(undefined, { index, term, result: applied.result });
-    else {
-      settled(
-        new RaftError("proposal_dropped", `Another leader replaced the proposal at ${index}`),
-      );
-    }
+    if (applied.term !== term) {
+      const reason = `Another leader replaced the proposal at ${index}`;
+      settled(new RaftError("proposal_dropped", reason));
+    } else if (applied.error !== undefined) settled(applied.error);
+    else settled(undefined, { index, term, result: applied.result });
   }
 
   /** Calls back once the state machine has all that was committed before the call. */
@@ -720,7 +722,10 @@ export class Replica<Result> {
   }
 
   #apply(message: Message): void {
+    if (this.#encodings > 0) return void this.#heldApplies.push(message);
+
     const { entries } = message;
+    if (this.#lead !== undefined) assertSameHistory(this.#lead, entries);
     let from = 0;
     // What the machine has to do with goes to it in one call, up to the next entry of another kind.
     for (let i = 0; i < entries.length; i++) {
@@ -745,27 +750,18 @@ export class Replica<Result> {
     let results: readonly Result[];
     try {
       results = this.#machine.apply(entries);
-      checkResults(results, entries, this.#options.strict ?? false);
+      checkResults(results);
     } catch (error) {
       const [first, last] = [entries[0]!.index, entries.at(-1)!.index];
       this.failedAt = first === last ? ` (at entry ${first})` : ` (in entries ${first} to ${last})`;
       this.#applied = { index: first - 1, term: this.#applied.term };
       throw error;
     }
-    if (results.length > 0 && results.length !== entries.length) {
-      this.#warnOfResults(results.length, entries.length);
-    }
-    for (let i = 0; i < entries.length; i++) this.#finish(entries[i]!, results[i]!);
-  }
 
-  /** An array that is used again is harmless, but two results for one entry are not. */
-  #warnOfResults(resultCount: number, entryCount: number): void {
-    if (this.#hasWarnedOfResults) return;
-    this.#hasWarnedOfResults = true;
-    this.#options.warn?.(
-      `apply() returned ${resultCount} results for a batch of ${entryCount}. Each entry gets the ` +
-        "result at its own position, so return one for each",
-    );
+    // Nobody can tell whose result is missing. The state is sound, so the member goes on.
+    const isMiscounted = results.length > 0 && results.length !== entries.length;
+    const error = isMiscounted ? miscountError(results.length, entries.length) : undefined;
+    for (let i = 0; i < entries.length; i++) this.#finish(entries[i]!, results[i]!, error);
   }
 
   #applyConfChange(entry: Entry): void {
@@ -785,8 +781,8 @@ export class Replica<Result> {
   }
 
   /** Tells whoever waits for an entry. */
-  #finish({ index, term }: Entry, result: Result): void {
-    const applied = { term, result };
+  #finish({ index, term }: Entry, result: Result, error?: RaftError): void {
+    const applied = { term, result, error };
     if (this.#forwarded > 0) {
       this.#recent.set(index, applied);
       this.#recent.delete(index - MAX_RECENT_RESULTS);
@@ -847,6 +843,19 @@ export class Replica<Result> {
     }
   }
 
+  /** Calls the machine's `snapshot()`, and keeps entries from changing a state that it may still read. */
+  encodeState(): Uint8Array | Promise<Uint8Array> {
+    const returned = this.#machine.snapshot();
+    if (typeof returned === "function") return returned();
+    if (returned instanceof Uint8Array || isDurable(this.#machine)) return returned;
+
+    this.#encodings++;
+    return Promise.resolve(returned).finally(() => {
+      this.#encodings--;
+      this.#guard(() => this.#heldApplies.splice(0).forEach((message) => this.#apply(message)));
+    });
+  }
+
   #snapshot(): void {
     const { pacer } = this.#options;
     const position = this.#position;
@@ -868,7 +877,7 @@ export class Replica<Result> {
     let data: Uint8Array | Promise<Uint8Array>;
     pacer?.begin();
     try {
-      data = this.#machine.snapshot();
+      data = this.encodeState();
     } catch (error) {
       return failed(error);
     }
@@ -909,6 +918,12 @@ export class Replica<Result> {
       this.#guard(() => this.#write());
     });
   }
+}
+
+function miscountError(resultCount: number, entryCount: number): RaftError {
+  const reason = "The proposal was applied, but has no result: apply() returned " +
+    `${resultCount} results for ${entryCount} entries. Return exactly one for each`;
+  return new RaftError("outcome_unknown", reason);
 }
 
 function toError(thrown: unknown): Error {

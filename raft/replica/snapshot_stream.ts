@@ -11,9 +11,12 @@ const MAX_SNAPSHOT_BYTES = 2 ** 31 - 1;
 type Machine = StateMachine | DurableStateMachine;
 
 /** Freezes the state as of the call. */
-export async function exportState(machine: Machine): Promise<StateExport> {
+export async function exportState(
+  machine: Machine,
+  replica: { encodeState(): Uint8Array | Promise<Uint8Array> },
+): Promise<StateExport> {
   if (isDurable(machine)) return machine.exportState();
-  return chunksOf(checkSnapshot(await machine.snapshot()));
+  return chunksOf(checkSnapshot(await replica.encodeState()));
 }
 
 /** Cuts the data of a snapshot into chunks. */

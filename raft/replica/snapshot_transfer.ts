@@ -47,7 +47,7 @@ export class SnapshotTransfer<Result> {
         message = { ...message, snapshot: { ...snapshot, ...this.#host.replica().position } };
       }
     }
-    return [message, await exportState(this.#host.stateMachine)];
+    return [message, await exportState(this.#host.stateMachine, this.#host.replica())];
   }
 
   /** Sends a `MsgSnap`, and tells the replica how that went. It never rejects. */

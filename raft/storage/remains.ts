@@ -4,6 +4,8 @@ import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { Inventory } from "../../_internal/disk/inventory.ts";
 import { moveToLost } from "../../_internal/disk/lost_folder.ts";
 import { syncFolder } from "../../_internal/platform.ts";
+import { withDiskPath } from "./damage.ts";
+import { REPAIRING } from "./data_folder.ts";
 import { listSegments, type SnapshotMark, type WalContents, WalReader } from "./wal_reader.ts";
 import type { Disk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
@@ -89,9 +91,16 @@ export async function replaceMember(
   dataDir: string,
   build: (newDir: string) => Promise<void>,
 ): Promise<string> {
-  const newDir = `${dataDir}/repairing`;
+  const newDir = `${dataDir}/${REPAIRING}`;
   fs.rmSync(newDir, { recursive: true, force: true });
-  await build(newDir);
+  try {
+    await build(newDir);
+  } catch (error) {
+    // On a full disk, the member needs that room to run as before.
+    fs.rmSync(newDir, { recursive: true, force: true });
+    throw withDiskPath(error, "write the new log of", dataDir);
+  }
+
   fs.mkdirSync(`${dataDir}/member`, { recursive: true });
   const keptIn = moveToLost(new RealFileSystem(), dataDir, `${dataDir}/member`);
   fs.renameSync(`${newDir}/member`, `${dataDir}/member`);

@@ -90,13 +90,9 @@ const changeStrangers = ({ third }) => [
   removal(9n),
 ];
 
-ifAllowed.test("an id that is not a member may be removed or updated, and then added", async () => {
-  assertEquals(await tryChanges(changeStrangers), Array(5).fill("accepted"));
-});
-
-ifAllowed.test("with `strict`, an id that never was a member cannot be removed or updated", async () => {
+ifAllowed.test("an id that never was a member cannot be removed or updated", async () => {
   assertEquals(
-    await tryChanges(changeStrangers, { strict: true }),
+    await tryChanges(changeStrangers),
     ["invalid_change", "invalid_change", "accepted", "accepted", "accepted"],
   );
 });

@@ -1,16 +1,16 @@
 // @ts-nocheck: tests need no type annotations
 /** The kinds of objects that a member takes as its state machine, and what they may return. */
-import { assertEquals } from "@std/assert";
-import { stub } from "@std/testing/mock";
+import { assertEquals, assertRejects } from "@std/assert";
+import { spy } from "@std/testing/mock";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
-import { decode, encode } from "../testdata/group.ts";
+import { RaftError } from "../errors.ts";
+import { decode, encode, Journal } from "../testdata/group.ts";
 import {
   COMMAND,
   IDLE,
   learner,
-  outcomeOf,
   PATIENT,
   Seats,
   sellPastSnapshot,
@@ -53,84 +53,32 @@ ifAllowed.test("a state machine may be a `Proxy`, whatever it answers for a name
   }
 });
 
-Deno.test("a state machine that lacks a method, or returns too many results, runs with one warning", async () => {
-  const halfDurable = {
-    isOpen: false,
-    open() {
-      this.isOpen = true;
-      return Promise.resolve();
-    },
-    apply(entries) {
-      return entries.map(() => this.isOpen);
-    },
-    snapshot: () => Promise.resolve(COMMAND),
-    close: () => Promise.resolve(),
-  };
+Deno.test("a state machine that lacks a method is refused", async () => {
+  const halfDurable = { apply: IDLE.apply, snapshot: IDLE.snapshot, open() {}, close() {} };
   const cases = [
-    [{ apply: IDLE.apply }, 0, "stateMachine lacks snapshot(), restore() to be a StateMachine"],
-    [{ ...IDLE, restore: undefined }, 0, "stateMachine lacks restore() to be a StateMachine"],
-    [
-      halfDurable,
-      true,
-      "stateMachine lacks exportState(), importState() to be a DurableStateMachine",
-    ],
-    [
-      { ...IDLE, apply: () => Array(64).fill(7) },
-      7,
-      "apply() returned 64 results for a batch of 1",
-    ],
+    [{ apply: IDLE.apply }, "lacks snapshot(), restore() to be a StateMachine"],
+    [{ ...IDLE, restore: undefined }, "lacks restore() to be a StateMachine"],
+    [halfDurable, "lacks exportState(), importState() to be a DurableStateMachine"],
   ];
-
-  for (const [machine, result, warning] of cases) {
-    using printed = stub(console, "error", () => {});
-    await using node = await starter()(machine);
-    await node.propose(COMMAND, PATIENT);
-    assertEquals((await node.propose(COMMAND, PATIENT)).result, result);
-    const lines = printed.calls.map(({ args }) => args[0].split(". ")[0]);
-    assertEquals(lines, [`Raft member 1: ${warning}`]);
+  for (const [machine, reason] of cases) {
+    await assertRejects(() => starter()(machine), RaftError, reason);
   }
 });
 
 Deno.test("a durable state machine may have its own `restore()`", async () => {
   const calls = [];
   const names = ["open", "close", "restore", "exportState", "importState"];
-  const methods = names.map((name) => [name, () => Promise.resolve(calls.push(name))]);
+  const methods = names.map((name) => [name, () => Promise.resolve(calls.push(name) && 0)]);
   const node = await starter()({ ...IDLE, ...Object.fromEntries(methods) });
   await node.close();
   assertEquals(calls, ["open", "close"]);
 });
 
-Deno.test("a state machine with `restore()` is opened and closed, if it has such methods", async () => {
-  for (const declare of [(run) => async () => await run(), (run) => () => run()]) {
-    const calls = [];
-    const [open, close] = ["open", "close"]
-      .map((name) => declare(() => Promise.resolve(calls.push(name))));
-    const node = await starter()({ ...IDLE, open, close });
-    await node.close();
-    assertEquals(calls, ["open", "close"]);
-  }
-});
-
-Deno.test("a state machine with `restore()` and without `close()` is opened, if `open()` returns a promise", async () => {
-  const forms = {
-    arrow: (load) => () => load(),
-    bound: (load) => load.bind(null),
-    proxy: (load) => new Proxy(() => {}, { apply: load }),
-    function: (load) =>
-      function () {
-        return load();
-      },
-  };
-  for (const [name, declare] of Object.entries(forms)) {
-    let isOpen = false;
-    const open = declare(() => Promise.resolve().then(() => isOpen = true));
-    await using _node = await starter()({ ...IDLE, open });
-    assertEquals(isOpen, true, name);
-  }
-});
-
-Deno.test("a state machine whose `open()` returns something other than a promise is refused", async () => {
-  assertEquals(await outcomeOf(starter()({ ...IDLE, open: () => "sale" })), "invalid_argument");
+Deno.test("the `open()` and `close()` of an ordinary state machine are its own business", async () => {
+  const [open, close] = [spy(() => Promise.resolve()), spy(() => Promise.resolve())];
+  const node = await starter()({ ...IDLE, open, close });
+  await node.close();
+  assertEquals([open.calls.length, close.calls.length], [0, 0]);
 });
 
 const textsOf = (entries) => entries.map(({ data }) => decode(data));
@@ -152,7 +100,8 @@ Deno.test("a member stops if `apply()` returns a string", async () => {
 });
 
 Deno.test("`apply()` may set the results of only some entries", async () => {
-  const only = (at) => (entries) => Object.assign([], { [at]: textsOf(entries)[at] });
+  const only = (at) => (entries) =>
+    Object.assign(Array(entries.length), { [at]: textsOf(entries)[at] });
   assertEquals(await resultsOf(only(1)), [undefined, "ada", undefined]);
   assertEquals(await resultsOf(only(0)), ["tick", undefined, undefined]);
 });
@@ -162,12 +111,55 @@ Deno.test("`apply()` may return no results at all, or a typed array", async () =
   assertEquals(await resultsOf((entries) => new Uint32Array(entries.length)), [0, 0, 0]);
 });
 
-Deno.test("too few results cause a warning, and with `strict` stop the member", async () => {
-  const warnings = [];
-  const log = ({ level, message }) => level === "warn" && warnings.push(message.split(". ")[0]);
-  await resultsOf(allButFirst, { log });
-  assertEquals(warnings, ["apply() returned 2 results for a batch of 3"]);
-  assertEquals(await resultsOf(allButFirst, { strict: true }), UNKNOWN);
+Deno.test("with too few or too many results, no proposer gets another's, and the member goes on", async () => {
+  for (const miscount of [allButFirst, (entries) => ["extra", ...textsOf(entries)]]) {
+    assertEquals(await resultsOf(miscount), UNKNOWN);
+  }
+
+  const apply = (entries) => textsOf(entries).flatMap((text) => text === "twice" ? [1, 2] : text);
+  await using node = await starter()({ ...IDLE, apply });
+  const proposeTwice = () => node.propose(encode("twice"), PATIENT);
+  await assertRejects(proposeTwice, RaftError, "was applied, but has no result");
+  assertEquals((await node.propose(encode("once"), PATIENT)).result, "once");
+});
+
+Deno.test("the option `strict` is unknown", async () => {
+  await assertRejects(() => starter()(IDLE, { strict: true }), RaftError, "strict");
+});
+
+ifAllowed.test("an asynchronous `snapshot()` may read its state late", async () => {
+  using folder = temporaryFolder();
+  const gate = Promise.withResolvers();
+  const journal = new Journal();
+  journal.snapshot = spy(() => gate.promise.then(() => Journal.prototype.snapshot.call(journal)));
+  {
+    await using node = await starter()(journal, { dataDir: folder.path });
+    const { index } = await node.propose(encode("1"), PATIENT);
+    const saving = node.snapshot(PATIENT);
+    await until(() => journal.snapshot.calls.length > 0);
+    const second = node.propose(encode("2"), PATIENT);
+    await until(() => node.status().commit > index);
+    gate.resolve();
+    await Promise.all([saving, second]);
+  }
+
+  const restored = new Journal();
+  await using node = await starter()(restored, { dataDir: folder.path });
+  await node.readIndex(PATIENT);
+  assertEquals(restored.lines, ["1", "2"]);
+});
+
+Deno.test("entries are applied while the function from `snapshot()` encodes", async () => {
+  const gate = Promise.withResolvers();
+  const encodeCopy = spy(() => gate.promise);
+  await using node = await starter()({ ...IDLE, snapshot: () => encodeCopy });
+  const { index } = await node.propose(COMMAND, PATIENT);
+  const saving = node.snapshot(PATIENT);
+  await until(() => encodeCopy.calls.length > 0);
+
+  await node.propose(COMMAND, PATIENT);
+  gate.resolve(COMMAND);
+  assertEquals((await saving).index, index);
 });
 
 Deno.test("a `snapshot()` that has failed is tried again", async () => {

@@ -18,7 +18,7 @@ const HEALTHY = {
   restore() {},
 };
 
-const DURABLE = { async open() {}, exportState() {}, importState() {}, close() {} };
+const DURABLE = { open: () => Promise.resolve(0), exportState() {}, importState() {}, close() {} };
 
 const throwing = (thrown) => () => {
   throw thrown;

@@ -39,7 +39,6 @@ export async function startMember(options: MemberOptions): Promise<BookingMember
   const node = await RaftNode.start({
     ...nodeOptions,
     stateMachine: seats,
-    strict: true,
     onStatus: ({ state }) => state === "running" || leaving.resolve(),
   });
   const services = {
