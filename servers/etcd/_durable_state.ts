@@ -147,7 +147,7 @@ export class DurableState implements DurableStateMachine<Applied> {
 
   async open(
     { snapshot, isNew }: { snapshot: Snapshot | undefined; isNew: boolean },
-  ): Promise<void> {
+  ): Promise<number> {
     const { folder } = this.#options;
     const current = folder.current();
     if (current !== undefined) await this.#load(current);
@@ -171,6 +171,7 @@ export class DurableState implements DurableStateMachine<Applied> {
       await this.#install(batchesOfBackup(decodeBolt(sourceOf(snapshot.data)), snapshot.index));
     } else if (current === undefined) await this.#install([]);
     else await folder.removeUnused();
+    return this.#state.index;
   }
 
   #corrupted(reason: string): RaftError {

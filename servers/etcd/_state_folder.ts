@@ -1,68 +1,9 @@
-/**
- * `member/state` in a data directory. It has `kv` databases in numbered folders, and `CURRENT` with the number of the
- * one in use. A snapshot is received into the next, so a crash leaves the old state or the new one.
- */
 import { type FileSystem, RealFileSystem } from "../../_internal/disk/file_system.ts";
-import { readContents } from "../common/disk/read_contents.ts";
-import { prepareContents } from "../../_internal/disk/replace_contents.ts";
-import { turnIfDue } from "../../_internal/event_loop.ts";
-import { RaftError } from "../../raft/internal.ts";
-import { toText } from "./_mvcc_store.ts";
+import { StateFolder as MachineFolder } from "../../raft/internal.ts";
 
-export class StateFolder {
-  readonly path: string;
-  readonly fileSystem: FileSystem;
-  #commit: (() => void) | undefined;
-
+/** `member/state` in a data directory, which has the member's databases. */
+export class StateFolder extends MachineFolder {
   constructor(dataDir: string, fileSystem: FileSystem = new RealFileSystem()) {
-    this.path = `${dataDir}/member/state`;
-    this.fileSystem = fileSystem;
-  }
-
-  /** The number of the database in use; undefined before the first. */
-  current(): number | undefined {
-    if (!this.fileSystem.list(this.path).includes("CURRENT")) return undefined;
-    const text = toText(readContents(this.fileSystem, `${this.path}/CURRENT`));
-    if (!/^\d+\n$/.test(text)) throw new RaftError("corrupted", `${this.path}/CURRENT is damaged`);
-    return Number(text);
-  }
-
-  /** The numbers of the databases that are there, lowest first. */
-  numbers(): number[] {
-    const names = this.fileSystem.list(this.path).filter((name) => /^\d+$/.test(name));
-    return names.map(Number).sort((a, b) => a - b);
-  }
-
-  /** Makes room for another database, and returns its number. */
-  async next(): Promise<number> {
-    this.fileSystem.makeDirectory(this.path);
-    await this.removeUnused();
-    return (this.current() ?? 0) + 1;
-  }
-
-  /** Writes the number of a complete database, for {@linkcode commit}. */
-  async prepare(number: number): Promise<void> {
-    this.#commit = await prepareContents(`${this.path}/CURRENT`, `${number}\n`, this.fileSystem);
-  }
-
-  /** Puts the prepared database in use. After an exception it is not known which one a start would find. */
-  commit(): void {
-    this.#commit!();
-  }
-
-  /** Removes the other databases, which must be closed. */
-  async removeUnused(): Promise<void> {
-    const { fileSystem } = this;
-    const current = this.current();
-    const unused = this.numbers().filter((number) => number !== current);
-    // A process that was killed in `commit()` may have left its rename unsynced.
-    fileSystem.syncDirectory(this.path);
-    for (const folder of unused.map((name) => `${this.path}/${name}`)) {
-      for (const name of fileSystem.list(folder)) {
-        fileSystem.remove(`${folder}/${name}`);
-        await turnIfDue(Infinity);
-      }
-      fileSystem.removeDirectory(folder);
-    }
+    super(`${dataDir}/member/state`, fileSystem);
   }
 }
