@@ -11,7 +11,9 @@ import type { Clock } from "./_clock.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { Envelope } from "./_network.ts";
 import type { Random } from "../../_internal/random.ts";
-import type { StateMachine } from "../state_machine.ts";
+import { isDurable } from "../replica/machine_checks.ts";
+import type { DurableStateMachine } from "../state_machine.ts";
+import type { Machine } from "./_workload.ts";
 import { type MemberId, type Message, NO_MEMBER } from "../types.ts";
 
 /** Ticks of 10 ms, as in a node: heartbeats each 50 ms, elections after 150 to 300 ms. */
@@ -25,7 +27,7 @@ export interface Surroundings {
   /** With little room, old entries arrive before the one that begins a leader's term. */
   maxMessageBytes: number;
   send: (envelope: Envelope) => void;
-  createMachine: (member: SimulatedMember) => StateMachine;
+  createMachine: (member: SimulatedMember) => Machine;
   /** Called when a member finds its files damaged, or finds that they are not its own. */
   lost: (member: SimulatedMember) => void;
   /** Called after everything that a member does. */
@@ -39,7 +41,7 @@ export class SimulatedMember {
   /** The roster that its own disk has for certain. */
   savedRoster = new Roster();
   replica: Replica<unknown> | undefined;
-  machine: StateMachine;
+  machine: Machine;
   /** How fast its clock runs. */
   clockRate = 1;
   /** Why it does not start any more: its files are damaged, or not its own. */
@@ -51,6 +53,8 @@ export class SimulatedMember {
   #identity: Identity | undefined;
   /** Its own disk, while it has another. */
   #ownDisk: SimulatedDisk | undefined;
+  /** The machine that is importing a snapshot. */
+  #importing: Machine | undefined;
   /** What belongs to an earlier life is dropped. */
   #life = 0;
   #suspended: (() => void)[] | undefined;
@@ -133,7 +137,11 @@ export class SimulatedMember {
       if (life === this.#life && this.replica) send({ message, stamp: identity.stamp });
     };
     const sendCurrent = (message: Message) => {
-      const data = message.snapshot && machine.snapshot();
+      if (message.snapshot === undefined) return sendWith(message);
+      // Its export is one chunk here.
+      if (isDurable(machine)) return sendWith(message, [...machine.exportState()][0]);
+
+      const data = this.replica?.encodeState();
       if (data instanceof Promise) void data.then((data) => sendWith(message, data));
       else sendWith(message, data);
     };
@@ -166,7 +174,7 @@ export class SimulatedMember {
       catchUpEntries: 10,
       send: sendCurrent,
       // The others send their current state, as members with a durable machine do.
-      sendSavedSnapshot: this.id % 2n === 1n ? sendSaved : undefined,
+      sendSavedSnapshot: this.id % 2n === 1n && !isDurable(machine) ? sendSaved : undefined,
       membersChanged: (entry, before, after) => identity.applyChange(entry, before, after),
       failed: (error) => {
         if (life !== this.#life) return;
@@ -231,7 +239,25 @@ export class SimulatedMember {
 
   /** Takes a message, if its sender has the same history. */
   receive({ message, stamp }: Envelope): void {
-    if (this.replica && this.#identity!.admits(message.from, stamp)) this.replica.step(message);
+    const { replica, machine } = this;
+    if (replica === undefined || !this.#identity!.admits(message.from, stamp)) return;
+    if (message.snapshot && isDurable(machine)) void this.#import(replica, machine, message);
+    else replica.step(message);
+  }
+
+  /** Gives a durable machine the leader's state, one at a time, as a node does. */
+  async #import(
+    replica: Replica<unknown>,
+    machine: DurableStateMachine,
+    message: Message,
+  ): Promise<void> {
+    if (this.#importing === machine || message.term < replica.core.term) return;
+
+    this.#importing = machine;
+    const snapshot = message.snapshot!;
+    const data = await machine.importState(ReadableStream.from([snapshot.data]));
+    this.#importing = undefined;
+    replica.step({ ...message, snapshot: { ...snapshot, data } });
   }
 
   #log(text: string): void {

@@ -3,7 +3,7 @@ import type { StateMachine } from "../state_machine.ts";
 import type { Entry } from "../types.ts";
 import type { SimulatedCluster } from "./_cluster.ts";
 import type { SimulatedMember } from "./_member.ts";
-import { type Request, Violation, type Workload } from "./_workload.ts";
+import { type Machine, type Request, Violation, type Workload } from "./_workload.ts";
 import {
   checkLinearizability,
   type LinearizabilityReport,
@@ -14,7 +14,7 @@ import { type Command, encodeCommand, RegisterMachine, registerModel } from "./r
 /** The keys that clients share. */
 const KEYS: readonly string[] = ["a", "b", "c"];
 
-function valuesOf(machine: StateMachine): Record<string, string> {
+function valuesOf(machine: Machine): Record<string, string> {
   return (machine as RegisterMachine).values;
 }
 
@@ -54,7 +54,7 @@ export class RegisterWorkload implements Workload {
     return requestOf({ kind, key, expected: last?.kind === "put" ? last.value : "", value });
   }
 
-  agree(machine: StateMachine, other: StateMachine): boolean {
+  agree(machine: Machine, other: Machine): boolean {
     return JSON.stringify(valuesOf(machine)) === JSON.stringify(valuesOf(other));
   }
 

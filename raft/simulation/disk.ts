@@ -115,6 +115,7 @@ export class SimulatedDisk implements Disk {
   readonly faults: DiskFaults = { full: false, syncFails: false, slowness: 1 };
   /** Whether something durable was changed. */
   hasRotted = false;
+  powerCuts = 0;
   /** Called once, when the next sync begins. */
   onSync: (() => void) | undefined;
   onRemoved: ((path: string) => void) | undefined;
@@ -218,6 +219,7 @@ export class SimulatedDisk implements Disk {
   /** Ends the process, or the machine with it: what was not synchronized is lost then, in part. */
   crash(powerLoss: boolean): void {
     if (!powerLoss) return;
+    this.powerCuts++;
     const kept = this.#random.below(this.#renames.length + 1);
     for (const rename of this.#renames.slice(0, kept)) applyRename(this.#durableNames, rename);
     this.#renames = [];

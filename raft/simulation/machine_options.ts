@@ -1,4 +1,4 @@
-import type { StateMachine } from "../state_machine.ts";
+import type { DurableStateMachine, StateMachine } from "../state_machine.ts";
 
 /** The seeded random numbers from which a simulation's commands are drawn. */
 export interface SimulationRandom {
@@ -32,7 +32,9 @@ export interface AppliedCommand<Result> {
 }
 
 /** The type of the results of a state machine. */
-export type ResultOf<Machine extends StateMachine> = ReturnType<Machine["apply"]>[number];
+export type ResultOf<Machine extends StateMachine | DurableStateMachine> = ReturnType<
+  Machine["apply"]
+>[number];
 
 /** The options of every simulation. */
 export interface SimulationOptions {
@@ -51,8 +53,12 @@ export interface SimulationOptions {
 }
 
 /** The options of {@linkcode simulate} for a state machine of your own. */
-export interface MachineSimulationOptions<Machine extends StateMachine> extends SimulationOptions {
-  /** Makes a new, empty state machine. It is called for each start of each member. */
+export interface MachineSimulationOptions<Machine extends StateMachine | DurableStateMachine>
+  extends SimulationOptions {
+  /**
+   * Makes a new state machine for each start of each member. A `DurableStateMachine` must keep its
+   * files in the `directory` and `fileSystem` that its `open()` gets.
+   */
   stateMachine: () => Machine;
   /** Draws a client's next proposal. `number` counts from 0, and can serve as an id. */
   command: (random: SimulationRandom, number: number) => Uint8Array;
@@ -68,15 +74,15 @@ export interface MachineSimulationOptions<Machine extends StateMachine> extends 
   ) => boolean | void;
   /**
    * Returns the data that must be the same on all members. Set it if the machine also has caches,
-   * counters or connections, or if equal states can have different snapshots.
+   * counters or connections, or if equal states can have different snapshots or exports.
    *
-   * @default {the machine's enumerable fields, and the bytes of its `snapshot()`}
+   * @default {the machine's enumerable fields, and the bytes of its `snapshot()` or `exportState()`}
    */
   state?: (machine: Machine) => unknown;
 }
 
 /** The outcome of a simulation in which a state machine of your own broke no rule. */
-export interface MachineSimulationResult<Machine extends StateMachine> {
+export interface MachineSimulationResult<Machine extends StateMachine | DurableStateMachine> {
   /** The seed. */
   seed: number;
   /** The same for two runs in which the same happened. */

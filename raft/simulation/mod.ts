@@ -3,7 +3,7 @@
  *
  * {@linkcode simulate} runs the members' real code through a seeded storm of faults.
  * {@linkcode checkLinearizability} judges any history of concurrent operations.
- * The state machine is your own, or else a set of registers. Sockets and a `DurableStateMachine` are not simulated.
+ * The state machine is your own, or else a set of registers. Sockets are not simulated.
  *
  * @example
  * ```ts
@@ -31,7 +31,14 @@ export { SimulationError } from "./simulation_error.ts";
 
 // Types that the signatures above name.
 export { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
-export type { SnapshotPosition, StateMachine } from "../state_machine.ts";
+export type { FileSystem, StorageFile, StorageLock } from "../../_internal/disk/file_system.ts";
+export type {
+  DurableStateMachine,
+  OpenContext,
+  SnapshotPosition,
+  StateExport,
+  StateMachine,
+} from "../state_machine.ts";
 export type {
   ConfChange,
   ConfChangeSingle,
@@ -41,4 +48,5 @@ export type {
   Entry,
   EntryType,
   MemberId,
+  Snapshot,
 } from "../types.ts";

@@ -1,11 +1,11 @@
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { requiring } from "../_options.ts";
-import type { StateMachine } from "../state_machine.ts";
+import type { DurableStateMachine, StateMachine } from "../state_machine.ts";
 import { SimulatedCluster } from "./_cluster.ts";
 import { FAULTS } from "./_faults.ts";
 import { RegisterWorkload } from "./_register_workload.ts";
-import { Violation } from "./_workload.ts";
+import { type Machine as AnyMachine, Violation } from "./_workload.ts";
 import type { LinearizabilityReport, Operation } from "./linearizability.ts";
 import { MachineWorkload } from "./machine/machine_workload.ts";
 import type {
@@ -54,7 +54,7 @@ const RULES: OptionRules<SimulationOptions> = {
   log: "log",
 };
 
-const MACHINE_RULES: OptionRules<MachineSimulationOptions<StateMachine>> = {
+const MACHINE_RULES: OptionRules<MachineSimulationOptions<AnyMachine>> = {
   ...RULES,
   stateMachine: "function",
   command: "function",
@@ -68,7 +68,8 @@ export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
 /**
  * Runs a state machine of your own in a simulated cluster, through partitions, delays, crashes and
  * snapshots. Every result and every state of every member is compared with those of a machine that
- * applied the same commands without a fault, and your invariant is checked.
+ * applied the same commands without a fault, and your invariant is checked. A
+ * `DurableStateMachine` runs on simulated files, which a crash can leave at any step.
  *
  * While your code runs, `Math.random()`, `Date` and `performance.now()` are seeded and differ between
  * members. The work grows with the number of operations times the size of the state.
@@ -102,7 +103,7 @@ export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
  * assertEquals(machine.value, history.at(-1)!.result);
  * ```
  */
-export function simulate<Machine extends StateMachine>(
+export function simulate<Machine extends StateMachine | DurableStateMachine>(
   options: MachineSimulationOptions<Machine>,
 ): Promise<MachineSimulationResult<Machine>>;
 /**
@@ -114,12 +115,12 @@ export function simulate<Machine extends StateMachine>(
  */
 export function simulate(options: SimulationOptions): SimulationResult;
 export function simulate(
-  options: SimulationOptions & Partial<MachineSimulationOptions<StateMachine>>,
-): SimulationResult | Promise<MachineSimulationResult<StateMachine>> {
+  options: SimulationOptions & Partial<MachineSimulationOptions<AnyMachine>>,
+): SimulationResult | Promise<MachineSimulationResult<AnyMachine>> {
   const { stateMachine, command, invariant, state } = options ?? {};
   const isOwn = [stateMachine, command, invariant, state].some((part) => part !== undefined);
   return isOwn
-    ? simulateMachine(options as MachineSimulationOptions<StateMachine>)
+    ? simulateMachine(options as MachineSimulationOptions<AnyMachine>)
     : simulateRegisters(options);
 }
 
@@ -164,8 +165,8 @@ function simulateRegisters(given: SimulationOptions): SimulationResult {
 }
 
 async function simulateMachine(
-  given: MachineSimulationOptions<StateMachine>,
-): Promise<MachineSimulationResult<StateMachine>> {
+  given: MachineSimulationOptions<AnyMachine>,
+): Promise<MachineSimulationResult<AnyMachine>> {
   const policy = requiring("seed", "stateMachine", "command");
   const options = checkOptions("simulate()", given, MACHINE_RULES, policy);
   const { faults, kinds, ...settings } = withDefaults(options);
@@ -175,6 +176,8 @@ async function simulateMachine(
   try {
     const cluster = new SimulatedCluster({ ...settings, createWorkload });
     const { workload } = cluster;
+    await using _members = { [Symbol.asyncDispose]: () => workload.close() };
+    await workload.open();
     for (const _wait of cluster.run(faults, kinds)) await workload.settle();
     await workload.checkSnapshots();
     await workload.checkClocks();

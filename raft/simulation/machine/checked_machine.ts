@@ -15,6 +15,8 @@ export class CheckedMachine implements StateMachine {
   readonly #defer: Defer;
   /** The entry of its latest snapshot, if it was restored. */
   #restoredIndex: number | undefined;
+  /** The entry up to which a durable machine skips. */
+  #storedIndex = 0;
 
   constructor(name: string, subject: Subject, reference: Reference, defer: Defer) {
     this.#name = name;
@@ -29,6 +31,7 @@ export class CheckedMachine implements StateMachine {
       const results = this.#subject.apply(entries);
 
       for (const [at, { index }] of entries.entries()) {
+        if (index <= this.#storedIndex) continue;
         const difference = this.#reference.compareResult(index, results[at]);
         if (difference !== undefined) throw this.#diverged(index, this.#restoredIndex, difference);
       }
@@ -45,7 +48,7 @@ export class CheckedMachine implements StateMachine {
     });
   }
 
-  snapshot(): Uint8Array | Promise<Uint8Array> {
+  snapshot(): ReturnType<StateMachine["snapshot"]> {
     return this.#reporting(() => this.#subject.snapshot());
   }
 
@@ -55,6 +58,14 @@ export class CheckedMachine implements StateMachine {
       this.#restoredIndex = at.index;
       this.#checkState();
     });
+  }
+
+  /** Checks a durable machine that has got its state from its storage, or from another member. */
+  loaded(index: number): void {
+    this.#storedIndex = index;
+    if (index === 0) return;
+    this.#restoredIndex = index;
+    this.#reporting(() => this.#checkState());
   }
 
   /** A replica would catch an exception and restart, so it is also reported past the replica. */
@@ -68,7 +79,7 @@ export class CheckedMachine implements StateMachine {
   }
 
   #checkState(): void {
-    const { index } = this.#subject;
+    const index = Math.max(this.#subject.index, this.#storedIndex);
     const restoredIndex = this.#restoredIndex;
     const observation = this.#subject.observe();
     this.#defer(async () => {
@@ -83,11 +94,12 @@ export class CheckedMachine implements StateMachine {
     if (restoredIndex === undefined) {
       return new Violation(`The state machine is not deterministic: ${where}`);
     }
+    const methods = this.#subject.durable ? "open() and importState()" : "snapshot() and restore()";
     if (restoredIndex === index) {
-      return new Violation(`snapshot() and restore() do not bring back the state: ${where}`);
+      return new Violation(`${methods} do not bring back the state: ${where}`);
     }
     return new Violation(
-      `snapshot() and restore() left something out at entry ${restoredIndex}, ` +
+      `${methods} left something out at entry ${restoredIndex}, ` +
         `or the state machine is not deterministic: ${where}`,
     );
   }

@@ -158,11 +158,10 @@ const FAULTY = [
     /do not bring back the state: .* machine\.owners\.get\(\d+\) is missing/,
   ],
   [
-    "an asynchronous snapshot() that does not copy first",
+    "a snapshot() that returns a function, and does not copy first",
     class extends Names {
-      async snapshot() {
-        await Promise.resolve();
-        return super.snapshot();
+      snapshot() {
+        return () => Promise.resolve().then(() => super.snapshot());
       }
     },
     /snapshot\(\)/,
@@ -262,6 +261,17 @@ Deno.test("simulate() runs a state machine under each kind of fault", async () =
     const { history } = await simulate({ ...options, stateMachine: () => new Names() });
     assertGreater(history.length, 0, kind);
   }
+});
+
+Deno.test("simulate() accepts an asynchronous snapshot() that reads its state late", async () => {
+  class Late extends Names {
+    async snapshot() {
+      await Promise.resolve();
+      return super.snapshot();
+    }
+  }
+  const options = { seed: 3, command, kinds: ["kill", "partition"] };
+  assertGreater((await simulate({ ...options, stateMachine: () => new Late() })).restores, 0);
 });
 
 Deno.test("simulate() repeats a run with an asynchronous snapshot(), however long that takes", async () => {

@@ -26,14 +26,27 @@ interface Outcome {
   readonly index: number;
   readonly timeMs: number;
   readonly result: Description;
-  readonly checksum: Promise<string>;
+  readonly checksums: Promise<Checksums>;
+  /** The state of a durable machine, which cannot be built again without waiting. */
+  readonly observation: Observation | undefined;
+}
+
+interface Checksums {
+  readonly fields: number;
+  readonly snapshot: number | undefined;
 }
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-async function checksumOf({ fields, snapshot }: Observation): Promise<string> {
-  return `${crc32c(encoder.encode(textOf(fields)))} ${crc32c(await snapshot)}`;
+async function checksumsOf({ fields, snapshot }: Observation): Promise<Checksums> {
+  const bytes = await snapshot;
+  return { fields: crc32c(encoder.encode(textOf(fields))), snapshot: bytes && crc32c(bytes) };
+}
+
+function agree(first: Checksums, second: Checksums): boolean {
+  if (first.fields !== second.fields) return false;
+  return first.snapshot === undefined || (second.snapshot ?? first.snapshot) === first.snapshot;
 }
 
 function take(subject: Subject, step: Step): unknown {
@@ -67,16 +80,18 @@ export class Reference {
     if (index <= subject.index) return;
 
     const result = take(subject, step);
-    const checksum = checksumOf(subject.observe());
+    const observation = subject.observe();
+    const checksums = checksumsOf(observation);
     // The run may end at an earlier violation, before this is awaited.
-    checksum.catch(() => {});
+    checksums.catch(() => {});
     const timeMs = this.#timeMs();
     this.#outcomes.push({
       step,
       index,
       timeMs,
       result: describeValue("the result", result),
-      checksum,
+      checksums,
+      observation: subject.durable && observation,
     });
     if ("entry" in step) this.history.push({ index, command: step.entry.data, result });
     subject.checkInvariant(() => this.history.slice());
@@ -102,15 +117,17 @@ export class Reference {
   async compareState(index: number, actual: Observation): Promise<string | undefined> {
     const count = this.#countUpTo(index);
     if (count === 0) return undefined;
-    if (await checksumOf(actual) === await this.#outcomes[count - 1]!.checksum) return undefined;
+    const { checksums, observation } = this.#outcomes[count - 1]!;
+    if (agree(await checksumsOf(actual), await checksums)) return undefined;
 
-    const expected = this.#replay(count);
+    const expected = observation ?? this.#replay(count);
     const difference = differenceOf(actual.fields, expected.fields);
     if (difference !== undefined) return difference;
 
     const [found, wanted] = [await actual.snapshot, await expected.snapshot].map(readable);
-    if (found !== wanted) return `snapshot() ${contrast(found!, wanted!)}`;
-    return "its state differs, as if an asynchronous snapshot() had read the state too late";
+    const method = observation === undefined ? "snapshot()" : "exportState()";
+    if (found !== wanted) return `${method} ${contrast(found!, wanted!)}`;
+    return "its state differs, as if the function from snapshot() had read the state too late";
   }
 
   /** Builds an earlier state again, with the same times and random numbers. */
@@ -126,7 +143,7 @@ export class Reference {
 }
 
 /** Shows bytes as text if they are text, and as numbers otherwise. */
-function readable(bytes: Uint8Array): string {
+function readable(bytes: Uint8Array = new Uint8Array()): string {
   const text = decoder.decode(bytes);
   return text === "" || /[\p{Cc}\ufffd]/u.test(text) ? `[${bytes.join(", ")}]` : text;
 }

@@ -1,8 +1,9 @@
 /** One instance of the program's state machine. Every call into the program's code passes here. */
-import { equals } from "@std/bytes";
+import { concat, equals } from "@std/bytes";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { Random } from "../../../_internal/random.ts";
-import type { SnapshotPosition, StateMachine } from "../../state_machine.ts";
+import { isDurable, lackOf } from "../../replica/machine_checks.ts";
+import type { DurableStateMachine, SnapshotPosition, StateMachine } from "../../state_machine.ts";
 import type { ConfChange, Entry } from "../../types.ts";
 import { Violation } from "../_workload.ts";
 import type { AppliedCommand, MachineSimulationOptions } from "../machine_options.ts";
@@ -11,22 +12,25 @@ import { withVirtualGlobals } from "./virtual_globals.ts";
 
 /** The program's part of the options. */
 export type Program = Pick<
-  MachineSimulationOptions<StateMachine>,
+  MachineSimulationOptions<StateMachine | DurableStateMachine>,
   "stateMachine" | "command" | "invariant" | "state"
 >;
 
 /** The visible state of a machine at one moment. */
 export interface Observation {
   readonly fields: Description;
-  /** Empty if the program has said which state counts. */
-  readonly snapshot: Promise<Uint8Array>;
+  /**
+   * The bytes of its snapshot or export. Missing if the program has said which state counts, or if
+   * the machine was called again while it could still read its state, which a member never does.
+   */
+  readonly snapshot: Promise<Uint8Array | undefined>;
 }
 
 /** The instances that any factory has returned. */
 const instances = new WeakSet<object>();
 
 export class Subject {
-  readonly machine: StateMachine;
+  readonly machine: StateMachine | DurableStateMachine;
   /** The last entry that it was given. */
   index = 0;
   readonly #program: Program;
@@ -39,10 +43,10 @@ export class Subject {
     this.#timeMs = timeMs;
     const machine = this.machine = this.#call("stateMachine()", () => program.stateMachine());
 
-    const methods = [machine?.apply, machine?.snapshot, machine?.restore];
-    if (methods.some((method) => typeof method !== "function")) {
+    if (typeof machine !== "object" || machine === null || lackOf(machine) !== undefined) {
       throw new Violation(
-        "stateMachine() must return an object with apply(), snapshot() and restore()",
+        "stateMachine() must return an object with apply(), snapshot() and restore(), or a " +
+          "whole DurableStateMachine",
       );
     }
     if (instances.has(machine)) {
@@ -96,11 +100,43 @@ export class Subject {
     if (returned instanceof Promise) returned.catch(() => {});
   }
 
-  snapshot(): Uint8Array | Promise<Uint8Array> {
-    const { index } = this;
+  /** The machine, if it has storage of its own. */
+  get durable(): DurableStateMachine | undefined {
+    return isDurable(this.machine) ? this.machine : undefined;
+  }
+
+  /** Awaits a method of a durable machine. */
+  async callDurable<Result>(
+    name: string,
+    run: (machine: DurableStateMachine) => Promise<Result>,
+  ): Promise<Result> {
+    const running = this.#call(name, () => run(this.durable!));
+    try {
+      return await running;
+    } catch (cause) {
+      throw failure(name, this.index, cause);
+    }
+  }
+
+  /** Returns the chunks of a durable machine's state. */
+  exportState(): Uint8Array[] {
+    return this.#call("exportState()", () => {
+      using chunks = this.durable!.exportState();
+      return Array.from(chunks, (chunk) => new Uint8Array(chunk));
+    });
+  }
+
+  snapshot(): ReturnType<StateMachine["snapshot"]> {
     const returned = this.#call("snapshot()", () => this.machine.snapshot());
     if (returned instanceof Uint8Array) return returned;
+    if (typeof returned !== "function") return this.#checkSnapshot(returned);
 
+    const encoding = this.#checkSnapshot(this.#call("snapshot()", returned));
+    return () => encoding;
+  }
+
+  #checkSnapshot(returned: Promise<Uint8Array>): Promise<Uint8Array> {
+    const { index } = this;
     const checked = Promise.resolve(returned).then((data) => {
       if (data instanceof Uint8Array) return data;
       throw new Violation("snapshot() must return a Uint8Array, or a promise of one");
@@ -112,7 +148,8 @@ export class Subject {
 
   restore(data: Uint8Array, at: SnapshotPosition): void {
     this.index = at.index;
-    this.#callSynchronous("restore()", () => this.machine.restore(new Uint8Array(data), at));
+    const machine = this.machine as StateMachine;
+    this.#callSynchronous("restore()", () => machine.restore(new Uint8Array(data), at));
   }
 
   checkInvariant(history: () => readonly AppliedCommand<unknown>[]): void {
@@ -123,20 +160,34 @@ export class Subject {
   }
 
   observe(): Observation {
-    const { state } = this.#program;
+    const state = this.#program.state ?? ownDescription(this.machine);
     if (state !== undefined) {
       const value = this.#callSynchronous("state()", () => state(this.machine));
       if (value === undefined) throw new Violation("state() must return the state to compare");
-      return { fields: describeValue("state", value), snapshot: Promise.resolve(new Uint8Array()) };
+      return { fields: describeValue("state", value), snapshot: Promise.resolve(undefined) };
     }
 
-    const fields = describeValue("machine", this.machine);
-    const data = this.snapshot();
-    return {
-      fields,
-      snapshot: data instanceof Promise ? data : Promise.resolve(new Uint8Array(data)),
-    };
+    return { fields: describeValue("machine", this.machine), snapshot: this.#observeBytes() };
   }
+
+  #observeBytes(): Promise<Uint8Array | undefined> {
+    if (this.durable !== undefined) return Promise.resolve(concat(this.exportState()));
+
+    const { index } = this;
+    const data = this.snapshot();
+    if (data instanceof Uint8Array) return Promise.resolve(new Uint8Array(data));
+    if (typeof data === "function") return data();
+
+    const observed = data.then((bytes) => this.index === index ? bytes : undefined);
+    observed.catch(() => {});
+    return observed;
+  }
+}
+
+/** A `KvStateMachine` describes its entries by their keys. */
+function ownDescription(machine: object): (() => unknown) | undefined {
+  if (!("describeForSimulation" in machine)) return undefined;
+  return (machine.describeForSimulation as () => unknown).bind(machine);
 }
 
 function failure(name: string, index: number, cause: unknown): Violation {
