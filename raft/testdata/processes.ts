@@ -4,17 +4,16 @@ import { fromFileUrl } from "@std/path";
 const pathOf = (relative: string) => fromFileUrl(new URL(relative, import.meta.url));
 const isFromJsr = !import.meta.resolve("@std/path").startsWith("file:");
 
-/** The command line of `raft`, with `@std` from where this process has it. */
-export const RAFT_COMMAND: readonly string[] = [
-  ...[
-    Deno.execPath(),
-    "run",
-    "-A",
-    "--no-check",
-    "--no-lock",
-    `--config=${pathOf("../../deno.json")}`,
-  ],
+/** The arguments with which Deno runs a script, with `@std` from where this process has it. */
+export const RUN_SCRIPT: readonly string[] = [
+  ...["run", "-A", "--no-check", "--no-lock", `--config=${pathOf("../../deno.json")}`],
   ...(isFromJsr ? [] : [`--import-map=${pathOf("../../import_map.json")}`]),
+];
+
+/** The command line of `raft`. */
+export const RAFT_COMMAND: readonly string[] = [
+  Deno.execPath(),
+  ...RUN_SCRIPT,
   pathOf("../../servers/etcd/raft_cli.ts"),
 ];
 

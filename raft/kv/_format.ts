@@ -1,0 +1,162 @@
+/**
+ * The stored forms of a `KvStateMachine`. All are of version 1.
+ *
+ * An entry of the log is protobuf. One without a command only moves the time on.
+ *
+ *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5 }
+ *
+ * The database has TTLs, which run by the log's time. Its keys are:
+ *
+ *     "!" …       the program's namespaces
+ *     0xfe ID     the outcome of the command with this id
+ *     0xff        the progress, protobuf { version = 1, index = 2, time_ms = 3, last_expiry_ms = 4 }
+ *
+ * Commands and outcomes are in the `structured` encoding of `kv`. The data of a snapshot is the
+ * progress up to which the database is durable. An export has all keys in order, so it ends with the
+ * progress. Each of its chunks is protobuf { (key = 1, expires_ms = 2, value = 3)… }.
+ */
+import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
+import { codecs, type PutOperation } from "../../kv/mod.ts";
+import { RaftError } from "../errors.ts";
+import { NEWER_FORMAT } from "../storage/damage.ts";
+import { ProtoReader } from "../storage/protobuf.ts";
+import type { CommandOutcome } from "./types.ts";
+
+const VERSION = 1;
+const ID_PREFIX = 0xfe;
+export const PROGRESS_KEY: Uint8Array = Uint8Array.of(0xff);
+
+export interface Envelope {
+  timeMs: number;
+  id?: Uint8Array | undefined;
+  /** 0 keeps the id for ever. */
+  idTtlMs: number;
+  command?: Uint8Array | undefined;
+}
+
+export interface Progress {
+  /** The last entry that is applied. */
+  readonly index: number;
+  /** The log's time. */
+  readonly timeMs: number;
+  /** No entry of the program expires later than this. */
+  readonly lastExpiryMs: number;
+}
+
+export const NO_PROGRESS: Progress = { index: 0, timeMs: 0, lastExpiryMs: 0 };
+
+/** Shared, since a new buffer costs more than the rest of a small command. */
+const writer = new ProtobufWriter();
+
+function begin(): ProtobufWriter {
+  writer.length = 0;
+  writer.uintField(1, VERSION);
+  return writer;
+}
+
+/** Returns a reader at the field after the version. */
+function readVersion(bytes: Uint8Array, subject: string): ProtoReader {
+  const reader = new ProtoReader(bytes);
+  if (reader.next() !== 1) throw new RaftError("corrupted", `${subject} has no version`);
+  const version = reader.uint();
+  if (version === VERSION) return reader;
+
+  const reason = `${subject} has format ${version}, which needs a newer version`;
+  throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
+}
+
+export function encodeEnvelope({ timeMs, id, idTtlMs, command }: Envelope): Uint8Array {
+  const fields = begin();
+  fields.uintField(2, timeMs);
+  if (id !== undefined) {
+    fields.bytesField(3, id);
+    fields.uintField(4, idTtlMs);
+  }
+  if (command !== undefined) fields.bytesField(5, command);
+  return fields.copy();
+}
+
+export function decodeEnvelope(bytes: Uint8Array): Envelope {
+  const reader = readVersion(bytes, "The command");
+  const envelope: Envelope = { timeMs: 0, id: undefined, idTtlMs: 0, command: undefined };
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 2) envelope.timeMs = reader.uint();
+    else if (field === 3) envelope.id = reader.bytes();
+    else if (field === 4) envelope.idTtlMs = reader.uint();
+    else if (field === 5) envelope.command = reader.bytes();
+    else reader.skip();
+  }
+  return envelope;
+}
+
+export function encodeProgress({ index, timeMs, lastExpiryMs }: Progress): Uint8Array {
+  const fields = begin();
+  fields.uintField(2, index);
+  fields.uintField(3, timeMs);
+  fields.uintField(4, lastExpiryMs);
+  return fields.copy();
+}
+
+export function decodeProgress(bytes: Uint8Array): Progress {
+  const reader = readVersion(bytes, "The state");
+  const progress = { ...NO_PROGRESS };
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 2) progress.index = reader.uint();
+    else if (field === 3) progress.timeMs = reader.uint();
+    else if (field === 4) progress.lastExpiryMs = reader.uint();
+    else reader.skip();
+  }
+  return progress;
+}
+
+export function keyOfId(id: Uint8Array): Uint8Array {
+  const key = new Uint8Array(1 + id.length);
+  key[0] = ID_PREFIX;
+  key.set(id, 1);
+  return key;
+}
+
+/** Of an error, only the name, the message and a code are kept. Its stack differs between members. */
+export function encodeOutcome(outcome: CommandOutcome<unknown>): Uint8Array {
+  if (outcome.ok) return codecs.structured.encode([true, outcome.result]);
+
+  const { error } = outcome;
+  if (!(error instanceof Error)) return codecs.structured.encode([false, "Error", String(error)]);
+  const code = "code" in error && typeof error.code === "string" ? [error.code] : [];
+  return codecs.structured.encode([false, String(error.name), String(error.message), ...code]);
+}
+
+export function decodeOutcome<Result>(bytes: Uint8Array): CommandOutcome<Result> {
+  const [ok, ...parts] = codecs.structured.decode(bytes);
+  if (ok) return { ok, result: parts[0] };
+
+  const [name, message, code] = parts;
+  const error = Object.assign(new Error(message), code === undefined ? {} : { code });
+  Object.defineProperty(error, "name", { value: name, writable: true, configurable: true });
+  return { ok, error };
+}
+
+/** Adds an entry to a chunk of an export. */
+export function writeRecord(
+  chunk: ProtobufWriter,
+  key: Uint8Array,
+  value: Uint8Array,
+  expiresMs: number,
+): void {
+  chunk.bytesField(1, key);
+  if (expiresMs !== Infinity) chunk.uintField(2, expiresMs);
+  chunk.bytesField(3, value);
+}
+
+export function decodeChunk(chunk: Uint8Array): PutOperation[] {
+  const operations: PutOperation[] = [];
+  for (const reader = new ProtoReader(chunk); reader.next() !== 0;) {
+    const key = reader.bytes();
+    if (reader.next() === 2) {
+      const expires = reader.uint();
+      reader.next();
+      operations.push({ type: "put", key, value: reader.bytes(), expires });
+    } else operations.push({ type: "put", key, value: reader.bytes() });
+  }
+  return operations;
+}

@@ -1,0 +1,287 @@
+/** One database of a `KvStateMachine`, with its progress. */
+import { equals } from "@std/bytes";
+import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { escapeBytes } from "../../kv/internal.ts";
+import {
+  codecs,
+  Database,
+  type DatabaseOptions,
+  type Snapshot,
+  type Transaction,
+} from "../../kv/mod.ts";
+import { RaftError } from "../errors.ts";
+import type { StateExport } from "../state_machine.ts";
+import { NEWER_FORMAT } from "../storage/damage.ts";
+import type { Entry } from "../types.ts";
+import {
+  decodeChunk,
+  decodeEnvelope,
+  decodeOutcome,
+  decodeProgress,
+  encodeOutcome,
+  encodeProgress,
+  type Envelope,
+  keyOfId,
+  NO_PROGRESS,
+  type Progress,
+  PROGRESS_KEY,
+  writeRecord,
+} from "./_format.ts";
+import { Scope, ScopedTransaction } from "./_transaction.ts";
+import type { CommandOutcome, StoreTransaction } from "./types.ts";
+
+/** About as much as is encoded or stored in a few milliseconds. */
+const CHUNK_BYTES = 256 * 1024;
+/** The first byte of V8's serialization. */
+const STRUCTURED_TAG = 0xff;
+
+/** The outcome of an entry that the state has already. It is shared, since a start skips thousands. */
+export const SKIPPED: { readonly ok: false; readonly error: RaftError } = {
+  ok: false,
+  error: new RaftError("outcome_unknown", "The command came with a snapshot, without its result"),
+};
+
+/** An error of the program's function, on its way out of the transaction that it undoes. */
+class Refusal {
+  constructor(readonly error: unknown) {}
+}
+
+function refusePromise(name: string, returned: unknown): void {
+  if (!(returned instanceof Promise)) return;
+  returned.catch(() => {});
+  throw new RaftError("invalid_argument", `${name} returned a promise; it must be synchronous`);
+}
+
+/** Returns undefined for bytes that are not a command. A newer format throws, since other members can apply it. */
+function tryDecodeEnvelope(data: Uint8Array): Envelope | undefined {
+  try {
+    return decodeEnvelope(data);
+  } catch (error) {
+    if ((error as Error).cause === NEWER_FORMAT) throw error;
+    return undefined;
+  }
+}
+
+function describeValue(bytes: Uint8Array): unknown {
+  try {
+    return bytes[0] === STRUCTURED_TAG ? codecs.structured.decode(bytes) : escapeBytes(bytes);
+  } catch {
+    return escapeBytes(bytes);
+  }
+}
+
+export class State {
+  progress: Progress = NO_PROGRESS;
+  #database!: Database;
+  /**
+   * The state of the last sync. Compaction drops expired entries by the oldest snapshot's time, and
+   * the commands that are replayed after a power cut must still find them.
+   */
+  #durable: Snapshot | undefined;
+
+  static async open(path: string, options: DatabaseOptions): Promise<State> {
+    const state = new State();
+    const clock = { ...systemClock, now: () => state.progress.timeMs };
+    state.#database = await Database.open(path, {
+      ...options,
+      clock,
+      ttl: true,
+      retainLogBytes: 0,
+      pooledReads: false,
+    });
+
+    try {
+      await state.#load();
+      return state;
+    } catch (error) {
+      await state.close();
+      throw error;
+    }
+  }
+
+  get path(): string {
+    return this.#database.path;
+  }
+
+  /** Reads the progress. Until then the time is 0, and nothing expires. */
+  async #load(): Promise<void> {
+    const stored = this.#database.getSync(PROGRESS_KEY);
+    const progress = stored === undefined ? NO_PROGRESS : decodeProgress(stored);
+    this.#durable ??= this.#database.snapshot();
+    this.progress = progress;
+    await this.sync();
+  }
+
+  /** Makes all that is applied durable, and returns its progress. */
+  async sync(): Promise<Progress> {
+    const { progress } = this;
+    let unused = this.#database.snapshot();
+    try {
+      await this.#database.write([], { sync: true });
+      [this.#durable, unused] = [unused, this.#durable!];
+      return progress;
+    } finally {
+      unused[Symbol.dispose]();
+    }
+  }
+
+  /** Applies entries, and hands their writes to the operating system. Throws only if the member must stop. */
+  apply<Command, Result>(
+    entries: readonly Entry[],
+    run: (transaction: StoreTransaction, command: Command) => Result,
+  ): CommandOutcome<Result>[] {
+    const outcomes = entries.map((entry) => this.#applyEntry(entry, run));
+    this.#database.drainSync();
+    return outcomes;
+  }
+
+  #applyEntry<Command, Result>(
+    { index, data }: Entry,
+    run: (transaction: StoreTransaction, command: Command) => Result,
+  ): CommandOutcome<Result> {
+    if (index <= this.progress.index) return SKIPPED;
+
+    const envelope = tryDecodeEnvelope(data);
+    const timeMs = Math.max(this.progress.timeMs, envelope?.timeMs ?? 0);
+    this.progress = { index, timeMs, lastExpiryMs: this.progress.lastExpiryMs };
+    if (envelope === undefined) {
+      const reason = "A proposal for a KvStateMachine must come from encodeCommand()";
+      return this.#commit({ ok: false, error: new RaftError("invalid_argument", reason) });
+    }
+    if (envelope.command === undefined) {
+      return this.#commit({ ok: true, result: undefined as Result });
+    }
+
+    const earlier = envelope.id && this.#database.getSync(keyOfId(envelope.id));
+    if (earlier !== undefined) return this.#commit(decodeOutcome<Result>(earlier));
+
+    try {
+      return this.#execute(envelope, run);
+    } catch (thrown) {
+      if (!(thrown instanceof Refusal)) throw thrown;
+      // Its id is kept too: an earlier attempt that arrives later must not succeed.
+      return this.#commit({ ok: false, error: thrown.error }, envelope);
+    }
+  }
+
+  /** Stores the progress of an entry that has no writes. */
+  #commit<Outcome extends CommandOutcome<unknown>>(outcome: Outcome, envelope?: Envelope): Outcome {
+    this.#database.transactionSync((transaction) => {
+      if (envelope !== undefined) this.#remember(transaction, envelope, outcome);
+      transaction.put(PROGRESS_KEY, encodeProgress(this.progress));
+    });
+    return outcome;
+  }
+
+  #remember(
+    transaction: Transaction,
+    { id, idTtlMs }: Envelope,
+    outcome: CommandOutcome<unknown>,
+  ): void {
+    if (id === undefined) return;
+    const expiry = idTtlMs === 0 ? undefined : { expires: this.progress.timeMs + idTtlMs };
+    transaction.put(keyOfId(id), encodeOutcome(outcome), expiry);
+  }
+
+  /** Runs a command, and commits its writes together with its id and the progress. */
+  #execute<Command, Result>(
+    envelope: Envelope,
+    run: (transaction: StoreTransaction, command: Command) => Result,
+  ): CommandOutcome<Result> {
+    // A copy, since decoded bytes may be views, and the log shares these.
+    const command = codecs.structured.decode(envelope.command!.slice());
+    return this.#database.transactionSync((transaction) => {
+      const scope = new Scope(transaction, this.progress, false);
+      const outcome = this.#within(scope, (scoped) => {
+        const outcome = { ok: true, result: run(scoped, command) } as const;
+        refusePromise("apply()", outcome.result);
+        this.#remember(transaction, envelope, outcome);
+        return outcome;
+      });
+
+      this.progress = { ...this.progress, lastExpiryMs: scope.lastExpiryMs };
+      transaction.put(PROGRESS_KEY, encodeProgress(this.progress));
+      return outcome;
+    });
+  }
+
+  /** Calls the program. Its own error is thrown as a `Refusal`, and a failed read as it is. */
+  #within<Result>(scope: Scope, run: (transaction: StoreTransaction) => Result): Result {
+    let result: Result;
+    try {
+      result = run(new ScopedTransaction(this.#database, scope));
+    } catch (error) {
+      throw scope.failure === undefined ? new Refusal(error) : scope.failure.cause;
+    } finally {
+      scope.isOver = true;
+    }
+    if (scope.failure !== undefined) throw scope.failure.cause;
+    return result;
+  }
+
+  read<Result>(run: (reader: StoreTransaction) => Result): Result {
+    try {
+      const result = this.#database.transactionSync((transaction) =>
+        this.#within(new Scope(transaction, this.progress, true), run)
+      );
+      refusePromise("The function of read()", result);
+      return result;
+    } catch (thrown) {
+      throw thrown instanceof Refusal ? thrown.error : thrown;
+    }
+  }
+
+  /** Returns every entry in a form that is equal for equal states, which the bytes of `structured` values are not. */
+  describe(): Map<string, unknown> {
+    const entries = new Map<string, unknown>();
+    for (const [key, value] of this.#database.iterator()) {
+      if (equals(key, PROGRESS_KEY)) continue;
+      const expires = this.#database.expiresSync(key);
+      entries.set(escapeBytes(key), { value: describeValue(value), expires });
+    }
+    return entries.set("progress", this.progress);
+  }
+
+  export(): StateExport {
+    const snapshot = this.#database.snapshot();
+    const chunks = this.#chunksOf(snapshot);
+    return {
+      [Symbol.iterator]: () => chunks,
+      [Symbol.dispose]() {
+        chunks.return();
+        snapshot[Symbol.dispose]();
+      },
+    };
+  }
+
+  *#chunksOf(snapshot: Snapshot): Generator<Uint8Array, void> {
+    const options = { snapshot };
+    const chunk = new ProtobufWriter();
+    for (const [key, value] of this.#database.iterator(options)) {
+      if (equals(key, PROGRESS_KEY)) break;
+      writeRecord(chunk, key, value, this.#database.expiresSync(key, options)!);
+      if (chunk.length < CHUNK_BYTES) continue;
+      yield chunk.copy();
+      chunk.length = 0;
+    }
+
+    // This read throws if the database was closed meanwhile, so a part never passes for the whole.
+    const progress = this.#database.getSync(PROGRESS_KEY, options) ?? encodeProgress(NO_PROGRESS);
+    writeRecord(chunk, PROGRESS_KEY, progress, Infinity);
+    yield chunk.copy();
+  }
+
+  /** Durably fills an empty database from an export. */
+  async fill(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const chunk of chunks) await this.#database.write(decodeChunk(chunk));
+    if (!this.#database.hasSync(PROGRESS_KEY)) {
+      throw new RaftError("corrupted", "Cannot import the state: it is cut short");
+    }
+    await this.#load();
+  }
+
+  close(): Promise<void> {
+    return this.#database.close();
+  }
+}

@@ -1,0 +1,181 @@
+/**
+ * A `kv` transaction as a program's function sees it: synchronous, and limited to namespaces.
+ *
+ * An error of that function is the outcome of its command, so it has to be the same on all members.
+ * A failed read is not. It is recorded here, where the function cannot swallow it, and stops the member.
+ */
+import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { MAX_KEY } from "../../kv/internal.ts";
+import {
+  type Database,
+  DatabaseIterator,
+  type Encoded,
+  type Encoding,
+  LimitError,
+  type Namespace,
+  type NamespaceIteratorOptions,
+  type NamespaceOptions,
+  type NamespaceRange,
+  type NamespaceTarget,
+  type Transaction,
+} from "../../kv/mod.ts";
+import { POLICY } from "../_options.ts";
+import { RaftError } from "../errors.ts";
+import type { Progress } from "./_format.ts";
+import type { Expiry, NamespaceWriter, StoreTransaction } from "./types.ts";
+
+const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
+
+/** The shared part of one transaction's namespaces. */
+export class Scope implements NamespaceTarget {
+  /** The first read that has failed. */
+  failure: { cause: unknown } | undefined;
+  /** The latest expiry so far. */
+  lastExpiryMs: number;
+  isOver = false;
+  readonly progress: Progress;
+  readonly #transaction: Transaction;
+  readonly #isReadOnly: boolean;
+
+  constructor(transaction: Transaction, progress: Progress, isReadOnly: boolean) {
+    this.#transaction = transaction;
+    this.progress = progress;
+    this.lastExpiryMs = progress.lastExpiryMs;
+    this.#isReadOnly = isReadOnly;
+  }
+
+  #assertUsable(): void {
+    if (!this.isOver) return;
+    const reason = "The transaction has ended: use it only until its function returns";
+    throw new RaftError("invalid_argument", reason);
+  }
+
+  #read<Value>(read: () => Value): Value {
+    this.#assertUsable();
+    try {
+      return read();
+    } catch (cause) {
+      this.failure ??= { cause };
+      throw cause;
+    }
+  }
+
+  #guarded<Item>(open: () => DatabaseIterator<Item>): DatabaseIterator<Item> {
+    const base = this.#read(open);
+    return new DatabaseIterator({
+      next: () => this.#read(() => base.nextSync()),
+      seek: (key) => this.#read(() => base.seek(key)),
+      close: () => base.close(),
+    });
+  }
+
+  getSync(key: Uint8Array): Uint8Array | undefined {
+    return this.#read(() => this.#transaction.getSync(key));
+  }
+
+  iterator(options = {}): DatabaseIterator {
+    return this.#guarded(() => this.#transaction.iterator(options));
+  }
+
+  keys(options = {}): DatabaseIterator<Uint8Array> {
+    return this.#guarded(() => this.#transaction.keys(options));
+  }
+
+  write(): never {
+    throw new TypeError("Writes go to the transaction of `writable()`");
+  }
+
+  /** Returns the transaction for a write. A key that the commit would refuse would stop every member. */
+  writable(key?: Uint8Array): Transaction {
+    this.#assertUsable();
+    if (this.#isReadOnly) {
+      throw new RaftError("invalid_argument", "Cannot write in a read: propose a command");
+    }
+    if (key !== undefined && key.length > MAX_KEY) throw new LimitError("key", MAX_KEY, key.length);
+    return this.#transaction;
+  }
+
+  /** Returns the time at which an entry expires, if it does. */
+  expiryOf(expiry: Expiry): number | undefined {
+    const { ttlMs, expires } = checkOptions("put()", expiry, EXPIRY_RULES, POLICY);
+    if (ttlMs !== undefined && expires !== undefined) {
+      throw new RaftError("invalid_argument", "Give put() either ttlMs or expires, not both");
+    }
+
+    const endMs = Math.ceil(
+      ttlMs === undefined ? expires ?? Infinity : this.progress.timeMs + ttlMs,
+    );
+    if (endMs > Number.MAX_SAFE_INTEGER) return undefined;
+    this.lastExpiryMs = Math.max(this.lastExpiryMs, endMs);
+    return endMs;
+  }
+}
+
+class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
+  readonly #scope: Scope;
+  readonly #namespace: Namespace<K, V>;
+
+  constructor(scope: Scope, namespace: Namespace<K, V>) {
+    this.#scope = scope;
+    this.#namespace = namespace.within(scope);
+  }
+
+  get(key: K): V | undefined {
+    return this.#namespace.getSync(key);
+  }
+
+  has(key: K): boolean {
+    return this.#namespace.hasSync(key);
+  }
+
+  iterator(options?: NamespaceIteratorOptions<K>): IterableIterator<[K, V]> {
+    return this.#namespace.iterator(options)[Symbol.iterator]();
+  }
+
+  put(key: K, value: V, expiry?: Expiry): void {
+    const operation = this.#namespace.putOperation(key, value);
+    const transaction = this.#scope.writable(operation.key);
+    const expires = expiry && this.#scope.expiryOf(expiry);
+
+    if (expires === undefined) transaction.put(operation.key, operation.value);
+    else if (expires <= this.#scope.progress.timeMs) transaction.delete(operation.key);
+    else transaction.put(operation.key, operation.value, { expires });
+  }
+
+  delete(key: K): void {
+    const encoded = this.#namespace.encodeKey(key);
+    this.#scope.writable(encoded).delete(encoded);
+  }
+
+  deleteRange(range: NamespaceRange<K>): void {
+    if (range === undefined) {
+      throw new RaftError("invalid_argument", "deleteRange() needs a range; `{}` means all keys");
+    }
+
+    // Key by key, so that a range too large for one batch fails the command, and not its commit.
+    const { from, to } = this.#namespace.deleteRangeOperation(range);
+    const transaction = this.#scope.writable();
+    for (const key of this.#scope.keys({ from, to })) transaction.delete(key);
+  }
+}
+
+export class ScopedTransaction implements StoreTransaction {
+  readonly index: number;
+  readonly nowMs: number;
+  readonly #database: Database;
+  readonly #scope: Scope;
+
+  constructor(database: Database, scope: Scope) {
+    this.index = scope.progress.index;
+    this.nowMs = scope.progress.timeMs;
+    this.#database = database;
+    this.#scope = scope;
+  }
+
+  namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
+    name: string,
+    options?: NamespaceOptions<KE, VE>,
+  ): NamespaceWriter<Encoded<KE>, Encoded<VE>> {
+    return new ScopedNamespace(this.#scope, this.#database.namespace(name, options));
+  }
+}

@@ -1,0 +1,231 @@
+// @ts-nocheck: tests need no type annotations
+import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
+import { decodeHex, encodeHex } from "@std/encoding";
+import { Random } from "../../_internal/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
+import { MemoryFileSystem } from "../../kv/mod.ts";
+import { RaftError } from "../errors.ts";
+import { simulate, SimulationError } from "../simulation/mod.ts";
+import { encodeCommandAt } from "./encode_command.ts";
+import { encodeCommand, KvStateMachine } from "./mod.ts";
+
+const COUNTS = { keyEncoding: "utf8", valueEncoding: "number" };
+
+/** Adds to a count, and refuses a negative one after it has written. */
+function add(tx, { key, amount = 1, ttlMs }) {
+  const counts = tx.namespace("counts", COUNTS);
+  const count = (counts.get(key) ?? 0) + amount;
+  counts.put(key, count, { ttlMs });
+  if (count < 0) throw new RangeError(`${key} would be ${count}`);
+  return count;
+}
+
+const countsOf = (machine) => machine.read((tx) => [...tx.namespace("counts", COUNTS).iterator()]);
+
+async function open({ fileSystem = new MemoryFileSystem(), snapshot, apply = add, ...rest } = {}) {
+  const machine = new KvStateMachine({ apply, ...rest });
+  const index = await machine.open({ directory: "/machine", fileSystem, snapshot, isNew: false });
+  let last = index;
+  return {
+    machine,
+    fileSystem,
+    index,
+    run(command, { timeMs = 1000, ...options } = {}) {
+      const data = encodeCommandAt(timeMs, command, options);
+      const [outcome] = machine.apply([{ index: ++last, data }]);
+      return outcome.ok ? outcome.result : String(outcome.error);
+    },
+    [Symbol.asyncDispose]: () => machine.close(),
+  };
+}
+
+function exportOf(machine) {
+  using chunks = machine.exportState();
+  return [...chunks];
+}
+
+Deno.test("a command that throws writes nothing, and the machine goes on", async () => {
+  await using member = await open();
+  assertEquals(member.run({ key: "a", amount: -1 }), "RangeError: a would be -1");
+  assert(member.run({ key: 7 }).startsWith("EncodingError"));
+  assert(member.run({ key: "k".repeat(2 ** 20) }).startsWith("LimitError"));
+  assert(member.run({ key: "a", ttlMs: -1 }).includes("ttlMs"));
+  assertEquals(member.machine.apply([{ index: 5, data: Uint8Array.of(7) }])[0].ok, false);
+  assertEquals(countsOf(member.machine), []);
+});
+
+Deno.test("an asynchronous `apply`, a write in a read and a late use are refused", async () => {
+  await using member = await open({ apply: (tx, command) => Promise.resolve(add(tx, command)) });
+  assert(member.run({ key: "a" }).includes("must be synchronous"));
+  assertEquals(countsOf(member.machine), []);
+
+  assertThrows(() => member.machine.read((tx) => add(tx, { key: "a" })), RaftError, "in a read");
+  const kept = member.machine.read((tx) => tx.namespace("counts", COUNTS));
+  assertThrows(() => kept.get("a"), RaftError, "has ended");
+});
+
+Deno.test("`deleteRange()` removes stored keys and those of the same command", async () => {
+  const apply = (tx, command) => {
+    add(tx, command);
+    if (command.clears) tx.namespace("counts", COUNTS).deleteRange({ prefix: command.clears });
+  };
+  await using member = await open({ apply });
+  for (const key of ["a1", "b1"]) member.run({ key });
+  member.run({ key: "a2", clears: "a" });
+  assertEquals(countsOf(member.machine), [["b1", 1]]);
+});
+
+Deno.test("a command with an id has its first outcome until `idTtlMs` is over", async () => {
+  await using member = await open();
+  const first = { id: "first", idTtlMs: 500 };
+  const refused = { id: "refused", idTtlMs: Infinity };
+  assertEquals(member.run({ key: "a", amount: -1 }, refused), "RangeError: a would be -1");
+  assertEquals([member.run({ key: "a" }, first), member.run({ key: "a" }, first)], [1, 1]);
+  assertEquals(member.run({ key: "a" }, { ...first, timeMs: 1499 }), 1);
+  assertEquals(member.run({ key: "a" }, { ...first, timeMs: 1500 }), 2);
+
+  const late = { ...refused, timeMs: 2 ** 50 };
+  assertEquals(member.run({ key: "a", amount: -1 }, late), "RangeError: a would be -1");
+});
+
+Deno.test("entries expire by the log's time, which never goes back, also after a transfer", async () => {
+  await using source = await open();
+  source.run({ key: "a", ttlMs: 100 }, { timeMs: 1000 });
+  source.run({ key: "b", ttlMs: 101 }, { timeMs: 5 });
+  await using copy = await open();
+  await copy.machine.importState(ReadableStream.from(exportOf(source.machine)));
+
+  const data = encodeCommandAt(1100, { key: "c" }, {});
+  for (const { machine } of [source, copy]) {
+    assertEquals(countsOf(machine), [["a", 1], ["b", 1]]);
+    machine.apply([{ index: 3, data }]);
+    assertEquals(countsOf(machine), [["b", 1], ["c", 1]]);
+  }
+});
+
+Deno.test("an import that is cut short, or older than the state, changes nothing", async () => {
+  await using source = await open();
+  source.run({ key: "k".repeat(300_000) });
+  const chunks = exportOf(source.machine);
+  await using member = await open();
+  member.run({ key: "a" });
+  member.run({ key: "a" });
+
+  const importing = (chunks) => member.machine.importState(ReadableStream.from(chunks));
+  await assertRejects(() => importing(chunks.slice(0, -1)), RaftError, "cut short");
+  await importing(chunks);
+  assertEquals(countsOf(member.machine), [["a", 2]]);
+  assertEquals(member.fileSystem.list("/machine").filter((name) => /^\d/.test(name)), ["1"]);
+});
+
+Deno.test("a power cut at any step of an import leaves the old state or the new one", async () => {
+  await using source = await open();
+  for (const key of ["x", "y", "z"]) source.run({ key });
+  await using member = await open();
+  member.run({ key: "a" });
+  const snapshot = { data: await member.machine.snapshot() };
+  const first = member.fileSystem.changes;
+  await member.machine.importState(ReadableStream.from(exportOf(source.machine)));
+
+  const states = new Map([[1, [["a", 1]]], [3, countsOf(source.machine)]]);
+  const random = new Random(1);
+  for (let at = first; at <= member.fileSystem.changes; at++) {
+    for (const choose of [() => 0, () => 1, (count) => random.below(count)]) {
+      await using after = await open({ fileSystem: member.fileSystem.crash(choose, at), snapshot });
+      assertEquals(countsOf(after.machine), states.get(after.index), `after ${at} changes`);
+      if (at === member.fileSystem.changes) assertEquals(after.index, 3);
+    }
+  }
+});
+
+Deno.test("a failed write stops the machine, and leaves a state without gaps", async () => {
+  await using member = await open();
+  member.run({ key: "a" });
+  let failures = 1;
+  member.fileSystem.fail = ({ name }) => name === "append" && failures-- > 0 ? "ENOSPC" : undefined;
+
+  const error = assertThrows(() => member.run({ key: "a" }), RaftError, "/machine");
+  assertEquals(error.code, "disk");
+  assertThrows(() => member.run({ key: "a" }), RaftError, "no space left");
+  await member.machine.close();
+  await using again = await open({ fileSystem: member.fileSystem });
+  assertEquals([again.index, countsOf(again.machine)], [1, [["a", 1]]]);
+});
+
+Deno.test("a failed read stops the machine, even if `apply` catches its error", async () => {
+  const apply = (tx, { key, padding }) => {
+    const blobs = tx.namespace("blobs", { keyEncoding: "utf8" });
+    if (padding) return blobs.put(key, new Uint8Array(padding));
+    try {
+      return blobs.has(key);
+    } catch {
+      return false;
+    }
+  };
+  await using member = await open({ apply, memoryBytes: 1 });
+  for (let key = 0; key < 20; key++) member.run({ key: `${key}`, padding: 30_000 });
+  member.fileSystem.fail = ({ name }) => name === "read" ? "EIO" : undefined;
+  assertThrows(() => member.run({ key: "0" }), RaftError, "input/output error");
+  member.fileSystem.fail = undefined;
+});
+
+Deno.test("a state that is older than the log's snapshot is refused", async () => {
+  await using member = await open();
+  member.run({ key: "a" });
+  const snapshot = { data: await member.machine.snapshot() };
+  await assertRejects(() => open({ snapshot }), RaftError, "the log needs it up to 1");
+});
+
+Deno.test("commands and exports of format 1 are read, and a later format is refused", async () => {
+  const COMMAND = "080110e8071a0178208088b2a0022a17ff0f6f22036b6579220161220574746c4d7349e8077b02";
+  const EXPORT =
+    "0a0a21636f756e7473213d6110dc0b1a08bff00000000000000a02fe7810e88fb2a0021a0aff0f41025449022400020a01ff1a0a0801100418e80720dc0b";
+  await using member = await open();
+  member.machine.apply([{ index: 4, data: decodeHex(COMMAND) }]);
+  assertEquals(encodeHex(exportOf(member.machine)[0]), EXPORT);
+
+  await using copy = await open();
+  await copy.machine.importState(ReadableStream.from([decodeHex(EXPORT)]));
+  assertEquals(countsOf(copy.machine), [["a", 1]]);
+  const data = decodeHex(COMMAND.replace(/^0801/, "0802"));
+  assertThrows(() => copy.machine.apply([{ index: 5, data }]), RaftError, "newer version");
+});
+
+/** Every third command repeats an earlier id, and the key `temporary` expires. */
+function command(random, number) {
+  const id = `${number % 3 === 0 ? random.below(number + 1) : number}`;
+  if (random.chance(0.3)) return encodeCommand({ key: "temporary", ttlMs: 200 }, { id });
+  return encodeCommand({ key: random.pick(["a", "b"]), amount: random.pick([-2, 1, 3]) }, { id });
+}
+
+Deno.test("`simulate()` runs a `KvStateMachine` through crashes and transfers (seeded)", async () => {
+  let restores = 0;
+  for (const seed of drawSeeds(2)) {
+    const result = await simulate({
+      seed,
+      stateMachine: () => new KvStateMachine({ apply: add }),
+      command,
+      operations: 100,
+      invariant: (machine) => countsOf(machine).every(([, count]) => count >= 0),
+    });
+    assertGreater(result.history.length, 0, `Seed ${seed}`);
+    restores += result.restores;
+  }
+  if (IS_SHORT_FORM) assertGreater(restores, 0);
+});
+
+Deno.test("`simulate()` finds a durable machine that reads the clock, or does not sync", async () => {
+  const options = { seed: 1, command, operations: 100 };
+  const apply = (tx, { key }) => void add(tx, { key, amount: Date.now() });
+  const stamping = simulate({ ...options, stateMachine: () => new KvStateMachine({ apply }) });
+  await assertRejects(() => stamping, SimulationError, "not deterministic");
+
+  class Careless extends KvStateMachine {
+    snapshot() {
+      return Promise.resolve(new Uint8Array([8, 1]));
+    }
+  }
+  const stateMachine = () => new Careless({ apply: add });
+  const careless = simulate({ ...options, stateMachine, kinds: ["blackout"] });
+  await assertRejects(() => careless, SimulationError, "open() and importState()");
+});

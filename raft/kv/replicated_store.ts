@@ -1,0 +1,160 @@
+import { checkOptions, checkValue } from "../../_internal/options.ts";
+import { type Clock, systemClock } from "../../_internal/time.ts";
+import { OPERATION_RULES, POLICY } from "../_options.ts";
+import { inDoubt, RaftError } from "../errors.ts";
+import { RaftNode, type ReadOptions } from "../node.ts";
+import type { RaftNodeOptions } from "../node_options.ts";
+import { DEFAULT_TIMEOUT_MS, type OperationOptions } from "../replica/deadline.ts";
+import { encodeEnvelope } from "./_format.ts";
+import { SKIPPED } from "./_state.ts";
+import { COMMAND_RULES, type CommandOptions, encodeCommandAt } from "./encode_command.ts";
+import { KvStateMachine, type KvStateMachineOptions } from "./kv_state_machine.ts";
+import type { CommandOutcome, StoreReader } from "./types.ts";
+
+/** Options of {@linkcode ReplicatedStore.start}: those of a `RaftNode`, with `apply` for its state machine. */
+export interface ReplicatedStoreOptions<Command, Result>
+  extends
+    Omit<RaftNodeOptions<CommandOutcome<Result>>, "stateMachine">,
+    KvStateMachineOptions<Command, Result> {}
+
+const PROPOSE_RULES = { ...OPERATION_RULES, ...COMMAND_RULES };
+const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" } as const;
+
+/** How far the log's time may lag at a read, while there are entries that can expire. */
+const MAX_TIME_LAG_MS = 1000;
+
+/**
+ * A member of a replicated store, whose commands are applied by a function of yours. It has the
+ * guarantees and needs the permissions of a `RaftNode`.
+ *
+ * @example
+ * ```ts
+ * import { ReplicatedStore, type StoreTransaction } from "@groundwork/std/raft/kv";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const FLAGS = { keyEncoding: "utf8", valueEncoding: "json" } as const;
+ * await using store = await ReplicatedStore.start({
+ *   id: 1n,
+ *   members: new Map([[1n, "127.0.0.1:0"]]),
+ *   dataDir: await Deno.makeTempDir(),
+ *   apply: (tx: StoreTransaction, name: string) => tx.namespace("flags", FLAGS).put(name, true),
+ * });
+ *
+ * await store.propose("banner", { id: "request 1" });
+ * assertEquals(await store.read((tx) => tx.namespace("flags", FLAGS).get("banner")), true);
+ * ```
+ */
+export class ReplicatedStore<Command, Result> implements AsyncDisposable {
+  /** The member, for its status, `finished`, changes of membership and backups. */
+  readonly node: RaftNode<CommandOutcome<Result>>;
+  readonly #machine: KvStateMachine<Command, Result>;
+  readonly #clock: Clock;
+
+  private constructor(
+    node: RaftNode<CommandOutcome<Result>>,
+    machine: KvStateMachine<Command, Result>,
+    clock: Clock,
+  ) {
+    this.node = node;
+    this.#machine = machine;
+    this.#clock = clock;
+  }
+
+  /**
+   * Opens the log and the state, and begins to listen. Rejects like `RaftNode.start()`.
+   *
+   * @see {@linkcode ReplicatedStore} for an example.
+   */
+  static async start<Command, Result>(
+    options: ReplicatedStoreOptions<Command, Result>,
+  ): Promise<ReplicatedStore<Command, Result>> {
+    checkValue("ReplicatedStore.start()", "options", options, "object", POLICY);
+    if ("stateMachine" in options) {
+      const reason = "ReplicatedStore.start() takes apply, and makes its own stateMachine";
+      throw new RaftError("invalid_argument", reason);
+    }
+
+    const { apply, memoryBytes, ...nodeOptions } = options;
+    const stateMachine = new KvStateMachine({
+      apply,
+      ...(memoryBytes !== undefined && { memoryBytes }),
+    });
+    const node = await RaftNode.start({ ...nodeOptions, stateMachine });
+    return new ReplicatedStore(node, stateMachine, options.clock ?? systemClock);
+  }
+
+  /**
+   * Replicates a command, and resolves to its result. A command is any value that `structuredClone()`
+   * takes. With an `id`, so is the result, and an unknown outcome is retried until `timeoutMs`.
+   *
+   * Rejects with the error of your `apply`, or like `RaftNode.propose()`. A command that was refused
+   * earlier under the same id rejects with a plain `Error` that has the same name, message and code.
+   *
+   * @see {@linkcode ReplicatedStore} for an example.
+   */
+  async propose(
+    command: Command,
+    options: CommandOptions & OperationOptions = {},
+  ): Promise<Result> {
+    options = checkOptions("ReplicatedStore.propose()", options, PROPOSE_RULES, POLICY);
+    const { id, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const data = encodeCommandAt(this.#clock.now(), command, options);
+    const endMs = this.#clock.monotonic() + timeoutMs;
+
+    for (let leftMs = timeoutMs, isRetry = false;; isRetry = true) {
+      let outcome: CommandOutcome<Result>;
+      try {
+        const attempt = { timeoutMs: leftMs, copy: false, ...(signal && { signal }) };
+        outcome = (await this.node.propose(data, attempt)).result;
+        if (outcome === SKIPPED) throw SKIPPED.error;
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error;
+        leftMs = endMs - this.#clock.monotonic();
+        if (error.code === "outcome_unknown" && id !== undefined && leftMs > 0) continue;
+        // This attempt may have certainly failed, but the one before it has not.
+        throw isRetry ? inDoubt(error) : error;
+      }
+
+      if (outcome.ok) return outcome.result;
+      throw outcome.error;
+    }
+  }
+
+  /**
+   * Runs a synchronous function on a state that has every write which was acknowledged before the
+   * call. An entry that expired over a second ago is gone, even if nothing was written since: the
+   * read then first proposes the time. Rejects like `RaftNode.readIndex()`.
+   *
+   * @see {@linkcode ReplicatedStore} for an example.
+   */
+  async read<Value>(
+    run: (reader: StoreReader) => Value,
+    options: ReadOptions = {},
+  ): Promise<Value> {
+    checkValue("ReplicatedStore.read()", "run", run, "function", POLICY);
+    options = checkOptions("ReplicatedStore.read()", options, READ_RULES, POLICY);
+    await this.node.readIndex(options);
+
+    const { maxStalenessMs = 0, ...operation } = options;
+    const timeMs = Math.floor(this.#clock.now());
+    const isLate = timeMs - this.#machine.timeMs > Math.max(MAX_TIME_LAG_MS, maxStalenessMs);
+    if (isLate && this.#machine.mayExpire) {
+      await this.node.propose(encodeEnvelope({ timeMs, idTtlMs: 0 }), operation);
+    }
+    return this.#machine.read(run);
+  }
+
+  /**
+   * Stops the member, like `RaftNode.close()`.
+   *
+   * @see {@linkcode ReplicatedStore} for an example.
+   */
+  close(): Promise<void> {
+    return this.node.close();
+  }
+
+  /** The same as {@linkcode close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,64 @@
+import type {
+  Encoded,
+  Encoding,
+  NamespaceIteratorOptions,
+  NamespaceOptions,
+  NamespaceRange,
+} from "../../kv/namespace.ts";
+
+/** The outcome of a command: its result, or what it threw. */
+export type CommandOutcome<Result> =
+  | { readonly ok: true; readonly result: Result }
+  | { readonly ok: false; readonly error: unknown };
+
+/** The end of an entry's life, by the log's time. Give one of the two. */
+export interface Expiry {
+  /** The TTL in milliseconds. @default {no expiry} */
+  readonly ttlMs?: number | undefined;
+  /** The time at which the entry expires, in epoch milliseconds. @default {no expiry} */
+  readonly expires?: number | undefined;
+}
+
+/** The reads of a namespace. All are synchronous. */
+export interface NamespaceReader<K, V> {
+  /** Returns a key's value, or `undefined` if it has none. */
+  get(key: K): V | undefined;
+  /** Tells whether a key has a value. */
+  has(key: K): boolean;
+  /** Iterates over the `[key, value]` entries, in the order of their keys. */
+  iterator(
+    options?: Omit<NamespaceIteratorOptions<K>, "snapshot" | "signal">,
+  ): IterableIterator<[K, V]>;
+}
+
+/** The reads and writes of a namespace. All are synchronous, and reads see earlier writes. */
+export interface NamespaceWriter<K, V> extends NamespaceReader<K, V> {
+  /** Sets a key. */
+  put(key: K, value: V, expiry?: Expiry): void;
+  /** Removes a key, if it is there. */
+  delete(key: K): void;
+  /** Removes the keys of a range, or all keys for `{}`. */
+  deleteRange(range: NamespaceRange<K>): void;
+}
+
+/** A consistent view of the state. It ends when the function that got it returns. */
+export interface StoreReader {
+  /** The index of the last command, or of the one that is being applied. */
+  readonly index: number;
+  /** The log's time in epoch milliseconds: the latest time at which any command so far was proposed. */
+  readonly nowMs: number;
+  /** Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`. */
+  namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
+    name: string,
+    options?: NamespaceOptions<KE, VE>,
+  ): NamespaceReader<Encoded<KE>, Encoded<VE>>;
+}
+
+/** The transaction of one command. Its writes are stored together, or not at all if the command throws. */
+export interface StoreTransaction extends StoreReader {
+  /** Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`. */
+  namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
+    name: string,
+    options?: NamespaceOptions<KE, VE>,
+  ): NamespaceWriter<Encoded<KE>, Encoded<VE>>;
+}
