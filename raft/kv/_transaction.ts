@@ -13,7 +13,6 @@ import {
   type Encoding,
   LimitError,
   type Namespace,
-  type NamespaceIteratorOptions,
   type NamespaceOptions,
   type NamespaceRange,
   type NamespaceTarget,
@@ -22,7 +21,7 @@ import {
 import { POLICY } from "../_options.ts";
 import { RaftError } from "../errors.ts";
 import type { Progress } from "./_format.ts";
-import type { Expiry, NamespaceWriter, StoreTransaction } from "./types.ts";
+import type { Expiry, NamespaceWriter, ScanOptions, StoreTransaction } from "./types.ts";
 
 const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
 
@@ -128,7 +127,7 @@ class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
     return this.#namespace.hasSync(key);
   }
 
-  iterator(options?: NamespaceIteratorOptions<K>): IterableIterator<[K, V]> {
+  iterator(options?: ScanOptions<K>): IterableIterator<[K, V]> {
     return this.#namespace.iterator(options)[Symbol.iterator]();
   }
 

@@ -1,4 +1,5 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { callerClock } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
 import { encodeEnvelope } from "./_format.ts";
@@ -57,5 +58,5 @@ export function encodeCommandAt(
  */
 export function encodeCommand(command: unknown, options: CommandOptions = {}): Uint8Array {
   options = checkOptions("encodeCommand()", options, COMMAND_RULES, POLICY);
-  return encodeCommandAt(Date.now(), command, options);
+  return encodeCommandAt(callerClock.now(), command, options);
 }

@@ -34,6 +34,11 @@ export type {
   Expiry,
   NamespaceReader,
   NamespaceWriter,
+  ScanOptions,
   StoreReader,
   StoreTransaction,
 } from "./types.ts";
+
+// Types that the signatures above name.
+export type { Codec, CodecTypes, Tuple, TupleElement } from "../../kv/codec.ts";
+export type { Encoded, Encoding, NamespaceOptions, NamespaceRange } from "../../kv/namespace.ts";

@@ -1,10 +1,4 @@
-import type {
-  Encoded,
-  Encoding,
-  NamespaceIteratorOptions,
-  NamespaceOptions,
-  NamespaceRange,
-} from "../../kv/namespace.ts";
+import type { Encoded, Encoding, NamespaceOptions, NamespaceRange } from "../../kv/namespace.ts";
 
 /** The outcome of a command: its result, or what it threw. */
 export type CommandOutcome<Result> =
@@ -19,6 +13,14 @@ export interface Expiry {
   readonly expires?: number | undefined;
 }
 
+/** Options of {@linkcode NamespaceReader.iterator}. */
+export interface ScanOptions<K> extends NamespaceRange<K> {
+  /** Begins with the last key. @default {false} */
+  readonly reverse?: boolean | undefined;
+  /** The most entries. @default {no limit} */
+  readonly limit?: number | undefined;
+}
+
 /** The reads of a namespace. All are synchronous. */
 export interface NamespaceReader<K, V> {
   /** Returns a key's value, or `undefined` if it has none. */
@@ -27,7 +29,7 @@ export interface NamespaceReader<K, V> {
   has(key: K): boolean;
   /** Iterates over the `[key, value]` entries, in the order of their keys. */
   iterator(
-    options?: Omit<NamespaceIteratorOptions<K>, "snapshot" | "signal">,
+    options?: ScanOptions<K>,
   ): IterableIterator<[K, V]>;
 }
 

@@ -99,8 +99,10 @@ class Cluster {
       .map(([number, sizeBytes]) => [number, 1, crc32c(blobOf(number, sizeBytes))]);
     for (const id of ids) {
       const found = [];
-      for (let page; page?.length !== 0; found.push(...page)) {
-        page = await this.members.get(id).call("list", found.at(-1)?.[0] ?? 0, PAGE_WRITES);
+      for (;;) {
+        const page = await this.members.get(id).call("list", found.at(-1)?.[0] ?? 0, PAGE_WRITES);
+        if (page.length === 0) break;
+        found.push(...page);
       }
       assertEquals(found.length, expected.length, `The writes on member ${id} ${stage}`);
       assertEquals(found, expected, `Member ${id} ${stage}`);
