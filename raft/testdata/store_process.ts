@@ -48,6 +48,7 @@ const METHODS = {
   },
   write: (number, sizeBytes) =>
     store.propose({ number, blob: blobOf(number, sizeBytes) }, { id: `write ${number};` }),
+  writeWithoutId: (number) => store.propose({ number, blob: blobOf(number, 0) }, PATIENT),
   /** Lists some writes as `[number, times, checksum]`. */
   list: (gt, limit) =>
     store.read((tx) => {

@@ -93,6 +93,13 @@ class Cluster {
     return numbers;
   }
 
+  /** Makes a write that must take effect at its first attempt. Retries would carry the log past skipped entries. */
+  async writeWithoutId(id) {
+    const number = this.#nextNumber++;
+    await this.members.get(id).call("writeWithoutId", number);
+    this.model.set(number, 0);
+  }
+
   /** Asserts that members have each acknowledged write once, and nothing else. */
   async check(ids, stage) {
     const expected = [...this.model].sort(([first], [second]) => first - second)
@@ -178,7 +185,7 @@ async function recoverDamagedSurvivor(cluster) {
   const { warnings } = await recoverCluster(cluster.pathOf(3));
   assertStringIncludes(warnings.join(" "), "The log is damaged");
   await cluster.start(3);
-  await cluster.write(10);
+  for (let count = 0; count < 10; count++) await cluster.writeWithoutId(3);
   await cluster.check([3], "after a recovery");
 
   await cluster.add(1, []);
