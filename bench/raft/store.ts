@@ -13,9 +13,9 @@ import { RpcClient } from "../../rpc/mod.ts";
 import { EtcdClient } from "../../servers/etcd/client.ts";
 
 const VALUE = crypto.getRandomValues(new Uint8Array(256));
-const ROUNDS = 5;
+const ROUNDS = 3;
 const WARM_UP_PUTS = 10_000;
-const LOADS = [{ clients: 200, puts: 10_000 }, { clients: 1, puts: 500 }];
+const LOADS = [{ clients: 200, puts: 10_000 }, { clients: 1, puts: 300 }];
 /** The unit of the times in `/proc/PID/stat`. */
 const TICK_US = 10_000;
 const MEMBER = fromFileUrl(new URL("./_store_member.ts", import.meta.url));

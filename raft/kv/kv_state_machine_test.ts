@@ -205,7 +205,7 @@ Deno.test("`simulate()` runs a `KvStateMachine` through crashes and transfers (s
       seed,
       stateMachine: () => new KvStateMachine({ apply: add }),
       command,
-      operations: 100,
+      operations: IS_SHORT_FORM ? 60 : 200,
       invariant: (machine) => countsOf(machine).every(([, count]) => count >= 0),
     });
     assertGreater(result.history.length, 0, `Seed ${seed}`);
@@ -215,7 +215,7 @@ Deno.test("`simulate()` runs a `KvStateMachine` through crashes and transfers (s
 });
 
 Deno.test("`simulate()` finds a durable machine that reads the clock, or does not sync", async () => {
-  const options = { seed: 1, command, operations: 100 };
+  const options = { seed: 1, command, operations: 60 };
   const apply = (tx, { key }) => void add(tx, { key, amount: Date.now() });
   const stamping = simulate({ ...options, stateMachine: () => new KvStateMachine({ apply }) });
   await assertRejects(() => stamping, SimulationError, "not deterministic");

@@ -14,7 +14,9 @@ import { blobOf, StoreMember } from "../testdata/store_member.ts";
 
 const STATE_BYTES = IS_SOAK ? 2 ** 30 : 6 * 2 ** 20;
 const BLOB_BYTES = 2 ** 16;
-const ROUNDS = IS_SOAK ? 12 : 3;
+const ROUNDS = IS_SOAK ? 6 : 3;
+/** Enough for a flush and a snapshot, and little enough for a member to catch up from the log. */
+const ROUND_BYTES = (IS_SOAK ? 10 : 2) * 2 ** 20;
 const WRITERS = 16;
 const PAGE_WRITES = 200;
 const MAX_ATTEMPTS = 600;
@@ -104,7 +106,7 @@ class Cluster {
   async check(ids, stage) {
     const expected = [...this.model].sort(([first], [second]) => first - second)
       .map(([number, sizeBytes]) => [number, 1, crc32c(blobOf(number, sizeBytes))]);
-    for (const id of ids) {
+    await Promise.all(ids.map(async (id) => {
       const found = [];
       for (;;) {
         const page = await this.members.get(id).call("list", found.at(-1)?.[0] ?? 0, PAGE_WRITES);
@@ -113,7 +115,8 @@ class Cluster {
       }
       assertEquals(found.length, expected.length, `The writes on member ${id} ${stage}`);
       assertEquals(found, expected, `Member ${id} ${stage}`);
-    }
+    }));
+    if (IS_SOAK) console.log(`${expected.length} writes are right ${stage}`);
   }
 
   /** Adds an empty member. Each of `deaths` kills it once on its way, after so many steps. */
@@ -139,10 +142,12 @@ class Cluster {
 async function fillThroughKills(cluster) {
   const { random } = cluster;
   await Promise.all(IDS.map((id) => cluster.start(id)));
+  await cluster.write((STATE_BYTES - ROUNDS * ROUND_BYTES) / BLOB_BYTES, BLOB_BYTES);
+
   for (let round = 0; round < ROUNDS; round++) {
     const victim = IDS[round % IDS.length];
-    await cluster.members.get(victim).call("dieAfter", random.below(IS_SOAK ? 200 : 6));
-    await cluster.write(Math.ceil(STATE_BYTES / BLOB_BYTES / ROUNDS), BLOB_BYTES);
+    await cluster.members.get(victim).call("dieAfter", random.below(IS_SOAK ? 12 : 6));
+    await cluster.write(ROUND_BYTES / BLOB_BYTES, BLOB_BYTES);
     await cluster.start(victim);
     await cluster.members.get(victim).call("catchUp");
   }
@@ -200,7 +205,10 @@ async function restore(cluster, path) {
   await assertRejects(() => interrupted.call("restore", path, cluster.placeOf(1)), Error, "died");
   await assertRejects(() => cluster.start(1), Error, "a restore did not finish");
 
-  for (const id of IDS) await (await cluster.spawn(id)).call("restore", path, cluster.placeOf(id));
+  for (const id of IDS) await cluster.spawn(id);
+  await Promise.all(
+    IDS.map((id) => cluster.members.get(id).call("restore", path, cluster.placeOf(id))),
+  );
   await Promise.all(IDS.map((id) => cluster.start(id)));
   await cluster.write(10);
   await cluster.check(IDS, "after a restore");

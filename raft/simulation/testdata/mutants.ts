@@ -159,8 +159,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a proposal takes the result of what replaced it",
     file: "replica/replica.ts",
-    from: "if (applied.term === term) settled(",
-    to: "if (applied.term >= term) settled(",
+    from: "if (applied.term !== term) {",
+    to: "if (applied.term < term) {",
   },
   {
     name: "a proposal that will be committed is called dropped",
