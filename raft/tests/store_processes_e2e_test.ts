@@ -201,7 +201,7 @@ async function recoverDamagedSurvivor(cluster) {
 async function restore(cluster, path) {
   for (const id of [1, 3]) await cluster.loseDisk(id);
   const interrupted = await cluster.spawn(1);
-  await interrupted.call("dieAfter", 5 + cluster.random.below(15));
+  await interrupted.call("dieAfter", 3 + cluster.random.below(8));
   await assertRejects(() => interrupted.call("restore", path, cluster.placeOf(1)), Error, "died");
   await assertRejects(() => cluster.start(1), Error, "a restore did not finish");
 
