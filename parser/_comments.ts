@@ -24,7 +24,7 @@ export class Comments {
   readonly #tokens: TokenBuffer;
   readonly #spans: Span[] = [];
 
-  /** Skipped tokens that touch, such as the parts of a comment with a mode, become one comment. */
+  /** The parts of a comment with a mode become one comment. */
   constructor(text: string, tokens: TokenBuffer, skipped: TokenBuffer, kinds: readonly number[]) {
     this.#text = text;
     this.#tokens = tokens;
@@ -32,7 +32,8 @@ export class Comments {
       if (!kinds.includes(skipped.kinds[index]!)) continue;
 
       const start = skipped.starts[index]!;
-      const joined = this.#spans.at(-1)?.end === start ? this.#spans.pop() : undefined;
+      const isPart = skipped.inner?.has(index) && this.#spans.at(-1)?.end === start;
+      const joined = isPart ? this.#spans.pop() : undefined;
       this.#spans.push({ start: joined?.start ?? start, end: skipped.ends[index]! });
     }
   }

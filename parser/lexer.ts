@@ -92,6 +92,8 @@ export class TokenBuffer {
    * precedes the end token.
    */
   unclosed: Span | undefined;
+  /** @ignore The skipped tokens in a mode that a skipped token has opened. */
+  inner: Set<number> | undefined;
 
   /** Appends a token. Amortised O(1). */
   push(kind: number, start: number, end: number): void {
@@ -215,6 +217,11 @@ export class Lexer<K extends string = string> {
     return this.names[kind] ?? "error";
   }
 
+  /** @ignore Whether a rule of this name has `skip`. */
+  skips(name: K): boolean {
+    return this.#rules.some((rule) => rule.name === name && rule.skip);
+  }
+
   /**
    * Splits a text into tokens. A run of characters that no rule matches becomes one
    * {@linkcode ERROR_TOKEN}; nothing is thrown. Pass `skipped` to collect the tokens of rules with
@@ -227,7 +234,7 @@ export class Lexer<K extends string = string> {
     const { kindOf, flags } = table;
     const length = text.length;
     /** The modes to go back to, each with the token that left it. */
-    const modes: (Span & { mode: number })[] = [];
+    const modes: (Span & { mode: number; isSkipped: boolean })[] = [];
     let mode = 0;
     let start = starts[0]!;
     let failures: Set<number> | undefined;
@@ -271,12 +278,15 @@ export class Lexer<K extends string = string> {
       }
       const flag = flags[rule]!;
       if ((flag & 1) === 0) tokens.push(kindOf[rule]!, at, end);
-      else if (skipped !== undefined) skipped.push(kindOf[rule]!, at, end);
+      else if (skipped !== undefined) {
+        if (modes.at(-1)?.isSkipped) (skipped.inner ??= new Set()).add(skipped.length);
+        skipped.push(kindOf[rule]!, at, end);
+      }
       if ((flag & 2) !== 0) {
         if (table.pop[rule] === 1 && modes.length > 0) mode = modes.pop()!.mode;
         const target = table.push[rule]!;
         if (target >= 0 && modes.length < this.#maxModeDepth) {
-          modes.push({ start: at, end, mode });
+          modes.push({ start: at, end, mode, isSkipped: (flag & 1) !== 0 });
           mode = target;
         } else if (target >= 0) {
           if ((flag & 1) === 0) tokens.length--;
@@ -393,7 +403,8 @@ function checkReachable(entries: readonly Entry[], automaton: DfaTable): void {
     if (acceptAlike(automatonOf(readings, readings.length))) continue;
     throw new LexerDefinitionError(
       `Cannot use the rule '${rule.name}': a part of ${rule.pattern} can never match, since the ` +
-        "first alternative that matches wins, as in a RegExp; put the longer one first",
+        "first alternative that matches wins, as in a RegExp; put the longer one first, and end " +
+        "with no lazy repetition",
     );
   }
 

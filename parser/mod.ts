@@ -77,5 +77,6 @@ export {
   printDocument,
   type PrintOptions,
   softLine,
+  suffixBreak,
 } from "./pretty_printer.ts";
 export * from "./json/mod.ts";

@@ -18,7 +18,7 @@ export type Document = string | readonly Document[] | DocumentNode;
  */
 export interface DocumentNode {
   /** @ignore */
-  readonly type: "line" | "group" | "indent" | "choice" | "suffix";
+  readonly type: "line" | "group" | "indent" | "choice" | "suffix" | "suffixBreak";
   /** @ignore */
   readonly flat?: string;
   /** @ignore */
@@ -92,7 +92,7 @@ export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
 
 /**
  * Text for the end of the current line, such as a comment. What follows on that line goes before it, and
- * the groups around it break.
+ * the groups around it break. A second suffix of a line gets a line of its own.
  *
  * @example
  * ```ts
@@ -107,6 +107,14 @@ export function ifBroken(broken: Document, flat: Document = ""): DocumentNode {
 export function lineSuffix(text: string): DocumentNode {
   return { type: "suffix", flat: text };
 }
+
+/**
+ * A line break if a {@linkcode lineSuffix} is waiting, and otherwise nothing. Put it before a comment
+ * that is printed as text.
+ *
+ * @category Formatting
+ */
+export const suffixBreak: DocumentNode = { type: "suffixBreak" };
 
 /**
  * Puts a separator between documents.
@@ -160,7 +168,7 @@ export function printDocument(document: Document, options: PrintOptions = {}): s
 
   const lines: string[] = [];
   let text = "";
-  let suffix = "";
+  const suffixes: string[] = [];
   let column = 0;
   const tasks: Task[] = [{ part: document, level: 0, isFlat: false, trailing: 0 }];
   for (let task = tasks.pop(); task !== undefined; task = tasks.pop()) {
@@ -183,17 +191,18 @@ export function printDocument(document: Document, options: PrintOptions = {}): s
     } else if (part.type === "choice") {
       tasks.push({ part: isFlat ? part.otherwise! : part.body!, level, isFlat, trailing });
     } else if (part.type === "suffix") {
-      suffix += part.flat!;
+      suffixes.push(part.flat!);
+    } else if (part.type === "suffixBreak") {
+      if (suffixes.length > 0) tasks.push({ ...task, part: hardLine });
     } else if (isFlat && !part.hard) {
       tasks.push({ part: part.flat!, level, isFlat, trailing });
     } else {
-      lines.push(endLine(text, suffix));
-      suffix = "";
+      lines.push(endLine(text, suffixes.splice(0)));
       text = indentation.repeat(level);
       column = level * levelColumns;
     }
   }
-  return [...lines, endLine(text, suffix)].join("\n");
+  return [...lines, endLine(text, suffixes)].join("\n");
 }
 
 /** A part of a document that is still to be printed. */
@@ -219,10 +228,15 @@ function isSequence(part: Document): part is readonly Document[] {
   return Array.isArray(part);
 }
 
-function endLine(text: string, suffix: string): string {
+function endLine(text: string, [suffix = "", ...others]: readonly string[]): string {
   const trimmed = trimBlanks(text);
   // Alone on its line, a suffix keeps the indentation.
-  return trimBlanks(trimmed === "" ? text + suffix.trimStart() : trimmed + suffix);
+  const first = trimBlanks(trimmed === "" ? text + suffix.trimStart() : trimmed + suffix);
+  if (others.length === 0) return first;
+
+  // Behind `//`, the first line of another comment would be swallowed.
+  const indentation = text.slice(0, text.length - text.trimStart().length);
+  return [first, ...others.map((other) => trimBlanks(indentation + other.trimStart()))].join("\n");
 }
 
 /** Removes the spaces and tabs at the end of a line. */
@@ -239,7 +253,7 @@ function columnsOf(text: string): number {
 function childrenOf(part: Document): readonly Document[] {
   if (typeof part === "string") return [];
   if (isSequence(part)) return part;
-  if (part.type === "suffix") return [];
+  if (part.type === "suffix" || part.type === "suffixBreak") return [];
   if (part.type === "line") return part.hard ? [] : [part.flat!];
   return part.type === "choice" ? [part.body!, part.otherwise!] : [part.body!];
 }
@@ -279,6 +293,7 @@ function sizeOf(part: Document, children: readonly Size[]): Size {
   }
 
   if (part.type === "suffix") return { flat: Infinity, head: 0, canBreak: false };
+  if (part.type === "suffixBreak") return { flat: 0, head: 0, canBreak: false };
   if (part.type === "line") return { flat: children[0]?.flat ?? Infinity, head: 0, canBreak: true };
   return part.type === "choice" ? { ...children[0]!, flat: children[1]!.flat } : children[0]!;
 }

@@ -157,6 +157,10 @@ export class TokenStream<K extends string = string> {
 
     const { text } = this.source;
     const commentKinds = options.comments?.map((name) => lexer.kind(name));
+    const kept = options.comments?.find((name) => !lexer.skips(name));
+    if (kept !== undefined) {
+      throw new TypeError(`Cannot keep '${kept}' as comments: give its rule skip: true`);
+    }
     const skipped = commentKinds && new TokenBuffer();
     const tokens = this.#withoutErrors(lexer.tokenize(text, skipped));
     this.#comments = commentKinds && new Comments(text, tokens, skipped!, commentKinds);

@@ -1,6 +1,16 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertThrows } from "@std/assert";
-import { group, indent, Lexer, line, lineSuffix, printDocument, TokenStream } from "../mod.ts";
+import {
+  group,
+  hardLine,
+  indent,
+  Lexer,
+  line,
+  lineSuffix,
+  printDocument,
+  suffixBreak,
+  TokenStream,
+} from "../mod.ts";
 
 const LEXER = new Lexer([
   { name: "space", pattern: /\s+/, skip: true },
@@ -43,4 +53,17 @@ Deno.test("`lineSuffix()` stays on its line, and nothing is printed after it the
   assertEquals(printDocument(list("a")), "[ a, b ]");
   assertEquals(printDocument(list(["a", lineSuffix(" // 1")])), "[\n  a, // 1\n  b\n]");
   assertEquals(printDocument(["a", lineSuffix(" // 1"), ";"]), "a; // 1");
+});
+
+Deno.test("Comments that touch stay apart, unless one has several parts", () => {
+  assertEquals(layOut("/*1*//*2*/(*3*)(*4*)a"), ["/*1*/ /*2*/ (*3*) (*4*) a", ""]);
+  const options = { comments: ["word"] };
+  assertThrows(() => new TokenStream(LEXER, "a", options), TypeError, "skip: true");
+});
+
+Deno.test("A comment never ends up inside another", () => {
+  const [one, two] = [lineSuffix(" // 1"), lineSuffix(" /* 2\n*/")];
+  assertEquals(printDocument(indent(hardLine, "a", one, ",", two)), "\n  a, // 1\n  /* 2\n*/");
+  assertEquals(printDocument(["a", two, suffixBreak, "// 3"]), "a /* 2\n*/\n// 3");
+  assertEquals(printDocument(["a", suffixBreak, "/* 3 */"]), "a/* 3 */");
 });
