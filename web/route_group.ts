@@ -1,5 +1,5 @@
 import { getOrInsert } from "../_internal/get_or_insert.ts";
-import { checkGuards, noteRoute, noteUse } from "./routing/idle_guards.ts";
+import { checkGuards, checkHandlerIsLast, noteRoute, noteUse } from "./routing/idle_guards.ts";
 import { webSocketRoute } from "./websocket/route.ts";
 import { callHandler } from "./request/hand_over.ts";
 import { compose } from "./routing/compose.ts";
@@ -280,6 +280,7 @@ export class RouteGroup<
     if (middleware.length === 0 || middleware.some((entry) => typeof entry !== "function")) {
       throw new TypeError("Cannot use a middleware that is not a function");
     }
+    checkNotJoined(this.#table, "add a middleware");
 
     const entries = typeof first === "string"
       ? this.#scoped("*", first, rest)
@@ -362,7 +363,7 @@ export class RouteGroup<
     const outer = this.chainOfMiddleware();
     if (table.onError !== undefined) outer.push(entering(table));
     const hasRoutes = table.router.routes.length > 0;
-    if (hasRoutes) checkGuards(table);
+    if (hasRoutes) checkGuards(table, base);
     this.#table.mounted.push(...table.mounted);
     const moved = new Map<Middleware, Middleware>();
     const move = (middleware: Middleware): Middleware => {
@@ -478,6 +479,7 @@ export class RouteGroup<
       throw new TypeError(`Cannot add the route ${method} "${pattern}": it has no handler`);
     }
     if (handler.length >= 2 && !readsRest(handler)) {
+      checkHandlerIsLast({ method, pattern: full }, handlers.flat() as Middleware[]);
       // As a route it would lose against more specific ones, which it may be meant to guard.
       this.use(...this.#scoped(method, pattern, handlers.flat() as Middleware[]));
       this.#registerPassing({ method, pattern: full }, this.chainOfMiddleware());

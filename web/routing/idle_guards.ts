@@ -1,5 +1,6 @@
 /** Finds middleware that is accepted, but does not run for the routes that it seems to guard. */
 import { type RouteTable, type Scope, scopes, type UsedMiddleware } from "./route_table.ts";
+import { isMisspelled, repeatsPrefix, spellsOut } from "./near_misses.ts";
 import { readsRest } from "./wildcard_path.ts";
 import { effectsOf } from "../middleware/effects.ts";
 import type { Middleware, RouteHandler } from "../context.ts";
@@ -10,9 +11,22 @@ type Route = RouteTable["router"]["routes"][number];
 const HIDDEN_PARAMETER = /^[\w\s$]*\(\s*(?:(?:[\w$]+\s*,\s*)?\.\.\.|[\w$]+\s*,\s*[\w$]+\s*=)/;
 
 /** Notes a middleware that was added below a prefix. */
-export function noteUse({ unchecked }: RouteTable, entry: Middleware, prefix: string): void {
+export function noteUse(table: RouteTable, entry: Middleware, prefix: string): void {
   const { method = "*", pattern = `${prefix}/*`, inner = entry } = scopes.get(entry) ?? {};
-  unchecked.push({ method, pattern, given: inner, entry });
+  const routesBefore = pattern === `${prefix}/*` ? 0 : table.router.routes.length;
+  table.unchecked.push({ method, pattern, given: inner, entry, routesBefore });
+}
+
+/** Throws if a route's list of functions, which ends with a middleware, has a handler before that. */
+export function checkHandlerIsLast(route: Scope, list: readonly Middleware[]): void {
+  const endsWithGuard = isGuard(list.at(-1)!);
+  const isHandler = (given: Middleware) => readsRest(given) ? endsWithGuard : !takesNext(given);
+  if (!list.slice(0, -1).some(isHandler)) return;
+  throw new TypeError(
+    `Cannot add the route ${
+      nameOf(route)
+    }: a middleware follows its handler; list the handler last`,
+  );
 }
 
 /** Notes a route, whose handler may have been meant as middleware. */
@@ -22,16 +36,17 @@ export function noteRoute({ unchecked }: RouteTable, route: Scope, handler: Rout
 
 /**
  * Judges what was noted since the last call that passed. Called once the routes are complete.
+ * `base` is the prefix that `route()` puts before them.
  *
  * @throws {TypeError} If a middleware misses its routes, and again at each call until it does not.
  */
-export function checkGuards(table: RouteTable): void {
+export function checkGuards(table: RouteTable, base = ""): void {
   if (table.unchecked.length === 0) return;
-  refuseIdleGuards(table.unchecked, table);
+  refuseIdleGuards(table.unchecked, table, base);
   table.unchecked.length = 0;
 }
 
-function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): void {
+function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable, base: string): void {
   const { routes } = table.router;
   // Static files are served without a route, so the middleware before them needs none.
   const lastServing = used.findLastIndex(({ given, entry }) => entry && readsRest(given));
@@ -43,6 +58,8 @@ function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable): v
     else {
       if (!isPassingRoute) problem = missesRoutesBelow(use, routes);
       if (index > lastServing) problem ??= neverRuns(use, routes, isPassingRoute);
+      if (!isPassingRoute) problem ??= hasWrongPattern(use, used, routes, base);
+      if (!isPassingRoute || isGuard(use.given)) problem ??= missesEarlierRoute(use, routes);
     }
 
     if (problem !== undefined) throw new TypeError(`Cannot use the App: ${problem}`);
@@ -113,6 +130,57 @@ function neverRuns(
   return `the middleware for "${use.pattern}" runs for no route: ${reason}.`;
 }
 
+/**
+ * A program's own guard looks like middleware that responds where no route does, such as a file
+ * server. So a pattern without a route is a mistake only if it nearly names one.
+ */
+function hasWrongPattern(
+  use: UsedMiddleware,
+  used: readonly UsedMiddleware[],
+  routes: readonly Route[],
+  base: string,
+): string | undefined {
+  const { pattern } = use;
+  if (routes.some((route) => spellsOut(pattern, route.pattern))) return undefined;
+
+  const alongside = used.filter((other) => other.pattern === pattern).map(({ given }) => given);
+  if (alongside.some(readsRest)) return undefined;
+
+  const open = routes.filter((route) => !hasSameCode(use, route));
+  const repeated = open.find((route) => repeatsPrefix(base + pattern, base + route.pattern));
+  const misspelled = alongside.every(takesNext)
+    ? open.find((route) => isMisspelled(pattern, route.pattern))
+    : undefined;
+  const missed = repeated ?? misspelled;
+  return missed &&
+    `the middleware for "${pattern}" does not run for ${nameOf(missed)}. ` +
+      (repeated ? "Leave the prefix out" : "Correct its spelling") +
+      ", or use all() if it is right.";
+}
+
+function missesEarlierRoute(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
+  if (!takesNext(use.given) || readsRest(use.given)) return undefined;
+
+  const earlier = routes.slice(0, use.routesBefore);
+  const missed = earlier.find((route) =>
+    spellsOut(use.pattern, route.pattern) && overlaps(use, route) && !hasSameCode(use, route)
+  );
+  return missed &&
+    `the middleware for "${use.pattern}" must come before ${nameOf(missed)}. ` +
+      "Use except() to leave a route open.";
+}
+
+/** Whether a function can call `next()`. One that cannot always responds by itself. */
+function takesNext(given: Middleware): boolean {
+  const source = String(given);
+  return given.length >= 2 || HIDDEN_PARAMETER.test(source) || source.includes("arguments");
+}
+
+/** Whether a route has the middleware, or another result of the function that made it. */
+function hasSameCode({ given }: UsedMiddleware, route: Route): boolean {
+  return middlewareOf(route).map(String).includes(String(given));
+}
+
 /** Whether a middleware is one of ours that refuses clients. */
 function isGuard(middleware: object): boolean {
   const { statuses = [], every = [], some = [] } = effectsOf(middleware) ?? {};
@@ -122,9 +190,15 @@ function isGuard(middleware: object): boolean {
 
 /** Whether the function runs for some requests of a route, under this pattern or another. */
 function runsFor({ given }: UsedMiddleware, route: Route): boolean {
-  return route.value.middleware.some((entry) => {
+  return middlewareOf(route).includes(given);
+}
+
+/** The functions that run for some requests of a route. */
+function middlewareOf(route: Route): Middleware[] {
+  return route.value.middleware.flatMap((entry) => {
     const scope = scopes.get(entry);
-    return scope === undefined ? entry === given : scope.inner === given && overlaps(scope, route);
+    if (scope === undefined) return entry;
+    return overlaps(scope, route) ? scope.inner : [];
   });
 }
 
@@ -147,6 +221,6 @@ function withoutNames(pattern: string): string {
   return pattern.replace(/:\w+/g, ":");
 }
 
-function nameOf({ method, pattern }: Route): string {
+function nameOf({ method, pattern }: Scope): string {
   return `${method === "*" ? "ALL" : method} ${pattern}`;
 }

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { App, bearerAuth, cors, every, serve } from "../mod.ts";
+import { App, bearerAuth, cors, every, except, serve, staticFiles } from "../mod.ts";
 
 const newAuth = () => bearerAuth({ token: "secret" });
 const auth = newAuth();
@@ -30,6 +30,21 @@ Deno.test("an application refuses a guard that misses its routes", async () => {
     [(app) => app.route("/a", child().use(auth)), "before GET /"],
     [(app) => app.use("/admn/*", auth).get("/admin/x", ok), "none matches"],
     [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/*", ok), "before GET /a/x"],
+    [(app) => app.get("/a/x", ok, auth), "list the handler last"],
+    [(app) => app.get("/a/x", cors(), [ok], custom).get("/*", ok), "list the handler last"],
+    [(app) => app.get("/a/*", staticFiles({ root: "." }), auth), "list the handler last"],
+    [(app) => app.get("/a/x", ok).use("/a/*", auth).get("/a/y", ok), "before GET /a/x"],
+    [(app) => app.get("/a/x", ok).use("/a/*", custom).get("/a/*", ok), "except()"],
+    [(app) => app.get("/a/x", ok).all("/a/*", auth).get("/a/y", ok), "before GET /a/x"],
+    [(app) => app.use("/admn/*", auth).get("/admin/x", ok).get("/*", ok), "spelling"],
+    [(app) => app.use("/user/*", custom).get("/users/:id", ok).get("/:page", ok), "spelling"],
+    [(app) => app.group("/a").use("/a/*", custom).get("/x", ok), "Leave the prefix"],
+    [(app) => app.group("/v/a").use("/a/*", ok).get("/x", ok), "Leave the prefix"],
+    [(app) => app.route("/a", new App().use("/a/*", custom).get("/x", ok)), "Leave the prefix"],
+    ...["admn", "admiin", "admim", "amdin", "Admin"].map((typo) => [
+      (app) => app.use(`/${typo}/*`, custom).get("/admin/x", ok),
+      "GET /admin/x. Correct its spelling",
+    ]),
   ];
   for (const [define, advice] of cases) {
     await assertRejects(() => firstRequest(define), TypeError, advice, String(define));
@@ -44,7 +59,20 @@ Deno.test("middleware that is in its place is accepted", async () => {
     (app) => app.use("/a", newAuth()).use("/a/*", newAuth()).get("/a/x", ok),
     (app) => app.use("/a", newAuth()).use("/a/:id", newAuth()).get("/a", ok).get("/a/:id", ok),
     (app) => app.use("/a/*", auth).get("/*", ok),
-    (app) => app.get("/a/login", ok).use("/a/*", auth).get("/a/*", ok),
+    (app) => app.use("/a/*", except("/a/login", auth)).get("/a/login", ok).get("/a/*", ok),
+    (app) => app.group("/a").get("/login", ok).use(auth).get("/x", ok),
+    (app) => app.get("/:page", ok).use("/a/*", auth).get("/a/x", ok),
+    (app) => app.get("/a/x", newAuth(), ok).use("/a/*", auth).get("/a/y", ok),
+    (app) => app.get("/a", (...all) => auth(...all), custom).get("/a", ok),
+    (app) => app.use("/assets/*", custom).get("/admin/x", ok),
+    (app) => app.use("/uploads/*", custom).post("/upload", ok),
+    (app) => app.use("/files/*", custom).get("/tiles/:id", ok),
+    (app) => app.use("/app/*", custom).get("/api/x", ok),
+    (app) => app.use("/api-v1/*", custom).get("/api-v2/x", ok),
+    (app) => app.use("/user/*", (c) => c.redirect("/users")).get("/users", ok),
+    (app) => app.use("/user/*", custom, staticFiles({ root: "." })).get("/users", ok),
+    (app) => app.all("/user/*", custom).get("/users", ok),
+    (app) => app.group("/a").use("/a/*", custom).get("/a/x", ok).get("/x", ok),
     (app) => app.get("/login", ok).use(auth).get("/x", ok),
     (app) => app.post("/users", auth).post("/users", ok).get("/users/:id", ok),
     (app) => app.get("/x", ok).use(ok),
@@ -60,6 +88,15 @@ Deno.test("a group's guard without a leading slash covers both readings", async 
     const app = new App();
     app.group("/admin")[method]("x", auth).get("/x", ok).get("x", ok);
     for (const path of ["/admin/x", "/adminx"]) assertEquals((await app.request(path)).status, 401);
+  }
+});
+
+Deno.test("`use()` refuses a middleware for an application that `route()` has joined", () => {
+  for (const joined of [child(), new App()]) {
+    const group = joined.group("/inner");
+    new App().route("/admin", joined);
+    assertThrows(() => joined.use(auth), TypeError, "call route() last");
+    assertThrows(() => group.use("/*", custom), TypeError, "call route() last");
   }
 });
 

@@ -34,6 +34,8 @@ export interface UsedMiddleware extends Scope {
   readonly given: Middleware;
   /** What stands for it in the routes that follow. A route's handler has none. */
   readonly entry?: Middleware;
+  /** How many routes came before it, if its pattern names a part of its group. */
+  readonly routesBefore?: number;
 }
 
 /** Whether a scope includes a method; that of `GET` includes `HEAD`. */
