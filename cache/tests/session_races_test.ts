@@ -36,6 +36,7 @@ async function visit(store, id, action, options) {
     .get("/", (c) => c.json(action(c.get("session")) ?? null));
   const response = await app.request("/", { headers: { cookie: `session=${id}` } });
   const newId = /=(?<id>[^;]*)/.exec(response.headers.get("set-cookie"))?.groups.id;
+  if (response.status === 409) return { id, value: await response.text() };
   return { id: newId ?? id, value: await response.json() };
 }
 

@@ -29,8 +29,12 @@ async function checkStore(
   const ask = async (cookie: string, run: typeof action) => {
     action = run;
     const response = await app.request("/", { headers: { cookie } });
-    const value = await response.json();
-    return { value, cookie: response.headers.getSetCookie()[0]?.split(";")[0] };
+    const value = response.ok ? await response.json() : await response.text();
+    return {
+      status: response.status,
+      value,
+      cookie: response.headers.getSetCookie()[0]?.split(";")[0],
+    };
   };
   const logIn = async () => (await ask("", (own) => own.set("user", "Zoë"))).cookie!;
   const userOf = async (cookie: string) => (await ask(cookie, (own) => own.get("user"))).value;
@@ -41,7 +45,7 @@ async function checkStore(
     await ask(cookie, (other) => other.destroy());
     own.set("seen", 1);
   });
-  assertEquals([slow.cookie, await userOf(cookie)], [undefined, null]);
+  assertEquals([slow.status, slow.cookie, await userOf(cookie)], [409, undefined, null]);
 
   await checkTtl((await logIn()).split("=")[1]!);
 }

@@ -38,6 +38,8 @@ interface Kept {
 /** One request's hold on the session that it came with. */
 export interface Found extends Disposable {
   readonly content: Content;
+  /** The content as it was loaded, without what the request has changed in place. */
+  original(): Content;
   /** Whether it should be saved even if it is unchanged. */
   needsRenewal(): boolean;
   /**
@@ -277,14 +279,15 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
       // A store may ignore the TTL, as a `Map` does.
       if (kept === undefined || hasExpired(kept, ttlMs)) return undefined;
 
+      const original = () => parse(text)!.content;
       let hasResponded = false;
       return {
         content: kept.content,
+        original,
         needsRenewal: () =>
           hasExpired(hasResponded ? kept : { at: cookieAtOf(kept) }, renewAfterMs),
         renew: (background) => renew(id, kept, background, hasResponded),
-        // The text is parsed again, since the request may have changed values in place.
-        save: (content, isNewId, before = parse(text)!.content) =>
+        save: (content, isNewId, before = original()) =>
           exclusively(id, () => save(id, before, content, isNewId, hasResponded)),
         noteResponse: () => void (hasResponded = true),
         end: () => exclusively(id, () => end(id)),
@@ -337,7 +340,8 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
       shared.requests++;
       if (latest.at > shared.latest.at) shared.latest = latest;
 
-      const save = (content: Content, isNewId: boolean, before = parse(text)!.content) => {
+      const original = () => parse(text)!.content;
+      const save = (content: Content, isNewId: boolean, before = original()) => {
         if (shared.hasEnded) return undefined;
         const merged = merge(before, content, parse(shared.latest.text)!.content);
         shared.latest = { at: callerClock.now(), text: textOf(isNewId ? newId() : id, merged) };
@@ -347,6 +351,7 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
 
       return {
         content: kept.content,
+        original,
         needsRenewal() {
           const isSlow = callerClock.now() - loadedAtMs > SLOW_REQUEST_MS;
           return hasExpired(kept, isSlow ? Math.max(ttlMs / 2, renewAfterMs) : renewAfterMs);

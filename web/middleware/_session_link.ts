@@ -41,6 +41,8 @@ export class SessionLink {
   /** Whether the last save that can set a cookie has begun. */
   #isLate = false;
   #hasResponded = false;
+  /** Whether `save()` has told the program that the session has ended. */
+  #isEndReported = false;
   /** The latest save or reload. They run one after another. */
   #latest: Promise<unknown> | undefined;
 
@@ -72,19 +74,25 @@ export class SessionLink {
     if (this.#hasResponded) this.#saveSoon(session);
   }
 
-  /** Saves or renews the session at the end of its request. */
-  async finish(session: Linked): Promise<void> {
+  /**
+   * Saves or renews the session at the end of its request. Resolves to false if changed values are
+   * lost without the program's knowledge, because the session has ended meanwhile.
+   */
+  async finish(session: Linked): Promise<boolean> {
     if (this.#latest !== undefined) await this.#latest;
     this.#isUnsaved = false;
     try {
-      if (this.#hasChanges(session)) await this.#inTurn(() => this.#commit(session));
+      let isSaved = true;
+      if (this.#hasChanges(session)) isSaved = await this.#inTurn(() => this.#commit(session));
       else await this.#renew(this.#found);
 
       // A stream may have changed it meanwhile.
       this.#isLate = true;
-      if (!this.#isUnsaved) return;
-      this.#isUnsaved = false;
-      await this.#inTurn(() => this.#commit(session));
+      if (this.#isUnsaved) {
+        this.#isUnsaved = false;
+        isSaved = await this.#inTurn(() => this.#commit(session));
+      }
+      return isSaved || this.#isEndReported || !this.#hasNewValues(session);
     } finally {
       this.#isLate = this.#hasResponded = true;
       this.#found?.noteResponse?.();
@@ -105,6 +113,7 @@ export class SessionLink {
     return this.#inTurn(async () => {
       if (this.#hasChanges(session)) {
         if (await this.#commit(session)) return;
+        this.#isEndReported = true;
         throw new Error("Cannot save the session: it has expired, or another request has ended it");
       }
 
@@ -140,6 +149,12 @@ export class SessionLink {
     if (this.#isRotated || this.#isDestroyed) return true;
     if (this.#savedJson === undefined) return session.state !== "same";
     return JSON.stringify(session) !== this.#savedJson;
+  }
+
+  /** Flash messages do not count: a page that has only shown one has lost nothing. */
+  #hasNewValues(session: Linked): boolean {
+    const before: Content = this.#found?.original() ?? JSON.parse(this.#savedJson || "{}");
+    return JSON.stringify((session.toJSON() as Content).values) !== JSON.stringify(before.values);
   }
 
   async #load(): Promise<Found | undefined> {

@@ -6,6 +6,7 @@ import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import type { Context, MiddlewareWith } from "../context.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
+import { HttpError } from "../http_error.ts";
 import { Signer } from "../_signer.ts";
 import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
 import { type Change, checkStorable, SessionLink, type Visit } from "./_session_link.ts";
@@ -485,11 +486,12 @@ export class MemorySessionStore implements CustomSessionStore {
  * Gives each visitor a {@linkcode Session}, as the variable `session`. It begins when something is set,
  * lives on while it is used, and its cookie keeps scripts and other sites away by default. Responses
  * that set the cookie are marked `private`. A request saves only the values that it has changed, and
- * nothing if another has destroyed or rotated the session meanwhile.
+ * nothing if another has destroyed or rotated the session meanwhile: if it has changed a value, it
+ * then fails with 409. Each value is saved whole, so of two concurrent changes to it, the later wins.
  *
  * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
  * process keeps up to 100,000 sessions in memory. In Redis and Deno KV, processes that save a session
- * at the same time keep each other's changes.
+ * at the same time keep each other's changes to different values.
  *
  * @example Logging in and out
  * ```ts
@@ -577,11 +579,13 @@ export function session<Values extends object = Record<string, unknown>>(
     const link = new SessionLink(keeper, visitOf(c), found || isUnread ? value : undefined, found);
     const session = new Session(found?.content, link);
     c.set("session", session);
+    let isKept: boolean;
     try {
       await next();
     } finally {
-      await link.finish(session);
+      isKept = await link.finish(session);
     }
+    if (!isKept) throw new HttpError(409, "The session ended during the request. Try again.");
     return c.res;
   };
 }

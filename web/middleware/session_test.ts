@@ -157,7 +157,8 @@ function overlapping(options: SessionOptions) {
     const response = await app.request("/", { headers: { cookie } });
     return {
       cookie: response.headers.getSetCookie()[0]?.split(";")[0],
-      body: await response.json(),
+      status: response.status,
+      body: response.ok ? await response.json() : await response.text(),
     };
   };
   const logIn = async () => (await ask("", (session) => session.set("user", "ada"))).cookie!;
@@ -187,6 +188,46 @@ for (const [name, options] of Object.entries({ store: {}, cookie: { keys: KEYS }
       }
     });
   }
+
+  Deno.test(`\`session()\` with a ${name} responds with 409 if a rotation loses a value`, async () => {
+    const cases: [(session: Session) => unknown, number][] = [
+      [(session) => session.set("seen", 1), 409],
+      [(session) => session.delete("user"), 409],
+      [(session) => (session.get("cart") as number[]).push(1), 409],
+      [(session) => session.set("user", "ada"), 200],
+      [(session) => session.flash("notice"), 200],
+      [(session) => {
+        session.set("seen", 1);
+        return session.save().catch(() => "handled");
+      }, 200],
+    ];
+    for (const [change, status] of cases) {
+      const { ask, logIn, read } = overlapping(options);
+      const { cookie } = await ask(await logIn(), (session) => {
+        session.set("cart", []);
+        session.flash("notice", "hello");
+      });
+      let rotated = "";
+      const slow = await ask(cookie!, async (session) => {
+        rotated = (await ask(cookie!, (other) => other.rotate())).cookie!;
+        await change(session);
+      });
+
+      assertEquals([slow.status, slow.cookie], [status, undefined], String(change));
+      assertEquals(await read(rotated), ["ada", null]);
+    }
+  });
+
+  Deno.test(`\`session()\` with a ${name} saves an object whole, and mixes no two`, async () => {
+    const { ask, logIn, read } = overlapping(options);
+    const { cookie } = await ask(await logIn(), (session) => session.set("user", {}));
+    const slow = await ask(cookie!, async (session) => {
+      await ask(cookie!, (other) => other.set("user", { name: "ada", isAdmin: true }));
+      session.set("user", { name: "bob" });
+    });
+
+    assertEquals(await read(slow.cookie!), [{ name: "bob" }, null]);
+  });
 
   Deno.test(`\`session()\` with a ${name} does not undo another request's change`, async () => {
     const { ask, logIn, read } = overlapping(options);
