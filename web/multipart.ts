@@ -408,7 +408,7 @@ export async function* readMultipart(
 ): AsyncGenerator<MultipartPart, void, void> {
   const all = checkLimits("readMultipart()", DEFAULT_MULTIPART_LIMITS, limits, LIMITS);
   const type = source.headers.get("content-type") ?? "";
-  if (!/^multipart\/form-data[ \t]*(?:;|$)/i.test(type)) {
+  if (!isMultipart(type)) {
     throw new HttpError(415, "Cannot read the form: its type is not multipart/form-data");
   }
   const match = /;[ \t]*boundary=(?:"([^"]{1,70})"|([^;, \t"]{1,70}))/i.exec(type);
@@ -587,6 +587,10 @@ export function decodeFields(bytes: Uint8Array): Field[] {
   return decoder.end();
 }
 
+function isMultipart(type: string): boolean {
+  return /^multipart\/form-data[ \t]*(?:;|$)/i.test(type);
+}
+
 /** Reads a form of either type into a list, which is several times cheaper than a `FormData`. */
 export async function readFields(
   source: MultipartSource,
@@ -599,13 +603,20 @@ export async function readFields(
     if (textBytes > all.textBytes) throw tooLargeToParse(all.textBytes);
   };
 
-  if (isUrlencoded(source.headers.get("content-type"))) {
+  const type = source.headers.get("content-type") ?? "";
+  if (isUrlencoded(type)) {
     const decoder = new UrlencodedDecoder(all.urlencodedFields);
     for await (const chunk of source.body ?? []) {
       count(chunk.length);
       decoder.push(chunk);
     }
     return decoder.end();
+  }
+  if (!isMultipart(type)) {
+    throw new HttpError(
+      415,
+      "Cannot read the form: its type is neither application/x-www-form-urlencoded nor multipart/form-data",
+    );
   }
 
   const fields: Field[] = [];
