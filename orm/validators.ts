@@ -335,9 +335,12 @@ function rowSchema(
   const jsonSchema = { input: () => source("input"), output: () => source("output") };
   const standard = { version: 1, vendor: "groundwork", validate, jsonSchema } as const;
 
-  // The reader of forms needs these to tell what an empty input means.
+  // The reader of forms needs these to tell what an empty input means, and which text is JSON.
   const nullable = [...columns].filter(([, one]) => !one.notNull).map(([key]) => key);
-  const schema = { "~standard": standard, "~columns": { isUpdate: !isInsert, nullable } };
+  const json = [...columns]
+    .filter(([, { kind, codec }]) => (elementOf(kind) ?? kind) === "json" && codec === undefined)
+    .map(([key]) => key);
+  const schema = { "~standard": standard, "~columns": { isUpdate: !isInsert, nullable, json } };
   return schema;
 }
 

@@ -2,7 +2,8 @@
 /** Forms whose schemas and rules are those of the ORM's tables. */
 import { assertEquals } from "@std/assert";
 import * as orm from "../mod.ts";
-import { App, toHttpError, validate } from "../../web/mod.ts";
+import { JsonSchema } from "../../parser/json/mod.ts";
+import { App, FormState, toHttpError, validate } from "../../web/mod.ts";
 
 const { blob, boolean, eq, integer, json, lte, numeric, sql, table, text, timestamp } = orm;
 
@@ -102,3 +103,30 @@ for (const url of ["sqlite::memory:", "engine::memory:"]) {
       assertEquals([statuses, errors[0].properties], [[409, 404, 500], ["productCode"]]);
     }));
 }
+
+Deno.test("an edit form keeps and changes the value of a JSON column", () =>
+  withShop("sqlite::memory:", async ({ edit, stored }) => {
+    for (const extras of [{ color: "red" }, ["a", "b"], [1], [], {}, "1", "", 0, false, null]) {
+      assertEquals(await edit({ extras: new FormState({ extras }).json("extras") }), []);
+      assertEquals((await stored()).extras, extras);
+    }
+    assertEquals(await edit("title=x&extras={color"), ["extras is not valid JSON"]);
+
+    const fields = [["extras[]=a", ["a"]], ["extras[color]=red", { color: "red" }]];
+    for (const [body, extras] of fields) {
+      assertEquals([await edit(body), (await stored()).extras], [[], extras]);
+    }
+  }));
+
+Deno.test("a JSON column with a validator takes JSON, or the fields of its parts", async () => {
+  const sizes = JsonSchema.strict({ type: "array", items: { type: "integer" } });
+  const shirts = table("shirts", { sizes: json().validatedBy(sizes), meta: json().notNull() });
+  const app = new App()
+    .post("/", validate({ form: orm.updateSchema(shirts) }, (c, { form }) => c.json(form.sizes)));
+
+  const cases = [["sizes=[1,2]", [1, 2]], ["sizes=1", [1]], ["sizes=1&sizes=2", [1, 2]]];
+  for (const [body, expected] of [...cases, ["sizes=", null], ["sizes=[1", 400], ["meta=", 400]]) {
+    const response = await app.request("/", { method: "POST", body: new URLSearchParams(body) });
+    assertEquals(response.ok ? await response.json() : response.status, expected, body);
+  }
+});

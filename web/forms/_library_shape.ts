@@ -4,7 +4,15 @@
  */
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import type { SchemaTree } from "../middleware/schemas/schema_tree.ts";
-import { ANY, type Input, intersect, lazyShape, literal, type ScalarType } from "./_shape.ts";
+import {
+  ANY,
+  type Input,
+  intersect,
+  lazyShape,
+  literal,
+  type ScalarType,
+  takesEmptyText,
+} from "./_shape.ts";
 
 /** One check of a string. */
 interface Check {
@@ -162,6 +170,19 @@ export function libraryInputs(
 ): (schema: StandardSchema) => readonly Input[] {
   const shapeOf = (schema: StandardSchema) => lazyShape(() => inputsOf(schema));
 
+  /** Whether a string goes straight into a schema for strings that refuses an empty one. */
+  function isPipedIntoFormat(
+    { input, stages: [next] }: Extract<ReturnType<SchemaTree["partsOf"]>, { kind: "transform" }>,
+    descend: (inner: StandardSchema) => readonly Input[],
+  ): boolean {
+    if (input === undefined || next === undefined || !("~standard" in next)) return false;
+    if (levelOf(vendor, input).type !== "string") return false;
+
+    const inputs = descend(next);
+    return !takesEmptyText(inputs) &&
+      inputs.some(({ type }) => type === "formatted" || type === "instant" || type === "literal");
+  }
+
   function composedInputs(schema: StandardSchema, outer: StandardSchema[]): readonly Input[] {
     const parts = tree.partsOf(schema);
     const descend = (inner: StandardSchema) => inputsOf(inner, [...outer, schema]);
@@ -186,6 +207,7 @@ export function libraryInputs(
       case "fallback":
         return intersect(parts.inner.map(descend));
       case "transform":
+        if (isPipedIntoFormat(parts, descend)) return [{ type: "formatted" }];
         return parts.input ? descend(parts.input) : ANY;
       default:
         return parts.kind === "never" ? [] : ANY;

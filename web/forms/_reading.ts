@@ -3,8 +3,17 @@ import { setMember } from "../../_internal/records.ts";
 import type { SchemaIssue } from "../../_internal/standard_schema.ts";
 import type { TimeZone } from "../../_internal/time_zone.ts";
 import { isEmptyFile, isEmptyInput } from "../request/empty_input.ts";
-import { BOOLEANS, readText, Unreadable } from "./_scalars.ts";
-import { ANY, type ArrayInput, has, type Input, type ObjectInput } from "./_shape.ts";
+import { BOOLEANS, readJson, readText, Unreadable } from "./_scalars.ts";
+import {
+  ANY,
+  type ArrayInput,
+  has,
+  type Input,
+  inputsAt,
+  type ObjectInput,
+  takesBoolean,
+  takesEmptyText,
+} from "./_shape.ts";
 import { FieldNode, isIndex } from "./field_names.ts";
 
 /** The most positions that the lists of one request may skip: each costs an item. */
@@ -30,26 +39,18 @@ type Absence = "required" | "optional" | "unchanged";
 
 type Path = readonly (string | number)[];
 
-/** Whether a node has an input, and all of its inputs were left empty. */
-function isBlank(node: FieldNode): boolean {
-  const hasInput = ({ values, children }: FieldNode): boolean =>
-    values.length > 0 || [...children?.values() ?? []].some(hasInput);
-  const isEmpty = ({ values, children }: FieldNode): boolean =>
-    values.every(isEmptyInput) && [...children?.values() ?? []].every(isEmpty);
-  return isEmpty(node) && hasInput(node);
-}
-
-function takesEmptyText(inputs: readonly Input[]): boolean {
-  return inputs.some((input) =>
-    input.type === "text" || input.type === "any" ||
-    (input.type === "literal" && input.value === "")
-  );
-}
-
-function takesBoolean(inputs: readonly Input[]): boolean {
-  return inputs.some((input) =>
-    input.type === "boolean" || (input.type === "literal" && typeof input.value === "boolean")
-  );
+/**
+ * Whether a node has an input, and all of its inputs were left empty. With the inputs of a `row`, the
+ * hidden `false` of an unchecked box counts for nothing.
+ */
+function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
+  const hasEmptyInput = ({ values, children }: FieldNode): boolean =>
+    values.some(isEmptyInput) || [...children?.values() ?? []].some(hasEmptyInput);
+  const isEmpty = ({ values, children }: FieldNode, inputs: readonly Input[]): boolean =>
+    values.every((value) =>
+      isEmptyInput(value) || (BOOLEANS.get(value) === false && takesBoolean(inputs))
+    ) && [...children ?? []].every(([key, child]) => isEmpty(child, inputsAt(inputs, [key])));
+  return hasEmptyInput(node) && isEmpty(node, row);
 }
 
 function takesFile(inputs: readonly Input[]): boolean {
@@ -156,6 +157,10 @@ export class Reading {
     if (children === undefined && values.length === 0) {
       return this.#unsent(inputs, node, path, absence);
     }
+    if (has(inputs, "json") && children === undefined && values.length === 1) {
+      const value = this.#json(inputs, node, absence);
+      if (value !== undefined || has(inputs, "any")) return value;
+    }
     if (has(inputs, "any")) {
       if (has(inputs, "null") && isBlank(node)) return null;
       return this.#options.omitEmpty && isBlank(node) ? undefined : asSent(node);
@@ -174,6 +179,17 @@ export class Reading {
     if (isBlank(node) && has(inputs, "null")) return null;
     if (isBlank(node) && absence === "optional") return undefined;
     return this.#object(inputs, node, path, "optional");
+  }
+
+  /** Reads the only field of a JSON column. Without a result, its validator's own rules apply. */
+  #json(inputs: readonly Input[], { values, isList }: FieldNode, absence: Absence): unknown {
+    const value = values[0]!;
+    if (isList) return has(inputs, "any") ? values : undefined;
+    if (!isEmptyInput(value)) return typeof value === "string" ? readJson(inputs, value) : value;
+
+    // An empty text is not JSON, so it cannot stand for an empty string.
+    if (has(inputs, "null") && !isEmptyFile(value)) return null;
+    return has(inputs, "any") ? this.#empty([], value, absence) : undefined;
   }
 
   /** The value of a control that was on the form, or had to be, and has sent nothing. */
@@ -229,7 +245,7 @@ export class Reading {
     // Spare rows and file inputs at the end can go, since that moves no other item.
     const isTuple = lists.some(({ items }) => items.length > 0);
     if (!isTuple && (hasRows || takesFile(first))) {
-      while (items.length > 0 && isBlank(items.at(-1)!)) items.pop();
+      while (items.length > 0 && isBlank(items.at(-1)!, first)) items.pop();
       if (items.length === 0) return hasRows || absence === "required" ? [] : undefined;
     }
 
@@ -244,6 +260,8 @@ export class Reading {
 
   /** An item is never left out, since those after it would move to other rows of the form. */
   #item(inputs: readonly Input[], node: FieldNode, path: Path): unknown {
+    if (node.children && has(inputs, "null") && isBlank(node, inputs)) return null;
+
     const value = this.#convert(inputs, node, path, "required");
     if (value !== undefined && !(value instanceof Unreadable)) return value;
 

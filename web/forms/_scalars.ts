@@ -93,6 +93,20 @@ function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown
   }
 }
 
+/** Returns the value of a JSON text, or `undefined` for a text that is a scalar or a list's item. */
+export function readJson(inputs: readonly Input[], text: string): unknown {
+  const takesList = has(inputs, "array");
+  const needsJson = has(inputs, "any") ||
+    ((takesList || has(inputs, "object")) && /^\s*[[{]/.test(text));
+  if (!needsJson && (takesList || !text.startsWith('"'))) return undefined;
+
+  try {
+    return JSON.parse(text);
+  } catch {
+    return needsJson ? new Unreadable("is not valid JSON") : undefined;
+  }
+}
+
 /** Returns the value that a text spells. Any other text is left for the schema to refuse. */
 export function readText(inputs: readonly Input[], text: string, zone?: TimeZone): unknown {
   const isListed = inputs.some((input) => input.type === "literal" && input.value === text);

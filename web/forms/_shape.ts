@@ -15,7 +15,9 @@ export type ScalarType =
   // Strings that stand for a number, an instant and a file's content.
   | "decimal"
   | "instant"
-  | "base64";
+  | "base64"
+  // The text of a whole value, which the other inputs describe.
+  | "json";
 
 export interface ObjectInput {
   readonly type: "object";
@@ -52,6 +54,31 @@ export function lazyShape(describe: Shape): Shape {
 
 export function has(inputs: readonly Input[], type: Input["type"]): boolean {
   return inputs.some((input) => input.type === type);
+}
+
+export function takesEmptyText(inputs: readonly Input[]): boolean {
+  return inputs.some((input) =>
+    input.type === "text" || input.type === "any" ||
+    (input.type === "literal" && input.value === "")
+  );
+}
+
+export function takesBoolean(inputs: readonly Input[]): boolean {
+  return inputs.some((input) =>
+    input.type === "boolean" || (input.type === "literal" && typeof input.value === "boolean")
+  );
+}
+
+/** Returns the inputs of the part of a value that some keys lead to. */
+export function inputsAt(inputs: readonly Input[], keys: readonly string[]): readonly Input[] {
+  const partOf = (input: Input, key: string) => {
+    if (input.type === "object") return input.members.get(key) ?? input.rest;
+    return input.type === "array" ? input.rest : undefined;
+  };
+  return keys.reduce(
+    (outer, key) => [...new Set(outer.flatMap((input) => partOf(input, key)?.() ?? []))],
+    inputs,
+  );
 }
 
 export function literal(value: unknown): Input {

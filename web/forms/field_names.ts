@@ -2,6 +2,8 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { HttpError } from "../http_error.ts";
 import type { Field } from "../request/body_readers.ts";
+import { inputsAt, type Shape } from "./_shape.ts";
+import { UnnumberedRows } from "./_unnumbered_rows.ts";
 
 /** The hidden field whose values name the controls that send nothing when they are left empty. */
 export const SHOWN_FIELDS = "_fields";
@@ -35,6 +37,10 @@ export class FieldNode {
   children: Map<string, FieldNode> | undefined;
   /** The key of each item, once the children were read as a list. */
   itemKeys: readonly string[] | undefined;
+  /** Whether its name ends in `[]`. */
+  isList = false;
+  /** In the root, the name of a field like `lines[][qty]` whose row is not certain. */
+  ambiguousName: string | undefined;
 
   /**
    * Arranges fields by the keys that `split` finds in their names. With `addsShown`, each control that
@@ -44,10 +50,12 @@ export class FieldNode {
     fields: Iterable<Field>,
     split: (name: string) => string[],
     addsShown: boolean,
+    shape: Shape,
   ): FieldNode {
     const root = new FieldNode();
     root.children = new Map();
 
+    const lists = new Map<FieldNode, UnnumberedRows>();
     let nestedKeys = 0;
     for (const [name, value] of fields) {
       const isShown = addsShown && name === SHOWN_FIELDS && typeof value === "string";
@@ -57,29 +65,37 @@ export class FieldNode {
         throw new HttpError(413, "The form has too many nested fields");
       }
 
-      const node = root.#reach(keys);
+      const node = root.#reach(
+        keys,
+        (list, at) =>
+          getOrInsert(lists, list, () => new UnnumberedRows()).add({
+            name: isShown ? value : name,
+            keys: keys.slice(at + 1),
+            value: isShown ? undefined : value,
+            shape: () => inputsAt(shape(), keys),
+          }),
+      );
       if (!isShown) node.values.push(value);
     }
+
+    for (const rows of lists.values()) root.ambiguousName ??= rows.ambiguousName();
     return root;
   }
 
   /** Returns the node at some keys, and adds it if it is missing. */
-  #reach(keys: readonly string[], at = 0): FieldNode {
+  #reach(
+    keys: readonly string[],
+    rowOf: (list: FieldNode, at: number) => number,
+    at = 0,
+  ): FieldNode {
     const isAppended = at > 0 && keys[at] === "";
-    if (at === keys.length || (isAppended && at === keys.length - 1)) return this;
+    if (at === keys.length || (isAppended && at === keys.length - 1)) {
+      this.isList ||= isAppended;
+      return this;
+    }
 
-    const key = isAppended ? this.#rowFor(keys.slice(at + 1)) : keys[at]!;
-    return getOrInsert(this.children ??= new Map(), key, () => new FieldNode()).#reach(
-      keys,
-      at + 1,
-    );
-  }
-
-  /** In `lines[][qty]`, a name that the last row has already begins the next row. */
-  #rowFor(keys: readonly string[]): string {
-    const count = this.children?.size ?? 0;
-    const lastRow = this.children?.get(String(count - 1));
-    const taken = keys.reduce((node, key) => node?.children?.get(key), lastRow);
-    return String(lastRow === undefined || taken !== undefined ? count : count - 1);
+    const key = isAppended ? String(rowOf(this, at)) : keys[at]!;
+    const child = getOrInsert(this.children ??= new Map(), key, () => new FieldNode());
+    return child.#reach(keys, rowOf, at + 1);
   }
 }

@@ -1,6 +1,7 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
 import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
+import { HttpError } from "../http_error.ts";
 import { SchemaTree } from "../middleware/schemas/schema_tree.ts";
 import type { Field } from "../request/body_readers.ts";
 import { jsonSchemaInputs } from "./_json_schema_shape.ts";
@@ -15,6 +16,7 @@ interface RowSchema {
     /** Whether an absent property keeps its stored value. */
     readonly isUpdate: boolean;
     readonly nullable: readonly string[];
+    readonly json: readonly string[];
   };
 }
 
@@ -23,6 +25,8 @@ export interface ReadFields {
   readonly value: Record<string, unknown>;
   /** The fields that have no value to give to the schema. */
   readonly issues: readonly SchemaIssue[];
+  /** The shape by which the fields were read. */
+  readonly shape: Shape;
   /** Returns the keys under which a part of the value was sent. Rows may have other numbers there. */
   sentKeys(path: readonly string[]): string[];
 }
@@ -40,13 +44,17 @@ function inputsOf(schema: StandardSchema): readonly Input[] {
   return described === undefined ? ANY : jsonSchemaInputs(described, described);
 }
 
-/** The JSON Schema of a JSON column, or of one with a codec, takes anything. Its input is text. */
-function withNull(input: Input, nullable: readonly string[]): Input {
+/** The JSON Schema of a JSON column, or of one with a codec, takes anything and so says too little. */
+function withColumns(input: Input, nullable: readonly string[], json: readonly string[]): Input {
   if (input.type !== "object") return input;
 
   const members = new Map(input.members);
   for (const name of nullable) {
     if (has(members.get(name)!(), "any")) members.set(name, () => [...ANY, { type: "null" }]);
+  }
+  for (const name of json) {
+    const shape = members.get(name)!;
+    members.set(name, lazyShape(() => [...shape(), { type: "json" }]));
   }
   return { ...input, members };
 }
@@ -60,17 +68,26 @@ function sentKeys(root: FieldNode, path: readonly string[]): string[] {
   });
 }
 
+function ambiguousRows(name: string): HttpError {
+  const numbered = name.replace(/\[\](?!$)/g, "[0]");
+  return new HttpError(
+    400,
+    `Cannot tell which of the rows "${name}" belongs to: number them, as in "${numbered}"`,
+  );
+}
+
 /** The reader for one validator. A function gets the names and values as they came. */
 export class FieldReader {
   readonly #shape: Shape;
   readonly #isUpdate: boolean;
 
   constructor(validator: object) {
-    const { isUpdate = false, nullable = [] } = (validator as RowSchema)["~columns"] ?? {};
+    const { isUpdate = false, nullable = [], json = [] } = (validator as RowSchema)["~columns"] ??
+      {};
     this.#isUpdate = isUpdate;
     this.#shape = lazyShape(() =>
       "~standard" in validator
-        ? inputsOf(validator as StandardSchema).map((input) => withNull(input, nullable))
+        ? inputsOf(validator as StandardSchema).map((input) => withColumns(input, nullable, json))
         : ANY
     );
   }
@@ -78,13 +95,25 @@ export class FieldReader {
   async read(fields: readonly Field[], options: ReadingOptions): Promise<ReadFields> {
     // These hidden fields are meant for the framework, unless the schema asks for them.
     const isOurs = (name: string) => has(this.#shape(), "object") && !this.#declares(name);
-    const root = FieldNode.of(fields, (name) => this.#split(name), isOurs(SHOWN_FIELDS));
+    const root = FieldNode.of(
+      fields,
+      (name) => this.#split(name),
+      isOurs(SHOWN_FIELDS),
+      this.#shape,
+    );
+    // This is not an issue for `onInvalid`, whose page would show the field in a guessed row.
+    if (root.ambiguousName !== undefined) throw ambiguousRows(root.ambiguousName);
     if (isOurs("_method")) root.children!.delete("_method");
 
     const reading = new Reading(options);
     const value = reading.root(this.#shape(), root, this.#isUpdate);
     for (const upload of reading.uploads) await upload();
-    return { value, issues: reading.issues, sentKeys: (path) => sentKeys(root, path) };
+    return {
+      value,
+      issues: reading.issues,
+      shape: this.#shape,
+      sentKeys: (path) => sentKeys(root, path),
+    };
   }
 
   #declares(name: string): boolean {

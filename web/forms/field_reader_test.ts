@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertThrows } from "@std/assert";
+import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { validate } from "../middleware/validate.ts";
@@ -139,4 +139,71 @@ Deno.test("`validate()` reads a local time only in the zone that the route names
     "at needs an offset, since the route has no timeZone",
   ]);
   assertThrows(() => validate({ timeZone: "Berlin" }, () => {}), TypeError, "Europe/Berlin");
+});
+
+const GIFTS = object({
+  l: list(object({ gift: BOOLEAN, sku: TEXT, qty: INTEGER }, ["gift", "sku", "qty"])),
+});
+
+Deno.test("`validate()` keeps a checkbox in its unnumbered row, or refuses the form", async () => {
+  const form = JsonSchema.strict(GIFTS);
+  const app = new App().post("/", validate({ form }, (c, { form }) => c.json(form.l)));
+
+  for (const marker of ["", "_fields=l[][gift]", "l[][gift]=false", "l[][gift]=0"]) {
+    for (const position of [0, 1, 2]) {
+      for (let ticks = 0; ticks < 8; ticks++) {
+        const rows = [0, 1, 2].map((qty) => ({ gift: (ticks >> qty) % 2 === 1, sku: "a", qty }));
+        const body = rows.flatMap(({ gift, qty }) =>
+          ["l[][sku]=a", `l[][qty]=${qty}`].toSpliced(position, 0, marker, gift && "l[][gift]=on")
+        ).filter(Boolean).join("&");
+
+        const response = await app.request("/", post(body));
+        const mayBeAmbiguous = marker === "" && position !== 1 && ticks !== 0 && ticks !== 7;
+        if (response.ok || !mayBeAmbiguous) assertEquals(await response.json(), rows, body);
+        else assertStringIncludes(await response.text(), 'number them, as in "l[0][gift]"', body);
+      }
+    }
+  }
+  const ambiguous = [
+    "l[][sku]=a&l[][qty]=1&l[][gift]=on&l[][sku]=b&l[][qty]=2",
+    "l[][gift]=false&l[][gift]=true",
+  ];
+  for (const body of ambiguous) assertEquals((await app.request("/", post(body))).status, 400);
+});
+
+Deno.test("`validate()` keeps a list in its unnumbered row", async () => {
+  const schema = object({ l: list(object({ tags: list(TEXT), qty: INTEGER })) });
+  for (const name of ["l[][tags]", "l[][tags][]"]) {
+    const box = `_fields=${name}`;
+    const body = `${box}&${box}&l[][qty]=0&${box}&${name}=a&${box}&${name}=b&l[][qty]=1`;
+    assertEquals((await read(schema, body)).l, [{ tags: [], qty: 0 }, {
+      tags: ["a", "b"],
+      qty: 1,
+    }]);
+  }
+  assertEquals((await read(schema, "l[][qty]=0&l[][qty]=1")).l, [{ qty: 0 }, { qty: 1 }]);
+});
+
+Deno.test("`validate()` takes a row for blank despite the hidden `false` of its checkbox", async () => {
+  const body = "l[0][sku]=a&l[0][qty]=1&l[0][gift]=false&l[1][sku]=&l[1][qty]=&l[1][gift]=false";
+  assertEquals(await read(GIFTS, body), { l: [{ sku: "a", qty: 1, gift: false }] });
+  assertEquals((await read(GIFTS, `${body}&l[1][gift]=on`)).length, 1);
+  assertEquals((await read(GIFTS, "l[0][sku]=&l[0][qty]=0&l[0][gift]=0")).l.length, 1);
+
+  const removable = object({ l: list({ anyOf: [GIFTS.properties.l.items, { type: "null" }] }) });
+  assertEquals((await read(removable, `${body}&l[2][sku]=b&l[2][qty]=2`)).l[1], null);
+});
+
+Deno.test("`validate()` moves no choice up to an empty select before it", async () => {
+  const schema = object({ answers: list({ enum: ["a", "b"] }) });
+  assertEquals(await read(schema, "answers[]=&answers[]=a"), ["answers.0 is required"]);
+  assertEquals(await read(schema, "_fields=answers[]&answers[]=a"), { answers: ["a"] });
+});
+
+Deno.test("`validate()` names both types of a form to a client that sends another", async () => {
+  const app = new App().post("/", validate({ form: (form) => form }, (c) => c.text("")));
+  const headers = { "content-type": "application/json" };
+  const response = await app.request("/", { method: "POST", headers, body: "{}" });
+  assertEquals(response.status, 415);
+  assertStringIncludes(await response.text(), "x-www-form-urlencoded nor multipart/form-data");
 });

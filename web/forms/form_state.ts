@@ -9,6 +9,13 @@ import { formatLocalTime, INSTANT, zoneNamed } from "./local_time.ts";
 
 const RULES = { timeZone: "string", errors: "array" } as const;
 
+/**
+ * Marks the values of a form as the texts that a client has sent.
+ *
+ * @internal
+ */
+export const AS_SENT: unique symbol = Symbol("as sent");
+
 /** The name of a password, or of its confirmation. */
 const PASSWORD = /pass(?:word|wd|phrase)[_-]?(?:confirm\w*|again|repeat\w*|\d)?\]?$/i;
 
@@ -62,6 +69,8 @@ export interface InputAttributes<Type extends string> extends FieldAttributes {
   readonly type: Type;
   /** The text. A password and a file have none. */
   readonly value?: string;
+  /** Present for a number, and for a time with seconds. A browser counts its steps from `value`. */
+  readonly step?: "any";
   /** Whether a checkbox or a radio button is checked. */
   readonly checked?: boolean;
 }
@@ -87,13 +96,20 @@ function instantMsOf(value: unknown): number | undefined {
   return (value as { epochMilliseconds?: number } | undefined)?.epochMilliseconds;
 }
 
+function isFile(value: unknown): boolean {
+  return value instanceof Blob || value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+}
+
+/** Whether a value is a list, or an object without a text of its own. */
+function hasParts(value: unknown): boolean {
+  if (typeof value !== "object" || value === null || isFile(value)) return false;
+  return Array.isArray(value) || typeof value.toString !== "function" ||
+    value.toString === Object.prototype.toString;
+}
+
 function textOf(value: unknown): string {
   if (value instanceof Date) return value.toJSON() ?? "";
-  if (typeof value !== "object") return String(value ?? "");
-
-  const isOpaque = value === null || Array.isArray(value) || ArrayBuffer.isView(value) ||
-    value.toString === undefined || value.toString === Object.prototype.toString;
-  return isOpaque ? "" : String(value);
+  return isFile(value) || hasParts(value) ? "" : String(value ?? "");
 }
 
 /**
@@ -169,6 +185,8 @@ export class FormState {
   /**
    * Returns the text of a field, as a `<textarea>` needs it.
    *
+   * @throws {TypeError} If the stored value is a list or an object, which saving the text would erase.
+   *
    * @example
    * ```ts
    * import { FormState } from "@groundwork/std/web";
@@ -179,7 +197,26 @@ export class FormState {
    * ```
    */
   value(name: string): string {
-    return this.#isPassword(name) ? "" : textOf(this.#listAt(name)[0]);
+    return this.#isPassword(name) ? "" : textOf(this.#singleAt(name));
+  }
+
+  /**
+   * Returns a stored value as JSON, or the text that was typed for it. The ORM's schemas read that
+   * text for a `json()` column. The text for `null` is empty.
+   *
+   * @example
+   * ```ts
+   * import { FormState } from "@groundwork/std/web";
+   * import { assertEquals } from "@std/assert";
+   *
+   * assertEquals(new FormState({ meta: { color: "red" } }).json("meta"), '{"color":"red"}');
+   * ```
+   */
+  json(name: string): string {
+    if (AS_SENT in this.#values || this.#isPassword(name)) return this.value(name);
+
+    const value = this.#at(name);
+    return value === null || value === undefined ? "" : JSON.stringify(value);
   }
 
   /**
@@ -201,7 +238,8 @@ export class FormState {
   /**
    * Returns the attributes of an `<input>`. `choice` is the value of a radio button or a checkbox.
    *
-   * @throws {TypeError} If it would show an instant's time of day, and the form has no `timeZone`.
+   * @throws {TypeError} If it would show an instant's time of day, and the form has no `timeZone`,
+   * or if it would show a stored list or object as text.
    *
    * @example
    * ```ts
@@ -223,7 +261,10 @@ export class FormState {
 
     if (type === "password" || type === "file") return toAttributes(common);
     if (type !== "checkbox" && type !== "radio") {
-      return toAttributes({ ...common, value: this.#inputText(name, type) });
+      const value = this.#inputText(name, type);
+      const hasSeconds = isTimeInput(type) && /:\d\d:/.test(value);
+      const isFine = type === "number" || hasSeconds;
+      return toAttributes({ ...common, value, ...isFine && { step: "any" as const } });
     }
     const checked = choice === undefined
       ? BOOLEANS.get(textOf(this.#listAt(name).at(-1))) === true
@@ -287,7 +328,8 @@ export class FormState {
 
     // The blank rows of a refused form are its spare ones, or each refusal would add more.
     const isBlank = (value: unknown): boolean =>
-      value === "" || (typeof value === "object" && value !== null && textOf(value) === "" &&
+      value === "" || value === "false" ||
+      (typeof value === "object" && value !== null && textOf(value) === "" &&
         Object.values(value).every(isBlank));
     const blankCount = rows.length - 1 - rows.findLastIndex(([, row]) => !isBlank(row));
 
@@ -324,6 +366,18 @@ export class FormState {
     return [this.#at(name)].flat();
   }
 
+  #singleAt(name: string): unknown {
+    // Any client can send a list or keys, and that must not make the page fail.
+    if (AS_SENT in this.#values) return this.#listAt(name)[0];
+
+    const value = this.#at(name);
+    if (!hasParts(value)) return value;
+    throw new TypeError(
+      `Cannot show "${name}" as one text, since it is a list or an object: ` +
+        `use json() for a JSON column, or a field for each part, as rows() names them`,
+    );
+  }
+
   #isChosen(name: string, choice: unknown): boolean {
     return this.#listAt(name).some((value) => textOf(value) === String(choice));
   }
@@ -331,7 +385,7 @@ export class FormState {
   #inputText(name: string, type: string): string {
     if (!isTimeInput(type)) return this.value(name);
 
-    const [value] = this.#listAt(name);
+    const value = this.#singleAt(name);
     const instantMs = instantMsOf(value) ?? NaN;
     if (Number.isNaN(instantMs)) return timeInputText(type, this.value(name));
 

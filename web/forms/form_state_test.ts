@@ -102,3 +102,30 @@ Deno.test("`FormState.input()` shows an instant only in a zone that it was given
   ]);
   assertThrows(() => new FormState(values).input("at", "datetime-local"), TypeError, "timeZone");
 });
+
+Deno.test("`FormState` refuses to show a stored list or object as one text", async () => {
+  const stored = new FormState({ meta: { a: 1 }, tags: ["a", "b"], none: [], days: [new Date(0)] });
+  for (const name of ["meta", "tags", "none", "days"]) {
+    assertThrows(() => stored.value(name), TypeError, "json()");
+    for (const type of ["hidden", "date"]) assertThrows(() => stored.input(name, type), TypeError);
+  }
+  assertEquals([stored.value("meta[a]"), stored.value("tags[1]")], ["1", "b"]);
+
+  // No request can make the page fail.
+  const { form } = await refuse(new URLSearchParams("pin=a&pin=b&note[a]=1&meta={"));
+  assertEquals([form.value("pin"), form.value("note"), form.json("meta")], ["a", "", "{"]);
+});
+
+Deno.test("`FormState.input()` does not let the stored value limit the next one", () => {
+  const form = new FormState({ price: 19.99, exact: "12:00:30", round: "12:00" });
+  const inputs = [["price", "number"], ["exact", "time"], ["round", "time"], ["price", "text"]];
+  assertEquals(
+    inputs.map(([name, type]) => form.input(name, type).step),
+    ["any", "any", undefined, undefined],
+  );
+});
+
+Deno.test("`FormState.rows()` counts a row with only a hidden `false` as a spare one", async () => {
+  const { form } = await refuse(new URLSearchParams("pin=x&lines[0][qty]=&lines[0][gift]=false"));
+  assertEquals(form.rows("lines", 1), ["lines[0]"]);
+});

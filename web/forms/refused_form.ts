@@ -2,7 +2,7 @@
 import type { Field } from "../request/body_readers.ts";
 import { FieldNode, keysOf } from "./field_names.ts";
 import type { ReadFields } from "./field_reader.ts";
-import { type FieldError, FormState } from "./form_state.ts";
+import { AS_SENT, type FieldError, FormState } from "./form_state.ts";
 
 /** A message, and the path of its value in what the schema got. */
 export interface Complaint {
@@ -58,10 +58,11 @@ export function refusedForm(
   complaints: readonly Complaint[],
   timeZone: string | undefined,
 ): FormState {
-  const root = FieldNode.of(fields, keysOf, true);
+  const root = FieldNode.of(fields, keysOf, true, read.shape);
   const errors = complaints.map(({ path, message }): FieldError => {
     const [first = "", ...others] = read.sentKeys(path);
     return { name: first + others.map((key) => `[${key}]`).join(""), message };
   });
-  return new FormState(textsOf(root) as object, { errors, timeZone });
+  const values = Object.assign(textsOf(root) as object, { [AS_SENT]: true });
+  return new FormState(values, { errors, timeZone });
 }

@@ -64,3 +64,15 @@ Deno.test("OpenAPI describes an upload as binary, and only in a multipart form",
   );
   assertEquals(actual, { "multipart/form-data": "binary" });
 });
+
+Deno.test("An empty input is absent if it is piped into an optional format", async () => {
+  const piped = (schema) => emptyInput(false, z.string().trim().pipe(schema).optional());
+  const filled = z.string().transform((text) => text || "a@example.com").pipe(z.email());
+  assertEquals([
+    await piped(z.email()),
+    await piped(z.enum(["a"])),
+    await piped(z.email().or(z.literal(""))),
+    await piped(z.string()),
+    await emptyInput(false, filled.optional()),
+  ], ["undefined", "undefined", "string", "string", "string"]);
+});

@@ -86,7 +86,7 @@ export function ProfilePage({ form }: { form: FormState }) {
                 <small>{form.error(`${row}[name]`)}</small>
               </label>
               <label>
-                Years <input {...form.input(`${row}[years]`, "number")} step="any" />
+                Years <input {...form.input(`${row}[years]`, "number")} />
                 <small>{form.error(`${row}[years]`)}</small>
               </label>
             </div>
