@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { requireBuiltIn } from "./built_in.ts";
 import { immediate } from "./time.ts";
 
@@ -31,12 +30,12 @@ function piWords(): Int32Array {
     return sum;
   };
   const pi = 16n * arccot(5n) - 4n * arccot(239n) >> guardBits;
-  return cycleWords(Buffer.from(pi.toString(16).slice(1), "hex"), STATE_WORDS);
+  return cycleWords(globalThis.Buffer.from(pi.toString(16).slice(1), "hex"), STATE_WORDS);
 }
 
 /** Big-endian words of bytes that are repeated as often as needed. */
 function cycleWords(bytes: Uint8Array, count: number): Int32Array {
-  const repeated = Buffer.alloc(count * 4, bytes);
+  const repeated = globalThis.Buffer.alloc(count * 4, bytes);
   return Int32Array.from({ length: count }, (_, i) => repeated.readInt32BE(i * 4));
 }
 
@@ -74,7 +73,7 @@ function* digest(
   cost: number,
 ): Generator<void, Uint8Array> {
   const state = (initialState ??= piWords()).slice();
-  const key = cycleWords(Buffer.from(`${password}\0`), SUBKEYS);
+  const key = cycleWords(globalThis.Buffer.from(`${password}\0`), SUBKEYS);
   const salt = cycleWords(saltBytes, SUBKEYS);
   expandKey(state, key, salt);
   for (let round = 0; round < 2 ** cost; round++) {
@@ -82,11 +81,11 @@ function* digest(
     expandKey(state, key, NO_SALT);
     expandKey(state, salt, NO_SALT);
   }
-  const text = cycleWords(Buffer.from("OrpheanBeholderScryDoubt"), 6);
+  const text = cycleWords(globalThis.Buffer.from("OrpheanBeholderScryDoubt"), 6);
   for (let i = 0; i < 64; i++) {
     for (let at = 0; at < 6; at += 2) encrypt(state, text[at]!, text[at + 1]!, text, at);
   }
-  const bytes = Buffer.alloc(24);
+  const bytes = globalThis.Buffer.alloc(24);
   text.forEach((word, i) => bytes.writeInt32BE(word, i * 4));
   return bytes.subarray(0, 23);
 }
@@ -96,7 +95,7 @@ function translate(text: string, from: string, to: string): string {
 }
 
 function encode(bytes: Uint8Array): string {
-  return translate(Buffer.from(bytes).toString("base64"), BASE64, BCRYPT64);
+  return translate(globalThis.Buffer.from(bytes).toString("base64"), BASE64, BCRYPT64);
 }
 
 /** A random salt for 2^cost rounds. */
@@ -109,7 +108,7 @@ export function bcryptSalt(cost: number): string {
 export function* bcryptSteps(password: string, salt: string): Generator<void, string | undefined> {
   const [, cost, digits] = SALT.exec(salt) ?? [];
   if (digits === undefined) return undefined;
-  const bytes = Buffer.from(translate(digits, BCRYPT64, BASE64), "base64");
+  const bytes = globalThis.Buffer.from(translate(digits, BCRYPT64, BASE64), "base64");
   return salt.slice(0, 7) + encode(bytes) + encode(yield* digest(password, bytes, Number(cost)));
 }
 

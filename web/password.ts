@@ -13,9 +13,8 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
-import { randomBytes, scrypt } from "node:crypto";
 import { bcrypt } from "../_internal/bcrypt.ts";
+import { requireBuiltIn } from "../_internal/built_in.ts";
 import { isSameDigest, isSameSecret } from "../_internal/net/secret.ts";
 import { checkOptions, checkValue, integer } from "../_internal/options.ts";
 import { BCRYPT, SCRYPT } from "./_password_hashes.ts";
@@ -34,11 +33,18 @@ const DIGEST_BYTES = 32;
 const MAX_MEMORY_BYTES = 2 ** 29;
 
 /** Runs in the thread pool. The same password arrives composed or not, depending on the keyboard. */
-function derive(password: string, salt: Buffer, bytes: number, costs: number[]): Promise<Buffer> {
+function derive(
+  password: string,
+  salt: Uint8Array,
+  bytes: number,
+  costs: number[],
+): Promise<Uint8Array> {
+  const { scrypt } = requireBuiltIn("node:crypto", "hash a password");
   const [cost, r, p] = costs as [number, number, number];
   const options = { N: 2 ** cost, r, p, maxmem: MAX_MEMORY_BYTES };
   return new Promise((resolve, reject) => {
-    const done = (error: Error | null, digest: Buffer) => error ? reject(error) : resolve(digest);
+    const done = (error: Error | null, digest: Uint8Array) =>
+      error ? reject(error) : resolve(digest);
     scrypt(password.normalize("NFC"), salt, bytes, options, done);
   });
 }
@@ -55,9 +61,11 @@ export async function hashPassword(
 ): Promise<string> {
   checkValue("hashPassword()", "password", password, "string");
   const { cost = DEFAULT_COST } = checkOptions("hashPassword()", options, { cost: integer(1, 18) });
-  const salt = randomBytes(SALT_BYTES);
+  const salt = crypto.getRandomValues(new Uint8Array(SALT_BYTES));
   const digest = await derive(password, salt, DIGEST_BYTES, [cost, BLOCK_SIZE, PASSES]);
-  const parts = [salt, digest].map((bytes) => bytes.toString("base64").replaceAll("=", ""));
+  const parts = [salt, digest].map((bytes) =>
+    globalThis.Buffer.from(bytes).toString("base64").replaceAll("=", "")
+  );
   return `$scrypt$ln=${cost},r=${BLOCK_SIZE},p=${PASSES}$${parts.join("$")}`;
 }
 
@@ -78,8 +86,8 @@ export async function verifyPassword(
   if (match === null) {
     throw new TypeError("Cannot verify a password: the second argument is not a known hash");
   }
-  const salt = Buffer.from(match[4]!, "base64");
-  const digest = Buffer.from(match[5]!, "base64");
+  const salt = globalThis.Buffer.from(match[4]!, "base64");
+  const digest = globalThis.Buffer.from(match[5]!, "base64");
   const costs = match.slice(1, 4).map(Number);
   return isSameDigest(await derive(password, salt, digest.length, costs), digest);
 }

@@ -25,7 +25,7 @@ const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
     ...{ "web/websocket": 18, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
   },
   raft: {
-    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 9, "rpc/codecs": 6, "rpc/balancing": 1 },
+    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 9, "rpc/codecs": 7, "rpc/balancing": 1 },
     ...{ "rpc/http": 3, "rpc/core": 4 },
     ...WEBSOCKET_SERVER,
   },

@@ -56,13 +56,15 @@ ifAllowed.test("The shop takes pictures, and tells who listens", async () => {
   const ask = shop.visit();
   const events = await ask("GET", "/events");
   const reader = events.body!.pipeThrough(new TextDecoderStream()).getReader();
+  assertEquals((await reader.read()).value!.split("\n")[0], "event: ready");
   const next = reader.read();
   await ask("POST", "/login", { name: "admin", password: "secret" });
   const wrong = await ask("POST", "/admin/products", { name: "Jug", cents: 1.5, stock: 1 });
   assertEquals((await wrong.json()).errors[0].message, "cents must be a whole number");
   const added = await ask("POST", "/admin/products", { name: "Jug", cents: 900, stock: 1 });
   assertEquals((await added.json()).id, 8);
-  assertEquals((await next).value!.split("\n").slice(0, 2), ["event: product", "id: 8"]);
+  const [event, , data] = (await next).value!.split("\n");
+  assertEquals([event, JSON.parse(data!.slice("data: ".length)).name], ["event: product", "Jug"]);
   await reader.cancel();
 
   assertEquals((await ask("GET", "/products/8/picture")).status, 404);

@@ -57,7 +57,7 @@ export class HashedPasswords {
     }
     this.#hashing++;
     try {
-      // It needs `node:crypto`, which plain passwords do not.
+      // Plain passwords do not need its code.
       const { verifyPassword } = await import("../password.ts");
       return await verifyPassword(password, hash);
     } finally {

@@ -47,7 +47,7 @@ export const COMBINING = ["every", "except", "some", "methodOverride", "validate
 const NOT_MIDDLEWARE = [
   ...["formatAccessLog", "redirectToHttps", "remoteKeySet", "signJwt", "verifyJwt"],
   ...["activeSpan", "consoleLog", "processMetrics", "traceRequest", "tracedFetch"],
-  ...["readTraceContext", "writeTraceContext"],
+  ...["readTraceContext", "writeTraceContext", "toHttpError"],
 ];
 
 /** The exported functions, and the classes with a method `middleware()`, that this file does not know. */
