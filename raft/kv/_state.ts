@@ -28,6 +28,7 @@ import {
   PROGRESS_KEY,
   writeRecord,
 } from "./_format.ts";
+import { Namespaces } from "./_namespaces.ts";
 import { Scope, ScopedTransaction } from "./_transaction.ts";
 import type { CommandOutcome, StoreTransaction } from "./types.ts";
 
@@ -74,6 +75,7 @@ function describeValue(bytes: Uint8Array): unknown {
 export class State {
   progress: Progress = NO_PROGRESS;
   #database!: Database;
+  #namespaces: Namespaces | undefined;
   /**
    * The state of the last sync. Compaction drops expired entries by the oldest snapshot's time, and
    * the commands that are replayed after a power cut must still find them.
@@ -210,7 +212,9 @@ export class State {
   #within<Result>(scope: Scope, run: (transaction: StoreTransaction) => Result): Result {
     let result: Result;
     try {
-      result = run(new ScopedTransaction(this.#database, scope));
+      result = run(
+        new ScopedTransaction(this.#namespaces ??= new Namespaces(this.#database), scope),
+      );
     } catch (error) {
       throw scope.failure === undefined ? new Refusal(error) : scope.failure.cause;
     } finally {

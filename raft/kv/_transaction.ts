@@ -7,7 +7,6 @@
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { MAX_KEY } from "../../kv/internal.ts";
 import {
-  type Database,
   DatabaseIterator,
   type Encoded,
   type Encoding,
@@ -21,6 +20,7 @@ import {
 import { POLICY } from "../_options.ts";
 import { RaftError } from "../errors.ts";
 import type { Progress } from "./_format.ts";
+import type { Namespaces } from "./_namespaces.ts";
 import type { Expiry, NamespaceWriter, ScanOptions, StoreTransaction } from "./types.ts";
 
 const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
@@ -161,13 +161,13 @@ class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
 export class ScopedTransaction implements StoreTransaction {
   readonly index: number;
   readonly nowMs: number;
-  readonly #database: Database;
+  readonly #namespaces: Namespaces;
   readonly #scope: Scope;
 
-  constructor(database: Database, scope: Scope) {
+  constructor(namespaces: Namespaces, scope: Scope) {
     this.index = scope.progress.index;
     this.nowMs = scope.progress.timeMs;
-    this.#database = database;
+    this.#namespaces = namespaces;
     this.#scope = scope;
   }
 
@@ -175,6 +175,6 @@ export class ScopedTransaction implements StoreTransaction {
     name: string,
     options?: NamespaceOptions<KE, VE>,
   ): NamespaceWriter<Encoded<KE>, Encoded<VE>> {
-    return new ScopedNamespace(this.#scope, this.#database.namespace(name, options));
+    return new ScopedNamespace(this.#scope, this.#namespaces.open(name, options as never));
   }
 }
