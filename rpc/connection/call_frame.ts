@@ -1,3 +1,5 @@
+import { RPC_FIELD } from "../../_internal/net/unread_notice.ts";
+
 /** The flags of a CALL frame. They take one byte after the header, and their details follow in this order. */
 export const CallFlag = {
   /** The time that is left for the call, in milliseconds. */
@@ -43,7 +45,7 @@ export const VERSION = 1;
 export const MAGIC: Uint8Array = new TextEncoder().encode("GWRPC");
 
 /** The header of every HTTP request that carries calls. A page of another origin may send it only if CORS allows it. */
-export const FIELD = "groundwork-rpc";
+export const FIELD: string = RPC_FIELD;
 
 /** The longest `Service.method`, in bytes. */
 export const MAX_NAME_BYTES = 1_024;

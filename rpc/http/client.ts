@@ -2,6 +2,7 @@ import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
 import { anySignal } from "../../_internal/any_signal.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { isUnreadNotice } from "../../_internal/net/unread_notice.ts";
 import { isRefused } from "../../_internal/net/is_refused.ts";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
@@ -286,7 +287,16 @@ export class HttpRpcClient implements AsyncDisposable {
         continue;
       }
 
-      const { kind, status, body } = await this.#post(call, written);
+      const answer = await this.#post(call, written);
+      if (answer === undefined) {
+        // A new connection may reach another server.
+        if (attempt++ < retries) continue;
+        throw new RpcError("unavailable", "The server has closed the connection", {
+          notStarted: true,
+        });
+      }
+
+      const { kind, status, body } = answer;
       if (kind === Reply.VALUE) return decode(codec, body, call.name.response);
       if (kind === Reply.UNDEFINED) return undefined;
 
@@ -332,8 +342,8 @@ export class HttpRpcClient implements AsyncDisposable {
     return headers;
   }
 
-  /** Makes one request. */
-  async #post(call: Outgoing, body: BodyInit): Promise<Answer> {
+  /** Makes one request. It has no answer if the server closed the connection without reading it. */
+  async #post(call: Outgoing, body: BodyInit): Promise<Answer | undefined> {
     const { name, signal } = call;
     const { credentials, maxMessageBytes = 16_777_216 } = this.#options;
     const headers = await this.#headersOf(call);
@@ -349,6 +359,7 @@ export class HttpRpcClient implements AsyncDisposable {
     const { fetch: own } = this.#options;
     try {
       const response = await (own === undefined ? fetch(url, init) : own(new Request(url, init)));
+      if (isUnreadNotice(response)) return void await response.body?.cancel();
       return await answerOf(response, place, maxMessageBytes);
     } catch (cause) {
       const isDenied = (cause as Error | undefined)?.name === "NotCapable";

@@ -9,6 +9,7 @@ import { sleep } from "../../_internal/time.ts";
 import { BrowserRpcClient } from "../browser.ts";
 import { Items } from "../grpc/_test_service.ts";
 import { BalancedChannel, grpcClient } from "../grpc/mod.ts";
+import { HttpRpcClient } from "../http/mod.ts";
 import { BalancedClient, RpcError } from "../mod.ts";
 import type { AnyClient } from "./_test_clients.ts";
 import type { Setup } from "./_test_restarting_server.ts";
@@ -96,7 +97,6 @@ function inTurn(connect: (url: string) => Promise<AnyClient>): Transport["connec
   };
 }
 
-/** `HttpRpcClient` is not here: HTTP/1.1 cannot say that a request met a closed connection unread. */
 const TRANSPORTS: Record<string, Transport> = {
   "TCP": { kind: "socket", scheme: "tcp", connect: balanced },
   "TLS": { kind: "socket", scheme: "tls", connect: balanced },
@@ -114,11 +114,16 @@ const TRANSPORTS: Record<string, Transport> = {
     scheme: "http",
     connect: inTurn((url) => BrowserRpcClient.connect(url, { transport: "fetch" })),
   },
+  "plain requests": {
+    kind: "web",
+    scheme: "http",
+    connect: inTurn((url) => Promise.resolve(new HttpRpcClient(url, { retries: 0 }))),
+  },
   "gRPC": { kind: "grpc", scheme: "http", connect: grpc },
   "gRPC with TLS": { kind: "grpc", scheme: "https", connect: grpc },
 };
 
-const NAMES = IS_FULL ? Object.keys(TRANSPORTS) : ["TLS", "a WebSocket", "gRPC"];
+const NAMES = IS_FULL ? Object.keys(TRANSPORTS) : ["TLS", "a WebSocket", "plain requests", "gRPC"];
 
 for (const name of NAMES) {
   const { kind, scheme, connect } = TRANSPORTS[name]!;

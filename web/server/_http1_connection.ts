@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { type AsyncContext, bindContext } from "../../_internal/async_context.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
+import { RPC_FIELD, UNREAD_NOTICE } from "../../_internal/net/unread_notice.ts";
 import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
@@ -47,6 +48,7 @@ type Phase = "idle" | "head" | "handling" | "body" | "writing" | "lingering" | "
 const COPY_BODY_BYTES = 8_192;
 /** How long what a client still sends is read and dropped after a response that ends the connection. */
 const LINGER_MS = 1_000;
+const PROXY_FIELDS = ["via", "forwarded", "x-forwarded-for"];
 /** The rate of a body is judged after this much waiting. */
 const RATE_GRACE_MS = 5_000;
 /** When a client that ended its half is asked whether it still reads, in milliseconds after that. */
@@ -71,6 +73,8 @@ export class Http1Connection implements Wire {
   #phase: Phase = "head";
   #deadlineMs: number;
   #isFresh = true;
+  /** The head of the last request, if that was a `POST`. */
+  #lastPost: RequestHead | undefined;
   /** Cleared if more input is served before the batch runs. */
   #isAwaitDue = false;
   #exchange: Exchange | undefined;
@@ -128,6 +132,13 @@ export class Http1Connection implements Wire {
     this.#closed.resolve();
   }
 
+  /** Ends an idle connection, on which a request may be on its way. */
+  dismiss(): void {
+    if (!this.#isFresh && !carriesCalls(this.#lastPost)) return this.close();
+    this.#output.putText(UNREAD_NOTICE);
+    this.#finish();
+  }
+
   /** Extends the deadlines by a time for which the program itself was busy. */
   postpone(lateMs: number): void {
     this.#deadlineMs += lateMs;
@@ -144,6 +155,8 @@ export class Http1Connection implements Wire {
       this.#refuse(new HttpError(408, "The request took too long"));
     } else if (this.#phase === "body") {
       this.input.interrupt(new HttpError(408, "The request's body took too long"));
+    } else if (this.#phase === "idle" && this.idle) {
+      this.dismiss();
     } else {
       this.close();
     }
@@ -201,6 +214,7 @@ export class Http1Connection implements Wire {
       input.start = headEnd;
       const { head } = this.#parser;
       this.#parser.next();
+      this.#lastPost = head.method === "POST" ? head : undefined;
       host.requestStarted();
       const keep = host.context.run(() => this.#handle(head));
       if (keep === PENDING || !this.#ended(keep)) return;
@@ -230,7 +244,7 @@ export class Http1Connection implements Wire {
     this.#output.send();
     if (input.ended) return this.#finish();
     if (input.isEmpty) {
-      if (this.host.draining) return this.#finish();
+      if (this.host.draining) return carriesCalls(this.#lastPost) ? this.dismiss() : this.#finish();
       if (this.#phase === "idle") input.resize(undefined);
     } else if (this.#phase !== "head") {
       this.#enter("head", this.limits.headTimeoutMs);
@@ -791,6 +805,15 @@ export class Http1Connection implements Wire {
       left -= input.bytesRead - before;
     }
   }
+}
+
+/** Whether a client of RPC has sent a request. A proxy would pass the notice on in place of a retry. */
+function carriesCalls(head: RequestHead | undefined): boolean {
+  const names = Array.from(
+    { length: head?.fieldCount ?? 0 },
+    (_, at) => head!.name(at).toLowerCase(),
+  );
+  return names.includes(RPC_FIELD) && !names.some((name) => PROXY_FIELDS.includes(name));
 }
 
 /** Why a handler's response cannot be sent: that it is none, or an interim one. */

@@ -57,6 +57,8 @@ interface Served {
   /** Whether it could be closed now without a loss. */
   readonly idle: boolean;
   close(): void;
+  /** Ends it while it is idle. */
+  dismiss?(): void;
   /** Called now and then, to end what has taken too long. */
   expire(nowMs: number): void;
   postpone(lateMs: number): void;
@@ -394,7 +396,8 @@ export class HttpHost implements ConnectionHost {
     for (const connection of this.#connections) {
       // Input that arrived meanwhile has not been read yet.
       if (lateMs > LATE_MS) connection.postpone(lateMs);
-      if (isOver || (this.#closesIdle && connection.idle)) connection.close();
+      if (isOver) connection.close();
+      else if (this.#closesIdle && connection.idle) connection.dismiss?.();
       else connection.expire(nowMs);
     }
   }
@@ -415,7 +418,10 @@ export class HttpHost implements ConnectionHost {
       }
       this.#deadlineMs = this.#time.monotonic() + this.#shutdownTimeoutMs;
       this.#closesIdle = true;
-      for (const connection of this.#connections) if (connection.idle) connection.close();
+      for (const connection of [...this.#connections].filter(({ idle }) => idle)) {
+        if (isPatient) connection.dismiss?.();
+        else connection.close();
+      }
       this.#finishIfEmpty();
     }
     return await this.finished;
