@@ -13,6 +13,8 @@ import { testWithGit } from "./_test_workshop.ts";
 const LOOPBACK = { port: 0, hostname: "127.0.0.1" };
 const REPOSITORIES = ["app", "café", "a+b", "a@b", "日本", "my app", "R&D"];
 const BRANCHES = ["dev", "größe", "geheim-ü", "日本語", "team/é", "🙂", "Ã¶"];
+/** Refs outside `refs/heads/`. Git refuses those with only one part after `refs/`. */
+const OTHER_REFS = ["refs/main", "refs/x", "refs/stash", "refs/größe", "refs/x/y"];
 
 function host(root, options) {
   const process = { cwd: root, env: { ...env, PATH: Deno.env.get("PATH"), HOME: root } };
@@ -109,7 +111,8 @@ function drawCase(seed) {
     user: pick(["ada", "ada", "bob", "bob", "bob", "bob", undefined]),
     hooks: pick([true, true, true, undefined]),
     words: [...pick([[], [], ["--atomic"]]), "-o", pick(["später", "jetzt"])],
-    refspecs: refs.map((ref) => `${pick(sources(ref))}:${ref}`),
+    refspecs: refs.map((ref) => `${pick(sources(ref))}:${ref}`)
+      .concat(random(2) === 0 ? `main:${pick(OTHER_REFS)}` : []),
   };
 }
 
@@ -204,4 +207,27 @@ testWithGit("`preReceive` reads the commits that it refuses", async ({ root, sh 
 
   await sh(`! git -C up push ${server.url}/app.git main; ! git -C app.git cat-file -e ${id}`);
   assertEquals(seen, [undefined, "three\n", 1, "refused"]);
+});
+
+testWithGit("a ref that would shadow a branch can only be deleted", async ({ root, sh }) => {
+  await sh("git clone -q --bare up app.git; git -C app.git update-ref refs/old main");
+  await using server = host(root, { authorize: () => true });
+  const push = `git -C up push ${server.url}/app.git`;
+
+  for (const ref of ["refs/main", "refs/x", "refs/stash"]) {
+    assertStringIncludes(await sh(`! ${push} main:${ref} 2>&1`), "funny refname");
+  }
+  await sh(`${push} :refs/old 2>&1`);
+  assertEquals(await sh("git -C app.git for-each-ref 'refs/*'"), "");
+});
+
+testWithGit("a reason that is too long for a packet is cut", async ({ root, sh }) => {
+  await sh("git clone -q --bare up app.git");
+  await using server = host(root, {
+    authorize: () => true,
+    update: (_, { name }) => name === "refs/heads/no" ? "日".repeat(30_000) : undefined,
+  });
+
+  const said = await sh(`! git -C up push ${server.url}/app.git main:no main:yes 2>&1`);
+  for (const text of ["日日...)", "[new branch]"]) assertStringIncludes(said, text);
 });

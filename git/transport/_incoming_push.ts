@@ -8,7 +8,7 @@ import { type ByteString, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { PacketStream } from "./packet_stream.ts";
-import { FLUSH, packet, sideBand } from "./pkt_line.ts";
+import { FLUSH, MAX_PAYLOAD, packet, sideBand } from "./pkt_line.ts";
 import type { PushCommand } from "./receive_pack.ts";
 
 /** Most ref commands in one push unless the options say otherwise. */
@@ -19,6 +19,15 @@ const MAX_SHALLOW = 1_000_000;
 function append<T>(list: T[], item: T, limit: number, what: string): void {
   if (list.length >= limit) throw new GitError("limit", `too many ${what}`);
   list.push(item);
+}
+
+/** A line of UTF-8 with its newline, cut between two characters if one packet cannot hold it. */
+function fitted(line: ByteString): ByteString {
+  if (line.length < MAX_PAYLOAD) return `${line}\n`;
+
+  const ending = "...\n";
+  return line.slice(0, MAX_PAYLOAD - ending.length).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, "") +
+    ending;
 }
 
 async function* section(stream: PacketStream): AsyncGenerator<ByteString> {
@@ -115,7 +124,7 @@ export class IncomingPush {
     const verdicts = this.#commands.map((command) => {
       const reason = this.#verdict(command);
       return packet(
-        reason === undefined ? `ok ${command.name}\n` : `ng ${command.name} ${reason}\n`,
+        reason === undefined ? `ok ${command.name}\n` : fitted(`ng ${command.name} ${reason}`),
       );
     });
     const report = concat([

@@ -371,7 +371,10 @@ async function* writeRefs(reception: Reception): AsyncGenerator<Uint8Array> {
 
   const writes = [...byFinalRef(reception)].map(([target, commands]): Write => {
     const command = commands.find((command) => storedName(command) === target) ?? commands[0]!;
-    const oldId = needless.has(command) ? undefined : command.oldId;
+    // Git's client overlooks a ref such as `refs/main`, and so deletes it without its old id.
+    const isOverlooked = command.oldId === command.newId && target === storedName(command) &&
+      !isRefName(command.name.slice("refs/".length));
+    const oldId = needless.has(command) || isOverlooked ? undefined : command.oldId;
     return {
       commands,
       update: { name: storedName(command), oldId, newId: command.newId, message: "push" },
@@ -533,7 +536,12 @@ function policy(
   stored: ByteString,
   context: PushContext,
 ): string | undefined {
-  if (!command.name.startsWith("refs/") || !isRefName(command.name)) return "funny refname";
+  // A ref such as `refs/main` would shadow the branch `main`, so it can only be deleted.
+  const oneLevel = command.newId === repository.algorithm.zero;
+  const isBelowRefs = command.name.startsWith("refs/");
+  if (!isBelowRefs || !isRefName(command.name.slice("refs/".length), { oneLevel })) {
+    return "funny refname";
+  }
 
   const change = describeChange(repository, command, stored);
   for (const restriction of RESTRICTIONS) {
