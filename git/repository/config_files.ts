@@ -61,7 +61,7 @@ export function configPaths(
 function asEntered(gitDir: ByteString, environment: Environment): ByteString {
   const entered = environment.get("PWD");
   const path = absolutePath(gitDir);
-  if (!entered || path === `${entered}/.git`) return path;
+  if (!entered || path === `${entered}/.git` || isOutOfReach(entered)) return path;
 
   const real = realPath(entered);
   const suffix = ["/.git", ""].find((suffix) => real + suffix === path);

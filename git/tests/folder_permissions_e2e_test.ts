@@ -44,7 +44,7 @@ ifAllowed.test("`Git`, `gc` and the host need only the permissions of their fold
         `${root}/main.ts`,
         root,
       ],
-      env: { NO_COLOR: "1", GIT_CONFIG_NOSYSTEM: "0" },
+      env: { NO_COLOR: "1", GIT_CONFIG_NOSYSTEM: "0", PWD: Deno.cwd() },
       stdin: "null",
     }).output();
     const text = new TextDecoder();
