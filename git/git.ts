@@ -38,6 +38,7 @@ import {
   nameOf,
   refNames,
   refuseAmbiguous,
+  revisionOf,
   uncheckedIdOf,
 } from "./methods/names.ts";
 import { diffArguments, type GitDiffOptions, textPatch } from "./methods/patch.ts";
@@ -47,6 +48,7 @@ import { type GitTransferOptions, transferOf } from "./methods/transfer.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { readBlob } from "./objects/object_store.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
+import { isRefName } from "./refs/ref_name.ts";
 import { OTHER_REPOSITORY, Repository } from "./repository.ts";
 import { defaultRemoteName } from "./transport/remote.ts";
 import { configuredTrack, createBranch } from "./verbs/create_branch.ts";
@@ -158,7 +160,7 @@ async function loadPick(
   revision: string,
   options: PickOptions,
 ): Promise<Verb<number>> {
-  const { commitsOf, startPick } = await loadCherryPick();
+  const { commitsOf, startPickOrNothing } = await loadCherryPick();
   const { refuseShallowEnd } = await loadBareMerge();
 
   return async (context) => {
@@ -167,7 +169,7 @@ async function loadPick(
     const { ids } = commitsOf(context, action, range);
     refuseShallowEnd(context, action, ids);
     await prefetchChanges(context, [], ids);
-    return startPick(context, action, range, options);
+    return startPickOrNothing(context, action, range, options);
   };
 }
 
@@ -720,7 +722,10 @@ export class Git {
     const source = request.source && encodeText(request.source);
     await this.#perform(
       "restore",
-      repeatable((context) => restore(context, literal(paths), { source, worktree: true })),
+      repeatable((context) => {
+        refuseAmbiguous(context, request.source ?? "HEAD");
+        return restore(context, literal(paths), { source, worktree: true });
+      }),
     );
   }
 
@@ -844,9 +849,9 @@ export class Git {
 
   /**
    * Commits files as {@linkcode Git.commitFiles} does, and merges them with whatever has been
-   * committed since `base`. An edit follows its file through the commits that renamed it without
-   * changing it. Its own renames are those that `renamedFrom` states. If the changes overlap, or both change a binary
-   * file, nothing is committed and the result has the conflicts.
+   * committed since `base`. Its own renames are those that `renamedFrom` states. If the changes
+   * overlap, both change a binary file, or a file has been deleted, replaced or renamed, nothing is
+   * committed and the result has the conflicts. With `followRenames`, an edit follows its file.
    *
    * @throws {GitError} As {@linkcode Git.commitFiles}, except for files that have changed since `base`.
    *
@@ -1258,7 +1263,7 @@ export class Git {
       await waitForRefs(context, [`refs/heads/${nameOf(name)}`], this.#sleep);
       const { force = false, start } = request;
       if (request.delete) return deleteBranches(context, [nameOf(name)], { force });
-      createBranch(context, nameOf(name), nameOf(start ?? "HEAD"), {
+      createBranch(context, nameOf(name), revisionOf(context, start ?? "HEAD"), {
         force,
         reflog: false,
         quiet: true,
@@ -1325,7 +1330,7 @@ export class Git {
       if (request.delete) return deleteTags(context, [nameOf(name)]);
 
       // The ref store refuses an unknown id of a lightweight tag, with a code of its own.
-      throwIfDamaged(context.repo, nameOf(target ?? "HEAD"));
+      throwIfDamaged(context.repo, revisionOf(context, target ?? "HEAD"));
       context.checksRevisions = message !== undefined;
       return makeTag(context, nameOf(name), nameOf(target ?? "HEAD"), {
         force,
@@ -1367,6 +1372,8 @@ export class Git {
       repeatable(async (context) => {
         await waitForRefs(context, ["HEAD"], this.#sleep);
         const { create = false, force = false } = request;
+        // A plain name means the branch here, but `main~1` could start from a tag.
+        if (!isRefName(`refs/heads/${nameOf(revision)}`)) refuseAmbiguous(context, revision);
         try {
           return await switchBranch(
             context,
@@ -1864,7 +1871,9 @@ export class Git {
         return act(new Bisect(context));
       });
     await this.#call((context) => {
-      const ends = [good, bad].flatMap((name) => context.tryCommit(nameOf(name)) ?? []);
+      const ends = [good, bad].flatMap((name) =>
+        context.tryCommit(revisionOf(context, name)) ?? []
+      );
       return prefetchChanges(context, ends);
     });
     let state = await step((bisect) => bisect.start([nameOf(bad), nameOf(good), "--"]));

@@ -1,7 +1,7 @@
 /**
  * Finds where the files of one commit are in another. A rename is a commit that deletes one file
  * and adds one with the same content. Similar content is not enough, since all records of one schema
- * are similar.
+ * are similar. A new file at the path of a deleted one is another file.
  *
  * @module
  */
@@ -13,10 +13,13 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
 import type { Steps } from "./steps.ts";
 
-/** The latest path of a file. A deleted file comes back if a new one is added there. */
+/** The latest path of a file. */
 export interface Place {
   readonly path: ByteString;
+  /** Whether the file is gone. Another one may have its path. */
   readonly isDeleted: boolean;
+  /** The last content of a deleted file, which comes back if its path gets that content again. */
+  readonly lastId?: ObjectId;
 }
 
 interface Search {
@@ -63,6 +66,14 @@ function exactRenames(store: ObjectStore, pairs: readonly DiffPair[]): Map<ByteS
   return newPaths;
 }
 
+/** Whether a changed file has given its content to another path, or taken that of another. */
+function isReplaced(store: ObjectStore, changed: DiffPair, pairs: readonly DiffPair[]): boolean {
+  const isMove = (from: DiffPair, to: DiffPair) =>
+    from.old.id === to.new.id && store.describe(to.new.id)?.size !== 0;
+  return changed.old.id !== changed.new.id &&
+    pairs.some((other) => isMove(changed, other) || isMove(other, changed));
+}
+
 /** Takes some files from a commit to its child or its parent. */
 function* step(
   search: Search,
@@ -73,17 +84,24 @@ function* step(
   const { store, depth } = search;
   const { tree, parents } = commitLinks(store, to);
   const pairs = diffTrees(store, commitLinks(store, from).tree, tree);
-  const statuses = new Map(pairs.map((pair) => [pair.new.path, pair.status]));
-  const isAffected = ({ path, isDeleted }: Place) => statuses.get(path) === (isDeleted ? "A" : "D");
+  const changes = new Map(pairs.map((pair) => [pair.new.path, pair]));
+  const isAffected = ({ path }: Place) => changes.has(path);
   if (!places.some(isAffected)) return places;
 
   const newPaths = exactRenames(store, pairs);
   const targets = new Set(newPaths.values());
   const next = places.map((place): Place => {
-    if (!isAffected(place)) return place;
     const { path } = place;
-    if (place.isDeleted) return { path, isDeleted: targets.has(path) };
-    return { path: newPaths.get(path) ?? path, isDeleted: !newPaths.has(path) };
+    const change = changes.get(path);
+    if (change === undefined) return place;
+
+    if (place.isDeleted) {
+      const isBack = change.new.id === place.lastId && !targets.has(path);
+      return isBack ? { path, isDeleted: false } : place;
+    }
+    if (newPaths.has(path)) return { path: newPaths.get(path)!, isDeleted: false };
+    const isGone = change.status === "D" || isReplaced(store, change, pairs);
+    return isGone ? { path, isDeleted: true, lastId: change.old.id } : place;
   });
 
   // A merge shows a whole branch as one change. That branch's own commits tell what happened.
@@ -93,7 +111,9 @@ function* step(
       ? yield* travel({ ...search, depth: depth + 1 }, from, other, places)
       : places.map(({ path }) => ({ path, isDeleted: true }));
     for (const [at, place] of there.entries()) {
-      const explains = place.isDeleted || statuses.get(place.path) === "A";
+      const status = changes.get(place.path)?.status;
+      const hasStayed = place.path === places[at]!.path && status === "M";
+      const explains = place.isDeleted || status === "A" || hasStayed;
       if (explains && isAffected(places[at]!)) next[at] = place;
     }
   }

@@ -83,7 +83,7 @@ export function authorOf(
 export function writeCommit(
   context: Context,
   commit: { tree: ObjectId; parents: ObjectId[]; author: ByteString; message: ByteString },
-  sign?: boolean,
+  sign?: ByteString | boolean,
 ): ObjectId {
   const committer = context.ident("committer");
   return storeCommit(context, { ...commit, committer, extra: [] }, sign);

@@ -17,6 +17,7 @@ import { isFileMode, isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import type { Context } from "../verbs/context.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
+import { useAttributesOf } from "./_committed_attributes.ts";
 import { editTree, type FileEdit } from "./_edit_tree.ts";
 import { applyChanges, type CopiedChange, touchedPaths } from "./file_changes.ts";
 
@@ -30,6 +31,10 @@ interface Versions {
   readonly base?: Version | undefined;
   readonly current?: Version | undefined;
   readonly edited?: Version | undefined;
+  /** Set if the branch has lost the file. Then `current` is another file, which has its path. */
+  readonly isLost?: boolean;
+  /** The path to which a lost file seems to have moved. */
+  readonly renamedTo?: ByteString | undefined;
 }
 
 /** A file that could not be merged. */
@@ -84,18 +89,21 @@ function* withCurrent(
   files: readonly Versions[],
   base: ObjectId,
   tip: ObjectId,
+  followRenames: boolean,
 ): Steps<Versions[]> {
   const tree = context.treeOf(tip);
   const old = files.filter((file) => file.base !== undefined);
   const paths = old.map((file) => file.base!.path);
-  const places = mergeSettings(context).renames === false
-    ? paths.map((path) => ({ path, isDeleted: false }))
-    : yield* followFiles(context.repo.objects, base, tip, paths);
+  const places = yield* followFiles(context.repo.objects, base, tip, paths);
 
-  const followed = places.map(({ path, isDeleted }, at) => ({
-    ...old[at],
-    current: isDeleted ? undefined : fileAt(context, tree, path),
-  }));
+  const followed = places.map(({ path, isDeleted }, at): Versions => {
+    const file = old[at]!;
+    const isKnown = followRenames || path === file.base!.path || path === file.edited?.path;
+    if (isKnown && !isDeleted) return { ...file, current: fileAt(context, tree, path) };
+
+    const current = fileAt(context, tree, file.base!.path);
+    return { ...file, current, isLost: true, renamedTo: isDeleted ? undefined : path };
+  });
   const taken = new Set(followed.map(({ current }) => current?.path));
   const added = files.filter((file) => file.base === undefined).map(({ edited }) => ({
     edited,
@@ -128,7 +136,10 @@ function mergeContents(context: Context, path: ByteString, file: Versions): Sett
 }
 
 function mergeFile(context: Context, file: Versions): Settled | Dispute {
-  const { base, current, edited } = file;
+  const { base, current, edited, isLost, renamedTo } = file;
+  if (renamedTo !== undefined) return { ...file, path: base!.path };
+  if (isLost && !isUnchanged(current, edited)) return { ...file, path: (current ?? edited)!.path };
+
   if (isUnchanged(base, current) || isUnchanged(current, edited)) {
     return { ...file, result: edited };
   }
@@ -175,8 +186,12 @@ export function* mergeEdit(
   base: ObjectId,
   tip: ObjectId,
   changes: readonly CopiedChange[],
+  followRenames: boolean,
 ): Steps<{ edits: FileEdit[]; disputes: Dispute[] }> {
-  const files = yield* withCurrent(context, editedFiles(context, base, changes), base, tip);
+  const edited = editedFiles(context, base, changes);
+  const files = yield* withCurrent(context, edited, base, tip, followRenames);
+  useAttributesOf(context, tip);
+
   const settled: Settled[] = [];
   const disputes = new Map<ByteString, Dispute>();
   for (const file of files) {

@@ -13,7 +13,9 @@ import { reencodeCommit } from "../text/encoding.ts";
 import { commitsOf, type PickAction } from "../verbs/cherry_pick.ts";
 import { type Context, decline, die, refuse } from "../verbs/context.ts";
 import { withLazyFetch } from "../verbs/lazy_fetch.ts";
-import { describeHead, mergeTitle } from "../verbs/merging/merge_message.ts";
+import { type MergeRevisionsOptions, requireSignatures } from "../verbs/merge.ts";
+import { describeHead, logLength, mergeLog, mergeTitle } from "../verbs/merging/merge_message.ts";
+import { parseMergeOptions } from "../verbs/merging/merge_options.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { cleanupMessage } from "../verbs/message.ts";
 import {
@@ -24,6 +26,7 @@ import {
   type Step,
   writeCommit,
 } from "./_branch_writer.ts";
+import { useAttributesOf } from "./_committed_attributes.ts";
 import type { LockSleep } from "./lock_wait.ts";
 import { nameOf } from "./names.ts";
 import { misuse } from "./signatures.ts";
@@ -125,6 +128,35 @@ function configuredFastForward({ config }: Context): MergeRequest["fastForward"]
   return config.bool("merge.ff", true) ? "preferred" : "never";
 }
 
+/** The `mergeOptions` of a branch. Fails for those that only a merge in a working tree follows. */
+function configuredOptions(
+  context: Context,
+  branch: ByteString,
+  request: MergeRequest,
+): MergeRevisionsOptions {
+  const { config } = context;
+  const setting = `branch.${branch}.mergeOptions`;
+  const options = parseMergeOptions(context, config.get(`branch.${branch}.mergeoptions`) ?? "");
+  const strategy = options.strategy?.[0] ?? config.get("pull.twohead") ?? "ort";
+
+  const unsupported = {
+    "--cleanup": options.cleanup !== undefined,
+    "--file": options.file !== undefined,
+    "--message": Boolean(options.message?.length),
+    "--no-commit": options.commit === false && !request.squash,
+    "--signoff": options.signoff,
+    "--squash": options.squash && request.squash === undefined,
+    "--strategy": strategy !== "ort" && strategy !== "recursive",
+  };
+  const [option] = Object.entries(unsupported).find(([, isSet]) => isSet) ?? [];
+  if (option === undefined) return options;
+
+  const source = option === "--strategy" && !options.strategy?.length
+    ? "pull.twohead"
+    : `${option} in ${setting}`;
+  die(`${source} is not supported without a working tree. Remove it, or merge in a checkout.`);
+}
+
 /** Merges a revision into a branch. */
 export function mergeIntoBranch(
   context: Context,
@@ -137,7 +169,12 @@ export function mergeIntoBranch(
   const branch = ref.replace(/^refs\/heads\//, "");
   const name = nameOf(revision);
   const theirs = peeledId(context, revision, "commit");
-  const fastForward = request.fastForward ?? configuredFastForward(context);
+  const heads = [describeHead(context, name, theirs)];
+  const options = configuredOptions(context, branch, request);
+  const fastForward = request.fastForward ?? options.fastForward ?? configuredFastForward(context);
+  if (options.verifySignatures ?? context.config.bool("merge.verifysignatures")) {
+    requireSignatures(context, heads, true);
+  }
 
   return advance(context, ref, request, sleep, (tip) => {
     if (tip === undefined && request.squash) refuse("not_found", `'${branch}' has no commits`);
@@ -147,25 +184,39 @@ export function mergeIntoBranch(
     if (bases.includes(tip) && fastForward !== "never" && !request.squash) {
       return moved(theirs, `merge ${name}: Fast-forward`);
     }
-    if (bases.length === 0) die(`Cannot merge '${name}': it shares no history with '${branch}'`);
+    if (bases.length === 0 && !options.allowUnrelatedHistories) {
+      die(`Cannot merge '${name}': it shares no history with '${branch}'`);
+    }
     if (fastForward === "only" && !bases.includes(tip)) {
       decline("conflict", `Cannot fast-forward '${branch}': '${name}' has diverged`);
     }
 
-    const settings = { ...mergeSettings(context), ours: branch, theirs: name };
+    useAttributesOf(context, tip);
+    const settings = {
+      ...mergeSettings(context, options.strategyOption),
+      ours: branch,
+      theirs: name,
+    };
     const merge = mergeCommits(objects, tip, theirs, settings, bases);
     if (!merge.clean) return unmoved(tip, merge);
     if (request.squash && merge.tree === context.treeOf(tip)) return unmoved(tip);
 
     const text = request.message === undefined
-      ? mergeTitle(context, [describeHead(context, name, theirs)], branch)
-      : encodeText(request.message);
-    const message = cleanupMessage(text, "whitespace", "#");
+      ? mergeTitle(context, heads, options.intoName ?? branch)
+      : `${encodeText(request.message)}\n`;
+    const log = request.squash
+      ? ""
+      : mergeLog(context, heads, logLength(context, options.log), tip);
+    const message = cleanupMessage(text + log, "whitespace", "#");
     if (message === "") throw misuse("merge", "the message is empty");
 
     const author = authorOf(context, "merge", request);
     const parents = request.squash ? [tip] : [tip, theirs];
-    const id = writeCommit(context, { tree: merge.tree, parents, author, message });
+    const id = writeCommit(
+      context,
+      { tree: merge.tree, parents, author, message },
+      options.gpgSign,
+    );
     return moved(id, `merge ${name}: Merge made`);
   });
 }
@@ -209,6 +260,7 @@ export function revertOnBranch(
       const { parent, message } = describeRevert(context, id, request.mainline);
       const ours = context.treeOf(head);
       const [base, theirs] = [context.treeOf(id), context.treeOf(parent)];
+      useAttributesOf(context, head);
       const merge = mergeTrees(context.repo.objects, base, ours, theirs, mergeSettings(context));
       if (!merge.clean) return unmoved(tip, merge);
       if (merge.tree === ours) {

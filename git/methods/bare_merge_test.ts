@@ -103,7 +103,10 @@ test("`commitEdit()` returns each conflict, and commits nothing", async ({ git, 
 test("`commitEdit()` follows a rename, and leaves a new file in its folder", async (scene) => {
   const { git, base, types } = scene;
   await git.commitFiles("Move", { "neu/é.md": { renamedFrom: PAGE, type: "executable" } });
-  await git.commitEdit("Edit", { [PAGE]: `${TEXT}6\n`, "Größe/new": "new" }, { base });
+  await git.commitEdit("Edit", { [PAGE]: `${TEXT}6\n`, "Größe/new": "new" }, {
+    base,
+    followRenames: true,
+  });
 
   assertEquals(await git.readTextFile("HEAD", "neu/é.md"), `${TEXT}6\n`);
   const { "neu/é.md": moved, "Größe/new": added } = await types();
@@ -168,7 +171,10 @@ for (const branch of ["main", "merged"]) {
     assertEquals(lost.conflicts.map(({ path, current }) => [path, current]), [
       ["waffles", undefined],
     ]);
-    const { written } = await git.commitEdit("Edit", { a: recipe("Tart") }, { base });
+    const { written } = await git.commitEdit("Edit", { a: recipe("Tart") }, {
+      base,
+      followRenames: true,
+    });
     assertEquals(written, ["é"]);
     assertEquals(await git.readTextFile("main", "é"), recipe("Tart") + STEPS);
     assertEquals(await git.readTextFile("main", "a"), recipe("Pie"));
@@ -193,7 +199,9 @@ test("`commitEdit()` reports a disputed name as it is spelt", async ({ git, base
     [{ run: "exit\n", moved: "2" }, "moved"],
   ];
   for (const [files, path] of cases) {
-    assertEquals(pathsOf(await git.commitEdit("Second", files, { base })), [path]);
+    assertEquals(pathsOf(await git.commitEdit("Second", files, { base, followRenames: true })), [
+      path,
+    ]);
   }
 });
 

@@ -26,6 +26,13 @@ import type { LockSleep } from "./lock_wait.ts";
 export interface CommitEditOptions extends CommitFilesOptions {
   /** The revision that the edit began with. */
   base: string;
+  /**
+   * Saves an edit into the file that has got its file's content, unchanged, in the commit that deleted
+   * that file. Leave it off if unrelated files can be equal, as settings and flags are.
+   *
+   * @default {false}
+   */
+  followRenames?: boolean;
 }
 
 /**
@@ -44,6 +51,8 @@ export interface EditConflict {
   edited: Uint8Array | undefined;
   /** Both versions as UTF-8 text with conflict markers; `undefined` unless both are UTF-8 text. */
   merged: string | undefined;
+  /** The path to which the file seems to have been renamed, which `followRenames` would write. */
+  renamedTo?: string;
 }
 
 /**
@@ -55,7 +64,7 @@ export interface EditResult {
   /** The new commit. After a conflict, the branch's tip, which is the `base` of the next try. */
   head: ObjectId;
   /**
-   * The paths that the commit has written, which follow the renames since `base`. Deleted files are
+   * The paths that the commit has written, which `followRenames` may have changed. Deleted files are
    * not listed. Empty after a conflict.
    */
   written: string[];
@@ -73,6 +82,7 @@ function describeConflict({ repo }: Context, dispute: Dispute): EditConflict {
     current: contentOf(dispute.current),
     edited: contentOf(dispute.edited),
     merged: marked !== undefined && isUtf8(marked) ? decodeText(marked) : undefined,
+    ...dispute.renamedTo !== undefined && { renamedTo: decodeText(dispute.renamedTo) },
   };
 }
 
@@ -88,7 +98,7 @@ export function commitEdit(
 
   async function plan(tip: ObjectId | undefined): Promise<Step<EditResult>> {
     const parent = tip ?? draft.base!;
-    const merge = mergeEdit(context, draft.base!, parent, changes);
+    const merge = mergeEdit(context, draft.base!, parent, changes, options.followRenames ?? false);
     const { edits, disputes } = await runPaced(merge, undefined);
     if (disputes.length > 0) {
       const conflicts = disputes.map((dispute) => describeConflict(context, dispute));

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { Git } from "../git.ts";
-import { env } from "./_test_repositories.ts";
+import { env, save } from "./_test_repositories.ts";
 
 function testInRepository(name, options, run) {
   ifAllowed.test(name, async () => {
@@ -34,8 +34,121 @@ testBare("`commitEdit()` does not choose among equal files", async (git) => {
   const base = await git.commitFiles("Start", { a: "off", b: "off", "old/c": "off" });
   await git.commitFiles("Swap", { a: null, b: null, "old/c": null, d: "off", "new/c": "off" });
 
-  assertEquals(pathsOf((await git.commitEdit("On", { a: "on" }, { base })).conflicts), ["a"]);
-  assertEquals((await git.commitEdit("On", { "old/c": "on" }, { base })).written, ["new/c"]);
+  const options = { base, followRenames: true };
+  assertEquals(pathsOf((await git.commitEdit("On", { a: "on" }, options)).conflicts), ["a"]);
+  assertEquals((await git.commitEdit("On", { "old/c": "on" }, options)).written, ["new/c"]);
+});
+
+testBare("`commitEdit()` names an equal new file, and does not write it", async (git) => {
+  const off = '{"on":false}';
+  const base = await git.commitFiles("Start", { "dark-mode.json": off });
+  const tip = await git.commitFiles("Swap", { "dark-mode.json": null, "free-checkout.json": off });
+
+  const { head, conflicts } = await git.commitEdit("On", { "dark-mode.json": '{"on":true}' }, {
+    base,
+  });
+  assertEquals(head, tip);
+  assertEquals(conflicts.map(({ path, current, renamedTo }) => [path, current, renamedTo]), [
+    ["dark-mode.json", undefined, "free-checkout.json"],
+  ]);
+});
+
+const record = (name, enabled = false) => `name: ${name}\nowner: web\nenabled: ${enabled}\n`;
+
+/** The commits after which the path `a` has the record `z`. */
+const REPLACEMENTS = {
+  "created after a deletion": [{ a: null }, { a: record("z") }],
+  "written as the old one moves away": [{ b: record("a"), a: record("z"), z: "other" }],
+  "written beside a copy of the old one": [{ b: record("a"), a: record("z") }],
+  "moved over the old one": [{ a: record("z"), z: null }],
+  "swapped with the old one": [{ a: record("z"), z: record("a") }],
+};
+
+for (const [how, commits] of Object.entries(REPLACEMENTS)) {
+  for (const branch of ["main", "merged"]) {
+    testBare(`\`commitEdit()\` does not edit a file ${how} (${branch})`, async (git) => {
+      const base = await git.commitFiles("Start", { a: record("a"), z: record("z") });
+      if (branch !== "main") await git.branch(branch);
+      for (const files of commits) await git.commitFiles("Replace", files, { branch });
+      const { head } = await git.merge(branch, { noFastForward: true });
+
+      for (const followRenames of [false, true]) {
+        const result = await git.commitEdit("On", { a: record("a", true) }, {
+          base,
+          followRenames,
+        });
+        assertEquals([result.head, pathsOf(result.conflicts)], [head, ["a"]]);
+        assertEquals(result.conflicts[0].current, fromByteString(record("z")));
+      }
+    });
+  }
+}
+
+testBare("`commitEdit()` merges with an edit that a merge has brought", async (git) => {
+  const base = await git.commitFiles("Start", { a: record("a") });
+  await git.commitFiles("Copy", { b: record("a") }, { branch: "draft", base });
+  await git.commitFiles("Edit", { a: record("A") }, { branch: "draft" });
+  await git.merge("draft", { noFastForward: true });
+
+  const { head } = await git.commitEdit("On", { a: record("a", true) }, { base });
+  assertEquals(await git.readTextFile(head, "a"), record("A", true));
+});
+
+testBare("merges without a working tree follow the committed attributes", async (git) => {
+  const base = await git.commitFiles("Start", { ".gitattributes": "a -merge\n", a: "1\n2\n3\n" });
+  await git.commitFiles("Draft", { a: "1\n2\ny\n" }, { branch: "draft", base });
+  const first = await git.commitFiles("First", { a: "x\n2\n3\n" });
+
+  assertEquals((await git.merge("draft")).conflicts, ["a"]);
+  const edit = await git.commitEdit("Edit", { a: "1\n2\ny\n" }, { base });
+  assertEquals(pathsOf(edit.conflicts), ["a"]);
+  await git.commitFiles("Second", { a: "x\n2\nz\n" });
+  assertEquals((await git.revert(first)).conflicts, ["a"]);
+});
+
+testBare("a merge without a working tree follows the settings, or fails", async (git) => {
+  const base = await git.commitFiles("Start", { a: "1" });
+  await git.branch("old");
+  await git.commitFiles("Draft", { a: "2" }, { branch: "draft", base });
+  await git.commitFiles("Main", { a: "3" });
+
+  await git.setConfig("merge.verifySignatures", true);
+  await failure(git.merge("draft", { branch: "old" }), "is not signed");
+  await failure(git.merge("draft", { dryRun: true }), "is not signed");
+  await git.setConfig("merge.verifySignatures", undefined);
+
+  await git.setConfig("branch.main.mergeOptions", "--no-commit");
+  await failure(git.merge("draft"), "--no-commit in branch.main.mergeOptions");
+  await git.setConfig("branch.main.mergeOptions", "-Xtheirs");
+  assertEquals(await git.readTextFile((await git.merge("draft")).head, "a"), "2");
+
+  await git.setConfig("branch.old.mergeOptions", "--no-ff");
+  await git.setConfig("merge.log", true);
+  await git.merge("draft", { branch: "old" });
+  const [{ message }] = await git.log("old");
+  assertEquals(message, "Merge branch 'draft' into old\n\n* draft:\n  Draft\n");
+});
+
+testInRepository("no write guesses between a branch and a tag", {}, async (git) => {
+  for (const text of ["1", "2", "3"]) await save(git, "a", text);
+  await git.tag("main", { target: "HEAD~" });
+
+  for (
+    const call of [
+      () => git.tag("v1", { target: "main" }),
+      () => git.restore(["a"], { source: "main" }),
+      () => git.branch("new", { start: "main~" }),
+      () => git.checkout("main~"),
+      () => git.bisect("main~", "HEAD", () => true),
+      () => git.push(".", ["+main~:refs/heads/new"]),
+      () => git.commitFiles("Edit", { a: "4" }, { branch: "new", base: "main" }),
+      () => git.merge("main", { dryRun: true }),
+    ]
+  ) {
+    assertEquals((await failure(call(), "refs/heads/main")).code, "invalid", String(call));
+  }
+  await git.checkout("main");
+  assertEquals(await git.currentBranch(), "main");
 });
 
 testBare("text that is not UTF-8 is never decoded for a save", async (git) => {

@@ -113,6 +113,11 @@ async function checkDiff(method, { git }) {
 
 /** Each name has a method, and then the options whose effects the case sees. */
 const CASES = {
+  async "commitEdit followRenames"({ git }) {
+    const options = { branch: "side", base: await git.resolve("side"), followRenames: true };
+    await git.commitFiles("Move", { d: { renamedFrom: "c" } }, { branch: "side" });
+    assertEquals((await git.commitEdit("Edit", { c: "new" }, options)).written, ["d"]);
+  },
   async "commitEdit branch base author date allowEmpty sign"({ git }) {
     const date = new Date(5000);
     const options = { branch: "side", base: "main~", author: "Zoë <z@example.com>", date };

@@ -34,6 +34,12 @@ export function refuseAmbiguous({ repo: { refs, objects } }: Context, revision: 
   }
 }
 
+/** A revision as a byte string. Fails if it is ambiguous. */
+export function revisionOf(context: Context, revision: string): ByteString {
+  refuseAmbiguous(context, revision);
+  return nameOf(revision);
+}
+
 /** The id that a revision means. */
 export function idOf(context: Context, revision: string): ObjectId {
   refuseAmbiguous(context, revision);

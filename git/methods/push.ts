@@ -6,7 +6,7 @@
 import { defaultPushRemoteName, readRemote } from "../transport/remote.ts";
 import type { Context } from "../verbs/context.ts";
 import { pushRefs } from "../verbs/push.ts";
-import { nameOf } from "./names.ts";
+import { nameOf, refuseAmbiguous } from "./names.ts";
 import { type GitTransferOptions, transferOf } from "./transfer.ts";
 import type { ByteString } from "../_bytes.ts";
 
@@ -22,6 +22,11 @@ export function push(
   const fallback = !tags && settingsChooseRefs(context, name) ? [] : ["HEAD"];
   const chosen = (refspecs ?? fallback).map(nameOf);
   if (tags) chosen.push("refs/tags/*:refs/tags/*");
+
+  // A plain name that two refs have is refused later, but `main~1` could start from a tag.
+  for (const refspec of (refspecs ?? []).filter((refspec) => /[~^]|@\{/.test(refspec))) {
+    refuseAmbiguous(context, refspec.replace(/^\+/, ""));
+  }
 
   // The zero id deletes a ref, so a hook can pass on the commands that it has received.
   context.mayBeAbsent = (id) => id === context.repo.algorithm.zero;

@@ -65,10 +65,20 @@ export function continueOperation(context: Context): number | Promise<number> {
   return makeCommit(context, { message: [squashMessage], quiet: true });
 }
 
+/**
+ * Whether a sequence of `--no-commit` picks has stopped at conflicts. Any other sequence marks its
+ * stop, and one that Git has refused to start leaves its folder too.
+ */
+function sequenceHasConflicts(context: Context): boolean {
+  const read = (file: string) => readTextIfAny(context.gitPath(file)) ?? "";
+  return read("sequencer/opts").includes("no-commit = true") &&
+    read("MERGE_MSG").includes(" Conflicts:\n");
+}
+
 /** Fails for conflicts that belong to no operation in progress. They may hold the user's only copy of an edit. */
 export function refuseLooseConflicts(context: Context): void {
   const isLoose = context.repo.readIndex().unmerged && resumption(context, "abort") === undefined &&
-    !exists(context.gitPath("sequencer")) && !squashHasConflicts(context);
+    !sequenceHasConflicts(context) && !squashHasConflicts(context);
   if (!isLoose) return;
 
   throw new GitError(

@@ -149,7 +149,7 @@ export const SIGNATURES: Readonly<Record<string, Signature>> = {
       sign: "boolean",
     },
   },
-  commitEdit: COMMIT_FILES,
+  commitEdit: { ...COMMIT_FILES, options: { ...COMMIT_FILES.options, followRenames: "boolean" } },
   commitFiles: COMMIT_FILES,
   continue: {},
   currentBranch: {},

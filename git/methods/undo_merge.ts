@@ -63,6 +63,12 @@ function affectedPaths(repo: Repository, index: GitIndex, { before, after }: Cha
   return { own: [...own], edited: mayBeStaged(index, pairs) ? edited : [] };
 }
 
+/** Whether some path is still staged as an operation has left it. */
+function showsResult(repo: Repository, index: GitIndex, { before, after }: Change): boolean {
+  return diffTrees(repo.objects, before, after)
+    .some((pair) => isStagedAs(index, pair.new.path, pair.new));
+}
+
 function treeOfEntries(repo: Repository, entries: IndexEntry[]): ObjectId {
   const index = new GitIndex(repo.algorithm);
   index.replaceAll(entries);
@@ -161,6 +167,11 @@ export function undoUnrecorded(context: Context): boolean {
   if (!index.unmerged) {
     const squash = repeatSquash(context, index);
     if (squash === undefined) return false;
+
+    // The message and the records of resolved conflicts outlive a squash that was given up. So only
+    // its staged result shows that it is in progress: what looks like a resolution may be newer work.
+    if (!showsResult(context.repo, index, squash)) return false;
+
     undo(context, squash);
     finishAutostash(context, true);
     return true;
@@ -182,8 +193,11 @@ export function undoUnrecorded(context: Context): boolean {
 /** Undoes a change. `isSaved` says that the user's work has been saved already. */
 function undo(context: Context, change: Change, isSaved = false): void {
   const { repo } = context;
-  const { own, edited } = affectedPaths(repo, repo.readIndex(), change);
-  if (edited.length > 0 && !isSaved) saveWork(context);
+  const staged = repo.readIndex();
+  const { own, edited } = affectedPaths(repo, staged, change);
+  // Git's `restore` counts as a resolution, so what is staged there may be newer work.
+  const mayBeNewer = own.length > 0 && !staged.unmerged && !showsResult(repo, staged, change);
+  if ((edited.length > 0 || mayBeNewer) && !isSaved) saveWork(context);
 
   repo.updateIndex((index) => {
     stageAsOnDisk(context, index, edited);

@@ -484,3 +484,55 @@ testWithGit("`Git.abort()` refuses a misspelt or mistyped option", async ({ root
   await assertRejects(() => git.abort({ keepwork: false }), Error, "keepwork");
   await assertRejects(() => git.abort({ keepWork: "false" }), Error, "keepWork");
 });
+
+testWithGit(
+  "`Git.abort()` keeps work beside the message of Git's old squash",
+  async ({ root, sh }) => {
+    await sh(BRANCHES);
+    await sh(`cd up; git merge --squash rival || :; git restore -SW --source=HEAD .
+    echo mine > a; git add a`);
+    const git = await Git.open(`${root}/up`, { env });
+
+    await assertRejects(
+      () => git.cherryPick("rival").catch(() => git.abort()),
+      Error,
+      "in progress",
+    );
+    assertEquals(await sh(`${STATUS}; cat up/a`), "M  a\nmine");
+  },
+);
+
+testWithGit("`Git.abort()` keeps the conflict that has refused a range", async ({ root, sh }) => {
+  await sh(BRANCHES);
+  await sh("cd up; echo mine > a; git switch -qm rival 2>&1");
+  const git = await Git.open(`${root}/up`, { env });
+  const state = `${STATUS}; cat up/a`;
+  const before = await sh(state);
+
+  for (const method of ["cherryPick", "revert"]) {
+    await assertRejects(
+      () => git[method]("main~..main").catch(() => git.abort()),
+      Error,
+      "in progress",
+    );
+    await sh("test ! -e up/.git/sequencer");
+  }
+
+  // Git leaves a sequence behind.
+  await sh("! git -C up cherry-pick main~..main 2>&1");
+  await assertRejects(() => git.abort(), Error, "in progress");
+  assertEquals(await sh(state), before);
+});
+
+testWithGit(
+  "`Git.abort()` saves work in a squash's file that Git has restored",
+  async ({ root, sh }) => {
+    await sh(BRANCHES);
+    const git = await Git.open(`${root}/up`, { env });
+    await git.merge("rival", { squash: true });
+    await sh("cd up; git restore -SW --source=HEAD .; echo mine > a; git add a");
+
+    await git.abort();
+    assertEquals(await git.readTextFile("refs/groundwork/aborted", "a"), "mine\n");
+  },
+);

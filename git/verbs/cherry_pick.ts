@@ -708,3 +708,24 @@ export function startPick(
   }
   return picker.start(ids, single);
 }
+
+/** Like {@linkcode startPick}, but a range whose first commit is refused leaves no sequence behind. */
+export function startPickOrNothing(
+  context: Context,
+  action: PickAction,
+  range: PickRange,
+  options: PickOptions,
+): number {
+  const { repo } = context;
+  const has = (file: string) => stat(context.gitPath(file)) !== undefined;
+  const head = repo.head();
+  const hadSequence = has("sequencer");
+  const hadMarker = has(MARKERS[action]);
+  try {
+    return startPick(context, action, range, options);
+  } catch (error) {
+    const hasBegun = repo.head() !== head || has(MARKERS[action]) !== hadMarker;
+    if (!hadSequence && !hasBegun) removeSequence(context);
+    throw error;
+  }
+}

@@ -161,7 +161,11 @@ function namedHeads(context: Context, operands: readonly ByteString[]): MergeHea
 }
 
 /** Checks the signatures of all heads, and fails with every one that is not good enough. */
-function requireSignatures(context: Context, heads: readonly MergeHead[], quiet: boolean): void {
+export function requireSignatures(
+  context: Context,
+  heads: readonly MergeHead[],
+  quiet: boolean,
+): void {
   const checks = heads.map(({ id }) => {
     const { valid, grade, signer } = verifyObject(context, id);
     const isGood = valid && (grade !== "U" || context.config.has("gpg.mintrustlevel"));

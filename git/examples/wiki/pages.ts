@@ -109,7 +109,11 @@ export class Pages {
     files: Parameters<Git["commitEdit"]>[1],
     { user, base }: Change,
   ): Promise<Conflict | undefined> {
-    const edit = this.#git.commitEdit(message, files, { base, author: authorOf(user) });
+    const edit = this.#git.commitEdit(message, files, {
+      base,
+      author: authorOf(user),
+      followRenames: true,
+    });
     const result = await unless("nothing_to_commit", edit);
     const conflict = result?.conflicts[0];
     return conflict && { version: result.head, merged: conflict.merged };

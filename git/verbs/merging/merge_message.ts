@@ -160,20 +160,30 @@ export function mergeTitle(
   return `Merge${words.join("")}${target}\n`;
 }
 
-/** Lists the commits that `HEAD` would gain from some heads, newest first. */
-function incoming({ repo }: Context, heads: readonly MergeHead[], maxParents?: number): ObjectId[] {
+/** Lists the commits that `tip` would gain from some heads, newest first. */
+function incoming(
+  { repo }: Context,
+  tip: ObjectId | undefined,
+  heads: readonly MergeHead[],
+  maxParents?: number,
+): ObjectId[] {
   const range = {
     include: heads.map(({ id }) => id),
-    exclude: [repo.head() ?? []].flat(),
+    exclude: [tip ?? []].flat(),
     maxParents,
   };
   return Array.from(walkCommits(repo.objects, range), ({ id }) => id);
 }
 
 /** The list of commits that a merge brings, for `--log`. */
-export function mergeLog(context: Context, heads: readonly MergeHead[], limit: number): ByteString {
+export function mergeLog(
+  context: Context,
+  heads: readonly MergeHead[],
+  limit: number,
+  tip: ObjectId | undefined = context.repo.head(),
+): ByteString {
   const lists = limit > 0
-    ? heads.map((head) => ({ ...head, ids: incoming(context, [head], 1) }))
+    ? heads.map((head) => ({ ...head, ids: incoming(context, tip, [head], 1) }))
     : [];
   const entry = (id: ObjectId, at: number) =>
     `  ${at === limit ? "..." : subjectOf(readForReuse(context, id).message) || id}`;
@@ -188,7 +198,7 @@ export function mergeLog(context: Context, heads: readonly MergeHead[], limit: n
 /** The message that is offered for a squashed merge: the log of all that it brings. */
 export function squashedLog(context: Context, heads: readonly MergeHead[]): ByteString {
   const format = { style: "medium", abbrev: (id: ObjectId) => context.abbrev(id) } as const;
-  const entries = incoming(context, heads).map((id) =>
+  const entries = incoming(context, context.repo.head(), heads).map((id) =>
     `commit ${id}\n${formatMessage(id, readForReuse(context, id), format)}`
   );
   return ["Squashed commit of the following:\n", ...entries].join("\n");
