@@ -854,7 +854,8 @@ ifAllowed.test("`HttpServer.close()` lets what runs finish and closes what idles
   const answer = await busy.rest();
   assertStringIncludes(answer, "Connection: close");
   assertStringIncludes(answer, "finished");
-  assertEquals(await idle.rest(), "");
+  // A first request may be on its way, and must learn that it has not been read.
+  assertStringIncludes(await idle.rest(), "HTTP/1.1 408 ");
   await over;
   await assertRejects(() => Client.connect(server));
 });
