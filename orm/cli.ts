@@ -524,6 +524,7 @@ const JOB_STATES: readonly JobState[] = [
   "delayed",
   "ready",
   "running",
+  "cancelling",
   "done",
   "failed",
   "cancelled",
@@ -546,12 +547,19 @@ function jobCommand(action: "retry" | "cancel", summary: string, refusal: string
       const jobs = new JobQueue();
       let exitCode = 0;
       for (const id of words) {
-        if (await jobs[action](db, id)) {
-          console.log(`${action === "retry" ? "retried" : "cancelled"} ${id}`);
-        } else {
+        try {
+          const result = await jobs[action](db, id);
+          if (result) {
+            const note = result === "cancelling" ? ": a worker holds it, so it may still run" : "";
+            console.log(`${result === true ? "retried" : result} ${id}${note}`);
+            continue;
+          }
           console.error(`Cannot ${action} the job ${id}: ${refusal}`);
-          exitCode = 1;
+        } catch (error) {
+          if (!(error instanceof DatabaseError && error.code === "unique")) throw error;
+          console.error(error.message);
         }
+        exitCode = 1;
       }
       return exitCode;
     },
@@ -595,7 +603,7 @@ const JOBS: Group<void> = {
     retry: jobCommand(
       "retry",
       "Run failed, cancelled or delayed jobs now.",
-      "it does not exist, or is ready, running or done",
+      "it does not exist, or is ready, running, cancelling or done",
     ),
     cancel: jobCommand(
       "cancel",

@@ -487,4 +487,10 @@ ifAllowed.test("`main()` lists, retries and cancels jobs", async () => {
   assertEquals(await jobs("cancel", id), { code: 0, lines: [`cancelled ${id}`] });
   assertEquals(JSON.parse((await jobs("list", "--json")).lines[0]!)[0].state, "cancelled");
   assertEquals((await jobs("list", "--state", "lost")).code, 2);
+
+  const replaced = (await mail.enqueue(db, undefined, { key: "a" }))!;
+  await queue.cancel(db, replaced);
+  await mail.enqueue(db, undefined, { key: "a" });
+  const { code, lines } = await jobs("retry", replaced, id);
+  assertEquals([code, lines.at(-1)], [1, `retried ${id}`]);
 });

@@ -26,6 +26,7 @@
 export { JobQueue, type JobQueueOptions } from "./jobs/job_queue.ts";
 export { jobTables, type JobTablesOptions } from "./jobs/job_tables.ts";
 export type {
+  CancelResult,
   EnqueueOptions,
   Job,
   JobContext,

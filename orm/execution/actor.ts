@@ -58,6 +58,14 @@ function textOf(name: string, value: unknown): string {
   );
 }
 
+/**
+ * Returns the setting that is on while a handle gives `name` an empty value. PostgreSQL itself shows
+ * the same value for a setting that an earlier transaction of the session has made.
+ */
+export function emptyMarkOf(name: string): string {
+  return `groundwork.empty.${name}`;
+}
+
 /** Returns an actor that has the options, and whatever they leave out from `outer`. */
 export function extendActor(outer: Actor, options: ActAsOptions): Actor {
   const checked = checkOptions("actAs()", options, RULES, POLICY) ?? {};
@@ -70,7 +78,10 @@ export function extendActor(outer: Actor, options: ActAsOptions): Actor {
   const values = new Map(outer.settings);
   for (const [given, value] of Object.entries(settings)) {
     const name = given.toLowerCase();
-    values.set(name, textOf(name, value));
+    const text = textOf(name, value);
+    if (text === "") values.set(emptyMarkOf(name), "on");
+    else if (values.get(name) === "") values.delete(emptyMarkOf(name));
+    values.set(name, text);
   }
   if (role === undefined && values.size === 0) refuse("give a role or a setting");
 

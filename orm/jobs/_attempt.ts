@@ -20,6 +20,12 @@ type Options = Parameters<JobContext["transaction"]>[1];
 /** `transaction()` checks the values. */
 const RULES = { isolation: "any", retries: "any", timeoutMs: "any" } as const;
 
+/**
+ * Serializable transactions conflict through the index pages that their jobs' rows share, and a
+ * repeatable read conflicts with a renewal. Neither is the handler's fault, so it costs no attempt.
+ */
+const CONFLICT_RETRIES = 20;
+
 export function lostLease(): DatabaseError {
   return new DatabaseError("stale", "The job was cancelled, or this worker has lost its lease");
 }
@@ -80,12 +86,16 @@ export class Attempt {
     }
 
     const { store, leaseMs } = this.#site;
+    const retries = options.retries ?? (db.dialect.name === "sqlite" ? 0 : CONFLICT_RETRIES);
     const committed = db.transaction(async (tx) => {
       // This comes first, so that the row's lock holds the job for as long as the transaction runs.
-      if (!await store.finishWith(tx, this.claim, leaseMs)) throw lostLease();
+      if (!await store.finishWith(tx, this.claim, leaseMs)) {
+        this.claim.isRevoked = true;
+        throw lostLease();
+      }
       tx.afterCommit(() => this.isCommitted = true);
       return await run(tx);
-    }, { ...options, signal: this.signal });
+    }, { ...options, retries, signal: this.signal });
 
     this.open = committed.catch((error) => error);
     try {

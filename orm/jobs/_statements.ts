@@ -1,15 +1,25 @@
 /** Runs SQL that is written once for both databases, with named parameters. */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
+import type { Database } from "../database.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Session } from "../session.ts";
+import type { CompiledQuery } from "../sql.ts";
 import { FORMAT } from "./job_tables.ts";
+
+/** The part of a session that runs a statement. */
+export type Runner = Pick<Session, "execute">;
+
+export type Values = Readonly<Record<string, DriverValue | undefined>>;
 
 /** The words in which the databases differ. */
 interface Phrases {
   readonly skipLocked: string;
+  /** The functions that pick one of their arguments. */
+  readonly least: string;
+  readonly greatest: string;
   /** The present time. On a server it is the server's, so the workers' clocks need not agree. */
   readonly now: string;
   /** A value that tells listening workers of a job, at the commit. */
@@ -27,6 +37,8 @@ export const CHANNEL = "groundwork_jobs";
 
 const POSTGRES: Phrases = {
   skipLocked: "FOR UPDATE SKIP LOCKED",
+  least: "least",
+  greatest: "greatest",
   now: "coalesce(CAST(:now AS bigint), " +
     "CAST(floor(date_part('epoch', statement_timestamp()) * 1000) AS bigint))",
   notify: `CAST(pg_notify('${CHANNEL}', '') AS text)`,
@@ -39,6 +51,8 @@ const POSTGRES: Phrases = {
 
 const SQLITE: Phrases = {
   skipLocked: "",
+  least: "min",
+  greatest: "max",
   now: "CAST(:now AS integer)",
   notify: "NULL",
   limitIdling: "NULL",
@@ -72,19 +86,37 @@ export class Statements {
     this.#clock = clock ?? (isSqlite ? systemClock : undefined);
   }
 
-  async run(
-    session: Session,
-    source: string,
-    values: Readonly<Record<string, DriverValue | undefined>> = {},
-  ): Promise<DriverResult> {
-    const { text, names } = getOrInsert(this.#compiled, source, () => this.#compile(source));
-    const now = this.#clock?.now();
-    const parameters = names.map((name) => (name === "now" ? now : values[name]) ?? null);
+  async run(session: Runner, source: string, values: Values = {}): Promise<DriverResult> {
+    const query = this.#bind(source, values);
     try {
-      return await session.execute({ text, parameters }, false);
+      return await session.execute(query, false);
     } catch (error) {
       throw explain(error);
     }
+  }
+
+  /**
+   * Runs statements as one transaction of SQLite, and lets no other code run in between. Another
+   * handle on the file would block the thread while it waits for the lock.
+   */
+  async runAtOnce(db: Database, sources: readonly string[], values: Values): Promise<void> {
+    const connection = await db.reserve();
+    try {
+      for (const source of ["BEGIN IMMEDIATE", ...sources, "COMMIT"]) {
+        const result = connection.execute(this.#bind(source, values), { wide: false });
+        if (result instanceof Promise) await result;
+      }
+    } catch (error) {
+      throw explain(error);
+    } finally {
+      connection.release();
+    }
+  }
+
+  #bind(source: string, values: Values): CompiledQuery {
+    const { text, names } = getOrInsert(this.#compiled, source, () => this.#compile(source));
+    const now = this.#clock?.now();
+    return { text, parameters: names.map((name) => (name === "now" ? now : values[name]) ?? null) };
   }
 
   #compile(source: string): { text: string; names: string[] } {

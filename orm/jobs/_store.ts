@@ -1,12 +1,13 @@
 /** Every statement on the tables of jobs. `job_tables.ts` describes the columns. */
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { Database } from "../database.ts";
+import { DatabaseError } from "../errors.ts";
 import type { Session } from "../session.ts";
 import type { Definition } from "./_definition.ts";
 import type { Origin } from "./_origin.ts";
-import { Statements } from "./_statements.ts";
-import { FORMAT } from "./job_tables.ts";
-import type { JobRecord, JobState, ListJobsOptions } from "./types.ts";
+import { type Runner, Statements, type Values } from "./_statements.ts";
+import { FORMAT, HOLDS_KEY } from "./job_tables.ts";
+import type { CancelResult, JobRecord, JobState, ListJobsOptions } from "./types.ts";
 
 /** A job is a suspect after this many lost leases, and has failed after that many. */
 const SUSPECT_CRASHES = 2;
@@ -39,6 +40,8 @@ export interface Claim extends Origin {
   readonly failures: number;
   readonly crashes: number;
   readonly isSuspect: boolean;
+  /** Whether the worker has learnt that the job was cancelled, or that the lease is lost. */
+  isRevoked: boolean;
 }
 
 export interface ClaimRequest {
@@ -67,76 +70,93 @@ function inOrder(a: Claim, b: Claim): number {
   return b.priority - a.priority || a.runAtMs - b.runAtMs || (a.id < b.id ? -1 : 1);
 }
 
+function valuesOf(job: NewJob): Values {
+  return { ...job, delayMs: Math.ceil(job.delayMs ?? 0) };
+}
+
 export class Store {
   readonly #statements: Statements;
+  readonly #isSqlite: boolean;
 
   constructor(isSqlite: boolean, clock: Clock | undefined) {
     this.#statements = new Statements(isSqlite, clock);
+    this.#isSqlite = isSqlite;
   }
 
   /** Returns whether the job was stored, which it is not if its key is taken. */
   async insert(session: Session, job: NewJob): Promise<boolean> {
+    const values = valuesOf(job);
+    const insert = () => this.#statements.run(session, this.#insertIf("true"), values);
+    if ((await insert()).rows.length > 0) return true;
+
+    // The second try follows in any case, since another session may just have freed the key.
+    await this.#statements.run(session, this.#freeExpiredKey(":name", ":key"), values);
+    return (await insert()).rows.length > 0;
+  }
+
+  #insertIf(condition: string): string {
     const { now, notify } = this.#statements.phrases;
-    const { rows } = await this.#statements.run(
-      session,
-      `INSERT INTO groundwork_jobs (id, format, name, input, priority, "key", "role", settings,
+    return `INSERT INTO groundwork_jobs (id, format, name, input, priority, "key", "role", settings,
         bypasses_policies, trace, run_at, state, wake_at)
       SELECT :id, ${FORMAT}, :name, :input, :priority, :key, :role, :settings,
         :bypassesPolicies, :trace, due, CASE WHEN due > present THEN 'delayed' ELSE 'ready' END,
         CASE WHEN due > present THEN due END
       FROM (SELECT ${now} AS present, coalesce(:runAtMs, ${now} + :delayMs) AS due) AS times
-      WHERE true ON CONFLICT DO NOTHING RETURNING CASE WHEN state = 'ready' THEN ${notify} END`,
-      { ...job, delayMs: Math.ceil(job.delayMs ?? 0) },
-    );
-    return rows.length > 0;
+      WHERE ${condition}
+      ON CONFLICT DO NOTHING RETURNING CASE WHEN state = 'ready' THEN ${notify} END`;
+  }
+
+  /** Takes the key from a job whose `keepMs` is over. A tenant may not delete the row. */
+  #freeExpiredKey(name: string, key: string): string {
+    return `UPDATE groundwork_jobs SET "key" = NULL
+      WHERE name = ${name} AND "key" = ${key} AND ${HOLDS_KEY}
+        AND state = 'done' AND wake_at <= ${this.#statements.phrases.now}`;
   }
 
   /** Takes the lease of the most urgent jobs, and returns them in that order. */
   async claim(db: Database, request: ClaimRequest): Promise<Claim[]> {
     const definitions = [...request.definitions.values()];
     const limited = definitions.filter(({ concurrency }) => concurrency !== undefined);
-    if (limited.length === 0) return await this.#claim(db, request, new Map());
+    // SQLite has one writer at a time, so the statement that counts and claims needs no other lock.
+    if (limited.length === 0 || this.#isSqlite) return await this.#claim(db, request, []);
 
+    // The claim is a statement of its own, so that it sees those of the locks' previous holders.
     return await db.transaction(
-      async (tx) => await this.#claim(tx, request, await this.#lockRoom(tx, limited, request)),
+      async (tx) => await this.#claim(tx, request, await this.#lockNames(tx, limited, request)),
       { isolation: "read committed" },
     );
   }
 
-  /** Returns how many more jobs of each name may run. A name that another worker has locked is left out. */
-  async #lockRoom(
+  /** Locks the rows of names, and returns the definitions that another worker has locked. */
+  async #lockNames(
     tx: Session,
     limited: readonly Definition[],
     { leaseMs }: ClaimRequest,
-  ): Promise<Map<string, number>> {
+  ): Promise<Definition[]> {
     const { skipLocked, limitIdling } = this.#statements.phrases;
     const names = Object.fromEntries(limited.map(({ name }, at) => [`name${at}`, name]));
-    const locked = await this.#statements.run(
+    const { rows } = await this.#statements.run(
       tx,
       `SELECT name, ${limitIdling} FROM groundwork_job_types
       WHERE name IN (:${Object.keys(names).join(", :")}) ${skipLocked}`,
       { ...names, idleMs: String(leaseMs) },
     );
+    return limited.filter(({ name }) => !rows.some((row) => row[0] === name));
+  }
 
-    // A statement of its own, so that it sees the claims of the lock's previous holder.
-    const running = await this.#statements.run(
-      tx,
-      `SELECT name, count(*) FROM groundwork_jobs
-      WHERE state = 'running' AND wake_at IS NOT NULL GROUP BY name`,
-    );
-    const counts = new Map(running.rows as [string, number][]);
-    return new Map(
-      limited.filter(({ name }) => locked.rows.some((row) => row[0] === name))
-        .map((
-          { name, concurrency },
-        ) => [name, Math.max(0, concurrency! - (counts.get(name) ?? 0))]),
-    );
+  /** Returns a select of how many jobs to take of the limited name with this number. */
+  #roomOf(at: number): string {
+    const { least, greatest } = this.#statements.phrases;
+    return `SELECT ${greatest}(0, ${least}(
+        CAST(:count${at} AS bigint), CAST(:concurrency${at} AS bigint) - count(*)
+      )) FROM groundwork_jobs
+      WHERE state IN ('running', 'cancelling') AND wake_at IS NOT NULL AND name = :name${at}`;
   }
 
   async #claim(
     session: Session,
     { definitions, count, leaseMs, isSuspect }: ClaimRequest,
-    room: ReadonlyMap<string, number>,
+    skipped: readonly Definition[],
   ): Promise<Claim[]> {
     const { now, skipLocked, idIn } = this.#statements.phrases;
     const lease = crypto.randomUUID();
@@ -145,13 +165,16 @@ export class Store {
 
     // The planner cannot see a limit in a subquery. So it always reads the index in order, even if
     // the statistics are from a time when few jobs were waiting.
-    const heads = Array.from(definitions.values(), ({ name, concurrency }, at) => {
+    const heads = Array.from(definitions.values(), (definition, at) => {
+      const { name, concurrency } = definition;
       values[`name${at}`] = name;
-      values[`count${at}`] = concurrency ? Math.min(count, room.get(name) ?? 0) : count;
+      values[`count${at}`] = skipped.includes(definition) ? 0 : count;
+      if (concurrency) values[`concurrency${at}`] = concurrency;
+      const limit = concurrency ? this.#roomOf(at) : `SELECT CAST(:count${at} AS bigint)`;
       return `SELECT * FROM (
         SELECT id, priority, run_at FROM groundwork_jobs
         WHERE state = 'ready' AND name = :name${at} AND is_suspect = ${Number(isSuspect)}
-        ${order} LIMIT (SELECT CAST(:count${at} AS bigint)) ${skipLocked}
+        ${order} LIMIT (${limit}) ${skipLocked}
       ) AS head`;
     });
     const chosen = `SELECT id FROM (${heads.join(" UNION ALL ")}) AS heads
@@ -176,6 +199,7 @@ export class Store {
       failures: row[5] as number,
       crashes: row[6] as number,
       isSuspect,
+      isRevoked: false,
       role: row[7] as string,
       settings: row[8] as string,
       bypassesPolicies: row[9] as number,
@@ -183,25 +207,28 @@ export class Store {
     })).sort(inOrder);
   }
 
-  /** Extends a lease, and returns the jobs that it still holds. */
-  async renew(db: Database, lease: string, ids: string[], leaseMs: number): Promise<Set<string>> {
+  /** Extends a lease, and returns the jobs that it still holds and that are not cancelled. */
+  async renew(db: Runner, lease: string, ids: string[], leaseMs: number): Promise<Set<string>> {
     const { now, skipLocked, idIn, idInList, list } = this.#statements.phrases;
     const held = `SELECT id FROM groundwork_jobs WHERE ${idInList} AND lease = :lease`;
     const values = { ids: list(ids), lease, leaseMs };
 
     // A job's own transaction has locked its row, which also keeps other workers from it.
-    const { changes } = await this.#statements.run(
+    const renewed = await this.#statements.run(
       db,
       `UPDATE groundwork_jobs SET wake_at = ${now} + :leaseMs
-      WHERE ${idIn(`${held} ${skipLocked}`)}`,
+      WHERE ${idIn(`${held} ${skipLocked}`)} RETURNING id, state`,
       values,
     );
-    if (changes === ids.length) return new Set(ids);
-    const { rows } = await this.#statements.run(db, held, values);
-    return new Set(rows.map(([id]) => id as string));
+    const { rows } = renewed.rows.length === ids.length ? renewed : await this.#statements.run(
+      db,
+      `SELECT id, state FROM groundwork_jobs WHERE ${idInList} AND lease = :lease`,
+      values,
+    );
+    return new Set(rows.filter(([, state]) => state === "running").map(([id]) => id as string));
   }
 
-  /** Finishes jobs that a lease still holds. */
+  /** Finishes jobs that a lease still holds, also those for which a cancellation came too late. */
   async finish(db: Database, lease: string, ids: string[], keepMs: number): Promise<void> {
     const { idInList, list } = this.#statements.phrases;
     const change = keepMs === 0 ? "DELETE FROM groundwork_jobs" : this.#markDone;
@@ -212,14 +239,14 @@ export class Store {
     });
   }
 
-  /** Finishes a job with a transaction, and returns whether its lease still held it. */
+  /** Finishes a job with a transaction, unless it is cancelled or its lease is lost. */
   async finishWith(tx: Session, claim: Claim, leaseMs: number): Promise<boolean> {
     const { id, lease, definition: { keepMs } } = claim;
     // A tenant may not delete the row, so the upkeep does that. Without the limit on idling, a
     // frozen worker would keep its locks.
     const { rows } = await this.#statements.run(
       tx,
-      `${this.#markDone} WHERE id = :id AND lease = :lease
+      `${this.#markDone} WHERE id = :id AND lease = :lease AND state <> 'cancelling'
       RETURNING ${this.#statements.phrases.limitIdling}`,
       { id, lease, keepMs, idleMs: String(leaseMs) },
     );
@@ -229,7 +256,17 @@ export class Store {
   get #markDone(): string {
     return `UPDATE groundwork_jobs SET state = 'done', lease = NULL,
       wake_at = ${this.#statements.phrases.now} + :keepMs,
-      "key" = CASE WHEN CAST(:keepMs AS bigint) > 0 THEN "key" END`;
+      "key" = CASE WHEN CAST(:keepMs AS bigint) > 0 AND state = 'running' THEN "key" END`;
+  }
+
+  get #cancelledUntil(): string {
+    return `${this.#statements.phrases.now} + ${KEEP_CANCELLED_MS}`;
+  }
+
+  /** Returns the assignments that end a lease. A job that was being cancelled is cancelled instead. */
+  #endLease(state: string, wakeAt: string): string {
+    return `lease = NULL, state = CASE WHEN state = 'cancelling' THEN 'cancelled' ELSE ${state} END,
+      wake_at = CASE WHEN state = 'cancelling' THEN ${this.#cancelledUntil} ELSE ${wakeAt} END`;
   }
 
   /** Records the error of an attempt. Without a delay, the job has failed for good. */
@@ -239,12 +276,13 @@ export class Store {
     error: string,
     delayMs: number | undefined,
   ): Promise<void> {
+    const { now } = this.#statements.phrases;
     const text = error.slice(0, MAX_ERROR_LENGTH).toWellFormed()
       .replaceAll("\0", "\ufffd").replaceAll(ERROR_END, "\ufffd");
     await this.#statements.run(
       db,
-      `UPDATE groundwork_jobs SET state = :state, lease = NULL, failures = failures + 1,
-        wake_at = ${this.#statements.phrases.now} + :delayMs, errors = errors || :error
+      `UPDATE groundwork_jobs SET ${this.#endLease(":state", `${now} + :delayMs`)},
+        failures = failures + 1, errors = errors || :error
       WHERE id = :id AND lease = :lease`,
       {
         id: claim.id,
@@ -261,7 +299,7 @@ export class Store {
     const { idInList, list, notify } = this.#statements.phrases;
     await this.#statements.run(
       db,
-      `UPDATE groundwork_jobs SET state = 'ready', lease = NULL, wake_at = NULL
+      `UPDATE groundwork_jobs SET ${this.#endLease("'ready'", "NULL")}
       WHERE ${idInList} AND lease = :lease RETURNING ${notify}`,
       { ids: list(ids), lease },
     );
@@ -269,7 +307,7 @@ export class Store {
 
   /** Returns the states in which a job's time is up. */
   async overdueStates(db: Database): Promise<JobState[]> {
-    const states = ["delayed", "running", "done", "cancelled"] as const;
+    const states = ["delayed", "running", "cancelling", "done", "cancelled"] as const;
     const tests = states.map((state) => `(${this.#overdue(state)} LIMIT 1)`);
     const { rows } = await this.#statements.run(db, `SELECT ${tests.join(", ")}`);
     return states.filter((_, at) => rows[0]![at] !== null);
@@ -285,6 +323,10 @@ export class Store {
     const { idIn, skipLocked } = this.#statements.phrases;
     let change = "DELETE FROM groundwork_jobs";
     if (state === "delayed") change = "UPDATE groundwork_jobs SET state = 'ready', wake_at = NULL";
+    if (state === "cancelling") {
+      change = `UPDATE groundwork_jobs SET state = 'cancelled', lease = NULL,
+        wake_at = ${this.#cancelledUntil}`;
+    }
     if (state === "running") {
       change = `UPDATE groundwork_jobs SET lease = NULL, wake_at = NULL, crashes = crashes + 1,
         state = CASE WHEN crashes + 1 >= ${MAX_CRASHES} THEN 'failed' ELSE 'ready' END,
@@ -325,15 +367,17 @@ export class Store {
   /** Queues a schedule's job, unless another worker has done so since `firedMs`. */
   fire(db: Database, job: NewJob, firedMs: number, nowMs: number, leaseMs: number): Promise<void> {
     const { skipLocked, limitIdling } = this.#statements.phrases;
+    const values = { ...valuesOf(job), firedMs, nowMs, idleMs: String(leaseMs) };
+    const markFired = `UPDATE groundwork_job_types SET fired_at = :nowMs WHERE name = (
+        SELECT name FROM groundwork_job_types
+        WHERE name = :name AND fired_at = :firedMs ${skipLocked}
+      ) RETURNING ${limitIdling}`;
+    if (this.#isSqlite) {
+      return this.#statements.runAtOnce(db, [markFired, this.#insertIf("changes() > 0")], values);
+    }
+
     return db.transaction(async (tx) => {
-      const { rows } = await this.#statements.run(
-        tx,
-        `UPDATE groundwork_job_types SET fired_at = :nowMs WHERE name = (
-          SELECT name FROM groundwork_job_types
-          WHERE name = :name AND fired_at = :firedMs ${skipLocked}
-        ) RETURNING ${limitIdling}`,
-        { name: job.name, firedMs, nowMs, idleMs: String(leaseMs) },
-      );
+      const { rows } = await this.#statements.run(tx, markFired, values);
       if (rows.length > 0) await this.insert(tx, job);
     }, { isolation: "read committed" });
   }
@@ -366,25 +410,41 @@ export class Store {
   }
 
   async retry(session: Session, id: string): Promise<boolean> {
-    const { rows } = await this.#statements.run(
-      session,
-      `UPDATE groundwork_jobs SET state = 'ready', wake_at = NULL, failures = 0, crashes = 0,
-        errors = ''
-      WHERE id = :id AND state IN ('failed', 'cancelled', 'delayed')
-      RETURNING ${this.#statements.phrases.notify}`,
-      { id },
-    );
-    return rows.length > 0;
+    const ofJob = (column: string) => `(SELECT ${column} FROM groundwork_jobs WHERE id = :id)`;
+    await this.#statements.run(session, this.#freeExpiredKey(ofJob("name"), ofJob('"key"')), {
+      id,
+    });
+
+    try {
+      const { rows } = await this.#statements.run(
+        session,
+        `UPDATE groundwork_jobs SET state = 'ready', wake_at = NULL, failures = 0, crashes = 0,
+          errors = ''
+        WHERE id = :id AND state IN ('failed', 'cancelled', 'delayed')
+        RETURNING ${this.#statements.phrases.notify}`,
+        { id },
+      );
+      return rows.length > 0;
+    } catch (error) {
+      if (!(error instanceof DatabaseError && error.code === "unique")) throw error;
+      throw new DatabaseError(
+        "unique",
+        `Cannot retry the job ${id}: another job has its key. Cancel that job, or wait until the key is free`,
+        { cause: error, sqlState: error.sqlState },
+      );
+    }
   }
 
-  async cancel(session: Session, id: string): Promise<boolean> {
-    const { changes } = await this.#statements.run(
+  /** A job under a lease keeps that, and with it its place within `concurrency`. */
+  async cancel(session: Session, id: string): Promise<CancelResult> {
+    const { rows } = await this.#statements.run(
       session,
-      `UPDATE groundwork_jobs SET state = 'cancelled', lease = NULL,
-        wake_at = ${this.#statements.phrases.now} + ${KEEP_CANCELLED_MS}
-      WHERE id = :id AND state NOT IN ('done', 'cancelled')`,
+      `UPDATE groundwork_jobs
+      SET state = CASE WHEN lease IS NULL THEN 'cancelled' ELSE 'cancelling' END,
+        wake_at = CASE WHEN lease IS NULL THEN ${this.#cancelledUntil} ELSE wake_at END
+      WHERE id = :id AND state NOT IN ('done', 'cancelled') RETURNING state`,
       { id },
     );
-    return changes > 0;
+    return rows[0]?.[0] as CancelResult;
   }
 }

@@ -41,7 +41,7 @@ export class Upkeep {
 
     let hasMore = false;
     for (const state of await store.overdueStates(db)) {
-      if (state === "running" && !mayRescue) continue;
+      if ((state === "running" || state === "cancelling") && !mayRescue) continue;
       if (await store.advance(db, state)) hasMore = true;
     }
     return hasMore;

@@ -18,6 +18,7 @@ import type { Definition } from "./_definition.ts";
 import { Notices } from "./_notices.ts";
 import { parentOf } from "./_origin.ts";
 import { Outcomes } from "./_outcomes.ts";
+import { Renewals } from "./_renewals.ts";
 import type { Claim, Store } from "./_store.ts";
 import { Upkeep } from "./_upkeep.ts";
 import type { JobWorker, JobWorkerOptions, JobWorkerStats } from "./types.ts";
@@ -31,6 +32,8 @@ const HAND_BACK_MS = 250;
 const MAX_UNWRITTEN = 2 * MAX_AHEAD;
 /** How long a shutdown waits for the last outcomes to be written. */
 const LAST_WRITES_MS = 2_000;
+/** The most errors that are told of those that an attempt's error contains. */
+const MAX_INNER_ERRORS = 20;
 
 /** The message with which the error of an attempt is logged. */
 export const JOB_FAILED = "job failed";
@@ -48,6 +51,8 @@ export class Worker implements JobWorker {
   readonly finished: Promise<void>;
   /** Makes the worker look for jobs. It does so in its own context, whoever calls. */
   readonly wake: () => void;
+  /** Tells the worker of a cancelled job, which it would otherwise learn of at the next renewal. */
+  readonly cancel: (id: string) => void;
 
   readonly #setup: WorkerSetup;
   readonly #site: Site;
@@ -56,6 +61,7 @@ export class Worker implements JobWorker {
   readonly #outcomes: Outcomes;
   readonly #upkeep: Upkeep;
   readonly #notices: Notices;
+  readonly #renewals: Renewals;
   readonly #timers: Timer[] = [];
   readonly #stopped = Promise.withResolvers<void>();
   readonly #givenUp = new AbortController();
@@ -96,11 +102,15 @@ export class Worker implements JobWorker {
       this.#mayHaveJobs = true;
       this.#fill();
     });
+    this.cancel = bindContext((id: string) => {
+      this.#revoke([...this.#held].filter((claim) => claim.id === id));
+    });
     this.#stop = bindContext(() => {
       if (!this.#isClosing) this.#shutDown().finally(this.#stopped.resolve);
     });
 
     this.#upkeep = new Upkeep(this.#site);
+    this.#renewals = new Renewals(this.#site);
     this.#notices = new Notices(listenOn, this.wake);
     this.#outcomes = new Outcomes(this.#site, {
       signal: this.#givenUp.signal,
@@ -158,6 +168,7 @@ export class Worker implements JobWorker {
   async #prepare(): Promise<void> {
     const { definitions, clock } = this.#setup;
     await this.#upkeep.prepare(definitions.values(), clock);
+    await this.#renewals.prepare();
     if (this.#isClosing) return;
 
     const renew = bindContext(() => {
@@ -265,6 +276,8 @@ export class Worker implements JobWorker {
   }
 
   #start(claim: Claim): void {
+    if (claim.isRevoked) return this.#outcomes.release(claim);
+
     const attempt = new Attempt(this.#site, claim);
     const { timeoutMs } = claim.definition;
     const expire = () => {
@@ -305,6 +318,8 @@ export class Worker implements JobWorker {
     if (!this.#end(attempt)) return;
     this.#done++;
     if (attempt.isCommitted) this.#forget([attempt.claim]);
+    // A handler that was told to stop may have returned without doing its work.
+    else if (attempt.claim.isRevoked) this.#outcomes.release(attempt.claim);
     else this.#outcomes.finish(attempt.claim);
     this.#fill();
   }
@@ -337,19 +352,29 @@ export class Worker implements JobWorker {
   }
 
   async #renew(): Promise<void> {
-    const { db, store, leaseMs } = this.#site;
+    const { store, leaseMs } = this.#site;
     try {
-      for (const [lease, claims] of Map.groupBy(this.#held, ({ lease }) => lease)) {
-        const kept = await store.renew(db, lease, claims.map(({ id }) => id), leaseMs);
-        for (const attempt of this.#running.keys()) {
-          const isFinishing = attempt.isCommitted || attempt.open !== undefined;
-          const isLost = attempt.claim.lease === lease && !kept.has(attempt.claim.id);
-          if (isLost && !isFinishing) attempt.abort(lostLease());
-        }
+      if (this.#held.size > 0) {
+        await this.#renewals.run(async (runner) => {
+          for (const [lease, claims] of Map.groupBy(this.#held, ({ lease }) => lease)) {
+            const kept = await store.renew(runner, lease, claims.map(({ id }) => id), leaseMs);
+            this.#revoke(claims.filter(({ id }) => !kept.has(id)));
+          }
+        });
       }
       this.#renewedMs = this.#setup.clock.monotonic();
     } catch (error) {
       this.#report(error);
+    }
+  }
+
+  /** Keeps jobs from starting, and aborts those that run, unless their transaction decides. */
+  #revoke(claims: readonly Claim[]): void {
+    if (claims.length === 0) return;
+    for (const claim of claims) claim.isRevoked = true;
+    for (const attempt of this.#running.keys()) {
+      const isFinishing = attempt.isCommitted || attempt.open !== undefined;
+      if (attempt.claim.isRevoked && !isFinishing) attempt.abort(lostLease());
     }
   }
 
@@ -390,10 +415,28 @@ export class Worker implements JobWorker {
   }
 }
 
+/** Returns the errors that are gathered in an `AggregateError`, also a nested one or a cause. */
+function innerErrorsOf(error: unknown): unknown[] {
+  const inner: unknown[] = [];
+  const seen = new Set([error]);
+  for (const current of seen) {
+    if (seen.size > MAX_INNER_ERRORS) break;
+    if (current instanceof Error && current.cause !== undefined) seen.add(current.cause);
+    if (!(current instanceof AggregateError)) continue;
+    for (const part of current.errors.slice(0, MAX_INNER_ERRORS - inner.length)) {
+      inner.push(part);
+      seen.add(part);
+    }
+  }
+  return inner;
+}
+
 /** A handler may throw anything, even a value that has no text. */
 function describeThrown(error: unknown): string {
   try {
-    return describeError(error);
+    // Only their first lines, so that the stack of one does not crowd out the others.
+    const inner = innerErrorsOf(error).map((part) => describeError(part).split("\n", 1)[0]);
+    return [describeError(error), ...inner].join("\nContains: ");
   } catch {
     return "A value that cannot be described";
   }

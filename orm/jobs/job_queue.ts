@@ -21,6 +21,7 @@ import { originOf } from "./_origin.ts";
 import { newJobId, Store } from "./_store.ts";
 import { JOB_FAILED, Worker } from "./_worker.ts";
 import type {
+  CancelResult,
   EnqueueOptions,
   Job,
   JobOptions,
@@ -67,12 +68,7 @@ const ENQUEUE_RULES = {
     test: (value: unknown) => Number.isFinite((value as Date)?.getTime?.()),
   },
   priority: PRIORITY,
-  key: {
-    expected: `a text of 1 to ${MAX_KEY_LENGTH} characters`,
-    test: (value: unknown) =>
-      typeof value === "string" && value !== "" && value.length <= MAX_KEY_LENGTH &&
-      value.isWellFormed() && !value.includes("\0"),
-  },
+  key: "string",
 } as const;
 const ENQUEUE_POLICY = guarding("key");
 const WORKER_RULES = {
@@ -87,11 +83,21 @@ const WORKER_RULES = {
   tracer: "object",
 } as const;
 const LIST_RULES = {
-  state: oneOf("delayed", "ready", "running", "done", "failed", "cancelled"),
+  state: oneOf("delayed", "ready", "running", "cancelling", "done", "failed", "cancelled"),
   name: "string",
   limit: integer(1),
   after: ID,
 } as const;
+
+/** A rule of options would not say what is wrong, since it takes a key for a secret. */
+function checkKey(key: string): void {
+  const refuse = (reason: string): never => {
+    throw new DatabaseError("bad_query", `Cannot use enqueue(): "key" ${reason}`);
+  };
+  if (key === "") refuse("is empty. Leave it out for a job without a key");
+  if (key.length > MAX_KEY_LENGTH) refuse(`has over ${MAX_KEY_LENGTH} characters`);
+  if (!key.isWellFormed() || key.includes("\0")) refuse("has a NUL or a lone surrogate");
+}
 
 /**
  * An application's kinds of jobs. It holds no connection: each method takes the database or the
@@ -182,6 +188,7 @@ export class JobQueue {
     const store = this.#storeOf("enqueue()", session);
     options = checkOptions("enqueue()", options, ENQUEUE_RULES, ENQUEUE_POLICY);
     refuseBoth("enqueue()", options, "delayMs", "runAt", BAD_QUERY);
+    if (typeof options.key === "string") checkKey(options.key);
 
     const id = newJobId();
     const isStored = await store.insert(session, {
@@ -196,20 +203,21 @@ export class JobQueue {
     });
     if (!isStored) return undefined;
 
-    this.#announce(session);
+    this.#announce(session, this.#wakeWorkers);
     return id;
   }
 
   /** Tells this process's workers, which hear no notice on SQLite or behind a pooler. */
-  #announce(session: Session): void {
+  #announce(session: Session, tell: () => void): void {
     if (this.#workers.size === 0) return;
-    if (session instanceof Transaction) session.afterCommit(this.#wakeWorkers);
-    else this.#wakeWorkers();
+    if (session instanceof Transaction) session.afterCommit(tell);
+    else tell();
   }
 
   /**
    * Starts a worker. It outlasts errors of the database, and holds no connection of the pool while a
-   * job runs. On PostgreSQL it listens for new jobs on one further connection.
+   * job runs. On PostgreSQL it listens for new jobs on one further connection, and opens another
+   * for a moment if the pool is full when it must renew its leases.
    *
    * @throws {DatabaseError} If the database cannot be reached; with code `missing_table` or `check`
    * if it lacks the tables or has another format; with `bad_value` for a schedule's input.
@@ -340,7 +348,7 @@ export class JobQueue {
 
   /**
    * Makes a failed, cancelled or delayed job ready, with all of its retries and without its errors.
-   * Returns whether there was such a job.
+   * Returns whether there was such a job. One that is still `cancelling` cannot be retried.
    *
    * @throws {DatabaseError} With code `unique` if another job has taken its key in the meantime.
    *
@@ -362,13 +370,16 @@ export class JobQueue {
   async retry(session: Session, id: string): Promise<boolean> {
     checkValue("retry()", "id", id, ID, BAD_QUERY);
     const isFound = await this.#storeOf("retry()", session).retry(session, id.toLowerCase());
-    if (isFound) this.#announce(session);
+    if (isFound) this.#announce(session, this.#wakeWorkers);
     return isFound;
   }
 
   /**
-   * Cancels a job that is not done, and returns whether there was one. A running job can no longer
-   * start its transaction, and its signal aborts when its worker next renews the lease.
+   * Cancels a job that is not done, and returns its new state, or `undefined` if there was none.
+   *
+   * A job that a worker holds becomes `cancelling`: it may be running, or start before the worker
+   * learns of this. It can no longer start its transaction. Its signal aborts at once in this
+   * queue's workers, and in others when they next renew the lease.
    *
    * @example
    * ```ts
@@ -382,12 +393,17 @@ export class JobQueue {
    * const greet = jobs.define("greet", { run: () => console.log("Hello") });
    *
    * const id = await greet.enqueue(db);
-   * assertEquals(await jobs.cancel(db, id!), true);
+   * assertEquals(await jobs.cancel(db, id!), "cancelled");
    * ```
    */
-  async cancel(session: Session, id: string): Promise<boolean> {
+  async cancel(session: Session, id: string): Promise<CancelResult> {
     checkValue("cancel()", "id", id, ID, BAD_QUERY);
-    return await this.#storeOf("cancel()", session).cancel(session, id.toLowerCase());
+    const storedId = id.toLowerCase();
+    const state = await this.#storeOf("cancel()", session).cancel(session, storedId);
+    if (state === "cancelling") {
+      this.#announce(session, () => this.#workers.forEach((worker) => worker.cancel(storedId)));
+    }
+    return state;
   }
 
   #storeOf(owner: string, session: Session): Store {

@@ -7,9 +7,12 @@ import {
 } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { until } from "../../_internal/testing/until.ts";
 import { activeSpan, Tracer } from "../../_internal/trace/tracer.ts";
-import { DatabaseError, memory, sql } from "../mod.ts";
+import { DatabaseError, memory, open, sql } from "../mod.ts";
+import { cluster, serverTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 import { effects, effectsIn, jobsTest } from "./_test_jobs.ts";
 import { type JobContext, JobQueue, jobTables } from "../jobs.ts";
@@ -92,7 +95,7 @@ jobsTest(
 
     assertEquals([await jobs.retry(db, id), await jobs.retry(db, id)], [true, false]);
     assertEquals((await jobs.runDue(db)).errors.length, 1);
-    assertEquals([await jobs.cancel(db, id), await jobs.cancel(db, id)], [true, false]);
+    assertEquals([await jobs.cancel(db, id), await jobs.cancel(db, id)], ["cancelled", undefined]);
     await clock.advance(7 * 24 * HOUR_MS);
     assertEquals([await jobs.runDue(db), await jobs.list(db)], [{ done: 0, errors: [] }, []]);
   },
@@ -211,12 +214,165 @@ jobsTest(
     });
     assertEquals(signal!.aborted, false);
 
-    await jobs.cancel(db, id);
+    await new JobQueue({ clock }).cancel(db, id);
     await until(() => clock.advance(10_000).then(() => signal!.aborted));
     await worker.close();
     assertEquals((await jobs.list(db))[0]!.state, "cancelled");
   },
 );
+
+serverTest("A worker renews its leases while its handlers fill the pool", async () => {
+  const url = await cluster.createDatabase();
+  await using observer = open(url);
+  await using db = open(url, { maxConnections: 1 });
+  await db.createTables(...jobTables());
+  const clock = new ManualClock();
+  const jobs = new JobQueue({ clock });
+  const started = Promise.withResolvers<void>();
+  const gate = Promise.withResolvers<void>();
+  const hold = () => {
+    started.resolve();
+    return gate.promise;
+  };
+  await jobs.define("hold", { run: (_, job) => job.db.transaction(hold) }).enqueue(db);
+
+  await using _worker = await jobs.start(db);
+  await started.promise;
+  await clock.advance(10_000);
+  await until(async () => {
+    const [row] = await observer.query(sql`SELECT wake_at FROM groundwork_jobs`);
+    return Number(row!.wake_at) === clock.now() + 30_000;
+  }).finally(gate.resolve);
+});
+
+jobsTest("A cancelled job keeps its place until its handler ends", async (db, jobs, clock) => {
+  const gate = Promise.withResolvers<void>();
+  const signals: AbortSignal[] = [];
+  const job = jobs.define("single", {
+    concurrency: 1,
+    run(_, job) {
+      signals.push(job.signal);
+      return gate.promise;
+    },
+  });
+  const other = new JobQueue({ clock });
+  other.define("single", { concurrency: 1, run: noop });
+  const id = (await job.enqueue(db, undefined, { key: "a" }))!;
+  await using worker = await jobs.start(db, { shutdownTimeoutMs: 0 });
+  await until(() => signals.length === 1);
+
+  const result = await db.transaction((tx) => jobs.cancel(tx, id));
+  assert(await job.enqueue(db, undefined, { key: "a" }));
+  assertEquals([(await other.runDue(db)).done, signals.length], [0, 1]);
+  assertEquals([result, signals[0]!.aborted], ["cancelling", true]);
+  assertEquals(await jobs.retry(db, id), false);
+
+  gate.resolve();
+  await until(async () => (await jobs.list(db)).length === 1);
+  assertEquals([worker.stats().done, (await jobs.list(db))[0]!.state], [2, "cancelled"]);
+});
+
+jobsTest("A job that is being cancelled ends as its worker leaves it", async (db, jobs, clock) => {
+  const gate = Promise.withResolvers<void>();
+  const handlers = {
+    succeeds: () => gate.promise,
+    throws: () => gate.promise.then(() => Promise.reject(new Error("Late"))),
+    writes: (job: JobContext) => gate.promise.then(() => record(1, job)).catch(noop),
+    hangs: () => new Promise(noop),
+  };
+  for (const [name, run] of Object.entries(handlers)) {
+    await jobs.define(name, { keepMs: HOUR_MS, run: (_, job) => run(job) }).enqueue(db);
+  }
+  await using worker = await jobs.start(db, { shutdownTimeoutMs: 0, log: noop });
+  await until(() => worker.stats().running === 4);
+
+  const later = new ManualClock(clock.now());
+  const other = new JobQueue({ clock: later });
+  other.define("hangs", { run: noop });
+  for (const { id } of await jobs.list(db)) assertEquals(await other.cancel(db, id), "cancelling");
+  gate.resolve();
+  await until(async () => (await jobs.list(db, { state: "cancelling" })).length === 1);
+
+  await later.advance(30_000);
+  assertEquals([(await other.runDue(db)).done, await effectsIn(db)], [0, []]);
+  const states = (await jobs.list(db)).map(({ state }) => state);
+  assertEquals(states, ["done", "cancelled", "cancelled", "cancelled"]);
+});
+
+jobsTest("A job that was claimed ahead does not start once it is cancelled", async (db, jobs) => {
+  const ids: string[] = [];
+  const started: number[] = [];
+  const job = jobs.define("job", {
+    input: NUMBER,
+    async run(n) {
+      started.push(n);
+      if (n % 5 === 3) await jobs.cancel(db, ids[n + 1]!);
+    },
+  });
+  for (let n = 0; n < 40; n++) ids.push((await job.enqueue(db, n))!);
+
+  assertEquals(await jobs.runDue(db), { done: 32, errors: [] });
+  assertEquals(started.filter((n) => n % 5 === 4), []);
+  assertEquals((await jobs.list(db, { state: "cancelled" })).length, 8);
+});
+
+ifAllowed.test("Two handles on one SQLite file do not wait for each other's lock", async () => {
+  using folder = temporaryFolder();
+  const url = `sqlite:${folder.path}/jobs.db`;
+  await using first = open(url, { busyTimeoutMs: 0 });
+  await first.createTables(...jobTables());
+  await using second = open(url, { busyTimeoutMs: 0 });
+
+  for (const options of [{ concurrency: 2 }, { schedule: { cron: "0 * * * *" } }]) {
+    const clock = new ManualClock(0);
+    const jobs = new JobQueue({ clock });
+    const job = jobs.define(Object.keys(options)[0]!, { ...options, run: noop });
+    for (let n = 0; n < 10; n++) await job.enqueue(first);
+    await clock.advance(HOUR_MS);
+
+    const [a, b] = await Promise.all([jobs.runDue(first), jobs.runDue(second)]);
+    assertEquals(a.done + b.done, "schedule" in options ? 11 : 10);
+  }
+});
+
+jobsTest("Unrelated serializable transactions cost no attempt", async (db, jobs) => {
+  const job = jobs.define("job", {
+    input: NUMBER,
+    run: (n, job) =>
+      job.transaction((tx) => tx.insert(effects).values({ n }).run(), {
+        isolation: "serializable",
+      }),
+  });
+  for (let n = 0; n < 40; n++) await job.enqueue(db, n);
+
+  await using worker = await jobs.start(db, { concurrency: 5, log: noop });
+  await until(() => worker.stats().done + worker.stats().failed === 40);
+  assertEquals([worker.stats().failed, (await effectsIn(db)).length], [0, 40]);
+});
+
+jobsTest("A key is free after `keepMs`, though no worker runs", async (db, jobs, clock) => {
+  const job = jobs.define("kept", { run: noop, keepMs: HOUR_MS });
+  const cancelled = (await job.enqueue(db, undefined, { key: "b" }))!;
+  await jobs.cancel(db, cancelled);
+  for (const key of ["a", "b"]) await job.enqueue(db, undefined, { key });
+  await jobs.runDue(db);
+
+  await clock.advance(HOUR_MS - 1);
+  assertEquals(await job.enqueue(db, undefined, { key: "a" }), undefined);
+  await assertRejects(() => jobs.retry(db, cancelled), DatabaseError, "another job has its key");
+  await clock.advance(1);
+  assert(await job.enqueue(db, undefined, { key: "a" }));
+  assert(await jobs.retry(db, cancelled));
+});
+
+jobsTest("The errors within an `AggregateError` are kept", async (db, jobs) => {
+  const cause = new AggregateError([new Error("First"), new AggregateError(["Second"], "Nested")]);
+  await jobs.define("any", { run: () => Promise.reject(new Error("Outer", { cause })) })
+    .enqueue(db);
+  await jobs.runDue(db);
+  const [, ...inner] = (await jobs.list(db))[0]!.errors[0]!.split("\nContains: ");
+  assertEquals(inner, ["Error: First", "AggregateError: Nested", "Second"]);
+});
 
 jobsTest("A timeout fails the attempt, and its late writes with it", async (db, jobs, clock) => {
   const gate = Promise.withResolvers<void>();
@@ -326,6 +482,9 @@ Deno.test("`enqueue()` refuses bad input, and stores nothing", async () => {
     [() => any.enqueue(db, 1, { delayMs: 1, runAt: new Date(0) }), "not both"],
     [() => any.enqueue(db, 1, { runAt: new Date(NaN) }), "an invalid Date"],
     [() => any.enqueue(db, 1, { key: undefined as never }), '"key" is undefined'],
+    [() => any.enqueue(db, 1, { key: "" }), '"key" is empty'],
+    [() => any.enqueue(db, 1, { key: "k".repeat(501) }), "over 500 characters"],
+    [() => any.enqueue(db, 1, { key: "\0" }), "a NUL"],
     [() => jobs.cancel(db, "7"), "UUID"],
   ];
   for (const input of [{ at: new Date(0) }, new Map(), NaN, 1n, noop, cycle]) {

@@ -15,6 +15,7 @@ import { guarding } from "../base/options.ts";
 import { integer, text, uuid } from "../column.ts";
 import { currentSetting } from "../current_setting.ts";
 import { DatabaseError } from "../errors.ts";
+import { emptyMarkOf } from "../execution/actor.ts";
 import { desc } from "../expressions/order.ts";
 import { policy } from "../policy.ts";
 import { raw, type Sql, sql } from "../sql.ts";
@@ -23,6 +24,10 @@ import { table, type TableBase, type TableOptions } from "../table.ts";
 
 /** The version of the tables. */
 export const FORMAT = 1;
+
+/** The condition of the index of keys. */
+export const HOLDS_KEY =
+  `"key" IS NOT NULL AND state <> 'failed' AND state <> 'cancelled' AND state <> 'cancelling'`;
 
 /**
  * Options of {@linkcode jobTables}. Either one turns on row-level security for the jobs, which needs
@@ -39,7 +44,8 @@ export interface JobTablesOptions {
    */
   tenantRole?: string | readonly string[];
   /**
-   * The setting that names the tenant, such as `app.tenant`.
+   * The setting that names the tenant, such as `app.tenant`. A handle that gives it an empty value
+   * reaches no job.
    *
    * @default {each role is one tenant}
    */
@@ -65,12 +71,17 @@ function guardsOf(roles: readonly string[], setting: string | undefined, tenant:
   const runsAsOwn = setting === undefined
     ? isOwn
     : sql`${isOwn} AND coalesce(settings::jsonb ->> ${raw(quoteText(setting))}, '') = tenant`;
+  // Without this, a handle whose tenant is empty would pass for a worker.
+  const unlessEmpty = (condition: Sql): Sql =>
+    setting === undefined
+      ? condition
+      : sql`${currentSetting(emptyMarkOf(setting))} IS NULL AND (${condition})`;
 
   return {
     policies: [
       policy("own_jobs", {
-        using: sql`(${isWorker}) OR (${isOwn})`,
-        withCheck: sql`(${isWorker}) OR (${runsAsOwn})`,
+        using: unlessEmpty(sql`(${isWorker}) OR (${isOwn})`),
+        withCheck: unlessEmpty(sql`(${isWorker}) OR (${runsAsOwn})`),
       }),
     ],
     ...roles.length === 0 && { forceRowSecurity: true },
@@ -153,7 +164,7 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
         unique: true,
         // Unless the tenant is declared, any setting may be what tells tenants apart.
         columns: [t.name, t.key, t.role, hasTenants ? t.tenant : t.settings],
-        where: portable(`"key" IS NOT NULL AND state <> 'failed' AND state <> 'cancelled'`),
+        where: portable(HOLDS_KEY),
       },
     ],
     ...hasTenants && guardsOf(roles, setting, tenant),

@@ -51,7 +51,8 @@ databaseTest("The tables of format 1 open whole, and need no migration", async (
   assertEquals(await job.enqueue(db, 9, { key: "first" }), undefined);
   await jobs.runDue(db);
   assertEquals(runs, [[1, 1], [2, 2], [3, 2]]);
-  assertEquals((await jobs.list(db)).map(({ errors }) => errors), [["Error: a", "Error: b"]]);
+  const left = (await jobs.list(db)).map(({ state, errors }) => [state, ...errors]);
+  assertEquals(left, [["failed", "Error: a", "Error: b"], ["cancelled"]]);
 });
 
 Deno.test("Tables of another format are refused", async () => {
@@ -80,7 +81,7 @@ serverTest("A tenant queues its own jobs, and can neither read nor forge another
 
   assertEquals((await jobs.list(blue)).map(({ tenant }) => tenant), ["blue"]);
   assertEquals(await jobs.list(db.actAs({ role })), []);
-  assertEquals(await jobs.cancel(blue, id), false);
+  assertEquals(await jobs.cancel(blue, id), undefined);
   for (
     const statement of [
       forge(role, "red", '{"app.tenant":"red"}'),
@@ -112,11 +113,22 @@ serverTest("Tenants that keep the owner's role are held apart too", async () => 
   await admin.run(raw(`GRANT CREATE ON SCHEMA public TO ${role}`));
   url.username = role;
   await using db = open(url.href);
-  await db.createTables(...jobTables({ tenantSetting: "app.tenant" }));
+  const models = jobTables({ tenantSetting: "app.tenant" });
+  await db.createTables(...models);
+  assertEquals((await checkSchema(db, models)).statements, []);
 
   const { jobs, who, seen } = watchedQueue();
   const blue = db.actAs({ settings: { "app.tenant": "blue" } });
-  await who.enqueue(db.actAs({ settings: { "app.tenant": "red" } }));
+  const id = (await who.enqueue(db.actAs({ settings: { "app.tenant": "red" } })))!;
+  await who.enqueue(db, undefined, { delayMs: 3_600_000 });
+
+  const empty = blue.actAs({ settings: { "App.Tenant": "" } });
+  assertEquals([await jobs.list(empty), await jobs.cancel(empty, id)], [[], undefined]);
+  assertEquals(await empty.transaction((tx) => tx.query(sql`SELECT id FROM groundwork_jobs`)), []);
+  assertEquals((await empty.run(sql`DELETE FROM groundwork_jobs`)).changes, 0);
+  await assertRejects(() => who.enqueue(empty), DatabaseError, "row-level security");
+  assertEquals((await jobs.list(empty.actAs({ settings: { "app.tenant": "red" } }))).length, 1);
+
   assertEquals(await jobs.list(blue), []);
   await assertRejects(() => blue.run(forge("", "", "{}")), DatabaseError, "row-level security");
   await jobs.runDue(db);

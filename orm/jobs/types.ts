@@ -119,6 +119,9 @@ export interface JobContext {
    * Runs a transaction of {@linkcode db} that also finishes the job, so its writes happen exactly
    * once. PostgreSQL ends it if it sends nothing for the worker's `leaseMs`.
    *
+   * On PostgreSQL, `retries` is 20 by default: after a conflict or a deadlock, `run` is called again
+   * within the same attempt.
+   *
    * @throws {DatabaseError} With code `stale` if the job is no longer this worker's, `aborted` if
    * its signal has aborted, and `bad_query` if it has finished already.
    */
@@ -134,13 +137,30 @@ export interface JobContext {
  * - `delayed`: its time, or that of its retry, has not come;
  * - `ready`: it waits for a worker that knows its name;
  * - `running`: a worker holds its lease;
+ * - `cancelling`: it was cancelled while a worker held it, and may still run. It becomes `cancelled`
+ *   when that worker lets go, or `done` if it succeeds before the worker learns of the cancellation;
  * - `done`: it has succeeded, and stays for its `keepMs`;
  * - `failed`: it has used up its retries, and stays until it is retried or cancelled;
- * - `cancelled`: it will not run, and stays for a week.
+ * - `cancelled`: it is not running and will not run, and stays for a week.
  *
  * @category Stored jobs
  */
-export type JobState = "delayed" | "ready" | "running" | "done" | "failed" | "cancelled";
+export type JobState =
+  | "delayed"
+  | "ready"
+  | "running"
+  | "cancelling"
+  | "done"
+  | "failed"
+  | "cancelled";
+
+/**
+ * The result of {@linkcode JobQueue.cancel}: the job's new state, or `undefined` if it does not
+ * exist, is done, or was cancelled before. Only `cancelled` means that it will not run.
+ *
+ * @category Stored jobs
+ */
+export type CancelResult = "cancelled" | "cancelling" | undefined;
 
 /**
  * A job in the table.
