@@ -1,4 +1,5 @@
 import { assertEquals, assertGreater, assertThrows } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { randomIntegers } from "../_internal/testing/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { compareBytes } from "./_bytes.ts";
@@ -301,4 +302,30 @@ Deno.test("`structured` stores a counter of Deno KV as a bigint", () => {
     }
   }
   assertEquals(codecs.structured.decode(codecs.structured.encode(new KvU64())), 41n);
+});
+
+Deno.test("`structured` gives each typed array and `DataView` its own buffer", () => {
+  const views = [
+    Uint8Array.of(1, 2),
+    Buffer.from([3]),
+    Float32Array.of(4),
+    BigInt64Array.of(5n),
+    new Uint16Array(0),
+    new DataView(Uint8Array.of(6, 7).buffer, 1),
+  ];
+  // The text moves the views through all alignments.
+  for (let length = 0; length < 8; length++) {
+    const bytes = codecs.structured.encode(["x".repeat(length), new Set(views), views[0]]);
+    const [, [...decoded], again] = codecs.structured.decode(bytes);
+    bytes.fill(0);
+
+    assertEquals(again === decoded[0], true);
+    for (const [at, { constructor, buffer, byteOffset, byteLength }] of views.entries()) {
+      assertEquals(decoded[at].constructor, constructor);
+      assertEquals(
+        new Uint8Array(decoded[at].buffer),
+        new Uint8Array(buffer, byteOffset, byteLength),
+      );
+    }
+  }
 });
