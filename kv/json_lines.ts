@@ -264,7 +264,8 @@ async function* linesOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
  * Writes the entries of JSON Lines into a database, in batches; the last is durable when it
  * resolves. Empty lines are skipped. Lines with `expires` need a database with `ttl`. A line that
  * is malformed, or an export that was cut off, ends it with an `EncodingError` that names the line;
- * entries before it may have been written. A line of over 400 MiB causes a `LimitError`.
+ * entries before it may have been written. An input of 0 bytes counts as cut off. A line of over
+ * 400 MiB causes a `LimitError`.
  *
  * @see {@linkcode exportJsonLines} for an example.
  *
@@ -311,6 +312,9 @@ export async function importJsonLines(
     if (operations.length >= BATCH_OPERATIONS || size >= BATCH_BYTES) await flush(false);
     operations.push(operation);
     size += operation.key.length + operation.value.length;
+  }
+  if (number === 0) {
+    throw new EncodingError("json lines", "the input is empty, as after an export that failed");
   }
   if (reader.isInExport) throw new EncodingError("json lines", `line ${number}: ${CUT_OFF}`);
   if (operations.length > 0) await flush(true);

@@ -118,10 +118,12 @@ ifAllowed.test("`importJsonLines()` takes empty lines, CRLF and a last line with
     const text = '\n{"key":"a","value":"1"}\r\n\r\n  \n{"key":"b","value":"2"}';
     assertEquals((await importJsonLines(a, new Response(text).body!)).entries, 2);
     assertEquals([...a.iterator()], [[bytes("a"), bytes("1")], [bytes("b"), bytes("2")]]);
-    assertEquals(await importJsonLines(a, new Response("").body ?? ReadableStream.from([])), {
-      entries: 0,
-      bytes: 0,
-    });
+  }));
+
+ifAllowed.test("`importJsonLines()` refuses 0 bytes, but takes the export of an empty database", () =>
+  withDatabases(async (a, b) => {
+    await assertRejects(() => importJsonLines(a, new Blob([]).stream()), EncodingError, "is empty");
+    assertEquals((await importJsonLines(a, exportJsonLines(b))).entries, 0);
   }));
 
 ifAllowed.test("`importJsonLines()` names the line that is malformed", () =>
