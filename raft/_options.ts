@@ -32,7 +32,14 @@ export const MEMBERS: CustomRule = {
     [...value].every(([id, address]) => MEMBER_ID.test(id) && typeof address === "string"),
 };
 
-export const PATH: CustomRule = either("string", "url");
+/** An empty string, as from a blank environment variable, would mean the working directory. */
+export const PATH: CustomRule = either(
+  {
+    expected: "a path that is not empty",
+    test: (value) => typeof value === "string" && value !== "",
+  },
+  "url",
+);
 
 export const OPERATION_RULES: OptionRules<OperationOptions> = {
   signal: "signal",

@@ -58,7 +58,7 @@ const RULES: OptionRules<RestoreBackupOptions> = {
  *
  * Rejects with a `RaftError`: `corrupted` if the backup is damaged or has bytes after its end, `disk`
  * if the disk is full, and `invalid_argument` if the folder has a member's data, or the backup is of the other kind of state
- * machine. A member refuses to start on the folder of a restore that did not finish.
+ * machine. A member refuses to start on the folder of a restore that failed or did not finish.
  *
  * @example
  * ```ts
@@ -88,20 +88,47 @@ export async function restoreBackup(
   if (lack !== undefined) refuse(lack);
   if (!options.members.has(options.id)) refuse(`member ${options.id} is not among the members`);
 
-  if (backup instanceof Uint8Array) {
-    const read: BackupSource = (at, sizeBytes) => backup.subarray(at, at + sizeBytes);
-    return await restore(read, options);
+  if (!(backup instanceof Uint8Array)) {
+    checkValue(OWNER, "backup", backup, "object", POLICY);
+    backup = checkOptions(OWNER, backup, { path: PATH }, requiring("path"));
   }
 
-  checkValue(OWNER, "backup", backup, "object", POLICY);
-  const { path } = checkOptions(OWNER, backup, { path: PATH }, requiring("path"));
-  const fd = fs.openSync(path, "r");
+  const directory = absolutePath(options.dataDir);
+  try {
+    using _lock = beginRestore(directory);
+    return await withSource(backup, (read) => buildMember(read, directory, options));
+  } catch (error) {
+    throw withDiskPath(error, "restore the backup into", directory);
+  }
+}
+
+/** Locks the folder and marks it before the backup is read, so that no member starts empty after a failure. */
+function beginRestore(directory: string): Disposable {
+  const disk = new RealDisk();
+  disk.makeDirectory(directory);
+  using lock = new DisposableStack();
+  lock.defer(disk.lock(`${directory}/LOCK`));
+  if (disk.list(directory).includes("member")) refuse(`${directory} has the data of a member`);
+
+  disk.makeDirectory(`${directory}/${RESTORING}`);
+  return lock.move();
+}
+
+async function withSource(
+  backup: Uint8Array | { path: string },
+  restore: (read: BackupSource) => Promise<SnapshotPosition>,
+): Promise<SnapshotPosition> {
+  if (backup instanceof Uint8Array) {
+    return await restore((at, sizeBytes) => backup.subarray(at, at + sizeBytes));
+  }
+
+  const fd = fs.openSync(backup.path, "r");
   try {
     const { size } = fs.fstatSync(fd);
     return await restore((at, sizeBytes) => {
       const bytes = new Uint8Array(Math.min(sizeBytes, size - at));
       return bytes.subarray(0, fs.readSync(fd, bytes, 0, bytes.length, at));
-    }, options);
+    });
   } finally {
     fs.closeSync(fd);
   }
@@ -111,35 +138,19 @@ function refuse(reason: string): never {
   throw new RaftError("invalid_argument", `Cannot restore the backup: ${reason}`);
 }
 
-async function restore(
-  read: BackupSource,
-  options: RestoreBackupOptions,
-): Promise<SnapshotPosition> {
-  try {
-    return await buildMember(read, options);
-  } catch (error) {
-    throw withDiskPath(error, "restore the backup into", absolutePath(options.dataDir));
-  }
-}
-
 async function buildMember(
   read: BackupSource,
-  { dataDir, id, members, clusterId = 1n, stateMachine }: RestoreBackupOptions,
+  directory: string,
+  { id, members, clusterId = 1n, stateMachine }: RestoreBackupOptions,
 ): Promise<SnapshotPosition> {
   const { index, term, crc, isDurable: wasDurable } = await verifyBackup(read);
   const durable = stateMachine && isDurable(stateMachine) ? stateMachine : undefined;
   if (wasDurable && !durable) refuse("it needs a DurableStateMachine as stateMachine");
   if (durable && !wasDurable) refuse("it is not of a DurableStateMachine");
 
-  const directory = absolutePath(dataDir);
-  const disk = new RealDisk();
-  disk.makeDirectory(directory);
-  using _lock = { [Symbol.dispose]: disk.lock(`${directory}/LOCK`) };
-  if (disk.list(directory).includes("member")) refuse(`${directory} has the data of a member`);
-
   // The files are built aside, so that a restore which is cut short leaves no empty log to start on.
   const newDir = `${directory}/${RESTORING}`;
-  disk.makeDirectory(newDir);
+  const disk = new RealDisk();
   for (const name of disk.list(newDir)) fs.rmSync(`${newDir}/${name}`, { recursive: true });
 
   const voters = [...members.keys()].sort((a, b) => a < b ? -1 : 1);

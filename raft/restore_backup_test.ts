@@ -99,13 +99,24 @@ ifAllowed.test("`restoreBackup()` reads format 1, and refuses any damage and a f
       assertEquals(error.code, "corrupted", `at byte ${at}`);
     }
   }
-  assertEquals([...Deno.readDirSync(folder.path)], []);
+  assertEquals([...Deno.readDirSync(`${folder.path}/restoring`)], []);
 
   await restoreBackup(backup, options);
   await assertRejects(() => restoreBackup(backup, options), RaftError, "has the data of a member");
   await using group = new Group(1);
   await group.start(1n, { dataDir: folder.path });
   assertEquals(group.journals.get(1n).lines, ["ada"]);
+});
+
+ifAllowed.test("A member refuses the folder of a restore whose backup was cut off or missing", async () => {
+  using folder = temporaryFolder();
+  const sources = [decodeHex(FORMAT_1).slice(0, -1), { path: `${folder.path}/missing` }];
+  for (const [at, source] of sources.entries()) {
+    const dataDir = `${folder.path}/${at}`;
+    await assertRejects(() => restoreBackup(source, { ...ALONE, dataDir }));
+    await using group = new Group(1);
+    await assertRejects(() => group.start(1n, { dataDir }), RaftError, "did not finish");
+  }
 });
 
 ifAllowed.test("`restoreBackup()` refuses bytes after the backup", async () => {
