@@ -5,6 +5,9 @@ import type { FileSystem } from "./file_system.ts";
 /** The name of that folder within a store's folder. */
 export const LOST_FOLDER = "lost";
 
+/** An empty file that a repair of `kv` removes. An owner that cannot use a part of its data puts it there. */
+export const UNREPAIRED_FILE = "UNREPAIRED";
+
 const COPY_BYTES = 2 ** 20;
 
 type Files = Pick<

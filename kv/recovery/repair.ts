@@ -19,7 +19,7 @@ import {
 import { CorruptionError } from "../errors.ts";
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { Inventory } from "../../_internal/disk/inventory.ts";
-import { LOST_FOLDER, moveToLost } from "../../_internal/disk/lost_folder.ts";
+import { LOST_FOLDER, moveToLost, UNREPAIRED_FILE } from "../../_internal/disk/lost_folder.ts";
 
 const FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log|dbtmp))$/;
 
@@ -131,6 +131,10 @@ export async function repair(
     levels[LEVELS - 1]!.push(...job.added);
     const logNumber = nextFile++;
     writeEmptyLog(fs.create(`${path}/${String(logNumber).padStart(6, "0")}.log`), sequence);
+    if (names.includes(UNREPAIRED_FILE)) {
+      fs.remove(`${path}/${UNREPAIRED_FILE}`);
+      fs.syncDirectory(path);
+    }
     const manifest = nextFile++;
     writeManifest(fs, path, manifest, {
       comparator: comparator ?? LEVELDB_COMPARATOR,

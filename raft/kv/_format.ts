@@ -3,24 +3,23 @@
  *
  * An entry of the log is protobuf. One without a command only moves the time on.
  *
- *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5 }
+ *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5, digest = 6 }
  *
  * The database has TTLs, which run by the log's time. Its keys are:
  *
  *     "!" …       the program's namespaces
- *     0xfe ID     the outcome of the command with this id
+ *     0xfe ID     the outcome of the command with this id; see `_outcome.ts`
  *     0xff        the progress, protobuf { version = 1, index = 2, time_ms = 3, last_expiry_ms = 4 }
  *
- * Commands and outcomes are in the `structured` encoding of `kv`. The data of a snapshot is the
+ * Commands are in the `structured` encoding of `kv`. The data of a snapshot is the
  * progress up to which the database is durable. An export has all keys in order, so it ends with the
  * progress. Each of its chunks is protobuf { (key = 1, expires_ms = 2, value = 3)… }.
  */
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import { codecs, type PutOperation } from "../../kv/mod.ts";
+import type { PutOperation } from "../../kv/mod.ts";
 import { RaftError } from "../errors.ts";
 import { NEWER_FORMAT } from "../storage/damage.ts";
 import { ProtoReader } from "../storage/protobuf.ts";
-import type { CommandOutcome } from "./types.ts";
 
 const VERSION = 1;
 const ID_PREFIX = 0xfe;
@@ -32,6 +31,8 @@ export interface Envelope {
   /** 0 keeps the id for ever. */
   idTtlMs: number;
   command?: Uint8Array | undefined;
+  /** Tells a repetition from another command with the same id. */
+  digest?: number | undefined;
 }
 
 export interface Progress {
@@ -65,7 +66,7 @@ function readVersion(bytes: Uint8Array, subject: string): ProtoReader {
   throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
 }
 
-export function encodeEnvelope({ timeMs, id, idTtlMs, command }: Envelope): Uint8Array {
+export function encodeEnvelope({ timeMs, id, idTtlMs, command, digest }: Envelope): Uint8Array {
   const fields = begin();
   fields.uintField(2, timeMs);
   if (id !== undefined) {
@@ -73,17 +74,25 @@ export function encodeEnvelope({ timeMs, id, idTtlMs, command }: Envelope): Uint
     fields.uintField(4, idTtlMs);
   }
   if (command !== undefined) fields.bytesField(5, command);
+  if (digest !== undefined) fields.uintField(6, digest);
   return fields.copy();
 }
 
 export function decodeEnvelope(bytes: Uint8Array): Envelope {
   const reader = readVersion(bytes, "The command");
-  const envelope: Envelope = { timeMs: 0, id: undefined, idTtlMs: 0, command: undefined };
+  const envelope: Envelope = {
+    timeMs: 0,
+    id: undefined,
+    idTtlMs: 0,
+    command: undefined,
+    digest: 0,
+  };
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 2) envelope.timeMs = reader.uint();
     else if (field === 3) envelope.id = reader.bytes();
     else if (field === 4) envelope.idTtlMs = reader.uint();
     else if (field === 5) envelope.command = reader.bytes();
+    else if (field === 6) envelope.digest = reader.uint();
     else reader.skip();
   }
   return envelope;
@@ -114,26 +123,6 @@ export function keyOfId(id: Uint8Array): Uint8Array {
   key[0] = ID_PREFIX;
   key.set(id, 1);
   return key;
-}
-
-/** Of an error, only the name, the message and a code are kept. Its stack differs between members. */
-export function encodeOutcome(outcome: CommandOutcome<unknown>): Uint8Array {
-  if (outcome.ok) return codecs.structured.encode([true, outcome.result]);
-
-  const { error } = outcome;
-  if (!(error instanceof Error)) return codecs.structured.encode([false, "Error", String(error)]);
-  const code = "code" in error && typeof error.code === "string" ? [error.code] : [];
-  return codecs.structured.encode([false, String(error.name), String(error.message), ...code]);
-}
-
-export function decodeOutcome<Result>(bytes: Uint8Array): CommandOutcome<Result> {
-  const [ok, ...parts] = codecs.structured.decode(bytes);
-  if (ok) return { ok, result: parts[0] };
-
-  const [name, message, code] = parts;
-  const error = Object.assign(new Error(message), code === undefined ? {} : { code });
-  Object.defineProperty(error, "name", { value: name, writable: true, configurable: true });
-  return { ok, error };
 }
 
 /** Adds an entry to a chunk of an export. */

@@ -17,9 +17,7 @@ import type { Entry } from "../types.ts";
 import {
   decodeChunk,
   decodeEnvelope,
-  decodeOutcome,
   decodeProgress,
-  encodeOutcome,
   encodeProgress,
   type Envelope,
   keyOfId,
@@ -29,6 +27,7 @@ import {
   writeRecord,
 } from "./_format.ts";
 import { Namespaces } from "./_namespaces.ts";
+import { encodeOutcome, repeatOutcome } from "./_outcome.ts";
 import { Scope, ScopedTransaction } from "./_transaction.ts";
 import type { CommandOutcome, StoreTransaction } from "./types.ts";
 
@@ -48,10 +47,18 @@ class Refusal {
   constructor(readonly error: unknown) {}
 }
 
-function refusePromise(name: string, returned: unknown): void {
-  if (!(returned instanceof Promise)) return;
-  returned.catch(() => {});
-  throw new RaftError("invalid_argument", `${name} returned a promise; it must be synchronous`);
+/** Refuses the result of a function whose work would go on after its transaction. */
+function refuseDeferred(name: string, returned: unknown): void {
+  if (returned instanceof Promise) {
+    returned.catch(() => {});
+    throw new RaftError("invalid_argument", `${name} returned a promise; it must be synchronous`);
+  }
+
+  const tag = (returned as { [Symbol.toStringTag]?: string } | undefined)?.[Symbol.toStringTag];
+  if (tag === "Generator" || tag === "AsyncGenerator") {
+    const reason = `${name} returned a generator; it must finish its work before it returns`;
+    throw new RaftError("invalid_argument", reason);
+  }
 }
 
 /** Returns undefined for bytes that are not a command. A newer format throws, since other members can apply it. */
@@ -156,7 +163,9 @@ export class State {
     }
 
     const earlier = envelope.id && this.#database.getSync(keyOfId(envelope.id));
-    if (earlier !== undefined) return this.#commit(decodeOutcome<Result>(earlier));
+    if (earlier !== undefined) {
+      return this.#commit(repeatOutcome<Result>(envelope.digest!, earlier));
+    }
 
     try {
       return this.#execute(envelope, run);
@@ -178,12 +187,12 @@ export class State {
 
   #remember(
     transaction: Transaction,
-    { id, idTtlMs }: Envelope,
+    { id, idTtlMs, digest }: Envelope,
     outcome: CommandOutcome<unknown>,
   ): void {
     if (id === undefined) return;
     const expiry = idTtlMs === 0 ? undefined : { expires: this.progress.timeMs + idTtlMs };
-    transaction.put(keyOfId(id), encodeOutcome(outcome), expiry);
+    transaction.put(keyOfId(id), encodeOutcome(digest!, outcome), expiry);
   }
 
   /** Runs a command, and commits its writes together with its id and the progress. */
@@ -191,13 +200,12 @@ export class State {
     envelope: Envelope,
     run: (transaction: StoreTransaction, command: Command) => Result,
   ): CommandOutcome<Result> {
-    // A copy, since decoded bytes may be views, and the log shares these.
-    const command = codecs.structured.decode(envelope.command!.slice());
+    const command = codecs.structured.decode(envelope.command!);
     return this.#database.transactionSync((transaction) => {
       const scope = new Scope(transaction, this.progress, false);
       const outcome = this.#within(scope, (scoped) => {
         const outcome = { ok: true, result: run(scoped, command) } as const;
-        refusePromise("apply()", outcome.result);
+        refuseDeferred("apply()", outcome.result);
         this.#remember(transaction, envelope, outcome);
         return outcome;
       });
@@ -229,7 +237,7 @@ export class State {
       const result = this.#database.transactionSync((transaction) =>
         this.#within(new Scope(transaction, this.progress, true), run)
       );
-      refusePromise("The function of read()", result);
+      refuseDeferred("The function of read()", result);
       return result;
     } catch (thrown) {
       throw thrown instanceof Refusal ? thrown.error : thrown;

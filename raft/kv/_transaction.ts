@@ -25,6 +25,11 @@ import type { Expiry, NamespaceWriter, ScanOptions, StoreTransaction } from "./t
 
 const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
 
+/** An endless recursion of the program may end within a read, on every member. It has no code to tell it by. */
+function isStackOverflow(error: unknown): boolean {
+  return error instanceof RangeError && error.message.startsWith("Maximum call stack");
+}
+
 /** The shared part of one transaction's namespaces. */
 export class Scope implements NamespaceTarget {
   /** The first read that has failed. */
@@ -54,7 +59,7 @@ export class Scope implements NamespaceTarget {
     try {
       return read();
     } catch (cause) {
-      this.failure ??= { cause };
+      if (!isStackOverflow(cause)) this.failure ??= { cause };
       throw cause;
     }
   }

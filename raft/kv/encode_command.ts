@@ -2,13 +2,15 @@ import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
+import { checkDepth, digestOf } from "./_commands.ts";
 import { encodeEnvelope } from "./_format.ts";
 
 /** Options of a command. */
 export interface CommandOptions {
   /**
-   * Makes the command take effect once: a later one with this id only gets the first one's outcome.
-   * It has 1 to 1,024 characters.
+   * Makes the command take effect once: a repetition with this id only gets the first outcome, and
+   * a different command is refused. It has 1 to 1,024 characters. All callers share the ids, so put
+   * the user's id before a key that a client has chosen.
    *
    * @default {each proposal takes effect}
    */
@@ -39,20 +41,25 @@ export function encodeCommandAt(
   command: unknown,
   { id, idTtlMs = DEFAULT_ID_TTL_MS }: CommandOptions,
 ): Uint8Array {
+  const encoded = codecs.structured.encode(command);
+  checkDepth(command, encoded.length);
+
   return encodeEnvelope({
     timeMs: Math.floor(nowMs),
     id: id === undefined ? undefined : codecs.utf8.encode(id),
     idTtlMs: nowMs + idTtlMs > Number.MAX_SAFE_INTEGER ? 0 : Math.ceil(idTtlMs),
-    command: codecs.structured.encode(command),
+    command: encoded,
+    digest: id === undefined ? undefined : digestOf(command),
   });
 }
 
 /**
  * Encodes a command with the current time, as a proposal for a {@linkcode KvStateMachine}. You need
- * it for `simulate()`; {@linkcode ReplicatedStore.propose} does it for you. A command is any value
- * that `structuredClone()` takes.
+ * it for `simulate()`; {@linkcode ReplicatedStore.propose} does it for you. A command is a value
+ * for the `structured` encoding of `kv`.
  *
  * @throws {EncodingError} For any other value.
+ * @throws {RaftError} `invalid_argument` for a command that nests over 1,000 levels.
  *
  * @see {@linkcode KvStateMachine} for an example.
  */

@@ -1,3 +1,4 @@
+import { LOST_FOLDER, UNREPAIRED_FILE } from "../../_internal/disk/lost_folder.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import {
@@ -136,8 +137,13 @@ export class KvStateMachine<Command, Result>
       const current = folder.current();
       // A start that was cut short leaves an empty database, and the log has all that it lacks.
       if (current === undefined && neededIndex === 0) await this.#install();
-      else if (current !== undefined) this.#state = await this.#openDatabase(current, false);
+      else if (current !== undefined) {
+        this.#refuseRepaired(current);
+        this.#state = await this.#openDatabase(current, false);
+      }
     } catch (error) {
+      // The message of `kv` advises a repair.
+      if (error instanceof CorruptionError) throw lost(`${error.file}: ${error.reason}`);
       throw isDamage(error) ? lost(error.message) : error;
     }
 
@@ -147,6 +153,26 @@ export class KvStateMachine<Command, Result>
     }
     await folder.removeUnused();
     return index;
+  }
+
+  /** A repair keeps the progress but not all that came before it, so this member would differ from the others. */
+  #refuseRepaired(number: number): void {
+    const { path, fileSystem } = this.#folder;
+    const names = fileSystem.list(`${path}/${number}`);
+    if (names.length === 0) return;
+    // The repair of an older version leaves the mark, and only its folder `lost` tells of it.
+    if (names.includes(UNREPAIRED_FILE) && !names.includes(LOST_FOLDER)) return;
+
+    const reason = `a repair has rewritten it, or ${number}/${UNREPAIRED_FILE} was deleted`;
+    throw new RaftError("corrupted", `${reason}, so it may lack writes`);
+  }
+
+  async #markUnrepaired(number: number): Promise<void> {
+    const { path, fileSystem } = this.#folder;
+    const file = fileSystem.create(`${path}/${number}/${UNREPAIRED_FILE}`);
+    using _file = { [Symbol.dispose]: () => file.close() };
+    await file.syncLater();
+    fileSystem.syncDirectory(`${path}/${number}`);
   }
 
   #openDatabase(number: number, createIfMissing: boolean): Promise<State> {
@@ -167,6 +193,7 @@ export class KvStateMachine<Command, Result>
     try {
       unused = await this.#openDatabase(number, true);
       if (chunks !== undefined) await unused.fill(chunks);
+      await this.#markUnrepaired(number);
       await folder.prepare(number);
       if (unused.progress.index < (this.#state?.progress.index ?? 0)) return;
 
@@ -236,6 +263,6 @@ function indexOf(snapshot: Snapshot | undefined): number {
 }
 
 function isDamage(error: unknown): error is Error {
-  if (error instanceof CorruptionError || error instanceof DatabaseNotFoundError) return true;
+  if (error instanceof DatabaseNotFoundError) return true;
   return error instanceof RaftError && error.code === "corrupted" && error.cause !== NEWER_FORMAT;
 }

@@ -1,9 +1,17 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals, assertGreater, assertRejects, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
+import { Buffer } from "node:buffer";
 import { Random } from "../../_internal/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
-import { MemoryFileSystem } from "../../kv/mod.ts";
+import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { RaftError } from "../errors.ts";
 import { simulate, SimulationError } from "../simulation/mod.ts";
 import { encodeCommandAt } from "./encode_command.ts";
@@ -30,9 +38,12 @@ async function open({ fileSystem = new MemoryFileSystem(), snapshot, apply = add
     machine,
     fileSystem,
     index,
-    run(command, { timeMs = 1000, ...options } = {}) {
+    outcomeOf(command, { timeMs = 1000, ...options } = {}) {
       const data = encodeCommandAt(timeMs, command, options);
-      const [outcome] = machine.apply([{ index: ++last, data }]);
+      return machine.apply([{ index: ++last, data }])[0];
+    },
+    run(command, options) {
+      const outcome = this.outcomeOf(command, options);
       return outcome.ok ? outcome.result : String(outcome.error);
     },
     [Symbol.asyncDispose]: () => machine.close(),
@@ -62,6 +73,156 @@ Deno.test("an asynchronous `apply`, a write in a read and a late use are refused
   assertThrows(() => member.machine.read((tx) => add(tx, { key: "a" })), RaftError, "in a read");
   const kept = member.machine.read((tx) => tx.namespace("counts", COUNTS));
   assertThrows(() => kept.get("a"), RaftError, "has ended");
+});
+
+Deno.test("a generator function as `apply` is refused", async () => {
+  function* generator(tx, command) {
+    yield add(tx, command);
+  }
+  async function* asyncGenerator(tx, command) {
+    yield await add(tx, command);
+  }
+  for (const apply of [generator, asyncGenerator]) {
+    await using member = await open({ apply });
+    assertStringIncludes(member.outcomeOf({ key: "a" }).error?.message ?? "", "a generator");
+  }
+});
+
+Deno.test("nothing that `apply` throws stops the machine", async () => {
+  const fail = () => {
+    throw new Error("Not readable");
+  };
+  const revoked = Proxy.revocable({}, {});
+  revoked.revoke();
+  const values = [
+    Object.create(null),
+    Object.assign(Object.create(null), { fail }),
+    Object.assign(new Error(), { message: Object.create(null) }),
+    Object.defineProperty(new Error(), "code", { get: fail }),
+    { toString: fail },
+    revoked.proxy,
+    Symbol("thrown"),
+    undefined,
+  ];
+  const recurse = (counts) => counts.has("a") || recurse(counts);
+  const failures = [
+    ...values.map((value) => () => {
+      throw value;
+    }),
+    recurse,
+    (counts) => [...counts.iterator({ reverse: "yes" })],
+  ];
+
+  const apply = (tx, at) => failures[at](tx.namespace("counts", COUNTS));
+  await using member = await open({ apply });
+  for (const at of failures.keys()) {
+    const outcomes = [1, 2].map(() => member.outcomeOf(at, { id: `${at}` }).ok);
+    assertEquals(outcomes, [false, false], `Failure ${at}`);
+  }
+});
+
+Deno.test("a repetition gets an error's numeric code, and any other thrown value as it was", async () => {
+  const values = [{ code: "taken", message: "Taken", seats: [1] }, "taken", null];
+  const errors = [
+    Object.assign(new Error("Taken"), { code: 409 }),
+    { code: 409, message: "Taken", retry() {} },
+  ];
+  const apply = (_tx, at) => {
+    throw [...values, ...errors][at];
+  };
+  await using member = await open({ apply });
+  const repeat = (at) => [1, 2].map(() => member.outcomeOf(at, { id: `${at}` }).error)[1];
+
+  assertEquals([0, 1, 2].map(repeat), values);
+  for (const { code, message } of [3, 4].map(repeat)) assertEquals([code, message], [409, "Taken"]);
+});
+
+Deno.test("an id is refused for another command, and keeps its first outcome", async () => {
+  const commands = [
+    ...[1, "1", 1n, null, undefined, true, [], {}, [1], [[1]], [1, 2], [2, 1], [[1], 2], [[1, 2]]],
+    ...[{ a: 1 }, { a: 2 }, { b: 1 }, ["a", "b"], ["ab", ""], new Date(1), new Date(2), /a/, /b/],
+    ...[new Set([1]), new Set([2]), new Map([[1, 1]]), new Map([[1, 2]]), new Map([[2, 1]])],
+    ...[Uint8Array.of(1), Uint8Array.of(2), Int8Array.of(1), Uint8Array.of(1).buffer],
+    ...[Uint8Array.of(2).buffer, new Error("a"), new Error("b")],
+  ];
+  let runs = 0;
+  await using member = await open({ apply: () => ++runs });
+  for (const [at, first] of commands.entries()) {
+    const options = { id: `${at}` };
+    member.run(first, options);
+    for (const other of commands.slice(at + 1)) {
+      assertEquals(member.outcomeOf(other, options).error?.code, "invalid_argument");
+    }
+    assertEquals(member.run(first, options), at + 1);
+  }
+});
+
+Deno.test("an equal command is a repetition, even if V8 serializes it differently", async () => {
+  const shared = { a: 1 };
+  const cycle = () => {
+    const value = { bytes: new Uint8Array(100_000) };
+    return Object.assign(value, { value });
+  };
+  const pairs = [
+    [{ a: 1, b: 2 }, { b: 2, a: 1, c: undefined }],
+    [[1, 2], [1, 2, 0.5].slice(0, 2)],
+    [[1, 2], Object.assign(new Array(2), [1, 2])],
+    ["a".repeat(20), `€${"a".repeat(20)}`.slice(1)],
+    [[shared, shared], [{ a: 1 }, { a: 1 }]],
+    [Uint8Array.of(2), Buffer.from([1, 2]).subarray(1)],
+    [new Map([[1, "a"], [2, "b"]]), new Map([[2, "b"], [1, "a"]])],
+    [new Set(["a", "b"]), new Set(["b", "a"])],
+    [new Error("a"), new Error("a")],
+    [cycle(), cycle()],
+  ];
+  let runs = 0;
+  await using member = await open({ apply: () => ++runs });
+  for (const [at, pair] of pairs.entries()) {
+    assertEquals(pair.map((command) => member.run(command, { id: `${at}` })), [at + 1, at + 1]);
+  }
+});
+
+Deno.test("a command that is nested too deeply for a member to read is refused", async () => {
+  const nested = (levels) => Array.from({ length: levels }).reduce((inner) => ({ inner }), 1);
+  await using member = await open({ apply: () => "applied" });
+  assertEquals(member.run(nested(1000)), "applied");
+  assertThrows(() => encodeCommand(nested(1001)), RaftError, "at most 1000 levels");
+});
+
+Deno.test("a damaged state is refused without the advice of `kv`, and also after its repair", async () => {
+  const member = await open();
+  const { fileSystem } = member;
+  member.run({ key: "a" });
+  await member.machine.close();
+  const log = fileSystem.list("/machine/1").find((name) => name.endsWith(".log"));
+  fileSystem.remove(`/machine/1/${log}`);
+
+  const error = await assertRejects(() => open({ fileSystem }), RaftError, log);
+  assert(!error.message.includes("repair"), error.message);
+
+  await Database.repair("/machine/1", { fileSystem, ttl: true });
+  await assertRejects(() => open({ fileSystem }), RaftError, "a repair has rewritten it");
+  const lost = "/machine/1/lost";
+  for (const name of fileSystem.list(lost)) fileSystem.remove(`${lost}/${name}`);
+  fileSystem.removeDirectory(lost);
+  await assertRejects(() => open({ fileSystem }), RaftError, "a repair has rewritten it");
+});
+
+Deno.test("a start and an import delete no file that the machine did not write", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const paths = ["1/mine.txt", "2/mine.txt", "007/mine.txt", "2024/mine.txt", "2025/000001.log"];
+  for (const path of paths) {
+    fileSystem.makeDirectory(`/machine/${path.split("/")[0]}`);
+    fileSystem.create(`/machine/${path}`).close();
+  }
+
+  await using source = await open();
+  source.run({ key: "a" });
+  await using member = await open({ fileSystem });
+  await member.machine.importState(ReadableStream.from(exportOf(source.machine)));
+  assertEquals(countsOf(member.machine), [["a", 1]]);
+  for (const path of paths) fileSystem.open(`/machine/${path}`).close();
+  assertEquals(fileSystem.list("/machine/1"), ["mine.txt"]);
 });
 
 Deno.test("`deleteRange()` removes stored keys and those of the same command", async () => {
@@ -177,9 +338,12 @@ Deno.test("a state that is older than the log's snapshot is refused", async () =
 });
 
 Deno.test("commands and exports of format 1 are read, and a later format is refused", async () => {
-  const COMMAND = "080110e8071a0178208088b2a0022a17ff0f6f22036b6579220161220574746c4d7349e8077b02";
+  const COMMAND =
+    "080110e8071a0178208088b2a0022a17ff0f6f22036b6579220161220574746c4d7349e8077b0230b1b7e9f28bde26";
   const EXPORT =
-    "0a0a21636f756e7473213d6110dc0b1a08bff00000000000000a02fe7810e88fb2a0021a0aff0f41025449022400020a01ff1a0a0801100418e80720dc0b";
+    "0a0a21636f756e7473213d6110dc0b1a08bff00000000000000a02fe7810e88fb2a0021a1aff0f41034e20764bcb175ee3422206726573756c7449022400030a01ff1a0a0801100418e80720dc0b";
+  const command = { key: "a", ttlMs: 500 };
+  assertEquals(encodeHex(encodeCommandAt(1000, command, { id: "x" })), COMMAND);
   await using member = await open();
   member.machine.apply([{ index: 4, data: decodeHex(COMMAND) }]);
   assertEquals(encodeHex(exportOf(member.machine)[0]), EXPORT);

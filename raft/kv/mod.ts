@@ -20,7 +20,7 @@
  * }
  *
  * const members = new Map([[1n, "127.0.0.1:0"]]);
- * await using store = await ReplicatedStore.start({ id: 1n, members, apply });
+ * await using store = await ReplicatedStore.start({ id: 1n, members, inMemory: true, apply });
  * assertEquals(await store.propose("/home"), 1);
  * ```
  *

@@ -14,8 +14,21 @@ import type { CommandOutcome, StoreReader } from "./types.ts";
 /** Options of {@linkcode ReplicatedStore.start}: those of a `RaftNode`, with `apply` for its state machine. */
 export interface ReplicatedStoreOptions<Command, Result>
   extends
-    Omit<RaftNodeOptions<CommandOutcome<Result>>, "stateMachine">,
-    KvStateMachineOptions<Command, Result> {}
+    Omit<RaftNodeOptions<CommandOutcome<Result>>, "stateMachine" | "dataDir">,
+    KvStateMachineOptions<Command, Result> {
+  /**
+   * The folder of the log and the state. It is required without `inMemory`.
+   *
+   * @default {none}
+   */
+  dataDir?: string;
+  /**
+   * Keeps the log and the state in memory instead of a `dataDir`, for tests. Both end with the member.
+   *
+   * @default {false}
+   */
+  inMemory?: boolean;
+}
 
 const PROPOSE_RULES = { ...OPERATION_RULES, ...COMMAND_RULES };
 const READ_RULES = { ...OPERATION_RULES, maxStalenessMs: "number" } as const;
@@ -74,7 +87,13 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
       throw new RaftError("invalid_argument", reason);
     }
 
-    const { apply, memoryBytes, ...nodeOptions } = options;
+    const { apply, memoryBytes, inMemory = false, ...nodeOptions } = options;
+    checkValue("ReplicatedStore.start()", "inMemory", inMemory, "boolean", POLICY);
+    if (inMemory === (options.dataDir !== undefined)) {
+      const reason = "ReplicatedStore.start() needs either a dataDir or, for tests, inMemory: true";
+      throw new RaftError("invalid_argument", reason);
+    }
+
     const stateMachine = new KvStateMachine({
       apply,
       ...(memoryBytes !== undefined && { memoryBytes }),
@@ -84,11 +103,12 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
   }
 
   /**
-   * Replicates a command, and resolves to its result. A command is any value that `structuredClone()`
-   * takes. With an `id`, so is the result, and an unknown outcome is retried until `timeoutMs`.
+   * Replicates a command, and resolves to its result. A command is a value for the `structured`
+   * encoding of `kv`. With an `id`, so is the result, and an unknown outcome is retried until `timeoutMs`.
    *
    * Rejects with the error of your `apply`, or like `RaftNode.propose()`. A command that was refused
    * earlier under the same id rejects with a plain `Error` that has the same name, message and code.
+   * An id that a different command has used rejects with a `RaftError` (`invalid_argument`).
    *
    * @see {@linkcode ReplicatedStore} for an example.
    */

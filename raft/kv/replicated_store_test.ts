@@ -21,10 +21,11 @@ function apply(tx, { key, ttlMs }) {
 const countOf = (store, key) =>
   store.read((tx) => tx.namespace("counts", COUNTS).get(key), PATIENT);
 
-function start(options) {
+function start(options = {}) {
   const transport = new MemoryNetwork().transport(1n);
   const members = new Map([[1n, ""]]);
-  return ReplicatedStore.start({ id: 1n, members, transport, apply, ...options });
+  const place = "dataDir" in options ? {} : { inMemory: true };
+  return ReplicatedStore.start({ id: 1n, members, transport, apply, ...place, ...options });
 }
 
 /** Lets the next proposal take effect, but report an unknown outcome. */
@@ -58,6 +59,20 @@ Deno.test("`ReplicatedStore` rejects with the error of `apply`, and refuses bad 
   await assertRejects(() => store.read(() => Promise.resolve(), PATIENT), RaftError, "synchronous");
   await assertRejects(() => start({ apply: undefined }), RaftError, "apply");
   await assertRejects(() => start({ datadir: "data" }), RaftError, "datadir");
+});
+
+Deno.test("`ReplicatedStore.start()` needs either a `dataDir` or `inMemory`", async () => {
+  const places = [
+    { dataDir: undefined },
+    { dataDir: "" },
+    { inMemory: false },
+    { dataDir: "data", inMemory: true },
+  ];
+  for (const place of places) {
+    const error = await assertRejects(() => start(place), RaftError, "dataDir");
+    assertEquals(error.code, "invalid_argument");
+  }
+  await assertRejects(() => start({ inMemory: "false" }), RaftError, "inMemory");
 });
 
 Deno.test("`ReplicatedStore.read()` moves the time on only while an entry can expire", async () => {

@@ -9,6 +9,9 @@ import { RaftError } from "../errors.ts";
 
 /** More than any number takes. */
 const MAX_CURRENT_BYTES = 32;
+/** The files in the folder of a `kv` database. */
+const DATABASE_FILE =
+  /^(?:CURRENT|LOCK|UNREPAIRED|INVENTORY(?:\.new)?|(?:MANIFEST|UNDONE)-[\d-]+|\d{6,}\.(?:ldb|sst|log|dbtmp))$/;
 
 export class StateFolder {
   readonly path: string;
@@ -34,7 +37,7 @@ export class StateFolder {
 
   /** The numbers of the databases that are there, lowest first. */
   numbers(): number[] {
-    const names = this.fileSystem.list(this.path).filter((name) => /^\d+$/.test(name));
+    const names = this.fileSystem.list(this.path).filter((name) => /^[1-9]\d*$/.test(name));
     return names.map(Number).sort((a, b) => a - b);
   }
 
@@ -55,19 +58,20 @@ export class StateFolder {
     this.#commit!();
   }
 
-  /** Removes the other databases, which must be closed. */
+  /** Removes the other databases, which must be closed. Files that are not theirs stay. */
   async removeUnused(): Promise<void> {
     const { fileSystem } = this;
-    const current = this.current();
-    const unused = this.numbers().filter((number) => number !== current);
+    const current = this.current() ?? 0;
+    // Since `next()` clears up first, only the previous database and the next one can be left.
+    const unused = this.numbers().filter((number) => Math.abs(number - current) === 1);
     // A process that was killed in `commit()` may have left its rename unsynced.
     fileSystem.syncDirectory(this.path);
     for (const folder of unused.map((name) => `${this.path}/${name}`)) {
-      for (const name of fileSystem.list(folder)) {
+      for (const name of fileSystem.list(folder).filter((name) => DATABASE_FILE.test(name))) {
         fileSystem.remove(`${folder}/${name}`);
         await turnIfDue(Infinity);
       }
-      fileSystem.removeDirectory(folder);
+      if (fileSystem.list(folder).length === 0) fileSystem.removeDirectory(folder);
     }
   }
 }
