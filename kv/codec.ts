@@ -25,6 +25,7 @@ import { Buffer } from "node:buffer";
 import { DefaultDeserializer, serialize } from "node:v8";
 import { findCloneLoss } from "../_internal/clone_loss.ts";
 import { findJsonLoss } from "../_internal/json_loss.ts";
+import { readV8Value } from "../_internal/read_v8_value.ts";
 import { ByteWriter, EMPTY } from "./_bytes.ts";
 import { Slab } from "./reads/scan.ts";
 import { EncodingError } from "./errors.ts";
@@ -422,23 +423,6 @@ function isDenoCounter(value: unknown): value is { value: bigint } {
   return (value as { [Symbol.toStringTag]?: string } | null)?.[Symbol.toStringTag] === "Deno.KvU64";
 }
 
-/** The hook with which Node reads a typed array or a `DataView`. Its types leave it out. */
-interface ViewReader {
-  _readHostObject(): ArrayBufferView;
-}
-
-/** Gives each view its own buffer. Node's are parts of the input or of its shared pool. */
-class CopyingDeserializer extends DefaultDeserializer implements ViewReader {
-  _readHostObject(): ArrayBufferView {
-    const view = (DefaultDeserializer.prototype as unknown as ViewReader)._readHostObject.call(
-      this,
-    );
-    const { buffer } = new Uint8Array(view.buffer, view.byteOffset, view.byteLength).slice();
-    if (Buffer.isBuffer(view)) return Buffer.from(buffer);
-    return new (view.constructor as new (buffer: ArrayBuffer) => ArrayBufferView)(buffer);
-  }
-}
-
 /** Names the method with which the module's own codecs write behind other bytes. */
 const append = Symbol("append");
 
@@ -566,9 +550,7 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
     },
     decode(bytes) {
       try {
-        const deserializer = new CopyingDeserializer(bytes);
-        deserializer.readHeader();
-        return deserializer.readValue();
+        return readV8Value(DefaultDeserializer, bytes);
       } catch (error) {
         throw new EncodingError("structured", "the bytes are not a structured value", {
           cause: error,

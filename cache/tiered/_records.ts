@@ -5,6 +5,7 @@
  * entry with a header: the byte 2, the header's JSON, a line feed, and then the value in that form.
  */
 import { requireBuiltIn } from "../../_internal/built_in.ts";
+import { readV8Value } from "../../_internal/read_v8_value.ts";
 import { isBuiltIn, refusal, tagOf } from "./_plain_data.ts";
 import { hasMarks, type Marks } from "./tier.ts";
 
@@ -53,24 +54,9 @@ export function encodeValue(value: unknown, store: string): Uint8Array {
   }
 }
 
-/** Reads a value. Each typed array in it has a buffer of its own. */
+/** Reads a value. */
 export function decodeValue<V>(bytes: Uint8Array): V {
-  // Some versions of Deno misread a view that does not begin its buffer.
-  const reader = new (v8().DefaultDeserializer)(
-    bytes.byteOffset === 0 ? bytes : new Uint8Array(bytes),
-  );
-  const hooks = reader as unknown as { _readHostObject(): ArrayBufferView };
-  const readView = hooks._readHostObject.bind(reader);
-  hooks._readHostObject = () => withOwnBuffer(readView());
-
-  reader.readHeader();
-  return reader.readValue();
-}
-
-function withOwnBuffer(view: ArrayBufferView): ArrayBufferView {
-  const buffer = view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength);
-  if (view.constructor.name === "Buffer") return globalThis.Buffer.from(buffer);
-  return new (view.constructor as new (buffer: ArrayBufferLike) => ArrayBufferView)(buffer);
+  return readV8Value(v8().DefaultDeserializer, bytes);
 }
 
 /** Puts a header before a value's bytes, if there is anything to say. */
