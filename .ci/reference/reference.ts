@@ -61,7 +61,7 @@ const ENTRIES = new Map([
   ["git_host", "git/transport/host.ts"],
   ["git_plumbing", "git/plumbing.ts"],
   ["raft_core", "raft/protocol/mod.ts"],
-  ["raft_kv", "raft/kv/mod.ts"],
+  ["raft_kv", "raft/kv.ts"],
 ]);
 
 const exportsOf = await readExports([...ENTRIES.values(), ...Object.values(LIMITS).flat()]);

@@ -4,6 +4,9 @@ import { JobQueue, jobTables } from "../../orm/jobs.ts";
 import { NUMBER } from "../../orm/jobs/testdata/number_schema.ts";
 import { type Database, open, raw, type Session } from "../../orm/mod.ts";
 
+/** A computed name keeps the peers' older types of Node.js out of the type check. */
+const peer = (name: string) => import(`npm:${name}`);
+
 export interface Way {
   /** Selects a row while any job is not recorded as done. */
   readonly unfinished: string;
@@ -44,7 +47,7 @@ async function groundwork(name: string, url: string, db: Database): Promise<Way>
 }
 
 async function graphileWorker(name: string, url: string): Promise<Way> {
-  const { Logger, run, runMigrations } = await import("npm:graphile-worker@0.18.0");
+  const { Logger, run, runMigrations } = await peer("graphile-worker@0.18.0");
   // By default it logs each job.
   const logger = new Logger(() => () => {});
   await runMigrations({ connectionString: url, logger });
@@ -71,7 +74,7 @@ async function graphileWorker(name: string, url: string): Promise<Way> {
 }
 
 async function pgBoss(name: string, url: string): Promise<Way> {
-  const { PgBoss } = await import("npm:pg-boss@12.40.0");
+  const { PgBoss } = await peer("pg-boss@12.40.0");
   const boss = new PgBoss(url);
   await boss.start();
   await boss.createQueue("job");

@@ -1,5 +1,5 @@
 /** One member for `store.ts`. Its arguments are its id, its folder, its clients' port and all members' addresses. */
-import { ReplicatedStore, type StoreTransaction } from "../../raft/kv/mod.ts";
+import { ReplicatedStore, type StoreTransaction } from "../../raft/kv.ts";
 import { RpcServer } from "../../rpc/mod.ts";
 
 const [id, dataDir, port, ...addresses] = Deno.args as [string, string, string, ...string[]];

@@ -15,7 +15,7 @@ import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { RaftError } from "../errors.ts";
 import { simulate, SimulationError } from "../simulation/mod.ts";
 import { encodeCommandAt } from "./encode_command.ts";
-import { encodeCommand, KvStateMachine } from "./mod.ts";
+import { encodeCommand, KvStateMachine } from "../kv.ts";
 
 const COUNTS = { keyEncoding: "utf8", valueEncoding: "number" };
 

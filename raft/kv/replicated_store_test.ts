@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { MemoryNetwork, RaftError } from "../mod.ts";
-import { ReplicatedStore } from "./mod.ts";
+import { ReplicatedStore } from "../kv.ts";
 
 const PATIENT = { timeoutMs: 120_000 };
 const COUNTS = { keyEncoding: "utf8", valueEncoding: "number" };

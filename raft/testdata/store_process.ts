@@ -8,7 +8,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
-import { KvStateMachine, ReplicatedStore } from "../kv/mod.ts";
+import { KvStateMachine, ReplicatedStore } from "../kv.ts";
 import { restoreBackup } from "../mod.ts";
 import { blobOf } from "./store_member.ts";
 

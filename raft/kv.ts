@@ -26,9 +26,9 @@
  *
  * @module
  */
-export { type CommandOptions, encodeCommand } from "./encode_command.ts";
-export { KvStateMachine, type KvStateMachineOptions } from "./kv_state_machine.ts";
-export { ReplicatedStore, type ReplicatedStoreOptions } from "./replicated_store.ts";
+export { type CommandOptions, encodeCommand } from "./kv/encode_command.ts";
+export { KvStateMachine, type KvStateMachineOptions } from "./kv/kv_state_machine.ts";
+export { ReplicatedStore, type ReplicatedStoreOptions } from "./kv/replicated_store.ts";
 export type {
   CommandOutcome,
   Expiry,
@@ -37,8 +37,8 @@ export type {
   ScanOptions,
   StoreReader,
   StoreTransaction,
-} from "./types.ts";
+} from "./kv/types.ts";
 
 // Types that the signatures above name.
-export type { Codec, CodecTypes, Tuple, TupleElement } from "../../kv/codec.ts";
-export type { Encoded, Encoding, NamespaceOptions, NamespaceRange } from "../../kv/namespace.ts";
+export type { Codec, CodecTypes, Tuple, TupleElement } from "../kv/codec.ts";
+export type { Encoded, Encoding, NamespaceOptions, NamespaceRange } from "../kv/namespace.ts";
