@@ -65,6 +65,16 @@ export class ManualClock implements Clock {
    * after each one.
    *
    * @throws {RangeError} If `durationMs` is negative or not a finite number.
+   *
+   * @example
+   * ```ts
+   * import { ManualClock } from "@groundwork/std";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const clock = new ManualClock(0);
+   * await clock.advance(1_000);
+   * assertEquals(clock.now(), 1_000);
+   * ```
    */
   async advance(durationMs: number): Promise<void> {
     if (!(Number.isFinite(durationMs) && durationMs >= 0)) {

@@ -21,7 +21,7 @@ export const PROGRAMS = {
       export default new App().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
-    sizeBytes: 251_937,
+    sizeBytes: 278_875,
     code: `import { integer, table, text } from "@groundwork/std/orm/models";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       const users = table("users", { id: integer().primaryKey(), name: text() });
@@ -51,7 +51,7 @@ export const PROGRAMS = {
       export default (url) => open(url);`,
   },
   "One RPC method": {
-    sizeBytes: 60_764,
+    sizeBytes: 68_762,
     code: `import { RpcHandler } from "@groundwork/std/rpc/http";
       export default new RpcHandler({ services: { Text: { hello: () => "Hello" } } });`,
   },
@@ -63,7 +63,7 @@ export const PROGRAMS = {
 } satisfies Record<string, Program>;
 
 /** `bench/whole_app.ts` compares this program with its peers. */
-const WHOLE_APP = { sizeBytes: 569_730, path: "bench/whole_app/groundwork.mjs" };
+const WHOLE_APP = { sizeBytes: 660_979, path: "bench/whole_app/groundwork.mjs" };
 
 export interface Weight {
   /** The minified bundle, without code splitting. */

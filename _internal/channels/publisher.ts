@@ -1,4 +1,4 @@
-import { integer } from "../options.ts";
+import { integer, type OptionRules } from "../options.ts";
 import { BACKEND } from "./backend_rule.ts";
 import type { ChannelBackend, ChannelHistory } from "./types.ts";
 
@@ -6,13 +6,15 @@ import type { ChannelBackend, ChannelHistory } from "./types.ts";
 export const DEFAULT_HISTORY: ChannelHistory = { messages: 1_000, bytes: 16_777_216 };
 
 /** The rules of the options that `EventChannel` and `WebSocketRooms` share. */
-export const CHANNEL_RULES = {
+export const CHANNEL_RULES: OptionRules<
+  Record<"backend" | "name" | "history" | "historyBytes" | "maxQueued", unknown>
+> = {
   backend: BACKEND,
   name: "string",
   history: /* @__PURE__ */ integer(0),
   historyBytes: /* @__PURE__ */ integer(0),
   maxQueued: "nonNegative",
-} as const;
+};
 
 /** Publishes for callers that wait for their own message, for all messages, or for none. */
 export class Publisher {

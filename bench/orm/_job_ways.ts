@@ -86,7 +86,8 @@ async function pgBoss(name: string, url: string): Promise<Way> {
     unfinished: "SELECT 1 FROM pgboss.job WHERE name = 'job' AND state < 'completed' LIMIT 1",
     queue: (_, count) =>
       boss.insert("job", Array.from({ length: count }, (_, n) => ({ data: { n } }))),
-    start: (onJob) => boss.work("job", options, (jobs) => Promise.resolve(jobs.forEach(onJob))),
+    start: (onJob) =>
+      boss.work("job", options, (jobs: unknown[]) => Promise.resolve(jobs.forEach(onJob))),
   };
 }
 

@@ -20,6 +20,21 @@ export interface Job<Input> {
    * @returns The job's id, or `undefined` if another job has its `key`.
    * @throws {DatabaseError} With code `bad_value` if the schema refuses the input, JSON cannot hold
    * it, or it has over 1 MiB. Nothing has been sent then, so the transaction can go on.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const greet = jobs.define("greet", { run: () => {} });
+   *
+   * await greet.enqueue(db, undefined, { key: "ada" });
+   * assertEquals(await greet.enqueue(db, undefined, { key: "ada" }), undefined);
+   * ```
    */
   enqueue(session: Session, input: Input, options?: EnqueueOptions): Promise<string | undefined>;
 }
@@ -124,6 +139,24 @@ export interface JobContext {
    *
    * @throws {DatabaseError} With code `stale` if the job is no longer this worker's, `aborted` if
    * its signal has aborted, and `bad_query` if it has finished already.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * const second = jobs.define("second", { run: () => {} });
+   * const first = jobs.define("first", {
+   *   run: (_input, job) => job.transaction((tx) => second.enqueue(tx)),
+   * });
+   *
+   * await first.enqueue(db);
+   * assertEquals(await jobs.runDue(db), { done: 2, errors: [] });
+   * ```
    */
   transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
@@ -272,7 +305,24 @@ export interface JobWorkerStats {
 export interface JobWorker extends AsyncDisposable {
   /** Resolves when the worker has stopped. */
   readonly finished: Promise<void>;
-  /** Returns its counts. */
+  /**
+   * Returns its counts.
+   *
+   * @example
+   * ```ts
+   * import { open } from "@groundwork/std/orm";
+   * import { JobQueue, jobTables } from "@groundwork/std/orm/jobs";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using db = open("sqlite::memory:");
+   * await db.createTables(...jobTables());
+   * const jobs = new JobQueue();
+   * jobs.define("greet", { run: () => {} });
+   *
+   * await using worker = await jobs.start(db);
+   * assertEquals(worker.stats().failed, 0);
+   * ```
+   */
   stats(): JobWorkerStats;
   /** Starts no further job, and waits for those that are running, up to `shutdownTimeoutMs`. */
   close(): Promise<void>;

@@ -112,7 +112,17 @@ export class KvStateMachine<Command, Result>
   /**
    * Runs a synchronous function on this member's state as it is, which may be behind the cluster's.
    *
-   * @see {@linkcode KvStateMachine} for an example.
+   * @example
+   * ```ts
+   * import { KvStateMachine } from "@groundwork/std/raft/kv";
+   * import { RaftNode } from "@groundwork/std/raft";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const stateMachine = new KvStateMachine({ apply() {} });
+   * const members = new Map([[1n, "127.0.0.1:0"]]);
+   * await using _node = await RaftNode.start({ id: 1n, members, stateMachine });
+   * assertEquals(stateMachine.read((tx) => tx.index), 0);
+   * ```
    */
   read<Value>(run: (reader: StoreReader) => Value): Value {
     return this.#openState.read(run);

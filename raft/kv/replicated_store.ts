@@ -76,7 +76,16 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
   /**
    * Opens the log and the state, and begins to listen. Rejects like `RaftNode.start()`.
    *
-   * @see {@linkcode ReplicatedStore} for an example.
+   * @example
+   * ```ts
+   * import { ReplicatedStore, type StoreTransaction } from "@groundwork/std/raft/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const members = new Map([[1n, "127.0.0.1:0"]]);
+   * const apply = (_tx: StoreTransaction, name: string) => `Hello, ${name}`;
+   * await using store = await ReplicatedStore.start({ id: 1n, members, inMemory: true, apply });
+   * assertEquals(store.node.id, 1n);
+   * ```
    */
   static async start<Command, Result>(
     options: ReplicatedStoreOptions<Command, Result>,
@@ -110,7 +119,18 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
    * earlier under the same id rejects with a plain `Error` that has the same name, message and code.
    * An id that a different command has used rejects with a `RaftError` (`invalid_argument`).
    *
-   * @see {@linkcode ReplicatedStore} for an example.
+   * @example
+   * ```ts
+   * import { ReplicatedStore, type StoreTransaction } from "@groundwork/std/raft/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const members = new Map([[1n, "127.0.0.1:0"]]);
+   * const apply = (tx: StoreTransaction, _name: string) => tx.index;
+   * await using store = await ReplicatedStore.start({ id: 1n, members, inMemory: true, apply });
+   *
+   * const first = await store.propose("ada", { id: "request 1" });
+   * assertEquals(await store.propose("ada", { id: "request 1" }), first);
+   * ```
    */
   async propose(
     command: Command,
@@ -145,7 +165,18 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
    * call. An entry that expired over a second ago is gone, even if nothing was written since: the
    * read then first proposes the time. Rejects like `RaftNode.readIndex()`.
    *
-   * @see {@linkcode ReplicatedStore} for an example.
+   * @example
+   * ```ts
+   * import { ReplicatedStore, type StoreTransaction } from "@groundwork/std/raft/kv";
+   * import { assertEquals } from "@std/assert";
+   *
+   * const members = new Map([[1n, "127.0.0.1:0"]]);
+   * const apply = (tx: StoreTransaction, _name: string) => tx.index;
+   * await using store = await ReplicatedStore.start({ id: 1n, members, inMemory: true, apply });
+   *
+   * const index = await store.propose("ada");
+   * assertEquals(await store.read((tx) => tx.index), index);
+   * ```
    */
   async read<Value>(
     run: (reader: StoreReader) => Value,

@@ -23,11 +23,38 @@ export interface ScanOptions<K> extends NamespaceRange<K> {
 
 /** The reads of a namespace. All are synchronous. */
 export interface NamespaceReader<K, V> {
-  /** Returns a key's value, or `undefined` if it has none. */
+  /**
+   * Returns a key's value, or `undefined` if it has none.
+   *
+   * @example
+   * ```ts
+   * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+   *
+   * const stockOf = (stock: NamespaceReader<string, number>, sku: string) => stock.get(sku) ?? 0;
+   * ```
+   */
   get(key: K): V | undefined;
-  /** Tells whether a key has a value. */
+  /**
+   * Tells whether a key has a value.
+   *
+   * @example
+   * ```ts
+   * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+   *
+   * const isTaken = (users: NamespaceReader<string, number>, name: string) => users.has(name);
+   * ```
+   */
   has(key: K): boolean;
-  /** Iterates over the `[key, value]` entries, in the order of their keys. */
+  /**
+   * Iterates over the `[key, value]` entries, in the order of their keys.
+   *
+   * @example
+   * ```ts
+   * import type { NamespaceReader } from "@groundwork/std/raft/kv";
+   *
+   * const firstTen = (users: NamespaceReader<string, number>) => [...users.iterator({ limit: 10 })];
+   * ```
+   */
   iterator(
     options?: ScanOptions<K>,
   ): IterableIterator<[K, V]>;
@@ -35,7 +62,17 @@ export interface NamespaceReader<K, V> {
 
 /** The reads and writes of a namespace. All are synchronous, and reads see earlier writes. */
 export interface NamespaceWriter<K, V> extends NamespaceReader<K, V> {
-  /** Sets a key. */
+  /**
+   * Sets a key.
+   *
+   * @example
+   * ```ts
+   * import type { NamespaceWriter } from "@groundwork/std/raft/kv";
+   *
+   * const hold = (seats: NamespaceWriter<number, string>, seat: number, name: string) =>
+   *   seats.put(seat, name, { ttlMs: 60_000 });
+   * ```
+   */
   put(key: K, value: V, expiry?: Expiry): void;
   /** Removes a key, if it is there. */
   delete(key: K): void;
@@ -49,7 +86,17 @@ export interface StoreReader {
   readonly index: number;
   /** The log's time in epoch milliseconds: the latest time at which any command so far was proposed. */
   readonly nowMs: number;
-  /** Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`. */
+  /**
+   * Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`.
+   *
+   * @example
+   * ```ts
+   * import type { StoreReader } from "@groundwork/std/raft/kv";
+   *
+   * const flagsOf = (tx: StoreReader) =>
+   *   tx.namespace("flags", { keyEncoding: "utf8", valueEncoding: "json" });
+   * ```
+   */
   namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
     name: string,
     options?: NamespaceOptions<KE, VE>,
@@ -58,7 +105,17 @@ export interface StoreReader {
 
 /** The transaction of one command. Its writes are stored together, or not at all if the command throws. */
 export interface StoreTransaction extends StoreReader {
-  /** Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`. */
+  /**
+   * Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`.
+   *
+   * @example
+   * ```ts
+   * import type { StoreTransaction } from "@groundwork/std/raft/kv";
+   *
+   * const turnOn = (tx: StoreTransaction, name: string) =>
+   *   tx.namespace("flags", { keyEncoding: "utf8", valueEncoding: "json" }).put(name, true);
+   * ```
+   */
   namespace<KE extends Encoding<unknown> = "bytes", VE extends Encoding<unknown> = "bytes">(
     name: string,
     options?: NamespaceOptions<KE, VE>,

@@ -4,7 +4,16 @@ import type { DurableStateMachine, StateMachine } from "../state_machine.ts";
 export interface SimulationRandom {
   /** Returns a number from 0 up to, but not including, 1. */
   fraction(): number;
-  /** Returns an integer from 0 up to, but not including, `limit`. */
+  /**
+   * Returns an integer from 0 up to, but not including, `limit`.
+   *
+   * @example
+   * ```ts
+   * import type { SimulationRandom } from "@groundwork/std/raft/simulation";
+   *
+   * const command = (random: SimulationRandom) => Uint8Array.of(random.below(10));
+   * ```
+   */
   below(limit: number): number;
   /** Returns true with a probability from 0 to 1. */
   chance(probability: number): boolean;
