@@ -11,6 +11,10 @@ await prepare(db);
 
 const jobs = new JobQueue();
 const app = createApp(kv, db, jobs);
-await jobs.start(db);
+
+// At these signals `deno serve` only closes its server, and a running worker would keep the process.
+const stop = new AbortController();
+for (const name of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(name, () => stop.abort());
+await jobs.start(db, { signal: stop.signal });
 
 export default app satisfies Deno.ServeDefaultExport;
