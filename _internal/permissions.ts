@@ -58,7 +58,7 @@ export function warnIfDenied(variable: string): void {
 
 /** Returns a variable for which a program needs no `--allow-env`. Without that, it counts as unset. */
 export function optionalVariable(variable: string): string | undefined {
-  if (isPermitted({ name: "env", variable })) return globalThis.process.env[variable];
+  if (isPermitted({ name: "env", variable })) return globalThis.process?.env[variable];
   warnIfDenied(variable);
   return undefined;
 }

@@ -38,6 +38,7 @@ export const GIT_CALLS: Readonly<Record<string, (git: Git) => Promise<unknown>>>
   "findTextFile": (git) => git.findTextFile("HEAD", "pages/guide.md"),
   "listTree": (git) => git.listTree(),
   "changedFiles": (git) => git.changedFiles(),
+  "mergeBase": (git) => git.mergeBase("HEAD", "HEAD"),
   "log": (git) => git.log(),
   "blame": (git) => git.blame("HEAD", "pages/guide.md"),
   "readFiles": async (git) => Array.from(await git.readFiles(), ([path, data]) => [path, ...data]),

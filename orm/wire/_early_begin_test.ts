@@ -97,13 +97,17 @@ beginTest("a first statement that fails to parse fails its transaction", async (
   assertEquals([(await assertRejects(() => swallowing)).sqlState, await count()], ["25P02", 0]);
 });
 
-beginTest("a connection that is lost at `BEGIN` leaves no doubt", async ({ db, wire }) => {
+beginTest("a connection that is lost at `BEGIN` leaves no doubt", async ({ db, wire, clock }) => {
   for (const [name, start] of Object.entries(STARTS)) {
     await db.transaction(async () => {});
     wire.edit = () => {
       throw new Error("The network is down");
     };
-    assertEquals(await outcomeOf(db.transaction(start)), "connection", name);
+    const outcome = outcomeOf(db.transaction(start));
+    // This socket stays open, so only the limit on reading after a failed write ends it.
+    await until(() => clock.hasTimer(1_000));
+    clock.advance(1_000);
+    assertEquals(await outcome, "connection", name);
     wire.edit = (text) => text;
   }
 });

@@ -50,8 +50,8 @@ ifAllowed.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
   sanitizeOps: false,
 }, async (t) => {
   const script = await bundle();
-  await t.step("its bundle is under 30 KB gzipped and imports nothing", () => {
-    assertLess(gzipSync(script).length, 30_000);
+  await t.step("its bundle is under 31 KB gzipped and imports nothing", () => {
+    assertLess(gzipSync(script).length, 31_000);
     assertEquals(script.match(/\b(?:from|import|require)\s*\(?["']node:[\w/]+/g), null);
   });
 

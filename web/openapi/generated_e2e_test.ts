@@ -13,7 +13,7 @@ import { App, every, except, HttpError, some, validate } from "../mod.ts";
 import { openApi } from "../openapi.ts";
 import { runStartCheck } from "../routing/start_check.ts";
 
-const APPLICATIONS = 12;
+const APPLICATIONS = 24;
 const REQUESTS_PER_ROUTE = 6;
 const REDOCLY = await createConfig({ extends: ["spec"] });
 

@@ -23,7 +23,7 @@ const JWT = { algorithm: "HS256", key: KEY } as const;
 
 function withRoutes(app: CoreApp): CoreApp {
   app.use(logger({ write() {} }), trace(new Tracer()), timeout(60_000));
-  app.use(rateLimit(new TokenBucket(1_000, 1_000)));
+  app.use(rateLimit(new TokenBucket(1_000, 1_000), { key: () => "everyone" }));
   app.get("/page", compress(), etag(), (c) => c.text("page ".repeat(300)));
   app.get("/login", basicAuth({ users: { ada: "secret" } }), (c) => c.text("in"));
   app.get("/token", async (c) => c.text(await signJwt({ sub: "ä", exp: 2 ** 33 }, JWT)));
