@@ -189,7 +189,7 @@ Deno.test("`Database.write()` refuses what is too large before anything is writt
   assertEquals([value.what, value.actual], ["value", 2 ** 30 + 1]);
   const half = huge(2 ** 29 + 2 ** 20);
   const batch = await assertRejects(
-    () => db.batch().put(bytes("a"), half).put(bytes("b"), half).write(),
+    () => db.write(["a", "b"].map((name) => ({ type: "put", key: bytes(name), value: half }))),
     LimitError,
   );
   assertEquals(batch.what, "batch");

@@ -77,7 +77,7 @@ async function call(random, app, path, log) {
   log.push(way);
   if (way === "in process" || way === "compressed") {
     const fetch = async (request) =>
-      app.fetch(way === "compressed" ? await compressed(request) : request);
+      app.request(way === "compressed" ? await compressed(request) : request);
     return await new HttpRpcClient(`http://localhost${path}`, { headers, fetch }).call("Who.am");
   }
 
