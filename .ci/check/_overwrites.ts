@@ -41,7 +41,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
   "commands/filter_branch.ts": { "`${this.#directory}/${id}`": SCRATCH },
   "commands/format_patch.ts": { "cli.fileArgument(folder + fileName)": OUTPUT },
   "commands/fsck.ts": { "`${directory}/${id}`": OURS },
-  "commands/gc.ts": { "`${path}.lock`": OURS, "path": OURS },
+  "commands/gc.ts": { "path": OURS },
   "commands/index_pack.ts": {
     "directory": SCRATCH,
     "path": OUTPUT,

@@ -35,7 +35,6 @@ const tickets = table("tickets", {
 const openTickets = view(
   "open_tickets",
   (q) => q.select().from(tickets).where(eq(tickets.isOpen, true)),
-  { securityInvoker: true },
 );
 
 export { events, notes, openTickets, tickets };
