@@ -2,12 +2,17 @@
 
 /** Joins keys and indexes into a pointer. */
 export function pointerOf(tokens: readonly (string | number)[]): string {
-  return tokens.map((token) => "/" + String(token).replaceAll("~", "~0").replaceAll("/", "~1"))
-    .join("");
+  let pointer = "";
+  for (const token of tokens) {
+    const text = String(token);
+    pointer += `/${/[~/]/.test(text) ? text.replaceAll("~", "~0").replaceAll("/", "~1") : text}`;
+  }
+  return pointer;
 }
 
 /** Splits a valid pointer into its keys and indexes. */
 export function tokensOf(pointer: string): string[] {
-  return pointer.split("/").slice(1)
-    .map((token) => token.replaceAll("~1", "/").replaceAll("~0", "~"));
+  const tokens = pointer.split("/").slice(1);
+  if (!pointer.includes("~")) return tokens;
+  return tokens.map((token) => token.replaceAll("~1", "/").replaceAll("~0", "~"));
 }

@@ -36,20 +36,24 @@ export function equal(left: unknown, right: unknown): boolean {
     if (isNumeric(a) || isNumeric(b)) return false;
     if (Array.isArray(a)) {
       if (!Array.isArray(b) || a.length !== b.length) return false;
-      for (let i = 0; i < a.length; i++) pending.push(a[i], b[i]);
+      for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) pending.push(a[i], b[i]);
       continue;
     }
     if (Array.isArray(b)) return false;
     const keys = Object.keys(a);
-    if (keys.length !== Object.keys(b).length) return false;
+    const otherKeys = Object.keys(b);
+    if (keys.length !== otherKeys.length) return false;
     // A `Date` or a value of Temporal's has its content in no member.
     if (keys.length === 0 && (hasJson(a) || hasJson(b))) {
       if (JSON.stringify(a) !== JSON.stringify(b)) return false;
       continue;
     }
-    for (const key of keys) {
-      if (!Object.hasOwn(b, key)) return false;
-      pending.push((a as Record<string, unknown>)[key], (b as Record<string, unknown>)[key]);
+    for (let i = 0; i < keys.length; i++) {
+      const key = keys[i]!;
+      if (key !== otherKeys[i] && !Object.hasOwn(b, key)) return false;
+      const part = (a as Record<string, unknown>)[key];
+      const other = (b as Record<string, unknown>)[key];
+      if (part !== other) pending.push(part, other);
     }
   }
   return true;

@@ -1,6 +1,7 @@
 /** JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7396). */
 import { checkOptions } from "../../_internal/options.ts";
 import { setMember } from "../../_internal/records.ts";
+import { pointerOf } from "./_pointer_text.ts";
 import { isJsonObject } from "./_raw_json.ts";
 import { POLICY } from "../internal.ts";
 import { equal } from "./equal.ts";
@@ -65,20 +66,33 @@ export class JsonPatchError extends Error {
 
 type Members = Record<string, unknown>;
 
+/** In a `for…in` loop, V8 answers this without a lookup, unlike `Object.hasOwn()`. */
+const { hasOwnProperty } = Object.prototype;
+
 /** A deep copy; `count` is called for each value. */
 function clone(value: unknown, count?: () => void): unknown {
-  const root: Members = { value };
-  const pending: object[] = [root];
+  const pending: (unknown[] | Members)[] = [];
+  const copyOf = (part: unknown) => {
+    count?.();
+    if (typeof part !== "object" || !Array.isArray(part) && !isJsonObject(part)) return part;
+    const copy = Array.isArray(part) ? [...part] : { ...part };
+    pending.push(copy);
+    return copy;
+  };
+
+  const root = copyOf(value);
   for (let parent; (parent = pending.pop()) !== undefined;) {
-    for (const [key, child] of Object.entries(parent)) {
-      count?.();
-      if (!Array.isArray(child) && !isJsonObject(child)) continue;
-      const copy = Array.isArray(child) ? [...child] : { ...child };
-      setMember(parent as Members, key, copy);
-      pending.push(copy);
+    if (Array.isArray(parent)) {
+      for (let at = 0; at < parent.length; at++) parent[at] = copyOf(parent[at]);
+      continue;
+    }
+    for (const key in parent) {
+      if (!hasOwnProperty.call(parent, key)) continue;
+      const copy = copyOf(parent[key]);
+      if (typeof copy === "object") setMember(parent, key, copy);
     }
   }
-  return root.value;
+  return root;
 }
 
 /**
@@ -218,41 +232,69 @@ class Patcher {
  */
 export function diff(before: unknown, after: unknown): PatchOperation[] {
   const patch: PatchOperation[] = [];
-  const pending = [{ path: "", a: before, b: after }];
-  for (const { path, a, b } of pending) {
-    const children = childPairs(a, b);
-    if (children !== undefined) {
-      for (const [key, a, b] of children) {
-        pending.push({ path: path + JsonPointer.from([key]), a, b });
-      }
-    } else if (equal(a, b)) continue;
-    else if (b === undefined) patch.push({ op: "remove", path });
-    else patch.push({ op: a === undefined ? "add" : "replace", path, value: clone(b) });
+  const pending: Pair[] = [{ parent: undefined, key: "", a: before, b: after }];
+  for (const pair of pending) {
+    const { a, b } = pair;
+    if (Array.isArray(a) && Array.isArray(b)) addItems(pending, pair, a, b);
+    else if (isJsonObject(a) && isJsonObject(b)) addMembers(pending, pair, a, b);
+    else if (!equal(a, b)) {
+      const path = pathOf(pair);
+      if (b === undefined) patch.push({ op: "remove", path });
+      else patch.push({ op: a === undefined ? "add" : "replace", path, value: clone(b) });
+    }
   }
   return patch;
+}
+
+/** The parts of two values at one place. A missing part is `undefined`. */
+interface Pair {
+  readonly parent: Pair | undefined;
+  readonly key: string | number;
+  readonly a: unknown;
+  readonly b: unknown;
+  /** Written only where something differs. */
+  path?: string;
+}
+
+function pathOf(pair: Pair): string {
+  const unnamed: Pair[] = [];
+  let known = pair;
+  for (; known.path === undefined && known.parent; known = known.parent) unnamed.push(known);
+
+  let path = known.path ?? "";
+  for (const step of unnamed.reverse()) step.path = path += pointerOf([step.key]);
+  return path;
 }
 
 function member(object: Members, key: string): unknown {
   return Object.hasOwn(object, key) ? object[key] : undefined;
 }
 
-/** The children of two containers of one kind, side by side; a missing one is undefined. */
-function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown][] | undefined {
-  if (isJsonObject(a) && isJsonObject(b)) {
-    return Object.keys({ ...a, ...b }).map((key) => [key, member(a, key), member(b, key)]);
+function addMembers(pending: Pair[], parent: Pair, before: Members, after: Members): void {
+  const [keys, laterKeys] = [Object.keys(before), Object.keys(after)];
+  let isAlike = keys.length === laterKeys.length;
+  for (let at = 0; isAlike && at < keys.length; at++) isAlike = keys[at] === laterKeys[at];
+
+  for (const key of isAlike ? keys : Object.keys({ ...before, ...after })) {
+    const a = isAlike ? before[key] : member(before, key);
+    const b = isAlike ? after[key] : member(after, key);
+    if (a !== b) pending.push({ parent, key, a, b });
   }
-  if (!Array.isArray(a) || !Array.isArray(b)) return undefined;
-  let [endA, endB] = [a.length, b.length];
-  while (endA !== endB && endA > 0 && endB > 0 && equal(a[endA - 1], b[endB - 1])) {
+}
+
+function addItems(pending: Pair[], parent: Pair, before: unknown[], after: unknown[]): void {
+  let [endA, endB] = [before.length, after.length];
+  while (endA !== endB && endA > 0 && endB > 0 && equal(before[endA - 1], after[endB - 1])) {
     endA--;
     endB--;
   }
-  // Each removal moves the following items down, so all removals have the same index.
-  return Array.from({ length: Math.max(endA, endB) }, (_, i) => [
-    Math.min(i, endB),
-    i < endA ? a[i] : undefined,
-    i < endB ? b[i] : undefined,
-  ]);
+
+  for (let at = 0; at < endA || at < endB; at++) {
+    const a = at < endA ? before[at] : undefined;
+    const b = at < endB ? after[at] : undefined;
+    // Each removal moves the following items down, so all removals have the same index.
+    if (a !== b) pending.push({ parent, key: Math.min(at, endB), a, b });
+  }
 }
 
 /**
