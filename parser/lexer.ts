@@ -70,6 +70,38 @@ export const END_TOKEN = 1;
 
 const RETRY_LIMIT = 256;
 
+const FIRST_CAPACITY = 256;
+const SHARED_CAPACITY = 1_024;
+/** A start, an end and a kind. */
+const TOKEN_BYTES = 10;
+const NO_KINDS = new Uint16Array(0);
+const NO_OFFSETS = new Uint32Array(0);
+
+/** The memory of three arrays of tokens. Its allocation takes as long as reading a hundred tokens. */
+class Block {
+  readonly capacity: number;
+  readonly #memory: ArrayBuffer;
+  /** The tokens that buffers have taken. */
+  used = 0;
+
+  constructor(capacity: number) {
+    this.capacity = capacity;
+    this.#memory = new ArrayBuffer(capacity * TOKEN_BYTES);
+  }
+
+  /** Gives a buffer the unused part. */
+  lendTo(tokens: TokenBuffer): void {
+    const { capacity, used } = this;
+    const size = capacity - used;
+    tokens.starts = new Uint32Array(this.#memory, 4 * used, size);
+    tokens.ends = new Uint32Array(this.#memory, 4 * (capacity + used), size);
+    tokens.kinds = new Uint16Array(this.#memory, 8 * capacity + 2 * used, size);
+  }
+}
+
+/** The block in which short texts have their tokens one after another. */
+let shared: Block | undefined;
+
 /**
  * The tokens of a text as three arrays, so that a million tokens are three allocations and not a million objects. The last
  * token is always {@linkcode END_TOKEN}.
@@ -80,11 +112,11 @@ const RETRY_LIMIT = 256;
  */
 export class TokenBuffer {
   /** Kind of each token. */
-  kinds: Uint16Array = new Uint16Array(256);
+  kinds: Uint16Array = NO_KINDS;
   /** Start offset of each token. */
-  starts: Uint32Array = new Uint32Array(256);
+  starts: Uint32Array = NO_OFFSETS;
   /** End offset of each token. */
-  ends: Uint32Array = new Uint32Array(256);
+  ends: Uint32Array = NO_OFFSETS;
   /** Number of tokens, the end token included. */
   length = 0;
   /**
@@ -104,16 +136,11 @@ export class TokenBuffer {
   }
 
   #grow(): void {
-    const size = this.length * 2;
-    const kinds = new Uint16Array(size);
-    const starts = new Uint32Array(size);
-    const ends = new Uint32Array(size);
-    kinds.set(this.kinds);
-    starts.set(this.starts);
-    ends.set(this.ends);
-    this.kinds = kinds;
-    this.starts = starts;
-    this.ends = ends;
+    const { kinds, starts, ends } = this;
+    new Block(Math.max(this.length * 2, FIRST_CAPACITY)).lendTo(this);
+    this.kinds.set(kinds);
+    this.starts.set(starts);
+    this.ends.set(ends);
   }
 }
 
@@ -228,7 +255,29 @@ export class Lexer<K extends string = string> {
    * `skip`, such as comments for a formatter. O(length).
    */
   tokenize(text: string, skipped?: TokenBuffer): TokenBuffer {
+    return this.#read(text, new TokenBuffer(), skipped);
+  }
+
+  /**
+   * As `tokenize()`, for a caller that neither shows the arrays nor adds to them. They may have the
+   * tokens of other texts behind their own.
+   *
+   * @internal
+   */
+  "~tokenize"(text: string, skipped?: TokenBuffer): TokenBuffer {
+    if (shared === undefined || shared.capacity - shared.used < FIRST_CAPACITY / 2) {
+      shared = new Block(SHARED_CAPACITY);
+    }
     const tokens = new TokenBuffer();
+    shared.lendTo(tokens);
+    const { kinds } = tokens;
+    this.#read(text, tokens, skipped);
+    // A longer text has moved to a block of its own.
+    if (tokens.kinds === kinds) shared.used += tokens.length;
+    return tokens;
+  }
+
+  #read(text: string, tokens: TokenBuffer, skipped: TokenBuffer | undefined): TokenBuffer {
     const table = this.#compiled ??= compile(this.#rules, this.#kinds);
     const { classOf, classCount, next, accept, starts } = table.automaton;
     const { kindOf, flags } = table;

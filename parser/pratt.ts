@@ -366,20 +366,19 @@ export class PrattParser<K extends string, N> {
   /** Notes the tokens that can begin an operand. */
   #completeOperand(stream: TokenStream<K>): void {
     if (stream.panicking) return;
-    stream.lexer.names.forEach((name, kind) => {
-      if (this.#atoms[kind] ?? this.#prefix[kind] ?? this.#groups[kind]) {
-        stream.completions.add(name as K);
-      }
-    });
+    const begins = (_: string, kind: number) =>
+      this.#atoms[kind] ?? this.#prefix[kind] ?? this.#groups[kind];
+    stream["~offer"](() => stream.lexer.names.filter(begins) as K[]);
   }
 
   /** Notes the operators that can extend the operand. */
   #completeOperator(stream: TokenStream<K>, min: number, refused: number): void {
-    stream.lexer.names.forEach((name, kind) => {
+    const continues = (_: string, kind: number) => {
       const infix = this.#infix[kind];
       const power = (infix ?? this.#postfix[kind] ?? this.#calls[kind])?.power ?? 0;
-      if (power * 2 > min && infix?.power !== refused) stream.completions.add(name as K);
-    });
+      return power * 2 > min && infix?.power !== refused;
+    };
+    stream["~offer"](() => stream.lexer.names.filter(continues) as K[]);
   }
 
   #tooDeep(stream: TokenStream<K>): undefined {

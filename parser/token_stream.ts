@@ -8,6 +8,14 @@ import { SourceText, type Span } from "./span.ts";
 
 export type { SourceComment };
 
+const OPTION_RULES = {
+  maxDiagnostics: "nonNegative",
+  pairs: "array",
+  describe: "function",
+  comments: "strings",
+} as const;
+const NO_PAIRS: ReadonlyMap<number, number> = new Map();
+
 /**
  * Options of a {@linkcode TokenStream}.
  *
@@ -107,11 +115,6 @@ export class TokenStream<K extends string = string> {
   readonly lexer: Lexer<K>;
   /** The diagnostics so far, in the order they were reported. */
   readonly diagnostics: Diagnostic[] = [];
-  /**
-   * The kinds that the parser asked for at the end of the text. After parsing the text before an editor's cursor, these are
-   * the tokens that may come next.
-   */
-  readonly completions: Set<K> = new Set();
   /** True between an error and the next {@linkcode TokenStream.synchronize}. */
   panicking = false;
   /** The number of diagnostics beyond `maxDiagnostics`. */
@@ -120,11 +123,14 @@ export class TokenStream<K extends string = string> {
   readonly #starts: Uint32Array;
   readonly #ends: Uint32Array;
   readonly #length: number;
-  readonly #behindError: Set<number> = new Set();
+  #behindError: Set<number> | undefined;
   readonly #maxDiagnostics: number;
-  readonly #closers: Map<number, number> = new Map();
+  readonly #closers: ReadonlyMap<number, number>;
   readonly #describe: (kind: string, text: string) => string;
   readonly #comments: Comments | undefined;
+  #completions: Set<K> | undefined;
+  /** The completions that nobody has read yet. Most parses never do. */
+  #offers: (K | (() => K[]))[] | undefined;
   #index = 0;
   #kind = END_TOKEN;
   #brackets: Brackets | undefined;
@@ -141,19 +147,14 @@ export class TokenStream<K extends string = string> {
     source: SourceText | string,
     options: TokenStreamOptions<K> = {},
   ) {
-    options = checkOptions("TokenStream", options, {
-      maxDiagnostics: "nonNegative",
-      pairs: "array",
-      describe: "function",
-      comments: "strings",
-    }, POLICY);
+    options = checkOptions("TokenStream", options, OPTION_RULES, POLICY);
     this.lexer = lexer;
     this.source = typeof source === "string" ? new SourceText(source) : source;
     this.#maxDiagnostics = options.maxDiagnostics ?? 100;
-    this.#describe = options.describe ?? ((kind) => `'${kind}'`);
-    for (const [open, close] of options.pairs ?? []) {
-      this.#closers.set(lexer.kind(open), lexer.kind(close));
-    }
+    this.#describe = options.describe ?? quote;
+    this.#closers = options.pairs === undefined
+      ? NO_PAIRS
+      : new Map(options.pairs.map(([open, close]) => [lexer.kind(open), lexer.kind(close)]));
 
     const { text } = this.source;
     const commentKinds = options.comments?.map((name) => lexer.kind(name));
@@ -162,13 +163,31 @@ export class TokenStream<K extends string = string> {
       throw new TypeError(`Cannot keep '${kept}' as comments: give its rule skip: true`);
     }
     const skipped = commentKinds && new TokenBuffer();
-    const tokens = this.#withoutErrors(lexer.tokenize(text, skipped));
+    const tokens = this.#withoutErrors(lexer["~tokenize"](text, skipped));
     this.#comments = commentKinds && new Comments(text, tokens, skipped!, commentKinds);
     this.#kinds = tokens.kinds;
     this.#starts = tokens.starts;
     this.#ends = tokens.ends;
     this.#length = tokens.length;
     this.#kind = this.#kinds[0]!;
+  }
+
+  /**
+   * The kinds that the parser asked for at the end of the text. After parsing the text before an editor's cursor, these are
+   * the tokens that may come next.
+   */
+  get completions(): Set<K> {
+    return this.#completions ??= new Set(this.#offers?.flatMap(namesOf));
+  }
+
+  /**
+   * Adds a kind to the completions, or those that a function lists once they are read.
+   *
+   * @internal
+   */
+  "~offer"(offer: K | (() => K[])): void {
+    if (this.#completions === undefined) (this.#offers ??= []).push(offer);
+    else for (const name of namesOf(offer)) this.#completions.add(name);
   }
 
   /** Index of the current token. */
@@ -220,7 +239,7 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   at(name: K): boolean {
-    if (this.#kind === END_TOKEN && !this.panicking) this.completions.add(name);
+    if (this.#kind === END_TOKEN && !this.panicking) this["~offer"](name);
     return this.#kind === this.lexer.kind(name);
   }
 
@@ -238,22 +257,22 @@ export class TokenStream<K extends string = string> {
    * ```
    */
   text(index: number = this.#index): string {
-    return this.source.text.slice(this.#starts[index]!, this.#ends[index]!);
+    return this.source.text.slice(this.startOf(index), this.endOf(index));
   }
 
   /** Range of a token. Default: the current one. */
   span(index: number = this.#index): Span {
-    return { start: this.#starts[index]!, end: this.#ends[index]! };
+    return { start: this.startOf(index), end: this.endOf(index) };
   }
 
   /** Start offset of a token. */
   startOf(index: number): number {
-    return this.#starts[index]!;
+    return this.#starts[Math.min(index, this.#length - 1)]!;
   }
 
   /** End offset of a token. */
   endOf(index: number): number {
-    return this.#ends[index]!;
+    return this.#ends[Math.min(index, this.#length - 1)]!;
   }
 
   /**
@@ -368,7 +387,7 @@ export class TokenStream<K extends string = string> {
     this.panicking = true;
     const { code = "syntax", span = this.span(), ...rest } = details;
     const diagnostic: Diagnostic = { severity: "error", code, message, span, ...rest };
-    const isConsequence = details.span === undefined && this.#behindError.has(this.#index);
+    const isConsequence = details.span === undefined && this.#behindError?.has(this.#index);
     if (isConsequence || this.#isRepeated(diagnostic)) this.#errorCount++;
     else this.report(diagnostic);
   }
@@ -699,7 +718,7 @@ export class TokenStream<K extends string = string> {
         kept.push(tokens.kinds[i]!, start, end);
         continue;
       }
-      this.#behindError.add(kept.length);
+      (this.#behindError ??= new Set()).add(kept.length);
       const span = start === end ? tokens.unclosed! : { start, end };
       const text = describeText(this.source.text.slice(span.start, span.end));
       const finding = start === end
@@ -709,6 +728,14 @@ export class TokenStream<K extends string = string> {
     }
     return kept;
   }
+}
+
+function namesOf<K extends string>(offer: K | (() => K[])): K[] {
+  return typeof offer === "string" ? [offer] : offer();
+}
+
+function quote(kind: string): string {
+  return `'${kind}'`;
 }
 
 const MAX_QUOTED_LENGTH = 40;

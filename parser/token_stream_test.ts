@@ -309,3 +309,15 @@ Deno.test("TokenStream names a line break, and quotes other tokens on one printa
     "unexpected end of the line",
   );
 });
+
+Deno.test("Streams that are alive together keep their own tokens", () => {
+  const digits = new Lexer([{ name: "digit", pattern: /\d/ }]);
+  const texts = Array.from({ length: 300 }, (_, at) => String(at).repeat(at % 50 === 0 ? 700 : 9));
+  const streams = texts.map((text) => new TokenStream(digits, text));
+
+  for (const [at, stream] of streams.entries()) {
+    let text = "";
+    while (!stream.atEnd) text += stream.text(stream.advance());
+    assertEquals([text, stream.text(stream.index + 1)], [texts[at], ""]);
+  }
+});
