@@ -1,6 +1,6 @@
 /**
  * The parsing toolkit: a JSON grammar that builds plain values, against the same grammar in chevrotain and in peggy, all
- * made once; and the lexers of the two that have one. The text is 490 KB of records with nested arrays.
+ * made once; and the lexers of the two that have one. The long text is 490 KB of records with nested arrays.
  */
 import "../_optional_variables.ts";
 import { createToken, EmbeddedActionsParser, Lexer as Chevrotain } from "npm:chevrotain@11.0.3";
@@ -176,13 +176,30 @@ const subjects: Record<string, (text: string) => unknown> = {
   chevrotain,
   peggy: (text) => peggyParser.parse(text),
 };
-const expected = JSON.stringify(JSON.parse(TEXT));
-for (const [name, parse] of Object.entries(subjects)) {
-  if (JSON.stringify(parse(TEXT)) !== expected) {
-    throw new Error(`Cannot use ${name}: a wrong result`);
+const SHORT_TEXTS = [
+  "42",
+  '{"id": 7, "tags": ["a", "b"]}',
+  "[1, 2, 3, 4, 5, 6, 7, 8]",
+  '{"on": true}',
+];
+const INPUTS = {
+  "a JSON grammar": [TEXT],
+  "short texts": SHORT_TEXTS,
+  "a record": [JSON.stringify(JSON.parse(TEXT)[1])],
+};
+
+for (const [title, texts] of Object.entries(INPUTS)) {
+  const expected = JSON.stringify(texts.map((text) => JSON.parse(text)));
+  for (const [name, parse] of Object.entries(subjects)) {
+    const fn = () => texts.map((text) => parse(text));
+    if (JSON.stringify(fn()) !== expected) throw new Error(`Cannot use ${name}: a wrong result`);
+    Deno.bench({
+      name,
+      group: `toolkit: ${title}`,
+      baseline: name === "groundwork",
+      fn: () => void fn(),
+    });
   }
-  const baseline = name === "groundwork";
-  Deno.bench({ name, group: "toolkit: a JSON grammar", baseline, fn: () => void parse(TEXT) });
 }
 
 Deno.bench({
