@@ -58,7 +58,8 @@ export const WITHHELD: unique symbol = Symbol("withheld");
 /** Unions side by side multiply the readings of a value. More than these are merged. */
 const MAX_READINGS = 64;
 
-const OBJECT_KEYWORDS = [
+/** The keywords that declare properties. */
+export const OBJECT_KEYWORDS: readonly string[] = [
   "properties",
   "patternProperties",
   "additionalProperties",
@@ -139,8 +140,8 @@ export class DeclaredProperties {
    * Returns the declared part of a value, or {@linkcode WITHHELD} if all of it is `writeOnly`. Only
    * the parts that lose something are copied.
    */
-  pick(value: unknown): unknown {
-    return this.#pick([readingOf([this.#reader.root])], value);
+  pick(value: unknown, schema: Subschema = this.#reader.root): unknown {
+    return this.#pick([readingOf([schema])], value);
   }
 
   #pick(given: Reading[], value: unknown): unknown {

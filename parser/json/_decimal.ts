@@ -89,3 +89,21 @@ export function decimalOf(value: Numeric): Decimal {
     Number(exponent) - fraction.length + all.length - end,
   );
 }
+
+/** A double tells apart all decimals of up to 15 digits. */
+const MAX_EXACT_DIGITS = 15;
+
+/** Returns the test of whether a double's decimal is a multiple of a factor, such as 0.01. */
+export function multipleTest(factor: number): (value: number) => boolean {
+  const exact = decimalOf(factor);
+  const places = Math.max(-exact.exponent, 0);
+  const scale = Number(`1e${places}`);
+  const limit = Number(`1e${MAX_EXACT_DIGITS}`);
+  const step = Math.round(factor * scale);
+  const isSmall = places <= MAX_EXACT_DIGITS && step < limit;
+  return (value) => {
+    const scaled = Math.round(value * scale);
+    const isExact = isSmall && Math.abs(scaled) < limit && scaled / scale === value;
+    return isExact ? scaled % step === 0 : decimalOf(value).isMultipleOf(exact);
+  };
+}

@@ -12,7 +12,12 @@ import {
 } from "../../_internal/declared_properties.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Assertions, type Strictness } from "./_schema_assertions.ts";
-import { JsonSchemaError, type Resource, type SchemaDocuments } from "./_schema_documents.ts";
+import {
+  JsonSchemaError,
+  type Resource,
+  type SchemaDocuments,
+  type Target,
+} from "./_schema_documents.ts";
 import type { Schema } from "./_schema_keywords.ts";
 import {
   type Finding,
@@ -22,7 +27,7 @@ import {
   problemsOfUnion,
   withoutValue,
 } from "./_schema_problems.ts";
-import { isObject, namesOf, show } from "./_schema_values.ts";
+import { hiddenNamesOf, isObject, namesOf, show } from "./_schema_values.ts";
 
 /** Options of an {@linkcode Evaluation}. */
 export interface EvaluationOptions extends Strictness {
@@ -35,7 +40,7 @@ export interface EvaluationOptions extends Strictness {
   readonly exact?: Evaluation;
 }
 
-const MAX_DEPTH = 1_000;
+export const MAX_DEPTH = 1_000;
 
 /** The limit of nested schemas was reached by following a value down, not by a circular schema. */
 export class DeepValueError extends JsonSchemaError {}
@@ -78,7 +83,7 @@ class Outcome {
 }
 
 /** The dynamic anchors of the resources that were entered, which is all that an outcome depends on. */
-class Scope {
+export class Scope {
   /** The outermost schema of each name. */
   readonly anchors: ReadonlyMap<string, Schema>;
   /** The outcomes of the targets of references, by schema and value. */
@@ -95,6 +100,11 @@ class Scope {
       const anchors = new Map([...resource.dynamicAnchors, ...this.anchors]);
       return anchors.size === this.anchors.size ? this : new Scope(anchors);
     });
+  }
+
+  /** The schema that a `$dynamicRef` to a target leads to. */
+  choose({ schema, resource, anchor }: Target): Schema {
+    return resource.dynamicAnchors.has(anchor) ? this.anchors.get(anchor) ?? schema : schema;
   }
 }
 
@@ -160,7 +170,7 @@ export class Evaluation {
       outcome.include(this.#applyOnce(target, value, place));
     }
     if (typeof keywords.$dynamicRef === "string") {
-      const target = this.#dynamicTarget(keywords.$dynamicRef, resource, place.scope);
+      const target = place.scope.choose(this.#documents.resolve(keywords.$dynamicRef, resource));
       outcome.include(this.#applyOnce(target, value, place));
     }
     if (resource.dialect.asserts) this.#assert(keywords, value, outcome);
@@ -180,11 +190,6 @@ export class Evaluation {
       throw new Failure("too-deep", `The schema applies more than ${depth} nested schemas`);
     }
     return { scope: scope.enter(resource), depth: depth + 1, depthInValue: depthInValue + 1 };
-  }
-
-  #dynamicTarget(reference: string, from: Resource, scope: Scope): Schema {
-    const { schema, resource, anchor } = this.#documents.resolve(reference, from);
-    return resource.dynamicAnchors.has(anchor) ? scope.anchors.get(anchor) ?? schema : schema;
   }
 
   #assert(keywords: Keywords, value: unknown, outcome: Outcome): void {
@@ -295,6 +300,13 @@ export class Evaluation {
       if (nameSchema !== undefined && !this.#apply(nameSchema, name, inside).isValid) {
         outcome.fail("propertyNames", () => `must not have a member called ${show(name)}`);
       }
+    }
+
+    // `required` counts a member that is not enumerable, so `properties` must check it.
+    const properties = keywords.properties as Record<string, Schema> | undefined;
+    for (const name of properties === undefined ? [] : hiddenNamesOf(members, names)) {
+      if (!Object.hasOwn(properties!, name)) continue;
+      outcome.includePart(name, this.#apply(properties![name]!, members[name], inside));
     }
 
     for (const [name, inner] of Object.entries(keywords.dependentSchemas ?? {})) {

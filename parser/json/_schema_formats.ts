@@ -8,7 +8,13 @@ const MINUTES_PER_DAY = 1_440;
 const MAX_HOSTNAME_LENGTH = 253;
 const IPV6_GROUPS = 8;
 
-const DATE = /^(?<year>\d{4})-(?<month>\d\d)-(?<day>\d\d)$/;
+const DATE = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])$/;
+const DAYS_IN_EVERY_MONTH = 28;
+/** Most valid values have these forms, which one pattern decides. */
+const USUAL_DATE_TIME =
+  /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?Z$/;
+const USUAL_EMAIL = /^[\w+-]+(?:\.[\w+-]+)*@[a-z\d]+(?:[.-][a-z\d]+)*$/i;
+const USUAL_URI = /^https?:\/\/[\w.-]+(?::\d+)?(?:[/?][\w.~!$&'()*+,;=:@/?-]*)?$/;
 const TIME =
   /^(?<clock>(?:[01]\d|2[0-3]):[0-5]\d):(?<second>[0-5]\d|60)(?:\.\d+)?(?:Z|(?<sign>[+-])(?<offset>(?:[01]\d|2[0-3]):[0-5]\d))$/i;
 
@@ -42,13 +48,14 @@ const TEMPLATE_VARIABLE = /^(?:\w|%[\da-f]{2})(?:\.?(?:\w|%[\da-f]{2}))*(?::[1-9
 const NOT_IN_TEMPLATE = /[\0- "<>\\^`{|}\x7f-\x9f]|%(?![\da-f]{2})/i;
 
 function isDate(text: string): boolean {
-  const parts = DATE.exec(text)?.groups;
-  if (parts === undefined) return false;
+  if (!DATE.test(text)) return false;
+  const day = Number(text.slice(8));
+  if (day <= DAYS_IN_EVERY_MONTH) return true;
 
-  // A day or a month that does not exist rolls over into another month.
+  // A day that does not exist rolls over into the next month.
   const date = new Date(0);
-  date.setUTCFullYear(Number(parts.year), Number(parts.month) - 1, Number(parts.day));
-  return date.getUTCMonth() === Number(parts.month) - 1;
+  date.setUTCFullYear(Number(text.slice(0, 4)), Number(text.slice(5, 7)) - 1, day);
+  return date.getUTCDate() === day;
 }
 
 function minutesOf(clock: string): number {
@@ -66,6 +73,7 @@ function isTime(text: string): boolean {
 }
 
 function isDateTime(text: string): boolean {
+  if (USUAL_DATE_TIME.test(text)) return true;
   return isDate(text.slice(0, 10)) && /[Tt]/.test(text.charAt(10)) && isTime(text.slice(11));
 }
 
@@ -90,6 +98,8 @@ function isHostname(text: string): boolean {
 
 /** RFC 5321, section 4.1.2. */
 function isEmail(text: string): boolean {
+  if (text.length <= MAX_LOCAL_PART_LENGTH && USUAL_EMAIL.test(text)) return true;
+
   const at = text.lastIndexOf("@");
   if (at < 0 || at > MAX_LOCAL_PART_LENGTH) return false;
 
@@ -106,6 +116,8 @@ function isEmail(text: string): boolean {
 
 /** RFC 3986, section 4.1. */
 function isUriReference(text: string): boolean {
+  if (USUAL_URI.test(text)) return true;
+
   const { scheme, authority = "", path, query, fragment } = URI_PARTS.exec(text)!.groups!;
   if (scheme !== undefined && !SCHEME.test(scheme)) return false;
 
@@ -177,6 +189,8 @@ export const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
 ]);
 
 function isSignedInteger(value: Numeric, bits: bigint): boolean {
+  if (typeof value === "number" && (value | 0) === value) return true;
+
   const number = decimalOf(value);
   const limit = 2n ** (bits - 1n);
   return number.isInteger && number.compare(decimalOf(-limit)) >= 0 &&

@@ -33,22 +33,27 @@ export function typedOutput(
 /**
  * Adds the defaults to a valid value, and removes its undeclared properties. Either step can change
  * which schemas apply, so both are repeated until the value stays the same or becomes invalid.
+ *
+ * @param schema A subschema without defaults, if the value is only a part.
  */
 export function strictOutput(
   documents: SchemaDocuments,
   evaluation: Evaluation,
   valid: unknown,
+  schema: Schema = documents.root,
 ): SchemaOutput {
   const declared = new DeclaredProperties(documents, chooserOf(evaluation));
   let value = valid;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     // Defaults come first, since the branch that they select may declare a property that was sent.
-    const filled = withDefaults(documents, evaluation, value, true);
+    const filled = schema === documents.root
+      ? withDefaults(documents, evaluation, value, true)
+      : value;
     // That branch has not seen the value yet. This throws if it would follow it too far down.
-    evaluation.problemsOf(documents.root, filled);
+    evaluation.problemsOf(schema, filled);
 
-    const picked = declared.pick(filled);
-    const problems = evaluation.problemsOf(documents.root, picked);
+    const picked = declared.pick(filled, schema);
+    const problems = evaluation.problemsOf(schema, picked);
     if (problems.length > 0 || Object.is(picked, value)) return { value: picked, problems };
     value = picked;
   }

@@ -44,6 +44,14 @@ export function namesOf(object: Members): string[] {
   return Object.keys(object).filter((name) => object[name] !== undefined);
 }
 
+/** The names of an object's members that are not enumerable, given the names of the others. */
+export function hiddenNamesOf(object: Members, listed: readonly string[]): string[] {
+  const names = Object.getOwnPropertyNames(object);
+  if (names.length === listed.length) return [];
+  const isHidden = (name: string) => !Object.prototype.propertyIsEnumerable.call(object, name);
+  return names.filter((name) => isHidden(name) && object[name] !== undefined);
+}
+
 /** A value in a message, shortened. */
 export function show(value: unknown): string {
   if (isNumeric(value)) return String(value);

@@ -4,6 +4,7 @@ import { isPlainObject } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { POLICY } from "../internal.ts";
 import { isNumeric } from "./_decimal.ts";
+import type { Strictness } from "./_schema_assertions.ts";
 import {
   audit,
   findIgnored,
@@ -27,7 +28,8 @@ import { issuesOf, type SchemaIssue } from "./_schema_problems.ts";
 import type { StrictInstance } from "./_schema_types.ts";
 import { show } from "./_schema_values.ts";
 import { compileChecker } from "./compiled/checker.ts";
-import { whenHot } from "./compiled/when_hot.ts";
+import { compileValidator } from "./compiled/validator.ts";
+import { WhenHot } from "./compiled/when_hot.ts";
 import { compileWriter } from "./compiled/writer.ts";
 import { tokensOf } from "./_pointer_text.ts";
 
@@ -172,8 +174,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
   readonly #checksFormats: boolean;
   /** The schema in the keywords of draft 2020-12, once it has been asked for. */
   #upgraded: Schema | undefined;
-  /** Gives the output of most values that satisfy a strict schema, and `undefined` for the rest. */
-  #quickOutputOf: ((value: unknown) => unknown) | undefined;
+  readonly #validator = new WhenHot(() => compileValidator(this.#documents, this.#strictness));
+  /** Gives the output of most valid values, if the schema can change a value. */
+  #checker: WhenHot<unknown> | undefined;
   #standard: StandardSchema<Value, Output>["~standard"] | undefined;
 
   /**
@@ -224,6 +227,9 @@ export class JsonSchema<Value = unknown, Output = Value> {
         (keyword, inner) => ignored(keyword, inner) ?? findUncheckedFormat(keyword, inner),
       ),
     );
+    if (typed.#documents.usesDefaults) {
+      typed.#checker = new WhenHot(() => compileChecker(typed.#documents, typed.#strictness));
+    }
     return typed;
   }
 
@@ -266,7 +272,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
       const isBroken = keyword === "default" && !evaluation.satisfies(inner, inner.default);
       return isBroken ? "breaks its own schema" : undefined;
     }));
-    strict.#quickOutputOf = whenHot(() => compileChecker(strict.#documents));
+    strict.#checker = new WhenHot(() => compileChecker(strict.#documents, strict.#strictness));
     return strict;
   }
 
@@ -324,7 +330,10 @@ export class JsonSchema<Value = unknown, Output = Value> {
   "~writer"(
     stringify: (value: unknown) => string | undefined,
   ): (value: unknown) => string | undefined {
-    return whenHot(() => this["~strict"] ? compileWriter(this.#documents, stringify) : undefined);
+    const writer = new WhenHot(() =>
+      this["~strict"] ? compileWriter(this.#documents, stringify) : undefined
+    );
+    return (value) => writer.decide(value);
   }
 
   /** The schema as a Standard Schema, which `validate()` of `web` and the services of `rpc` take. */
@@ -338,7 +347,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
       return typeof root === "object" ? root : root ? {} : { not: {} };
     };
     const validate = (input: unknown) => {
-      const quick = this.#quickOutputOf?.(input);
+      const quick = this.#quickOutputOf(input);
       if (quick !== undefined) return { value: quick as Output };
 
       const { value, problems } = this.#outputOf(input);
@@ -365,8 +374,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * ```
    */
   isValid(value: unknown): boolean {
-    if (this.#quickOutputOf?.(value) !== undefined) return true;
-    return this.#newEvaluation().satisfies(this.#documents.root, value);
+    return this.#validator.decide(value) ??
+      this.#newEvaluation().satisfies(this.#documents.root, value);
   }
 
   /**
@@ -384,7 +393,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * ```
    */
   validate(value: unknown): SchemaIssue[] {
-    if (this.#quickOutputOf?.(value) !== undefined) return [];
+    if (this.#validator.decide(value)) return [];
     return issuesOf(this.#newEvaluation().problemsOf(this.#documents.root, value));
   }
 
@@ -406,12 +415,18 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * @throws {JsonSchemaError} For a reference that cannot be resolved or is circular.
    */
   parse(value: unknown): Output {
-    const quick = this.#quickOutputOf?.(value);
+    const quick = this.#quickOutputOf(value);
     if (quick !== undefined) return quick as Output;
 
     const output = this.#outputOf(value);
     if (output.problems.length > 0) throw new SchemaValidationError(issuesOf(output.problems));
     return output.value as Output;
+  }
+
+  /** Gives the output of most valid values, and `undefined` for the rest. */
+  #quickOutputOf(value: unknown): unknown {
+    if (this.#checker !== undefined) return this.#checker.decide(value);
+    return this.#validator.decide(value) ? value : undefined;
   }
 
   #outputOf(value: unknown): SchemaOutput {
@@ -427,9 +442,12 @@ export class JsonSchema<Value = unknown, Output = Value> {
     }
   }
 
+  get #strictness(): Strictness {
+    return { checksFormats: this.#checksFormats, isStrict: this["~strict"] };
+  }
+
   #newEvaluation(options?: Partial<EvaluationOptions>): Evaluation {
-    const strictness = { checksFormats: this.#checksFormats, isStrict: this["~strict"] };
-    return new Evaluation(this.#documents, { ...strictness, ...options });
+    return new Evaluation(this.#documents, { ...this.#strictness, ...options });
   }
 }
 

@@ -2,6 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { SUITES } from "../../_internal/testing/suites.ts";
 import { FORMATS } from "./_schema_formats.ts";
+import { compilingAt } from "./_test_both_ways.ts";
 import { parse } from "./parse.ts";
 import { JsonSchema } from "./schema.ts";
 
@@ -32,10 +33,13 @@ const DRAFT_FOLDER = /\/remotes\/(?:draft[\d-]+|v1)\//;
 const ignore = filesIn(`${ROOT}/tests`).length === 0;
 const note = ignore ? " (ignored: the suite json/schema is absent)" : "";
 
-for (const { draft, folder, leastCases } of DRAFTS) {
+const WAYS = [{ way: "interpreted", calls: Infinity }, { way: "compiled", calls: 1 }];
+const RUNS = DRAFTS.flatMap((draft) => WAYS.map((way) => ({ ...draft, ...way })));
+
+for (const { draft, folder, leastCases, way, calls } of RUNS) {
   Deno.test({
     name:
-      `\`JsonSchema\` passes all required cases of the JSON Schema suite, draft ${draft}${note}`,
+      `\`JsonSchema\` passes all required cases of the JSON Schema suite, draft ${draft}, ${way}${note}`,
     ignore,
     fn() {
       const read = (file: string) => JSON.parse(Deno.readTextFileSync(file));
@@ -56,7 +60,10 @@ for (const { draft, folder, leastCases } of DRAFTS) {
             count++;
             const name = `${file.split("/").at(-1)}: ${description}: ${test.description}`;
             try {
-              const compiled = new JsonSchema(schema, { documents, draft });
+              const compiled = compilingAt(
+                calls,
+                () => new JsonSchema(schema, { documents, draft }),
+              );
               const issues = compiled.validate(test.data);
               const exact = parse(JSON.stringify(test.data), { numbers: "source" });
               if (

@@ -1,11 +1,12 @@
 import { assertEquals } from "@std/assert";
+import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema } from "./mod.ts";
 
 const PAGE = { type: "object", properties: { size: { type: "integer", default: 20 } } } as const;
 
 const check = (schema: JsonSchema, value: unknown) => schema["~standard"].validate(value);
 
-Deno.test("`JsonSchema.typed()` adds defaults to a copy of the value", () => {
+testBothWays("`JsonSchema.typed()` adds defaults to a copy of the value", () => {
   const filled = { size: 20 };
   const cases: [schema: object, input: unknown, output: unknown][] = [
     [PAGE, {}, filled],
@@ -26,12 +27,12 @@ Deno.test("`JsonSchema.typed()` adds defaults to a copy of the value", () => {
   }
 });
 
-Deno.test("Values do not share a default", () => {
+testBothWays("Values do not share a default", () => {
   const schema = JsonSchema.typed({ properties: { tags: { default: [] } } });
   (check(schema, {}) as { value: { tags: string[] } }).value.tags.push("changed");
   assertEquals(check(schema, {}), { value: { tags: [] } });
 });
 
-Deno.test("`new JsonSchema()` treats a default as an annotation", () => {
+testBothWays("`new JsonSchema()` treats a default as an annotation", () => {
   assertEquals(check(new JsonSchema(PAGE), {}), { value: {} });
 });

@@ -7,6 +7,7 @@ import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Applicable, pathsOf } from "./_test_applicable.ts";
+import { compilingAt } from "./_test_both_ways.ts";
 import {
   AJV_OPTIONS,
   DRAWN_KEYWORDS,
@@ -46,7 +47,8 @@ function runCases(check) {
   const seen = {};
   for (const seed of drawSeeds(CASES)) {
     const see = (name) => seen[name] = (seen[name] ?? 0) + 1;
-    check(new Random(seed), `seed ${seed}`, see);
+    compilingAt(Infinity, () => check(new Random(seed), `seed ${seed}`, see));
+    compilingAt(1, () => check(new Random(seed), `seed ${seed}, compiled`, () => {}));
   }
   return seen;
 }

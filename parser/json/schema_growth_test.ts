@@ -11,11 +11,12 @@ import {
   nestedFilter,
   withReadLimit,
 } from "./_test_schemas.ts";
+import { compilingAt, testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema, JsonSchemaError, SchemaValidationError } from "./mod.ts";
 
 const CASES = 20;
 
-Deno.test("A recursive union reads each level equally often, at any depth", () => {
+testBothWays("A recursive union reads each level equally often, at any depth", () => {
   const unions = [FILTER, { oneOf: FILTER.anyOf }];
   for (
     const schema of unions.flatMap((source) => [new JsonSchema(source), JsonSchema.strict(source)])
@@ -28,7 +29,7 @@ Deno.test("A recursive union reads each level equally often, at any depth", () =
   }
 });
 
-Deno.test("`uniqueItems` and `enum` read each item a few times", () => {
+testBothWays("`uniqueItems` and `enum` read each item a few times", () => {
   const items = Array.from({ length: 2_000 }, (_, id) => ({ id, tags: [id] }));
   const unique = new JsonSchema({ uniqueItems: true });
   assertEquals(unique.isValid(withReadLimit(items, 10)), true);
@@ -46,7 +47,7 @@ Deno.test("`uniqueItems` and `enum` read each item a few times", () => {
   assertEquals(atEachLevel.isValid(withReadLimit(nested, 10)), true);
 });
 
-Deno.test("A value that is too deep is invalid, and a circular schema is an error", () => {
+testBothWays("A value that is too deep is invalid, and a circular schema is an error", () => {
   for (const levels of [340, 100_000]) {
     const parse = () => JsonSchema.strict(FILTER).parse(nestedFilter(levels));
     assertThrows(parse, SchemaValidationError, "it is nested too deeply");
@@ -70,8 +71,12 @@ Deno.test("No drawn schema reads a part more often because the part is deep (see
 
     // The limit depends on the schema alone: a few reads for each of its objects.
     const limit = 4 * JSON.stringify(source).split("{").length;
-    const limited = withReadLimit(value, limit, `seed ${seed}`);
-    if (JsonSchema.strict(source)["~standard"].validate(limited).issues === undefined) parsed++;
+    for (const calls of [Infinity, 1]) {
+      const schema = compilingAt(calls, () => JsonSchema.strict(source));
+      const limited = () => withReadLimit(value, limit, `seed ${seed}`);
+      schema.isValid(limited());
+      if (schema["~standard"].validate(limited()).issues === undefined) parsed++;
+    }
   }
-  if (IS_SHORT_FORM) assert(parsed > CASES / 4, `${parsed} values were valid`);
+  if (IS_SHORT_FORM) assert(parsed > CASES / 2, `${parsed} values were valid`);
 });

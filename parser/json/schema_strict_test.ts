@@ -1,4 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
+import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema, JsonSchemaError, SchemaValidationError } from "./mod.ts";
 
 const STRING = { type: "string" };
@@ -8,7 +9,7 @@ const B = { type: "object", properties: { b: STRING }, required: ["b"] };
 const check = (schema: object, value: unknown): unknown =>
   JsonSchema.strict(schema)["~standard"].validate(value);
 
-Deno.test("`JsonSchema.strict()` refuses a check that would be off", () => {
+testBothWays("`JsonSchema.strict()` refuses a check that would be off", () => {
   const cases: [schema: object, message: string][] = [
     [{ type: "string", minlength: 8 }, '"/minlength" is not a keyword'],
     [{ requird: ["a"] }, '"/requird" is not a keyword'],
@@ -36,17 +37,20 @@ Deno.test("`JsonSchema.strict()` refuses a check that would be off", () => {
   }
 });
 
-Deno.test("`JsonSchema.strict()` allows annotations, `x-` keywords and any property name", () => {
-  const annotated = {
-    ...{ title: "T", description: "D", deprecated: true, readOnly: true, writeOnly: false },
-    ...{ $comment: "C", examples: [{ typo: 1 }], example: { typo: 1 }, "x-order": { typo: 1 } },
-    ...{ contentMediaType: "text/plain", contentEncoding: "base64", default: "" },
-  };
-  const value = { minlength: "a" };
-  assertEquals(check({ properties: { minlength: annotated } }, value), { value });
-});
+testBothWays(
+  "`JsonSchema.strict()` allows annotations, `x-` keywords and any property name",
+  () => {
+    const annotated = {
+      ...{ title: "T", description: "D", deprecated: true, readOnly: true, writeOnly: false },
+      ...{ $comment: "C", examples: [{ typo: 1 }], example: { typo: 1 }, "x-order": { typo: 1 } },
+      ...{ contentMediaType: "text/plain", contentEncoding: "base64", default: "" },
+    };
+    const value = { minlength: "a" };
+    assertEquals(check({ properties: { minlength: annotated } }, value), { value });
+  },
+);
 
-Deno.test("`JsonSchema.strict()` keeps exactly the declared properties", () => {
+testBothWays("`JsonSchema.strict()` keeps exactly the declared properties", () => {
   const all = { a: "a", b: "b", admin: true };
   const [a, b, ab] = [{ a: "a" }, { b: "b" }, { a: "a", b: "b" }];
   const cases: [schema: object, input: unknown, output: unknown][] = [
@@ -80,22 +84,25 @@ Deno.test("`JsonSchema.strict()` keeps exactly the declared properties", () => {
   }
 });
 
-Deno.test("`JsonSchema.strict()` does not count undeclared properties towards a constraint", () => {
-  assertEquals(check({ properties: { a: STRING }, minProperties: 1 }, { admin: true }), {
-    issues: [{ path: [], message: "must have at least 1 members, and has 0" }],
-  });
-  assertEquals(check({ items: A, uniqueItems: true }, [{ a: "a" }, { a: "a", b: 1 }]), {
-    issues: [{ path: [], message: "must have no item twice" }],
-  });
-  assertEquals(check({ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }), {
-    issues: [{ path: [], message: "must fit one alternative only, and fits 2" }],
-  });
-  assertEquals(check({ ...A, not: { properties: { admin: STRING } } }, { a: "a", admin: true }), {
-    issues: [{ path: [], message: "must not fit the schema under `not`" }],
-  });
-});
+testBothWays(
+  "`JsonSchema.strict()` does not count undeclared properties towards a constraint",
+  () => {
+    assertEquals(check({ properties: { a: STRING }, minProperties: 1 }, { admin: true }), {
+      issues: [{ path: [], message: "must have at least 1 members, and has 0" }],
+    });
+    assertEquals(check({ items: A, uniqueItems: true }, [{ a: "a" }, { a: "a", b: 1 }]), {
+      issues: [{ path: [], message: "must have no item twice" }],
+    });
+    assertEquals(check({ oneOf: [A, { properties: { b: STRING } }] }, { a: "a", b: 1 }), {
+      issues: [{ path: [], message: "must fit one alternative only, and fits 2" }],
+    });
+    assertEquals(check({ ...A, not: { properties: { admin: STRING } } }, { a: "a", admin: true }), {
+      issues: [{ path: [], message: "must not fit the schema under `not`" }],
+    });
+  },
+);
 
-Deno.test("`JsonSchema.strict()` reports a missing property at its own path", () => {
+testBothWays("`JsonSchema.strict()` reports a missing property at its own path", () => {
   const issues = [{ path: ["user", "a"], message: "is required" }];
   for (const user of [A, { anyOf: [{ type: "null" }, A] }]) {
     assertEquals(check({ properties: { user } }, { user: {} }), { issues });
@@ -105,7 +112,7 @@ Deno.test("`JsonSchema.strict()` reports a missing property at its own path", ()
   });
 });
 
-Deno.test("`JsonSchema.strict()` checks formats", () => {
+testBothWays("`JsonSchema.strict()` checks formats", () => {
   const cases: [format: string, valid: string, invalid: string][] = [
     ["date-time", "2024-02-29T23:59:60Z", "2024-02-29T10:00:00"],
     ["date", "2000-02-29", "1900-02-29"],
@@ -131,20 +138,23 @@ Deno.test("`JsonSchema.strict()` checks formats", () => {
   }
 });
 
-Deno.test("`JsonSchema.typed()` checks a keyword or refuses it, and keeps undeclared properties", () => {
-  const typed = (to: object) => JsonSchema.typed({ properties: { to } });
-  const value = { to: "ada@example.com", admin: true };
-  assertEquals(typed({ format: "email" }).parse(value), value);
-  assertEquals(typed({ format: "email" }).isValid({ to: "no" }), false);
-  assertEquals(typed(JsonSchema.typed({ type: "number" })).isValid(value), false);
+testBothWays(
+  "`JsonSchema.typed()` checks a keyword or refuses it, and keeps undeclared properties",
+  () => {
+    const typed = (to: object) => JsonSchema.typed({ properties: { to } });
+    const value = { to: "ada@example.com", admin: true };
+    assertEquals(typed({ format: "email" }).parse(value), value);
+    assertEquals(typed({ format: "email" }).isValid({ to: "no" }), false);
+    assertEquals(typed(JsonSchema.typed({ type: "number" })).isValid(value), false);
 
-  const unchecked = [{ minLenght: 1 }, { format: "emial" }, { format: "binary" }, {
-    dependencies: {},
-  }];
-  for (const to of unchecked) assertThrows(() => typed(to), Error, Object.keys(to)[0]);
-});
+    const unchecked = [{ minLenght: 1 }, { format: "emial" }, { format: "binary" }, {
+      dependencies: {},
+    }];
+    for (const to of unchecked) assertThrows(() => typed(to), Error, Object.keys(to)[0]);
+  },
+);
 
-Deno.test("`new JsonSchema()` checks `dependencies`, and that a number is finite", () => {
+testBothWays("`new JsonSchema()` checks `dependencies`, and that a number is finite", () => {
   const card = new JsonSchema({
     dependencies: { card: ["cvc"], gift: { required: ["to"] } },
     dependentRequired: { card: ["name"] },
@@ -164,7 +174,7 @@ Deno.test("`new JsonSchema()` checks `dependencies`, and that a number is finite
   assertEquals([1.5, NaN, Infinity].map((value) => number.isValid(value)), [true, false, false]);
 });
 
-Deno.test("`JsonSchema.strict()` takes another schema as a part, and no other instance", () => {
+testBothWays("`JsonSchema.strict()` takes another schema as a part, and no other instance", () => {
   const user = JsonSchema.strict({ type: "object", properties: { id: { type: "integer" } } });
   const { validate } = JsonSchema.strict({ type: "array", items: user })["~standard"];
   assertEquals(validate([{ id: 1, admin: true }]), { value: [{ id: 1 }] });
@@ -175,7 +185,7 @@ Deno.test("`JsonSchema.strict()` takes another schema as a part, and no other in
   assertThrows(() => JsonSchema.strict({ items: new Map() }), Error, "not a plain object");
 });
 
-Deno.test("`JsonSchema.strict()` refuses numbers that have lost their digits", () => {
+testBothWays("`JsonSchema.strict()` refuses numbers that have lost their digits", () => {
   const isValid = (type: string, text: string) =>
     JsonSchema.strict({ type }).isValid(JSON.parse(text));
   assertEquals(
@@ -185,7 +195,7 @@ Deno.test("`JsonSchema.strict()` refuses numbers that have lost their digits", (
   assertThrows(() => JsonSchema.strict({ type: "string", maxLength: NaN }), Error, "maxLength");
 });
 
-Deno.test("`JsonSchema.strict()` keeps what a matching alternative leaves open", () => {
+testBothWays("`JsonSchema.strict()` keeps what a matching alternative leaves open", () => {
   const open = { type: "object" };
   const ping = { type: "object", properties: { type: { const: "ping" } } };
   const all = { a: "a", b: "b", admin: true };
@@ -206,7 +216,7 @@ Deno.test("`JsonSchema.strict()` keeps what a matching alternative leaves open",
   }
 });
 
-Deno.test("A typed or strict schema checks a value again with its defaults", () => {
+testBothWays("A typed or strict schema checks a value again with its defaults", () => {
   const payment = {
     type: "object",
     properties: { kind: { enum: ["card", "cash"], default: "card" } },
@@ -229,7 +239,7 @@ Deno.test("A typed or strict schema checks a value again with its defaults", () 
   );
 });
 
-Deno.test("`JsonSchema.strict()` leaves out a default that would contain itself", () => {
+testBothWays("`JsonSchema.strict()` leaves out a default that would contain itself", () => {
   const size = { default: 1 };
   const schemas = [
     { properties: { size, next: { $ref: "#", default: {} } } },
@@ -241,14 +251,14 @@ Deno.test("`JsonSchema.strict()` leaves out a default that would contain itself"
   for (const schema of schemas) assertEquals(check(schema, {}), { value: { size: 1 } });
 });
 
-Deno.test("`JsonSchema.strict()` takes a member that is `undefined` as absent", () => {
+testBothWays("`JsonSchema.strict()` takes a member that is `undefined` as absent", () => {
   assertEquals(check({ properties: { a: STRING } }, { a: undefined }), { value: { a: undefined } });
   assertEquals(check({ required: ["a"] }, { a: undefined }), {
     issues: [{ path: ["a"], message: "is required" }],
   });
 });
 
-Deno.test("`JsonSchema.strict()` explains a union by the alternative that was meant", () => {
+testBothWays("`JsonSchema.strict()` explains a union by the alternative that was meant", () => {
   const tagged = (k: string, ...required: string[]) => ({
     properties: { k: { const: k } },
     required: ["k", ...required],
@@ -270,7 +280,7 @@ Deno.test("`JsonSchema.strict()` explains a union by the alternative that was me
   }
 });
 
-Deno.test("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
+testBothWays("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
   const cases: [type: string, format: string, valid: unknown, invalid: unknown][] = [
     ["integer", "int32", -(2 ** 31), 2 ** 31],
     ["integer", "int64", 2n ** 63n - 1n, 2n ** 63n],
@@ -285,7 +295,7 @@ Deno.test("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
   assertThrows(() => JsonSchema.strict({ ...STRING, format: "int32" }), Error, 'type "number"');
 });
 
-Deno.test("`JsonSchema.strict()` reads draft-07, and refuses what that draft ignores", () => {
+testBothWays("`JsonSchema.strict()` reads draft-07, and refuses what that draft ignores", () => {
   const $schema = "http://json-schema.org/draft-07/schema#";
   const pair = JsonSchema.strict({
     $schema,
@@ -310,7 +320,7 @@ Deno.test("`JsonSchema.strict()` reads draft-07, and refuses what that draft ign
   }
 });
 
-Deno.test("`JsonSchema.parse()` returns the typed value, or throws all issues", () => {
+testBothWays("`JsonSchema.parse()` returns the typed value, or throws all issues", () => {
   const schema = JsonSchema.strict({
     type: "object",
     properties: { host: { type: "string" }, port: { type: "integer", default: 80 } },
@@ -327,7 +337,7 @@ Deno.test("`JsonSchema.parse()` returns the typed value, or throws all issues", 
   ]]);
 });
 
-Deno.test("`JsonSchema.strict()` fills in the defaults under conditions and in a record", () => {
+testBothWays("`JsonSchema.strict()` fills in the defaults under conditions and in a record", () => {
   const port = (value: number) => ({ properties: { port: { type: "integer", default: value } } });
   const Server = JsonSchema.strict({
     type: "object",
@@ -343,7 +353,7 @@ Deno.test("`JsonSchema.strict()` fills in the defaults under conditions and in a
   });
 });
 
-Deno.test("an issue does not quote a `writeOnly` value", () => {
+testBothWays("an issue does not quote a `writeOnly` value", () => {
   const pin = { type: "string", pattern: "^[0-9]+$" };
   const schema = new JsonSchema({
     properties: { pin: { ...pin, writeOnly: true }, keys: { items: pin, writeOnly: true } },
@@ -354,7 +364,7 @@ Deno.test("an issue does not quote a `writeOnly` value", () => {
   ]);
 });
 
-Deno.test("an instance of a class with a getter is an object", () => {
+testBothWays("an instance of a class with a getter is an object", () => {
   class User {
     name = "Ada";
     get initial() {
@@ -364,7 +374,7 @@ Deno.test("an instance of a class with a getter is an object", () => {
   assertEquals(new JsonSchema({ type: "object", required: ["name"] }).isValid(new User()), true);
 });
 
-Deno.test("`JsonSchema.strict()` leaves an object open that only a condition looks into", () => {
+testBothWays("`JsonSchema.strict()` leaves an object open that only a condition looks into", () => {
   const schema = {
     properties: { meta: { type: "object" } },
     if: { properties: { meta: { properties: { kind: { const: "a" } } } } },

@@ -1,8 +1,9 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { parse } from "./parse.ts";
+import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema, JsonSchemaError } from "./schema.ts";
 
-Deno.test("`JsonSchema.validate()` names the place, the keyword and the value", () => {
+testBothWays("`JsonSchema.validate()` names the place, the keyword and the value", () => {
   const schema = new JsonSchema({
     type: "object",
     required: ["name"],
@@ -36,30 +37,33 @@ Deno.test("`JsonSchema.validate()` names the place, the keyword and the value", 
   ]);
 });
 
-Deno.test("`JsonSchema()` refuses schemas that are wrong, of another draft, or lead nowhere", () => {
-  const cases: [unknown, string, string][] = [
-    [{ type: "strng" }, "invalid", '"/type"'],
-    [{ minLength: -1 }, "invalid", "at least 0"],
-    [{ properties: { a: 5 } }, "invalid", '"/properties/a"'],
-    [[], "invalid", "an object"],
-    [{ $schema: "http://json-schema.org/draft-04/schema#" }, "dialect", "2020-12 and 07"],
-  ];
-  for (const [schema, code, message] of cases) {
-    const error = assertThrows(() => new JsonSchema(schema), JsonSchemaError, message);
-    assertEquals(error.code, code);
-  }
-  const away = new JsonSchema({ $ref: "https://example.com/a.json" });
-  assertThrows(() => away.isValid(1), JsonSchemaError, "nothing is fetched");
-  assertThrows(
-    () => new JsonSchema({ $ref: "#/$defs/x" }).isValid(1),
-    JsonSchemaError,
-    "no schema",
-  );
-  assertThrows(() => new JsonSchema({ $ref: "#" }).isValid(1), JsonSchemaError, "more than 1000");
-  assertThrows(() => new JsonSchema({ pattern: "(" }).isValid("a"), JsonSchemaError, "pattern");
-});
+testBothWays(
+  "`JsonSchema()` refuses schemas that are wrong, of another draft, or lead nowhere",
+  () => {
+    const cases: [unknown, string, string][] = [
+      [{ type: "strng" }, "invalid", '"/type"'],
+      [{ minLength: -1 }, "invalid", "at least 0"],
+      [{ properties: { a: 5 } }, "invalid", '"/properties/a"'],
+      [[], "invalid", "an object"],
+      [{ $schema: "http://json-schema.org/draft-04/schema#" }, "dialect", "2020-12 and 07"],
+    ];
+    for (const [schema, code, message] of cases) {
+      const error = assertThrows(() => new JsonSchema(schema), JsonSchemaError, message);
+      assertEquals(error.code, code);
+    }
+    const away = new JsonSchema({ $ref: "https://example.com/a.json" });
+    assertThrows(() => away.isValid(1), JsonSchemaError, "nothing is fetched");
+    assertThrows(
+      () => new JsonSchema({ $ref: "#/$defs/x" }).isValid(1),
+      JsonSchemaError,
+      "no schema",
+    );
+    assertThrows(() => new JsonSchema({ $ref: "#" }).isValid(1), JsonSchemaError, "more than 1000");
+    assertThrows(() => new JsonSchema({ pattern: "(" }).isValid("a"), JsonSchemaError, "pattern");
+  },
+);
 
-Deno.test("`JsonSchema` follows values down, and numbers of any size", () => {
+testBothWays("`JsonSchema` follows values down, and numbers of any size", () => {
   const list = new JsonSchema({ type: "array", items: { $ref: "#" } });
   const deep = (levels: number) => JSON.parse("[".repeat(levels) + "]".repeat(levels));
   assertEquals(list.isValid(deep(400)), true);
@@ -76,7 +80,7 @@ Deno.test("`JsonSchema` follows values down, and numbers of any size", () => {
   assertEquals(new JsonSchema({ uniqueItems: true }).isValid(items), true);
 });
 
-Deno.test("`JsonSchema()` checks each schema that a reference leads to", () => {
+testBothWays("`JsonSchema()` checks each schema that a reference leads to", () => {
   const wrong = { items: [{ type: "string" }] };
   const uri = "https://example.com/a.json";
   const makers = [
@@ -94,7 +98,7 @@ Deno.test("`JsonSchema()` checks each schema that a reference leads to", () => {
   assertEquals(unused.isValid([1]), true);
 });
 
-Deno.test("`JsonSchema` refuses an object whose data it cannot see", () => {
+testBothWays("`JsonSchema` refuses an object whose data it cannot see", () => {
   class Hidden {
     get k() {
       return "x";
@@ -124,7 +128,7 @@ Deno.test("`JsonSchema` refuses an object whose data it cannot see", () => {
   assertEquals(new JsonSchema(counts).isValid(new File([], "a")), false);
 });
 
-Deno.test("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`", () => {
+testBothWays("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`", () => {
   const $schema = "http://json-schema.org/draft-07/schema#";
   const source = {
     properties: {
@@ -153,7 +157,7 @@ Deno.test("`JsonSchema` reads draft-07 by `$schema` or by the option `draft`", (
   assertEquals(new JsonSchema({ $schema, pattern: "^\\_$" }).isValid("_"), true);
 });
 
-Deno.test("`JsonSchema` checks the formats that it knows under `checkFormats`", () => {
+testBothWays("`JsonSchema` checks the formats that it knows under `checkFormats`", () => {
   const isValid = (format: string, checkFormats = false) =>
     new JsonSchema({ format }, checkFormats ? { checkFormats } : {}).isValid("no");
   assertEquals([isValid("email"), isValid("email", true), isValid("color", true)], [
@@ -161,4 +165,10 @@ Deno.test("`JsonSchema` checks the formats that it knows under `checkFormats`", 
     false,
     true,
   ]);
+});
+
+testBothWays("`JsonSchema` checks a declared property that is not enumerable", () => {
+  const schema = new JsonSchema({ properties: { id: { type: "integer" } }, required: ["id"] });
+  const hiding = (value) => Object.defineProperty({}, "id", { value });
+  assertEquals([schema.isValid(hiding(1)), schema.isValid(hiding("1"))], [true, false]);
 });

@@ -13,7 +13,14 @@ import { validate } from "./validate.ts";
 function routeOf(schema) {
   let body;
   let logged;
-  const handler = validate({ responses: { 200: schema } }, (c) => c.json(body));
+  let handler;
+  try {
+    handler = validate({ responses: { 200: schema } }, (c) => c.json(body));
+  } catch (error) {
+    // A drawn schema may name a property only in a condition, which no response's schema may do.
+    if (/only in an "if"/.test(error.message)) return undefined;
+    throw error;
+  }
   const app = new App({ logError: (error) => logged = error.message }).get("/", handler);
   return async (value) => {
     body = value;
@@ -30,6 +37,7 @@ Deno.test("A strict route sends the same before and after its schema is compiled
     const judge = schema["~judge"].bind(schema);
     schema["~judge"] = () => (reads++, judge());
     const send = routeOf(schema);
+    if (send === undefined) continue;
 
     const expected = [];
     for (const value of values) expected.push(await send(value));

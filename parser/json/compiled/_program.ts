@@ -1,14 +1,17 @@
 /**
- * What the generated checker and writer of a strict schema share. Each subschema becomes a function of
- * `value` and `depth`. It handles only what is plain and valid, and returns `undefined` for the rest,
- * which the evaluation then decides.
+ * What the generated validator, checker and writer of a schema share. Each subschema becomes a function
+ * of `value` and `depth`. Those of the checker and the writer handle only what is valid, and return
+ * `undefined` for the rest, which the evaluation then decides.
  *
  * @module
  */
 import type { Keywords } from "../../../_internal/declared_properties.ts";
 import { tryCompileFunction } from "../../../_internal/generated_code.ts";
+import { getOrInsert } from "../../../_internal/get_or_insert.ts";
+import type { Strictness } from "../_schema_assertions.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
-import type { Schema } from "../_schema_keywords.ts";
+import { type Schema, subschemasOf } from "../_schema_keywords.ts";
+import { MAX_COMPILED_DEPTH, Run } from "./_run.ts";
 
 /** A generated function. */
 export type Compiled<Result> = (value: unknown) => Result | undefined;
@@ -20,13 +23,11 @@ export type Form =
   | { readonly kind: "reference"; readonly target: Schema }
   | { readonly kind: "union"; readonly keywords: Keywords; readonly branches: readonly Schema[] };
 
-/** Well below the evaluation's limit, which thus still decides about deep values. */
-const MAX_DEPTH = 200;
 /** A name is found by comparing it with each. */
 const MAX_PROPERTIES = 200;
 
 /** The first statement of a function that calls others. */
-export const LIMIT_DEPTH = `if (depth > ${MAX_DEPTH}) return;`;
+export const LIMIT_DEPTH = `if (depth > ${MAX_COMPILED_DEPTH}) return;`;
 /** The head of a loop over the members of `value`. */
 export const EACH_MEMBER = `for (const name in value) {
   if (!hasOwnProperty.call(value, name)) return;
@@ -38,7 +39,12 @@ const ANNOTATION = new RegExp(
 );
 const PLAIN_KEYWORD =
   /^(?:type|const|enum|format|pattern|items|(?:additionalP|p)roperties|required)$/;
-const LIMIT = /^(?:(?:min|max)(?:imum|Length|Items)|exclusiveM(?:in|ax)imum)$/;
+const LIMIT =
+  /^(?:(?:min|max)(?:imum|Length|Items|Properties)|exclusiveM(?:in|ax)imum|multipleOf)$/;
+/** The keywords that have no say in the output, and that the checker leaves to the validator. */
+export const SIDE_CONDITIONS = ["minProperties", "maxProperties", "uniqueItems", "not"];
+/** The keywords of the parts that `allOf` and `$ref` join into one plain object. */
+const JOINED_KEYWORD = /^(?:type|properties|required|allOf|\$ref)$/;
 
 const HELPERS = `
   const { getPrototypeOf, is, prototype: objectPrototype } = Object;
@@ -71,38 +77,98 @@ export function requiredOf(keywords: Keywords): readonly string[] {
   return (keywords.required ?? []) as string[];
 }
 
-function isPlainKeyword(keyword: string, keywords: Keywords): boolean {
-  return LIMIT.test(keyword) ? Number.isFinite(keywords[keyword]) : PLAIN_KEYWORD.test(keyword);
+/** Whether all limits of a schema are doubles, and none is an exact number. */
+export function hasPlainLimits(keywords: Keywords): boolean {
+  return Object.entries(keywords).every(([keyword, value]) =>
+    !LIMIT.test(keyword) && !/^m(?:in|ax)Contains$/.test(keyword) || Number.isFinite(value)
+  );
+}
+
+function isPlainKeyword(keyword: string): boolean {
+  return PLAIN_KEYWORD.test(keyword) || LIMIT.test(keyword) || SIDE_CONDITIONS.includes(keyword);
+}
+
+function checksOf(keywords: Keywords): string[] {
+  return Object.keys(keywords).filter((keyword) => !ANNOTATION.test(keyword));
 }
 
 /** The source of some functions, and the values that they refer to. */
 export class Program {
   readonly documents: SchemaDocuments;
-  readonly #constants: unknown[] = [];
+  readonly strictness: Strictness;
+  readonly #constants = new Map<unknown, string>();
   readonly #names = new Map<string, Map<Schema, string>>();
   readonly #pending: (() => string)[] = [];
 
-  constructor(documents: SchemaDocuments) {
+  constructor(documents: SchemaDocuments, strictness: Strictness) {
     this.documents = documents;
+    this.strictness = strictness;
   }
 
   formOf(schema: Schema): Form {
     if (typeof schema === "boolean") return { kind: schema ? "anything" : "unsupported" };
-    const keywords = this.documents.keywordsOf(schema);
-    const checks = Object.keys(keywords).filter((keyword) => !ANNOTATION.test(keyword));
-    if (checks.join() === "$ref") {
-      return { kind: "reference", target: this.documents.targetOf(keywords) };
-    }
+    const given = this.documents.keywordsOf(schema);
+    const checks = checksOf(given);
+    if (checks.join() === "$ref") return { kind: "reference", target: this.#targetOf(given) };
 
     const others = checks.filter((keyword) => keyword !== "type").join();
     if (others === "anyOf" || others === "oneOf") {
-      return { kind: "union", keywords, branches: keywords[others] as Schema[] };
+      return { kind: "union", keywords: given, branches: given[others] as Schema[] };
     }
 
+    const keywords = "allOf" in given || "$ref" in given ? this.#joined(given) ?? given : given;
     const names = [...propertiesOf(keywords).map(([name]) => name), ...requiredOf(keywords)];
-    const isPlain = checks.every((keyword) => isPlainKeyword(keyword, keywords)) &&
+    const isPlain = checksOf(keywords).every(isPlainKeyword) && hasPlainLimits(keywords) &&
       !names.includes("__proto__") && new Set(names).size <= MAX_PROPERTIES;
     return isPlain ? { kind: "plain", keywords } : { kind: "unsupported" };
+  }
+
+  /** @throws {JsonSchemaError} If the reference leads nowhere. */
+  #targetOf(keywords: Keywords): Schema {
+    const resource = this.documents.resourceOf(keywords);
+    return this.documents.resolve(keywords.$ref as string, resource).schema;
+  }
+
+  /** The one schema that equals an object's schema with its parts, if they have different properties. */
+  #joined(start: Keywords): Keywords | undefined {
+    const parts = new Set<Keywords>();
+    // The order is that in which defaults are added.
+    const pending: Schema[] = [start];
+    for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+      if (typeof next === "boolean") return undefined;
+      const part = this.documents.keywordsOf(next);
+      const isObject = part.type === undefined || part.type === "object";
+      const isJoinable = isObject && checksOf(part).every((name) => JOINED_KEYWORD.test(name));
+      if (!isJoinable || parts.has(part)) return undefined;
+
+      parts.add(part);
+      pending.push(...(part.allOf as Schema[] ?? []).toReversed());
+      if ("$ref" in part) pending.push(this.#targetOf(part));
+    }
+
+    const all = [...parts];
+    const properties = all.flatMap(propertiesOf);
+    const isDistinct = new Set(properties.map(([name]) => name)).size === properties.length;
+    if (!isDistinct || !all.some((part) => part.type) || properties.length === 0) return undefined;
+    const required = [...new Set(all.flatMap(requiredOf))];
+    return { type: "object", properties: Object.fromEntries(properties), required };
+  }
+
+  /** Whether a schema, or one that it contains or refers to, has one of some keywords. */
+  reaches(start: Schema, wanted: readonly string[]): boolean {
+    const reached = new Set([start]);
+    for (const schema of reached) {
+      if (typeof schema === "boolean") continue;
+      const keywords = this.documents.keywordsOf(schema);
+      if (wanted.some((keyword) => keyword in keywords)) return true;
+
+      if ("$ref" in keywords) reached.add(this.documents.targetOf(keywords));
+      for (const [keyword, value] of Object.entries(keywords)) {
+        if (keyword === "$defs" || keyword === "definitions") continue;
+        for (const inner of subschemasOf(keyword, value)) reached.add(inner.schema);
+      }
+    }
+    return false;
   }
 
   /** The keywords of a schema, and of those that its `$ref` leads to. */
@@ -119,8 +185,7 @@ export class Program {
 
   /** Returns the name by which the code reads a value. */
   constant(value: unknown): string {
-    if (!this.#constants.includes(value)) this.#constants.push(value);
-    return `constant${this.#constants.indexOf(value)}`;
+    return getOrInsert(this.#constants, value, () => `constant${this.#constants.size}`);
   }
 
   /** Returns the name of a schema's function of some purpose. Its body is written once, and later. */
@@ -142,11 +207,19 @@ export class Program {
     // A body adds the functions that it calls.
     for (const write of this.#pending) functions.push(write());
 
-    const names = this.#constants.map((_, at) => `constant${at}`);
     const source = `${HELPERS}
-      const [${names.join(", ")}] = constants;
+      const [run, ${[...this.#constants.values()].join(", ")}] = constants;
       ${functions.join("\n")}
-      return (value) => ${entry}(value, 0);`;
-    return tryCompileFunction<Compiled<Result>>(["constants"], source)?.(this.#constants);
+      return (value) => {
+        try {
+          return ${entry}(value, 0);
+        } catch (error) {
+          return run.recover(error);
+        } finally {
+          run.end();
+        }
+      };`;
+    const constants = [new Run(this.documents, this.strictness), ...this.#constants.keys()];
+    return tryCompileFunction<Compiled<Result>>(["constants"], source)?.(constants);
   }
 }

@@ -16,6 +16,7 @@ const COMPILED = [
   ...["properties", "additionalProperties", "required", "items", "minItems", "maxItems"],
   ...["minLength", "maxLength", "pattern", "format"],
   ...["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum"],
+  ...["multipleOf", "uniqueItems", "minProperties", "maxProperties", "not", "allOf"],
 ];
 
 class Point {
@@ -29,6 +30,8 @@ const ODD_VALUES = [
   ...[new Date(0), new Map(), new Point(), new Uint8Array(1), new JsonNumber("1.0"), () => 1],
   ...[Promise.resolve(), { toJSON: () => ({ z: 1 }) }, [undefined], Object.create(null)],
   JSON.parse('{ "__proto__": { "a": 1 }, "a": "x", "7": 0 }'),
+  Object.create({ a: "x", b: 1 }),
+  Object.defineProperty({ b: 1 }, "a", { value: "x" }),
 ];
 
 function withOddValues(random, value) {

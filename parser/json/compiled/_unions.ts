@@ -3,9 +3,7 @@ import type { Keywords } from "../../../_internal/declared_properties.ts";
 import { audit } from "../_schema_audit.ts";
 import type { Schema } from "../_schema_keywords.ts";
 import { allows, literal, type Program, propertiesOf, requiredOf } from "./_program.ts";
-
-/** A longer list of literals is looked up in a set. */
-const MAX_COMPARED = 8;
+import { isAmong, isScalar, literalsOf } from "./_scalars.ts";
 
 /** The conditions that a plain value has a type, by the names that stand for it. */
 const TYPE_TESTS: readonly [test: string, ...names: string[]][] = [
@@ -16,23 +14,6 @@ const TYPE_TESTS: readonly [test: string, ...names: string[]][] = [
   ["isArray(value)", "array"],
   ["isRecord", "object"],
 ];
-
-function isScalar(value: unknown): boolean {
-  return value === null || Number.isFinite(value) || ["string", "boolean"].includes(typeof value);
-}
-
-/** The lists of `const` and `enum`. A value must be in each. */
-export function literalsOf(keywords: Keywords): unknown[][] {
-  const lists = keywords.const === undefined ? [] : [[keywords.const]];
-  return keywords.enum === undefined ? lists : [...lists, keywords.enum as unknown[]];
-}
-
-/** The condition that a value is one of the scalars in a list. */
-export function isAmong(program: Program, name: string, list: readonly unknown[]): string {
-  const scalars = list.filter(isScalar);
-  if (scalars.length > MAX_COMPARED) return `${program.constant(new Set(scalars))}.has(${name})`;
-  return `(${scalars.map((scalar) => `${name} === ${literal(scalar)}`).join(" || ") || "false"})`;
-}
 
 /** Chooses among the alternatives of the unions of one schema. */
 export class Unions {

@@ -1,9 +1,18 @@
-/** Compiles a strict schema into code that checks a value, adds its defaults and reduces it in one pass. */
-import { describesProperties, type Keywords } from "../../../_internal/declared_properties.ts";
+/**
+ * Compiles a schema into code that checks a value and adds its defaults in one pass. The code of a strict
+ * schema also removes the undeclared properties.
+ */
+import {
+  describesProperties,
+  type Keywords,
+  OBJECT_KEYWORDS,
+} from "../../../_internal/declared_properties.ts";
 import { isPlainObject } from "../../../_internal/records.ts";
+import type { Strictness } from "../_schema_assertions.ts";
 import type { SchemaDocuments } from "../_schema_documents.ts";
-import { hasFormat } from "../_schema_formats.ts";
+import type { Evaluation } from "../_schema_evaluation.ts";
 import type { Schema } from "../_schema_keywords.ts";
+import { strictOutput } from "../_schema_output.ts";
 import {
   allows,
   type Compiled,
@@ -13,19 +22,17 @@ import {
   Program,
   propertiesOf,
   requiredOf,
+  SIDE_CONDITIONS,
 } from "./_program.ts";
-import { isAmong, literalsOf, Unions } from "./_unions.ts";
+import { isAmong, literalsOf, numberConditions, stringConditions } from "./_scalars.ts";
+import { Unions } from "./_unions.ts";
+import { Validator } from "./validator.ts";
 
 /** Only the schema `true` admits NaN, and not through a reference or a union. */
 const SKIP_NAN = "if (value !== value) return;";
 
-const BOUNDS = { minimum: ">=", maximum: "<=", exclusiveMinimum: ">", exclusiveMaximum: "<" };
 /** The evaluation keeps symbols where it only adds defaults. */
 const HAS_NO_SYMBOLS = "if (Object.getOwnPropertySymbols(value).length > 0) return;";
-
-function countCharacters(text: string): number {
-  return [...text].length;
-}
 
 /** Whether a default has the same value when it is written as JavaScript. */
 function isWritable(value: unknown): boolean {
@@ -41,10 +48,12 @@ function isWritable(value: unknown): boolean {
 export class Checker {
   readonly #program: Program;
   readonly #unions: Unions;
+  readonly #validator: Validator;
 
   constructor(program: Program, unions: Unions) {
     this.#program = program;
     this.#unions = unions;
+    this.#validator = new Validator(program);
   }
 
   /** The name of a schema's function. */
@@ -56,33 +65,68 @@ export class Checker {
     return `${this.nameOf(schema)}(${argument}, depth + 1)`;
   }
 
+  #isValid(schema: Schema, argument = "value"): string {
+    return `${this.#validator.nameOf(schema)}(${argument}, depth + 1)`;
+  }
+
+  /** The statement for a value that is its own output. */
+  #keepIfValid(schema: Schema): string {
+    return `return ${this.#isValid(schema)} ? value : void 0;`;
+  }
+
   #body(schema: Schema): string {
+    const program = this.#program;
+    const changing = [
+      "default",
+      "$dynamicRef",
+      ...program.strictness.isStrict ? OBJECT_KEYWORDS : [],
+    ];
+    if (!program.reaches(schema, changing)) return this.#keepIfValid(schema);
+
     const form = this.#program.formOf(schema);
     switch (form.kind) {
       case "anything":
-        return "return value;";
       case "unsupported":
-        return "";
+        return this.#evaluated(schema);
       case "reference":
         return `${LIMIT_DEPTH} ${SKIP_NAN} return ${this.#call(form.target, "value")};`;
       case "union":
         return `${LIMIT_DEPTH} ${SKIP_NAN}
-          ${this.#anyScalar(form.keywords, form.branches)}
+          if (isScalar(value)) ${this.#keepIfValid(schema)}
           ${
           this.#unions.choose(form.keywords, form.branches, (branch) =>
             `return ${this.#call(branch, "value")};`)
         }`;
       case "plain":
-        return this.#plain(form.keywords);
+        return this.#withSideConditions(schema, form.keywords);
     }
   }
 
-  /** A scalar comes out as it is, so it does not matter how many alternatives of `anyOf` it fits. */
-  #anyScalar(keywords: Keywords, branches: readonly Schema[]): string {
-    if (!("anyOf" in keywords) || "type" in keywords) return "";
-    const fits = branches.filter((branch) => this.#program.formOf(branch).kind === "plain")
-      .map((branch) => `${this.#call(branch, "value")} !== void 0`);
-    return `if (isScalar(value) && (${[...fits, "false"].join(" || ")})) return value;`;
+  /** Lets the evaluation reduce this part alone. Its defaults may depend on the parts around it. */
+  #evaluated(schema: Schema): string {
+    const program = this.#program;
+    const scalars = `if (isScalar(value)) ${this.#keepIfValid(schema)}`;
+    if (program.reaches(schema, ["default", "$dynamicRef"])) return scalars;
+
+    const reduce = (evaluation: Evaluation, valid: unknown) => {
+      const { value, problems } = strictOutput(program.documents, evaluation, valid, schema);
+      return problems.length === 0 ? value : undefined;
+    };
+    return `${scalars}
+      if (${this.#isValid(schema)}) return ${program.constant(reduce)}(run.evaluation, value);`;
+  }
+
+  #withSideConditions(schema: Schema, keywords: Keywords): string {
+    const side = Object.entries(keywords).filter(([keyword]) => SIDE_CONDITIONS.includes(keyword));
+    if (side.length === 0) return this.#plain(keywords);
+
+    const conditions = Object.fromEntries(side);
+    const plain = this.#program.declare("plain", schema, () => this.#plain(keywords));
+    return `if (!${this.#isValid(conditions)}) return;
+      const output = ${plain}(value, depth);
+      if (output === value || output !== void 0 && ${this.#isValid(conditions, "output")}) {
+        return output;
+      }`;
   }
 
   #plain(keywords: Keywords): string {
@@ -91,19 +135,15 @@ export class Checker {
     const program = this.#program;
     const lists = literalsOf(keywords);
     const common = lists.map((list) => isAmong(program, "value", list));
-    if (typeof keywords.format === "string") {
-      common.push(`${program.constant(hasFormat)}(value, ${literal(keywords.format)})`);
-    }
     const scalar = (type: string, test: string, conditions: string[] = []) =>
       allows(keywords, type)
         ? `if (${test}) return ${[...conditions, ...common, "true"].join(" && ")} ? value : void 0;`
         : "";
 
-    const bounds = Object.entries(BOUNDS).filter(([keyword]) => keyword in keywords)
-      .map(([keyword, operator]) => `value ${operator} ${literal(keywords[keyword])}`);
+    const bounds = numberConditions(program, keywords);
     const mayContain = (type: string) => lists.length === 0 && allows(keywords, type);
     return [
-      scalar("string", `typeof value === "string"`, this.#stringConditions(keywords)),
+      scalar("string", `typeof value === "string"`, stringConditions(program, keywords)),
       scalar("number", "isFinite(value)", bounds) ||
       scalar("integer", "isSafeInteger(value)", bounds),
       scalar("boolean", `typeof value === "boolean"`),
@@ -111,24 +151,6 @@ export class Checker {
       mayContain("array") ? `if (isArray(value)) { ${this.#array(keywords)} }` : "",
       mayContain("object") ? `if (isObject(value)) { ${this.#object(keywords)} }` : "",
     ].join("\n");
-  }
-
-  #stringConditions(keywords: Keywords): string[] {
-    const { minLength, maxLength, pattern } = keywords as Record<string, number | undefined>;
-    const count = `${this.#program.constant(countCharacters)}(value)`;
-    const conditions: string[] = [];
-    // A character has one or two units.
-    if (minLength) {
-      conditions.push(`(value.length >= ${2 * minLength - 1} || ${count} >= ${minLength})`);
-    }
-    if (maxLength !== undefined) {
-      conditions.push(`(value.length <= ${maxLength} || ${count} <= ${maxLength})`);
-    }
-    if (typeof pattern === "string") {
-      const expression = this.#program.documents.patternOf(pattern);
-      conditions.push(`${this.#program.constant(expression)}.test(value)`);
-    }
-    return conditions;
   }
 
   #array({ items, minItems = 0, maxItems = Infinity }: Keywords): string {
@@ -149,10 +171,14 @@ export class Checker {
 
   #object(keywords: Keywords): string {
     const required = requiredOf(keywords);
+    const { isStrict } = this.#program.strictness;
     const others = keywords.additionalProperties as Schema | undefined;
+    // A typed schema adds no defaults to these members.
+    if (!isStrict && others !== undefined && this.#program.reaches(others, ["default"])) return "";
+
     const schemas = new Map(propertiesOf(keywords));
     for (const name of required) if (!schemas.has(name)) schemas.set(name, others ?? true);
-    const isOpen = !describesProperties(keywords);
+    const isOpen = !isStrict || !describesProperties(keywords);
     const members = [...schemas].map(([name, schema], at) => ({
       key: literal(name),
       local: `member${at}`,
@@ -221,7 +247,10 @@ export class Checker {
 }
 
 /** Returns the function that gives a valid value's output; `undefined` where code cannot be generated. */
-export function compileChecker(documents: SchemaDocuments): Compiled<unknown> | undefined {
-  const program = new Program(documents);
+export function compileChecker(
+  documents: SchemaDocuments,
+  strictness: Strictness,
+): Compiled<unknown> | undefined {
+  const program = new Program(documents, strictness);
   return program.compile(new Checker(program, new Unions(program)).nameOf(documents.root));
 }

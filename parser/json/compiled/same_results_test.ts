@@ -4,10 +4,15 @@ import { assert, assertEquals, assertStrictEquals } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { Random } from "../../../_internal/random.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../../_internal/testing/seeds.ts";
+import { Evaluation } from "../_schema_evaluation.ts";
+import { compilingAt } from "../_test_both_ways.ts";
 import { JsonSchema } from "../mod.ts";
 import { CALLS_BEFORE_COMPILING, CASES, drawCases } from "./_test_cases.ts";
 import { compileChecker } from "./checker.ts";
+import { compileValidator } from "./validator.ts";
 import { compileWriter, MIN_COPIED_ITEMS } from "./writer.ts";
+
+const STRICT = { checksFormats: true, isStrict: true };
 
 /** The order of the members, which `assertEquals()` ignores, and the parts that were not copied. */
 function layoutOf(output, input) {
@@ -19,20 +24,103 @@ function layoutOf(output, input) {
 Deno.test("A compiled schema returns what the evaluation returns (seeded)", () => {
   const seen = { same: 0, changed: 0 };
   for (const { source, values, name } of drawCases()) {
-    const judge = JsonSchema.strict(source);
-    const check = compileChecker(judge["~judge"]().reader);
-    for (const [at, value] of values.entries()) {
-      const output = check(value);
-      if (output === undefined) continue;
+    for (const isStrict of [true, false]) {
+      const judge = compilingAt(Infinity, () => JsonSchema[isStrict ? "strict" : "typed"](source));
+      const check = compileChecker(judge["~judge"]().reader, { ...STRICT, isStrict });
+      for (const [at, value] of values.entries()) {
+        const output = check(value);
+        if (output === undefined) continue;
 
-      const expected = judge["~standard"].validate(value);
-      assertEquals({ value: output }, expected, `value ${at} of ${name}`);
-      assertEquals(layoutOf(output, value), layoutOf(expected.value, value), name);
-      seen[output === value ? "same" : "changed"]++;
+        const expected = judge["~standard"].validate(value);
+        const context = `value ${at} of ${name}, strict: ${isStrict}`;
+        assertEquals({ value: output }, expected, context);
+        assertEquals(layoutOf(output, value), layoutOf(expected.value, value), context);
+        seen[output === value ? "same" : "changed"]++;
+      }
     }
   }
   if (IS_SHORT_FORM) {
-    assert(seen.same > CASES / 8 && seen.changed > CASES / 8, JSON.stringify(seen));
+    assert(seen.same > CASES / 4 && seen.changed > CASES / 4, JSON.stringify(seen));
+  }
+});
+
+Deno.test("A compiled schema has the evaluation's verdict for every value (seeded)", () => {
+  const seen = { true: 0, false: 0 };
+  for (const { source, values, name } of drawCases()) {
+    const judges = compilingAt(Infinity, () => [
+      [new JsonSchema(source), { checksFormats: false, isStrict: false }],
+      [JsonSchema.strict(source), STRICT],
+    ]);
+    for (const [judge, strictness] of judges) {
+      const isValid = compileValidator(judge["~judge"]().reader, strictness);
+      for (const [at, value] of values.entries()) {
+        assertEquals(isValid(value), judge.isValid(value), `value ${at} of ${name}`);
+        seen[isValid(value)]++;
+      }
+    }
+  }
+  if (IS_SHORT_FORM) assert(seen.true > CASES && seen.false > CASES, JSON.stringify(seen));
+});
+
+Deno.test("No keyword sends a valid value of JSON to the evaluation", () => {
+  const point = { type: "object", properties: { x: { type: "number" } }, required: ["x"] };
+  const variants = [
+    { ...point, minProperties: 1 },
+    { ...point, not: { required: ["y"] } },
+    { allOf: [point, { properties: { y: { type: "number", multipleOf: 0.01, default: 0.07 } } }] },
+    { $ref: "#/$defs/point", properties: { y: { type: "number" } } },
+  ];
+  const loaded = [
+    { ...point, patternProperties: { "^x": { minimum: 0 } }, propertyNames: { maxLength: 1 } },
+    { if: point, then: { dependentRequired: { y: ["x"] } }, unevaluatedProperties: false },
+    { $dynamicRef: "#/$defs/point" },
+  ];
+  const listOf = (items) => ({ type: "array", items, uniqueItems: false, $defs: { point } });
+  const schemas = compilingAt(1, () => [
+    ...variants.flatMap((items) =>
+      [JsonSchema.strict, JsonSchema.typed].map((of) => of(listOf(items)))
+    ),
+    ...[...variants, ...loaded].map((items) => new JsonSchema(listOf(items))),
+  ]);
+
+  using evaluated = stub(Evaluation.prototype, "problemsOf", () => []);
+  for (const schema of schemas) {
+    assertEquals([schema.validate([{ x: 1 }]), schema.parse([{ x: 1 }])[0].x], [[], 1]);
+    assertEquals(schema.isValid([{ x: "1" }]), false);
+  }
+  assertEquals(evaluated.calls.length, 0);
+});
+
+Deno.test("The first call compiles a schema if its list is long", () => {
+  const schema = new JsonSchema({ properties: { rows: { items: { type: "integer" } } } });
+  using evaluated = stub(Evaluation.prototype, "problemsOf", () => []);
+  assertEquals(schema.isValid({ rows: Array(10_000).fill(1) }), true);
+  assertEquals(evaluated.calls.length, 0);
+});
+
+Deno.test("A compiled schema does not take a member from a polluted prototype", () => {
+  const schema = compilingAt(1, () => new JsonSchema({ required: ["isPolluted"] }));
+  assertEquals(schema.isValid({ isPolluted: 1 }), true);
+  Object.prototype.isPolluted = 1;
+  try {
+    assertEquals(schema.isValid({}), false);
+  } finally {
+    delete Object.prototype.isPolluted;
+  }
+});
+
+Deno.test("A compiled `multipleOf` divides decimals as the evaluation does (seeded)", () => {
+  for (const seed of drawSeeds(20)) {
+    const random = new Random(seed);
+    const decimal = (digits) =>
+      Number(`${1 + random.below(10 ** digits)}e${random.below(24) - 18}`);
+    const multipleOf = random.pick([0.01, 0.25, 3, decimal(2)]);
+    const [judge, compiled] = [Infinity, 1]
+      .map((calls) => compilingAt(calls, () => new JsonSchema({ multipleOf })));
+    for (let count = 0; count < 50; count++) {
+      const value = random.pick([decimal(2), -decimal(9), multipleOf * random.below(1e6)]);
+      assertEquals(compiled.isValid(value), judge.isValid(value), `seed ${seed}: ${value}`);
+    }
   }
 });
 
@@ -52,7 +140,7 @@ Deno.test("Everyday schemas are decided by their code", () => {
     },
     required: ["email"],
   });
-  const check = compileChecker(schema["~judge"]().reader);
+  const check = compileChecker(schema["~judge"]().reader, STRICT);
   const parent = { email: "a@b.example", parent: null, tags: ["a"] };
 
   const reduced = check({ email: "c@d.example", payment: { kind: "cash", pin: 1 }, parent });
@@ -163,7 +251,7 @@ Deno.test("A long list, which is copied, has the texts of its items (seeded)", (
 
 Deno.test("A compiled schema leaves NaN behind a reference or a union to the evaluation", () => {
   for (const source of [{ $ref: "#/$defs/any", $defs: { any: true } }, { anyOf: [true] }]) {
-    const check = compileChecker(JsonSchema.strict(source)["~judge"]().reader);
+    const check = compileChecker(JsonSchema.strict(source)["~judge"]().reader, STRICT);
     assertEquals(check(NaN), undefined);
   }
 });

@@ -23,7 +23,8 @@ import {
   propertiesOf,
   requiredOf,
 } from "./_program.ts";
-import { literalsOf, Unions } from "./_unions.ts";
+import { literalsOf } from "./_scalars.ts";
+import { Unions } from "./_unions.ts";
 import { Checker } from "./checker.ts";
 
 /** Writes a whole value, as the caller would without a schema. */
@@ -259,7 +260,7 @@ export function compileWriter(
     }
   };
 
-  const program = new Program(documents);
+  const program = new Program(documents, { checksFormats: true, isStrict: true });
   const writer = new Writer(program);
   const copies = copyOutput(program, (value) => tryToWrite(value)?.copy);
   const copierOf = (schema: Schema) => writer.nameOf(schema, copies);
