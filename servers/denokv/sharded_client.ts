@@ -109,6 +109,15 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
     await this.#access.write([BYTES.encoder.putOperation(key, value, options)]);
   }
 
+  /**
+   * Stores a value, and keeps the key's expiry.
+   *
+   * @ignore
+   */
+  replaceValue(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.#access.update(key, () => value);
+  }
+
   /** Removes a key. */
   delete(key: Uint8Array, options?: WriteOptions): Promise<void> {
     return this.write([{ type: "delete", key }], options);

@@ -103,7 +103,7 @@ export function keySource(client: ShardedClient, database: string): GridSource {
         throw new Error(`There is a key ${formatKey(key)} already.`);
       }
       const value = serialize(parseTypedJson(values.get("Value") ?? "null"));
-      await client.put(stored(key), Buffer.concat([Buffer.of(V8_VALUE), value]));
+      await client.replaceValue(stored(key), Buffer.concat([Buffer.of(V8_VALUE), value]));
     },
   };
 }
