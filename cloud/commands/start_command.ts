@@ -5,22 +5,24 @@ import { UsageError } from "../../_internal/cli/command_line.ts";
 import { commandLine } from "../../_internal/cli/command_name.ts";
 import { switchToDeno } from "../../_internal/cli/switch_to_deno.ts";
 import { defined } from "../../_internal/defined.ts";
+import { isLoopback } from "../../_internal/net/address.ts";
 import { isWindows } from "../../_internal/platform.ts";
+import { endpointWithLogin, madeUpPassword } from "../host/_console_password.ts";
 import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import type { FolderServers } from "../host/folder_servers.ts";
 import { describeOtherPorts, listOpenPorts } from "../host/open_ports.ts";
 import { runHost, type RunningHost } from "../host/run_host.ts";
-import { CATALOG, findService } from "../services/catalog.ts";
+import { CATALOG, findService, serviceNamed } from "../services/catalog.ts";
 import { CONSOLE, type Selection } from "../services/load_services.ts";
 import { choosesLogin } from "../services/login_settings.ts";
-import { parsePublicUrl } from "../stack/access.ts";
+import { Access, parsePublicUrl } from "../stack/access.ts";
 import type { Command } from "../stack/deletion_gate.ts";
 import { consoleUrlOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { isDetached } from "../stack/detach.ts";
 import { shellWord } from "../stack/program.ts";
 import type { ResetReport } from "../stack/running.ts";
-import type { Service } from "../stack/service.ts";
+import type { Endpoint, Service } from "../stack/service.ts";
 import { formatForTerminal, summarize } from "../stack/services_table.ts";
 import { StackError } from "../stack/stack.ts";
 import { explainDataDir, FORKS_FOLDER } from "../stack/stack_folder.ts";
@@ -52,14 +54,26 @@ function isExposed(dataDir: string, services: readonly Service[]): boolean {
     services.some(({ name }) => isOpen(join(dataDir, name)));
 }
 
-/** @throws {StackError} For the first container that cannot start. */
+/** Whether the console serves a service, which then has the console's login. */
+function isInConsole(definition: ServiceDefinition): boolean {
+  return definition === CONSOLE || definition.ports === undefined;
+}
+
+/**
+ * @param access The console's own rules, if it has a password that the stack lacks.
+ * @throws {StackError} For the first container that cannot start.
+ */
 async function startAll(
   { host, warn }: RunningHost,
   specs: readonly ContainerSpec[],
   dataDir: string,
+  access: Access | undefined,
 ): Promise<void> {
   const containers = specs.map((spec) => host.create(spec));
-  await host.folders.reserve(containers);
+  await host.folders.reserve(
+    containers,
+    (kind) => access && isInConsole(serviceNamed(kind)) ? { access } : {},
+  );
   if (isExposed(dataDir, host.folders.stack.services)) {
     const remedy = `chmod go= ${shellWord(dataDir)}`;
     warn(`Warning: other users of this machine can read the data. Run: ${remedy}`);
@@ -106,7 +120,11 @@ async function resetServices(
   return { names: all.map(shown), notes };
 }
 
-async function announce(running: RunningHost, options: StartArguments): Promise<void> {
+async function announce(
+  running: RunningHost,
+  options: StartArguments,
+  addLogin: (endpoint: Endpoint) => Endpoint,
+): Promise<void> {
   const { host, publish, say, controlUrl } = running;
   const ports = await listOpenPorts();
   const { services } = host.folders.stack;
@@ -115,7 +133,7 @@ async function announce(running: RunningHost, options: StartArguments): Promise<
 
   if (options.log === "-") {
     const lines = services.flatMap(({ name, displayName = name, endpoints }) =>
-      endpoints.map(({ url, loginUrl = url }) => `${displayName} runs at ${loginUrl}`)
+      endpoints.map(addLogin).map(({ url, loginUrl = url }) => `${displayName} runs at ${loginUrl}`)
     );
     for (const line of lines) say(line);
     say(describeOtherPorts(ports, controlUrl(), lines.join("\n")));
@@ -123,20 +141,43 @@ async function announce(running: RunningHost, options: StartArguments): Promise<
   }
 
   const stopper = isDetached() ? `"${commandLine("stop")}"` : "Ctrl-C";
-  const table = formatForTerminal(summarize(services));
+  const table = formatForTerminal(
+    summarize(services).map((service) => ({
+      ...service,
+      endpoints: service.endpoints.map(addLogin),
+    })),
+  );
   console.log(`${table}\n${describeOtherPorts(ports, controlUrl(), table)}`);
   console.log(`Data is kept in ${options.dataDir}. ${stopper} stops everything.`);
 }
 
-/** The console reaches each service from within, and so needs none of their passwords. */
-function warnOfOpenConsole({ warn }: RunningHost, selection: Selection): void {
-  const guarded = [...selection].filter(([{ name }, settings]) => choosesLogin(name, settings));
-  if (!selection.has(CONSOLE) || guarded.length === 0) return;
+/** The console reaches each service from within, so it needs a password if any of them has one. */
+function needsConsolePassword(selection: Selection): boolean {
+  const hasLogin = [...selection].some(([{ name }, settings]) => choosesLogin(name, settings));
+  return selection.has(CONSOLE) && hasLogin;
+}
 
-  const names = guarded.map(([{ name }]) => name).join(", ");
-  warn(
-    `Warning: the console has no login, and bypasses the password of ${names}. ` +
-      "GROUNDWORK_PASSWORD sets one password for the console and all services.",
+/** Whether a service's own settings ask for a password on each of its ports. */
+function isClosed(name: string, settings: Settings): boolean {
+  if (settings["trust"] || settings["hba"] || settings["anyCredentials"]) return false;
+  if (name === "mail") return "users" in settings && "inboxUsers" in settings;
+  // The users of a file of definitions are those of AMQP only.
+  if (name === "broker") return "users" in settings || "password" in settings;
+  return choosesLogin(name, settings);
+}
+
+/** Refuses an address that other machines reach, unless each service has a password of its own. */
+function refuseOpenServices(selection: Selection, hostname: string): void {
+  if (isLoopback(hostname)) return;
+  const listening = [...selection].filter(([definition]) => !isInConsole(definition));
+  // The console's password is made up only if a service has one.
+  const open = (listening.length > 0 ? listening : [...selection])
+    .filter(([{ name }, settings]) => !isClosed(name, settings)).map(([{ name }]) => name);
+  if (open.length === 0) return;
+
+  throw new UsageError(
+    `Cannot listen on ${hostname} without a password for ${open.join(", ")}: ` +
+      "pass --password-file FILE, or set GROUNDWORK_PASSWORD.",
   );
 }
 
@@ -151,10 +192,11 @@ function checkPublicUrl({ publicUrl }: StartArguments): void {
 
 /** Runs the stack that the arguments of `start` describe, and returns the exit code. */
 export async function start(options: StartArguments): Promise<number> {
-  const { dataDir } = options;
+  const { dataDir, hostname, publicUrl } = options;
   const password = readPassword(options);
   checkPublicUrl(options);
   const selection = await selectServices(options);
+  if (password === undefined) refuseOpenServices(selection, hostname);
   for (const definition of selection.keys()) {
     const reason = definition.whyUnavailable?.();
     if (reason !== undefined) await switchToDeno(reason);
@@ -168,11 +210,19 @@ export async function start(options: StartArguments): Promise<number> {
   const scratchDir = resolve(dataDir, FORKS_FOLDER);
   return await runHost({ ...options, ...defined({ password }), scratchDir }, (running) => {
     const { folders } = running.host;
+    let consolePassword: string | undefined;
+    const addLogin = (endpoint: Endpoint): Endpoint =>
+      endpointWithLogin(endpoint, consoleUrlOf(folders.stack.services), consolePassword);
     return {
+      addLogin,
       async open(): Promise<void> {
-        await startAll(running, specs, dataDir);
-        if (password === undefined) warnOfOpenConsole(running, selection);
-        await announce(running, options);
+        let access: Access | undefined;
+        if (password === undefined && needsConsolePassword(selection)) {
+          consolePassword = madeUpPassword(dataDir);
+          access = new Access({ hostname, password: consolePassword, ...defined({ publicUrl }) });
+        }
+        await startAll(running, specs, dataDir, access);
+        await announce(running, options, addLogin);
       },
       async backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
         const { backUpFolder } = await import("./_back_up_folder.ts");

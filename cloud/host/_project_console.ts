@@ -1,18 +1,13 @@
 /** The web console of a project's stack, whose servers come and go. */
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { serviceNamed } from "../services/catalog.ts";
-import { OPEN_HINT } from "../services/console/definition.ts";
 import { CONSOLE, loadService } from "../services/load_services.ts";
 import { Access } from "../stack/access.ts";
 import { movePage } from "../stack/mounting.ts";
-import { shellWord } from "../stack/shell_word.ts";
 import type { Endpoint, Service, ServiceContext } from "../stack/service.ts";
-import { madeUpPassword } from "./_console_password.ts";
+import { endpointWithLogin, madeUpPassword, urlWithLogin } from "./_console_password.ts";
 import type { Host } from "./host.ts";
 import type { HostedContainer } from "./hosted_container.ts";
-
-/** The user in the URL. The console takes any. */
-const USER = "admin";
 
 type Control = NonNullable<ServiceContext["control"]>;
 
@@ -73,18 +68,14 @@ export class ProjectConsole {
 
   /** Its address with the password, if it has one. */
   get loginUrl(): string | undefined {
-    return this.url && this.#withLogin(this.url);
+    const password = this.#running?.password;
+    return this.url && password !== undefined ? urlWithLogin(this.url, password) : this.url;
   }
 
   /** Adds a password that was made up to the console's endpoints. The user's own stays a secret. */
   addLogin(endpoint: Endpoint): Endpoint {
-    const { url } = this;
-    const isMadeUp = this.#running?.password !== undefined && !this.#isPasswordChosen;
-    if (url === undefined || !isMadeUp || !endpoint.url.startsWith(url)) return endpoint;
-
-    const loginUrl = this.#withLogin(endpoint.url);
-    const way = endpoint.command ? { command: `curl ${shellWord(loginUrl)}` } : { hint: OPEN_HINT };
-    return { ...endpoint, loginUrl, ...way };
+    if (this.#isPasswordChosen) return endpoint;
+    return endpointWithLogin(endpoint, this.url, this.#running?.password);
   }
 
   /** Has it run from now on. Without a password, it makes one up as soon as a server has one. */
@@ -112,12 +103,6 @@ export class ProjectConsole {
       if (old !== undefined) await this.#host.folders.stack.remove(old.service, 0);
       await this.#start(members, this.#password);
     });
-  }
-
-  #withLogin(url: string): string {
-    const password = this.#running?.password;
-    if (password === undefined) return url;
-    return url.replace("//", `//${USER}:${encodeURIComponent(password)}@`);
   }
 
   /** Returns the containers that have a server, in the order of the file. */

@@ -13,7 +13,7 @@ import { idOf } from "../stack/defined_service.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import { forward, Forwarder } from "../stack/forwarder.ts";
 import { findRunning } from "../stack/running.ts";
-import type { Service } from "../stack/service.ts";
+import type { Service, ServiceContext } from "../stack/service.ts";
 import { Stack } from "../stack/stack.ts";
 import { type ContainerSpec, HOSTNAME, type ServerSpec } from "./container_spec.ts";
 import type { SnapshotUse } from "./data_copies.ts";
@@ -112,8 +112,13 @@ export class FolderServers implements Servers {
    * Gives servers whose storage is the stack's folder their places in the stack, in this order and
    * before any of them starts. They keep them while they are stopped, so each always has the same
    * page and share of the memory, and `status` names it.
+   *
+   * @param contextOf Returns the parts of a server's context that are not those of the stack.
    */
-  async reserve(containers: readonly HostedContainer[]): Promise<void> {
+  async reserve(
+    containers: readonly HostedContainer[],
+    contextOf: (kind: string) => Partial<ServiceContext>,
+  ): Promise<void> {
     const isAlone = containers.length === 1;
     const services = await Promise.all(
       containers.map(({ spec: { server } }) =>
@@ -123,7 +128,10 @@ export class FolderServers implements Servers {
 
     for (const [index, container] of containers.entries()) {
       const service = services[index]!;
-      this.stack.enlist(service, { control: (name, action) => this.#control(name, action) });
+      this.stack.enlist(service, {
+        ...contextOf(container.spec.server!.kind),
+        control: (name, action) => this.#control(name, action),
+      });
       this.#residents.set(container, service);
     }
   }

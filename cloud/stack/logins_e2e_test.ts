@@ -1,20 +1,19 @@
 // @ts-nocheck: tests need no type annotations.
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { folderWith } from "../testing/_test_folder.ts";
-import { StartedStack } from "./_test_cli.ts";
-
-const PAGES = ["", "api/status", "redis", "sql", "broker", "sharded", "search", "s3"];
+import { run, StartedStack } from "./_test_cli.ts";
 
 /** Runs a stack with a console while `visit` gets its URL, and returns all that it has printed. */
-async function withStack(services, visit) {
+async function withStack(services, visit, args = []) {
   using folder = folderWith({ "groundwork.yaml": `services:\n  console:${services}` });
   const config = `${folder.path}/groundwork.yaml`;
-  const stack = new StartedStack(`${folder.path}/data`, ["--config", config]);
+  const stack = new StartedStack(`${folder.path}/data`, ["--config", config, ...args]);
   let ended;
   try {
     const [, url] = await stack.until(/console +running +(\S+)[^]*stops everything/);
-    await visit(url);
+    await visit(url, `${folder.path}/data`);
   } finally {
     stack.process.kill();
     ended = await stack.end();
@@ -22,32 +21,48 @@ async function withStack(services, visit) {
   return stack.output + ended.stderr;
 }
 
-ifAllowed.test("A console without a login hides the passwords that it bypasses", async () => {
-  const services = `
-  redis: { password: "it's sesame" }
-  postgres: { password: "it's sesame" }
-  broker: { users: { ada: "a@b/sesame" } }
-  denokv: { password: open-sesame-token }
-  elasticsearch: { password: sesame }
-  s3: { secretKey: open-sesame }`;
+async function statusOf(url, init) {
+  const response = await fetch(url, init);
+  await response.body?.cancel();
+  return response.status;
+}
 
-  const printed = await withStack(services, async (url) => {
-    const leaks = [];
-    for (const page of PAGES) {
-      const response = await fetch(url + page);
-      if ((await response.text()).includes("sesame")) leaks.push(page);
-      assertEquals(response.status, 200, page);
-    }
-    assertEquals(leaks, []);
+/** Checks that a console takes the password in its printed URL, and nothing without it. */
+async function assertLogin(printed) {
+  const { port, username, password } = new URL(printed);
+  const url = `http://127.0.0.1:${port}/redis`;
+  const command = { method: "POST", body: new URLSearchParams({ command: "FLUSHALL" }) };
+  const headers = { authorization: `Basic ${btoa(`${username}:${password}`)}` };
+  assertEquals([await statusOf(url, command), await statusOf(url, { ...command, headers })], [
+    401,
+    200,
+  ]);
+}
 
-    const body = new URLSearchParams({ command: "CONFIG GET require*" });
-    const reply = await (await fetch(`${url}redis`, { method: "POST", body })).text();
-    assertStringIncludes(reply, "requirepass");
-    assert(!reply.includes("sesame"));
-  });
+ifAllowed.test("`start` makes up a password for the console if a service has one", async () => {
+  const printed = await withStack(
+    "\n  redis: { password: sesame }\n  git:",
+    async (url, dataDir) => {
+      await assertLogin(url);
+      assertStringIncludes((await run(["status", "--data", dataDir])).stdout, url);
+    },
+  );
+  assertMatch(printed, /git push http:\/\/admin:\w{24}@|git clone http:\/\/admin:\w{24}@/);
+});
 
-  const [, names] = /console has no login, and bypasses the password of (.*?)\./.exec(printed);
-  assertEquals(names.split(", ").sort(), services.match(/(?<=\n +)\w+/g).sort());
+testInNamespaces("`start` listens beyond loopback only if no service is open", async () => {
+  const refused = [
+    ["redis: { password: sesame }\n  s3:\n  console:", "s3"],
+    ["mail: { users: { ada: sesame } }", "mail"],
+    ["git:", "git, console"],
+  ];
+  for (const [services, names] of refused) {
+    using folder = folderWith({ "groundwork.yaml": `services:\n  ${services}` });
+    const { code, stderr } = await run(["start", "--host", "0.0.0.0"], {}, undefined, folder.path);
+    assertEquals(code, 2, stderr);
+    assertStringIncludes(stderr, `without a password for ${names}: pass --password-file`);
+  }
+  await withStack("\n  redis: { password: sesame }", assertLogin, ["--host", "0.0.0.0"]);
 });
 
 ifAllowed.test("`start` warns of an empty secret, and shows the default in its place", async () => {
@@ -56,5 +71,4 @@ ifAllowed.test("`start` warns of an empty secret, and shows the default in its p
   });
 
   assertMatch(printed, /"password" of postgres is empty/);
-  assert(!printed.includes("bypasses"));
 });

@@ -22,7 +22,7 @@ import { withGrace } from "./_with_grace.ts";
 /** Options of a {@linkcode Stack}. */
 export interface StackOptions {
   /**
-   * Address that services listen on.
+   * Address that services listen on. Any but a loopback address needs a `password`.
    *
    * @default {"127.0.0.1"}
    */
@@ -95,8 +95,6 @@ const STACK_METRICS = new URL("./stack_metrics.ts", import.meta.url);
 const KEPT_SHARE = 0.5;
 const EXTRA_STOP_MS = 1_000;
 const MAX_UNFOLLOWED = 1_000;
-const OPEN_WARNING =
-  "Warning: everybody who reaches the port can read and change everything. Set a password.";
 
 /**
  * Starts services in the order given, watches them, and stops them in reverse.
@@ -147,8 +145,8 @@ export class Stack implements AsyncDisposable {
   /**
    * Composes `services`; nothing runs yet.
    *
-   * @throws {TypeError} when two services have one name, an option is unknown, the password is empty,
-   * or the public URL is not one.
+   * @throws {TypeError} when two services have one name, an option is unknown, the password is empty
+   * or missing for an address that other machines reach, or the public URL is not one.
    */
   constructor(services: readonly Service[], options: StackOptions = {}) {
     for (const { name, displayName = name } of services) {
@@ -199,6 +197,7 @@ export class Stack implements AsyncDisposable {
       isMemoryChosen: options.memoryBytes !== undefined,
       stopTimeoutMs: options.stopTimeoutMs ?? 5_000,
     };
+    if (services.length > 0) this.#refuseOpenAddress();
     this.#supervisor = new Supervisor(this.services, {
       dataDir,
       start: (service) => service.start(this.#contextOf(service)),
@@ -208,6 +207,15 @@ export class Stack implements AsyncDisposable {
         this.#tellOperator(`${this.#displayNames.get(service) ?? service}: ${message}`);
       },
     });
+  }
+
+  #refuseOpenAddress(): void {
+    const { access, hostname } = this.#context;
+    if (!access!.isOpen) return;
+    throw new TypeError(
+      `Cannot listen on ${hostname} without a password: anyone who reaches a port could read and ` +
+        "change everything. Give the stack a password.",
+    );
   }
 
   /**
@@ -220,7 +228,6 @@ export class Stack implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    if (this.#context.access!.isOpen) this.#context.log(OPEN_WARNING);
     for (const service of this.services) {
       try {
         this.#controller.signal.throwIfAborted();
@@ -240,9 +247,10 @@ export class Stack implements AsyncDisposable {
    *
    * @param own The parts of its context that are not those of the stack.
    * @throws {StackError} If it does not start, or the stack stops meanwhile.
-   * @throws {TypeError} If the stack has a service of its name.
+   * @throws {TypeError} If the stack has a service of its name, or needs a password for its address.
    */
   async add(service: Service, own: Partial<ServiceContext> = {}): Promise<void> {
+    this.#refuseOpenAddress();
     this.enlist(service, own);
 
     const { signal } = this.#controller;

@@ -106,7 +106,7 @@ ifAllowed.test("`Stack` refuses two services of one name", () => {
   assertThrows(() => new Stack([fake("a", []), fake("a", [])]), TypeError, 'two services are "a"');
 });
 
-ifAllowed.test("`Stack` warns first when everybody may do everything", async () => {
+ifAllowed.test("`Stack` refuses an address that other machines reach, unless it has a password", async () => {
   const linesOf = async (options: StackOptions): Promise<string[]> => {
     const lines: string[] = [];
     const stack = new Stack([fake("a", [])], { ...options, log: (line) => lines.push(line) });
@@ -114,9 +114,9 @@ ifAllowed.test("`Stack` warns first when everybody may do everything", async () 
     await stack.stop();
     return lines;
   };
-  const warning = "Warning: everybody who reaches the port can read and change everything. " +
-    "Set a password.";
-  assertEquals(await linesOf({ hostname: "0.0.0.0" }), [warning]);
+  await assertRejects(() => linesOf({ hostname: "0.0.0.0" }), TypeError, "without a password");
+  await using empty = new Stack([], { hostname: "0.0.0.0" });
+  await assertRejects(() => empty.add(fake("a", [])), TypeError, "without a password");
   assertEquals(await linesOf({ hostname: "0.0.0.0", password: "x" }), []);
   assertEquals(await linesOf({}), []);
   assertThrows(() => new Stack([], { password: "" }), TypeError, "Cannot use the password");
