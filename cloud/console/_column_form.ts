@@ -6,10 +6,12 @@ import {
   quoteName,
   type Structure,
 } from "./database_view.ts";
+import { checkSeen, markOf } from "./marks.ts";
+import { quoteNewName } from "./_table_names.ts";
 
 export const COLUMN_FORM: string =
   `{{with .columnForm}}<form class="panel form" id="column-form" method="post" action="{{.action}}">
-<h2>{{if .old}}Column {{.old}}{{else}}New column{{end}}</h2>
+<h2>{{if .old}}Column {{.old}}{{else}}New column{{end}}</h2><input type="hidden" name="seen" value="{{.seen}}">
 {{- if .problem}}<p class="banner" id="error" role="alert">{{.problem}}</p>{{end}}
 <datalist id="types">{{range .types}}<option value="{{.}}"></option>{{end}}</datalist>
 <div class="row fields"><label>Name<input class="field code" name="name" value="{{.name}}" required autocomplete="off"></label>
@@ -54,6 +56,10 @@ function fieldsOf({ columns }: Structure, name: string): Fields {
   };
 }
 
+function markOfColumn({ columns }: Structure, name: string): string {
+  return markOf(JSON.stringify(columns.find((column) => column.name === name)));
+}
+
 /** Returns the data of {@linkcode COLUMN_FORM}. After a refusal, `sent` has what the user typed. */
 export function describeColumnForm(
   { dialect }: DatabaseView,
@@ -61,8 +67,12 @@ export function describeColumnForm(
   name: string,
   sent?: FormData,
 ): object {
+  const seen = markOfColumn(structure, name);
+  // The fields of a form that is out of date would undo the other change.
+  const isKept = sent && ((sent.get("seen") ?? seen) === seen || seen === markOf(undefined));
   return {
-    ...sent ? readFields(sent) : fieldsOf(structure, name),
+    ...isKept ? readFields(sent) : fieldsOf(structure, name),
+    seen,
     old: name,
     types: TYPES[dialect],
     // SQLite cannot change the type or the default of a column.
@@ -97,6 +107,8 @@ export async function changeColumn(
   const alter = async (actions: string[]): Promise<void> => {
     await view.write(actions.map((action) => `ALTER TABLE ${table.sql} ${action}`));
   };
+  const structure = await view.structure(table);
+  checkSeen(form.get("seen"), markOfColumn(structure, name), `The column ${name}`);
   const column = `COLUMN ${quoteName(name)}`;
   if (form.get("do") === "drop") return await alter([`DROP ${column}`]);
 
@@ -104,14 +116,14 @@ export async function changeColumn(
   if (wanted.name.trim() === "") throw new Error("A column needs a name.");
   if (name === "") {
     const draft = { ...wanted, name: wanted.name.trim(), target: "", isKey: false };
-    return await alter([`ADD COLUMN ${definitionOf(draft, [])}`]);
+    return await alter([`ADD COLUMN ${definitionOf(view, draft, [])}`]);
   }
 
-  const old = fieldsOf(await view.structure(table), name);
+  const old = fieldsOf(structure, name);
   const changes = view.dialect === "postgres" ? changesOf(old, wanted) : [];
   const actions = changes.map((change) => `ALTER ${column} ${change}`);
   if (wanted.name !== old.name) {
-    actions.push(`RENAME ${column} TO ${quoteName(wanted.name.trim())}`);
+    actions.push(`RENAME ${column} TO ${quoteNewName(view, wanted.name.trim())}`);
   }
   await alter(actions);
 }

@@ -37,7 +37,7 @@ const TABLES = `<div class="columns">
 <section class="column" aria-labelledby="rows-title">
 <div class="row toolbar"><h2 id="rows-title">{{if .draft}}New table{{else}}{{or .table "Rows"}}{{end}}</h2>
 {{- if .links.export}}<p class="tabs"><a href="{{.links.rows}}"{{if .grid}} aria-current="page"{{end}}>Rows</a><a href="{{.links.rows}}&amp;view=structure"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
-<p class="row push" id="downloads"><span class="muted small wide">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
+<p class="row push" id="downloads"><span class="muted small wide">Download</span><a class="button plain" href="{{.links.export}}&amp;format=csv">CSV</a> <a class="button plain" href="{{.links.export}}&amp;format=spreadsheet" title="A workbook for Excel or LibreOffice">Spreadsheet</a> <a class="button plain" href="{{.links.export}}&amp;format=json">JSON</a></p>
 {{- end}}</div>
 {{- if .draft}}${NEW_TABLE}
 {{- else if .structure}}${STRUCTURE}
@@ -49,10 +49,10 @@ const TABLES = `<div class="columns">
 const REPORTS = `{{range .reports}}
 <section class="panel" aria-label="{{.title}}">
 <div class="panel-head"><h2>{{.title}}</h2><a href="{{$.links.here}}">Refresh</a></div>
-{{- if .rows}}{{$report := .}}<form class="table-wrap" method="post" action="{{$.links.interrupt}}" tabindex="0"><table class="cells" id="{{.title}}">
+{{- if .rows}}{{$report := .}}<form class="table-wrap" method="post" tabindex="0"><table class="cells" id="{{.title}}">
 <thead><tr>{{range .columns}}<th scope="col">{{.}}</th>{{end}}{{if .hasActions}}<th scope="col"><span class="sr">Actions</span></th>{{end}}</tr></thead>
-<tbody>{{range .rows}}<tr>{{range .}}<td class="wraps">{{.text}}</td>{{end}}
-{{- if $report.hasActions}}{{$pid := (index . 0).text}}<td class="num"><button class="button" name="cancel" value="{{$pid}}">Cancel</button> <button class="button danger" name="end" value="{{$pid}}" data-confirm="End session {{$pid}}, and roll its transaction back?">End</button></td>{{end}}</tr>{{end}}</tbody>
+<tbody>{{range $at, $cells := .rows}}<tr>{{range .}}<td class="wraps">{{.text}}</td>{{end}}
+{{- if $report.hasActions}}{{$pid := (index . 0).text}}<td class="num"><button class="button" name="cancel" value="{{$pid}}" formaction="{{(index $report.actions $at).cancel}}">Cancel</button> <button class="button danger" name="end" value="{{$pid}}" formaction="{{(index $report.actions $at).end}}" data-confirm="End session {{$pid}}, and roll its transaction back?">End</button></td>{{end}}</tr>{{end}}</tbody>
 </table></form>{{else}}<p class="muted small">None at the moment.</p>{{end}}
 </section>
 {{- end}}`;

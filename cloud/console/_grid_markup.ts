@@ -12,6 +12,7 @@ export function tableTemplate(id: string, source: string): string {
 
 const ROW_FORM =
   `<form class="form opened{{if .isWide}} large{{end}}" id="row" method="post" action="{{.action}}">
+{{- with .seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}
 <div class="panel-head"><h3>{{.title}}</h3><a class="button plain" id="close" href="{{.close}}">Close</a></div>
 {{- range $index, $field := .fields}}<div>
 {{- if .isEditable}}<label><span>{{.name}} <span class="code">{{.type}}</span></span>

@@ -1,5 +1,6 @@
 /** The form that creates a table. */
 import { type DatabaseObject, type DatabaseView, quoteName } from "./database_view.ts";
+import { findTable, newTableSql, quoteNewName } from "./_table_names.ts";
 
 export const NEW_TABLE: string =
   `{{with .draft}}<form class="form scrolls" id="new-table" method="post" action="{{$.links.create}}">
@@ -89,7 +90,11 @@ export function describeDraft(view: DatabaseView, draft: Draft, all: DatabaseObj
 }
 
 /** Writes a column in SQL. `all` has the table that it refers to. */
-export function definitionOf(column: DraftColumn, all: readonly DatabaseObject[]): string {
+export function definitionOf(
+  view: DatabaseView,
+  column: DraftColumn,
+  all: readonly DatabaseObject[],
+): string {
   const target = all.find(({ name }) => name === column.target);
   if (column.target !== "" && target === undefined) {
     throw new Error(`There is no table ${column.target}.`);
@@ -97,7 +102,7 @@ export function definitionOf(column: DraftColumn, all: readonly DatabaseObject[]
   if (column.type === "") throw new Error(`The column ${column.name} needs a type.`);
 
   return [
-    quoteName(column.name),
+    quoteNewName(view, column.name),
     column.type,
     column.isRequired && "NOT NULL",
     column.default && `DEFAULT (${column.default})`,
@@ -116,12 +121,9 @@ export async function createTable(view: DatabaseView, draft: Draft): Promise<str
   }
 
   const before = await view.objects();
-  const parts = columns.map((column) => definitionOf(column, before));
+  const parts = columns.map((column) => definitionOf(view, column, before));
   const key = columns.filter(({ isKey }) => isKey).map(({ name }) => quoteName(name));
   if (key.length > 0) parts.push(`PRIMARY KEY (${key.join(", ")})`);
-  await view.write([`CREATE TABLE ${quoteName(draft.name)} (${parts.join(", ")})`]);
-
-  // PostgreSQL lists a name in quotes if it needs them.
-  const quoted = quoteName(draft.name);
-  return (await view.objects()).some(({ name }) => name === quoted) ? quoted : draft.name;
+  await view.write([`CREATE TABLE ${newTableSql(view, draft.name)} (${parts.join(", ")})`]);
+  return (await findTable(view, draft.name))?.name ?? draft.name;
 }

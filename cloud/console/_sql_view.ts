@@ -41,7 +41,7 @@ export const SQL_VIEW: string = `<div class="columns">
 <span class="row" id="ending" hidden><button class="button" type="button" value="COMMIT">Commit</button><button class="button" type="button" value="ROLLBACK">Roll back</button></span>
 <span class="muted small" id="took">{{.took}}</span>
 <span class="row push"><span class="muted small">Download</span><button class="button plain" name="do" value="csv">CSV</button>
-<button class="button plain" name="do" value="spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</button>
+<button class="button plain" name="do" value="spreadsheet" title="A workbook for Excel or LibreOffice">Spreadsheet</button>
 <button class="button plain" name="do" value="json">JSON</button></span></div>
 </form>
 <div class="results" id="results" role="region" aria-label="Results" tabindex="0">${RESULTS}</div>

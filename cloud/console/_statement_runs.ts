@@ -44,10 +44,14 @@ class Notices {
   }
 }
 
+export function isDatabaseError(error: unknown): boolean {
+  // By name, since importing the class would load the whole SQL engine for SQLite's page too.
+  return error instanceof DatabaseError || (error as Error)?.name === "SqlError";
+}
+
 /** Returns the text of a database's error. Any other error is thrown. */
 export function describeError(error: unknown): string {
-  // By name, since importing the class would load the whole SQL engine for SQLite's page too.
-  if (!(error instanceof DatabaseError || (error as Error)?.name === "SqlError")) throw error;
+  if (!isDatabaseError(error)) throw error;
   const { message, sqlState, code } = error as DatabaseError;
   const { detail, hint, where } = error instanceof PostgresError ? error.fields : {};
   return [
@@ -67,7 +71,7 @@ function offsetOf(statement: string, error: Error & { position?: number }): numb
   return text && statement.split(text).length === 2 ? statement.indexOf(text) : undefined;
 }
 
-function describeResult(result: StatementResult): Data {
+function describeResult(result: StatementResult, wasIdle = false): Data {
   const count = (number: number) => number === 1 ? "1 row" : `${formatNumber(number)} rows`;
   const { command, columns, changes } = result;
   if (columns.length > 0) {
@@ -76,6 +80,9 @@ function describeResult(result: StatementResult): Data {
     return { message, answer: cellsOf(result) };
   }
 
+  if (wasIdle && (command === "ROLLBACK" || command === "COMMIT")) {
+    return { message: "Nothing was done: there is no open transaction." };
+  }
   if (command === "ROLLBACK") return { message: "Rolled back." };
   if (command === "COMMIT") return { message: "Committed." };
   const changesRows = !command || COUNTS_ROWS.test(command);
@@ -91,12 +98,16 @@ function lastResults(results: Data[], total = results.length): Data {
   };
 }
 
-function download(results: readonly StatementResult[], format: ExportFormat): Data | Response {
+async function download(
+  results: readonly StatementResult[],
+  format: ExportFormat,
+): Promise<Data | Response> {
   const [result, ...others] = results.filter(({ columns }) => columns.length > 0);
   if (result === undefined || others.length > 0) return { error: ONE_DOWNLOAD };
   return result.isCut
     ? { error: `There are more than ${IN_FILE.maxRows} rows: use the command line.` }
-    : exportRows("answer", format, result.columns, ReadableStream.from([result.rows]));
+    : await exportRows("answer", format, result.columns, ReadableStream.from([result.rows]))
+      .catch(({ message }) => ({ error: message }));
 }
 
 function checkLength(text: string): Data | undefined {
@@ -121,7 +132,11 @@ export async function runAlone(
   try {
     if (isExportFormat(action)) return download(await view.run(text, IN_FILE), action);
     const results = await view.run(text, ON_PAGE, notices.add);
-    return { ...lastResults(results.map(describeResult)), warning, notices: notices.take() };
+    return {
+      ...lastResults(results.map((result) => describeResult(result))),
+      warning,
+      notices: notices.take(),
+    };
   } catch (error) {
     const errorAt = offsetOf(text, error as Error);
     return { error: describeError(error), errorAt, notices: notices.take() };
@@ -167,9 +182,10 @@ export async function runInSession(
     try {
       if (action === "explain") return await session.explain(statement.text, ON_PAGE);
       if (isExportFormat(action)) return download([await session.run(statement, IN_FILE)], action);
+      const wasIdle = session.transaction === "idle";
       const result = await session.run(statement, ON_PAGE, notices.add);
       results.push({
-        ...describeResult(result),
+        ...describeResult(result, wasIdle),
         statement: textOf(statement.text.replace(/\s+/g, " "), MAX_HEADING_CHARACTERS),
         took: formatDuration(systemClock.monotonic() - startMs),
         notices: notices.take(),

@@ -43,6 +43,36 @@ export class User {
     assertEquals(await this.page.evaluate(find("#markup")), null);
   }
 
+  /** Clicks twice in one place with the mouse, and agrees to any question. */
+  async doubleClicks(selector: string): Promise<void> {
+    await this.page.waitFor(find(selector));
+    const place = await this.page.evaluate(`{
+      window.confirm = () => true;
+      ${find(selector)}.scrollIntoView({ block: "center" });
+      const { x, y, width, height } = ${find(selector)}.getBoundingClientRect();
+      ({ x: x + width / 2, y: y + height / 2 });
+    }`);
+    for (const clickCount of [1, 2]) {
+      for (const type of ["mousePressed", "mouseReleased"]) {
+        await this.page.send("Input.dispatchMouseEvent", {
+          type,
+          button: "left",
+          clickCount,
+          ...place,
+        });
+      }
+    }
+  }
+
+  /** Puts a file into a field. */
+  async chooses(selector: string, name: string, text: string): Promise<void> {
+    await this.page.evaluate(`{
+      const chosen = new DataTransfer();
+      chosen.items.add(new File([${JSON.stringify(text)}], ${JSON.stringify(name)}));
+      ${find(selector)}.files = chosen.files;
+    }`);
+  }
+
   async types(text: string): Promise<void> {
     await this.page.send("Input.insertText", { text });
   }

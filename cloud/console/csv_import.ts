@@ -11,11 +11,16 @@ import {
   type Survey,
 } from "./_import_columns.ts";
 import { type DatabaseView, quoteName, type Rows, type Structure } from "./database_view.ts";
+import { distinctNames } from "./export_rows.ts";
+import { newTableSql } from "./_table_names.ts";
 import { cellOf, tableTemplate } from "./grid.ts";
 
 /** SQLite's page needs the engine only for this, so it is not loaded with this file. */
 const ENGINE = new URL("../../servers/postgres/mod.ts", import.meta.url);
 const PREVIEW_ROWS = 10;
+/** The number of lines that the form offers for the header. */
+const HEADER_LINES = 50;
+const DUPLICATE_COLUMN = "42701";
 const BATCH_ROWS = 500;
 const REFUSED_FOR_SQLITE = new RegExp(`^value for domain .*"${HELD_CHECK}"`);
 export const MAX_UPLOAD_BYTES: number = 64 * 2 ** 20;
@@ -23,7 +28,12 @@ export const MAX_UPLOAD_BYTES: number = 64 * 2 ** 20;
 /** The options of a foreign table that the user may choose: each with its label, and its values with theirs. */
 const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>]>> = {
   delimiter: ["Delimiter", { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar" }],
-  header: ["Header", { first: "Line 1", false: "None" }],
+  header: ["Header", {
+    false: "None",
+    ...Object.fromEntries(
+      Array.from({ length: HEADER_LINES }, (_, at) => [`line ${at + 1}`, `Line ${at + 1}`]),
+    ),
+  }],
   decimal: ["Decimal mark", { ".": "Point: 1,234.5", ",": "Comma: 1.234,5" }],
   dateorder: ["Dates", { dmy: "Day first", mdy: "Month first" }],
   encoding: ["Encoding", {
@@ -37,9 +47,9 @@ const OPTIONS: Readonly<Record<string, [string, Readonly<Record<string, string>>
 
 export const IMPORT: string =
   `<form class="panel form" method="post" action="{{.links.upload}}" enctype="multipart/form-data"><h2>Import a CSV file</h2>
-<div class="row"><input class="field" id="file" type="file" name="file" aria-label="CSV file" required><button class="button" id="upload">Preview</button></div></form>
+<div class="row"><input class="field" id="file" type="file" name="file" data-max-bytes="${MAX_UPLOAD_BYTES}" aria-label="CSV file" required><button class="button" id="upload">Preview</button></div></form>
 {{- with .upload}}<form class="panel form" id="import" method="post" action="{{$.links.import}}"><h2>{{.name}}</h2>
-<input type="hidden" name="upload" value="{{.token}}"><div class="row fields">
+<input type="hidden" name="upload" value="{{.token}}"><input type="hidden" name="seen" value="{{.seen}}"><div class="row fields">
 <label>Into the table, new or existing<input class="field code" name="target" value="{{.target}}" list="targets" required></label>
 <datalist id="targets">{{range .tables}}<option value="{{.}}"></option>{{end}}</datalist>
 {{- range .options}}<label>{{.label}}<select class="field" name="{{.name}}"><option value="">Detect</option>{{range .values}}<option value="{{.value}}" {{if .isChosen}}selected{{end}}>{{.text}}</option>{{end}}</select></label>{{end}}</div>
@@ -55,11 +65,16 @@ export interface Upload {
   readonly bytes: Uint8Array;
 }
 
-/** Where the rows go: an existing table has a structure. */
+/** Where the rows go: an existing table has a name in SQL and a structure. */
 export interface Target {
-  readonly sql: string;
+  /** As the user has typed it. */
+  readonly name: string;
+  readonly sql: string | undefined;
   readonly structure: Structure | undefined;
 }
+
+/** A target whose name in SQL is known, even if it is new. */
+type NamedTarget = Target & { readonly sql: string };
 
 interface CsvTable extends AsyncDisposable {
   readonly columns: readonly ImportColumn[];
@@ -84,17 +99,44 @@ async function openCsv(
   const session = parts.use(engine.session({
     onNotice: ({ message, fields }) => notes.push(inWords(`${message}. ${fields.hint ?? ""}`)),
   }));
-  const chosen = Object.keys(OPTIONS).map((name) => {
-    const value = String(form.get(name) ?? "");
-    return name === "header" && value === "first" ? ["skip", "0"] : [name, value];
-  });
-  const options = [["filename", filename], ...chosen].filter(([, value]) => value)
-    .map(([name, value]) => `${name} '${value!.replaceAll("'", "''")}'`);
+  const options: Record<string, string> = { filename };
+  for (const name of Object.keys(OPTIONS)) options[name] = String(form.get(name) ?? "");
+  const chosenLine = /^line (?<line>[1-9]\d*)$/.exec(options["header"]!)?.groups?.["line"];
+  if (chosenLine) Object.assign(options, { header: "", skip: String(Number(chosenLine) - 1) });
+
   const create = (table: string, fields: readonly CsvField[]): Promise<unknown> => {
     const columns = fields.map(({ name, type }) => `${quoteName(name)} ${type}`);
+    const list = Object.entries(options).filter(([, value]) => value)
+      .map(([name, value]) => `${name} '${value.replaceAll("'", "''")}'`);
     return session.query(
-      `CREATE FOREIGN TABLE ${table} (${columns}) SERVER files OPTIONS (${options})`,
+      `CREATE FOREIGN TABLE ${table} (${columns}) SERVER files OPTIONS (${list})`,
     );
+  };
+  const detect = async (table: string): Promise<CsvField[]> => {
+    await create(table, []);
+    const { rows } = await session.query<CsvField>(
+      `SELECT attname AS name, replace(typname::text, 'int8', 'bigint') AS type
+       FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+       WHERE attrelid = '${table}'::regclass AND attnum > 0 ORDER BY attnum`,
+    );
+    return rows;
+  };
+  /** Reads the header as a row, and the lines below it by position. */
+  const detectWithEqualNames = async (): Promise<CsvField[]> => {
+    const foundLine = /^Taking line (?<line>\d+)/.exec(notes[0] ?? "")?.groups?.["line"];
+    const line = Number(chosenLine ?? foundLine ?? 1);
+    Object.assign(options, { header: "false", skip: String(line - 1) });
+    await detect("head");
+    const head = await session.query<(string | null)[]>("TABLE head LIMIT 1", undefined, {
+      raw: true,
+    });
+    const names = distinctNames(head.rows[0]!.map((name, at) => name?.trim() || `column${at + 1}`));
+
+    options["skip"] = String(line);
+    notes.splice(foundLine ? 1 : 0, Infinity, "Equal names in the header have been numbered.");
+    const fields = (await detect("unnamed")).map(({ type }, at) => ({ name: names[at]!, type }));
+    await create("detected", fields);
+    return fields;
   };
   const survey: Survey = async (reading, conditions) => {
     if (conditions.length === 0) return [];
@@ -106,15 +148,18 @@ async function openCsv(
   };
 
   await session.query(`SET TimeZone = 'UTC'; ${dialect === "sqlite" ? SQLITE_TYPES : ""}`);
-  await create("detected", []);
-  const { rows: fields } = await session.query<CsvField>(
-    `SELECT attname AS name, replace(typname::text, 'int8', 'bigint') AS type
-     FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
-     WHERE attrelid = 'detected'::regclass AND attnum > 0 ORDER BY attnum`,
-  );
+  const fields = await detect("detected").catch((error) => {
+    if (error.code !== DUPLICATE_COLUMN) throw error;
+    return detectWithEqualNames();
+  });
   await create("texts", fields.map(({ name }) => ({ name, type: "text" })));
 
   const hasHeader = form.get("header") !== "false";
+  if (hasHeader && !chosenLine && fields.some(({ name }) => /^column\d+$/.test(name))) {
+    notes.push(
+      'Some columns have no name. If the names are on another line, choose it as "Header".',
+    );
+  }
   const columns = await planColumns({ dialect, structure, fields, hasHeader }, survey, notes);
   const types = new Map(columns.map(({ field, type }) => [field, type]));
   await create("file", fields.map(({ name }) => ({ name, type: types.get(name) ?? "text" })));
@@ -151,7 +196,7 @@ function literalOf(view: DatabaseView, { write }: ImportColumn, text: unknown): 
 }
 
 /** Moves the sequence of each serial that was filled past the table's values. SQLite needs no such step. */
-function* advancesOf(view: DatabaseView, csv: CsvTable, target: Target): Generator<string> {
+function* advancesOf(view: DatabaseView, csv: CsvTable, target: NamedTarget): Generator<string> {
   for (const column of target.structure?.columns ?? []) {
     const isFilled = csv.columns.some(({ name, type }) =>
       name === column.name && type === "bigint"
@@ -171,7 +216,7 @@ function* advancesOf(view: DatabaseView, csv: CsvTable, target: Target): Generat
 async function* statementsOf(
   view: DatabaseView,
   csv: CsvTable,
-  target: Target,
+  target: NamedTarget,
   total: { rows: number },
 ): AsyncGenerator<string> {
   const names = csv.columns.map(({ name }) => quoteName(name));
@@ -205,23 +250,31 @@ export async function importOrPreview(
       { value, text, isChosen: form.get(name) === value }
     )),
   }));
-  const frame = { token: upload.token, name: upload.name, options };
+  const seen = target.sql ?? "";
+  const frame = { token: upload.token, name: upload.name, options, seen };
+  // Rows are added to an existing table only after a preview has said that it exists.
+  const isAsShown = target.sql === undefined || (form.get("seen") ?? seen) === seen;
+  const exists = `The table ${target.name} exists. Import adds the rows to those that it has.`;
   try {
+    const sql = target.sql ?? newTableSql(view, target.name);
     await using csv = await openCsv(view.dialect, upload, form, target);
-    if (form.get("do") === "import") {
+    if (form.get("do") === "import" && isAsShown) {
       const total = { rows: 0 };
-      await view.write(statementsOf(view, csv, target, total));
+      await view.write(statementsOf(view, csv, { ...target, sql }, total));
       return total.rows;
     }
     const rows = (await csv.fetch(PREVIEW_ROWS)).map((row) => row.map(cellOf));
     const columns = csv.columns.map(({ name, declared }) => `${name} (${declared || "any"})`);
-    return { ...frame, notes: csv.notes, columns, rows };
+    const notes = target.sql === undefined ? csv.notes : [exists, ...csv.notes];
+    const problem = form.get("do") === "import" && "Nothing was imported yet: the table exists.";
+    return { ...frame, notes, columns, rows, ...problem && { problem } };
   } catch (error) {
     const { message, fields } = error as Error & { fields?: { hint?: string; where?: string } };
     const { hint, where } = fields ?? {};
     const place = /line \d+(?:, column .*)?/.exec(where ?? "")?.[0];
     return {
       ...frame,
+      notes: target.sql === undefined ? [] : [exists],
       problem: inWords(`${message}${place ? ` in ${place}` : ""}. ${hint ?? ""}`),
     };
   }

@@ -1,9 +1,11 @@
 /** A page for a database: an editor for statements, its tables in the grid, a diagram, imports and sessions. */
 import type { Activity } from "../../servers/common/activity.ts";
+import { messageOf } from "../../_internal/message_of.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../stack/service.ts";
 import { importOrPreview, MAX_UPLOAD_BYTES, type Upload } from "./csv_import.ts";
+import { findTable } from "./_table_names.ts";
 import { STYLE, templateWith } from "./_database_assets.ts";
 import {
   createTable,
@@ -15,14 +17,13 @@ import {
 import { describeDiagram } from "./_schema_diagram.ts";
 import { changeColumn, describeColumnForm } from "./_column_form.ts";
 import { complete } from "./_completion.ts";
-import { describeError, runAlone, runInSession } from "./_statement_runs.ts";
+import { describeError, isDatabaseError, runAlone, runInSession } from "./_statement_runs.ts";
 import { formatDuration } from "./format.ts";
 import { SessionError, TabSessions } from "./tab_sessions.ts";
 import {
   catalogSource,
   type DatabaseObject,
   type DatabaseView,
-  quoteName,
   type SqlSession,
   type Structure,
   type TableSource,
@@ -38,12 +39,15 @@ import {
   selectionOf,
   selectionParameters,
 } from "./grid.ts";
+import { checkSeen, markOf } from "./marks.ts";
 import { mountLive } from "./live_view.ts";
 import { serveModule } from "./assets.ts";
 
 /** The most tables that the diagram draws, and objects of a kind that the page lists. */
 const MAX_DRAWN = 200;
 const MAX_LISTED = 2_000;
+/** The room for the boundaries and headers around a file. */
+const FORM_OVERHEAD_BYTES = 4_096;
 const NOT_OPEN = "The database is not open.";
 const GROUPS = { table: "Tables", view: "Views", function: "Functions" };
 
@@ -84,6 +88,11 @@ function describeStructure({ columns, primaryKey, uniqueKeys, references, sql }:
     return [name, type, isNullable ? "yes" : "no", value, keys.join(", ")];
   });
   return { sql, ...cellsOf({ columns: ["Column", "Type", "NULL", "Default", "Key"], rows }) };
+}
+
+/** Marks a session's row by its ID, role and database. To cancel, the statement counts too. */
+function markOfSession(row: readonly unknown[] | undefined, ends: boolean): string {
+  return markOf(row && [...row.slice(0, 3), ends ? "" : row.at(-1)]);
 }
 
 /** One request to the page. */
@@ -226,7 +235,9 @@ class Visit {
       command: view.command,
       tab,
       is: { [tab]: true },
-      done: imported && `Imported ${imported} ${imported === "1" ? "row" : "rows"}.`,
+      done: imported
+        ? `Imported ${imported} ${imported === "1" ? "row" : "rows"}.`
+        : c.query("done"),
       tabs: titles.map((title) => (
         {
           title,
@@ -242,7 +253,6 @@ class Visit {
         complete: this.link([], "/complete"),
         upload: this.link([["view", "import"]], "/upload"),
         import: this.link([["view", "import"]], "/import"),
-        interrupt: this.link([], "/interrupt"),
       },
     };
     try {
@@ -261,10 +271,25 @@ class Visit {
     // A table that cannot be read is probably locked, so the page then shows by whom.
     const isStuck = "problem" in data || (data["grid"] as Data | undefined)?.["isUnread"];
     if (tab === "sessions" || isStuck) {
-      data["reports"] = (await view.reports?.())?.map((one) => ({ ...one, ...cellsOf(one) }));
+      data["reports"] = (await view.reports?.())?.map((report) => ({
+        ...report,
+        ...cellsOf(report),
+        actions: report.rows.map((row) => ({
+          cancel: this.link(
+            [["view", "sessions"], ["seen", markOfSession(row, false)]],
+            "/interrupt",
+          ),
+          end: this.link([["view", "sessions"], ["seen", markOfSession(row, true)]], "/interrupt"),
+        })),
+      }));
     }
     return data;
   }
+}
+
+/** Returns why a form was refused, by the database or by the console. */
+function describeRefusal(error: unknown): string {
+  return isDatabaseError(error) ? describeError(error) : messageOf(error);
 }
 
 /** Creates a table, or shows its form again: with more columns, or with what is wrong. */
@@ -283,7 +308,7 @@ async function takeDraft(
   try {
     return c.redirect(visit.link([["table", await createTable(view, draft)]]), 303);
   } catch (error) {
-    const problem = describeError(error);
+    const problem = describeRefusal(error);
     return await show(c, { draft: { ...describeDraft(view, draft, all), problem } });
   }
 }
@@ -301,7 +326,7 @@ async function takeColumn(
     await changeColumn(view, table, c.query("column", ""), sent);
     return c.redirect(visit.link([["table", table.name], ["view", "structure"]]), 303);
   } catch (error) {
-    return await show(c, {}, { sent, message: describeError(error) });
+    return await show(c, {}, { sent, message: describeRefusal(error) });
   }
 }
 
@@ -367,10 +392,11 @@ export function databasePage(
         try {
           await source.read({ ...selection, offset: 0, limit: 0 });
         } catch (error) {
-          return c.text(`${describeError(error)}\n`, 400);
+          return c.text(`${describeRefusal(error)}\n`, 400);
         }
         const names = source.columns.map(({ name }) => name);
-        return exportRows(object.name, format, names, source.scan(selection));
+        return await exportRows(object.name, format, names, source.scan(selection))
+          .catch((error) => c.text(`${describeRefusal(error)}\n`, 400));
       }),
     );
     console.post(
@@ -409,10 +435,16 @@ export function databasePage(
       "/interrupt",
       whileOpen(async (visit) => {
         const form = await visit.c.lazyReq.formData();
-        await visit.view.interrupt?.(
-          Number(form.get("end") ?? form.get("cancel")) | 0,
-          form.has("end"),
-        );
+        const pid = Number(form.get("end") ?? form.get("cancel")) | 0;
+        const sessions = (await visit.view.reports?.())?.find(({ hasActions }) => hasActions);
+        const mark = markOfSession(sessions?.rows.find(([id]) => id === pid), form.has("end"));
+        try {
+          checkSeen(visit.c.query("seen"), mark, `Session ${pid}`);
+        } catch (error) {
+          return await show(visit.c, { problem: messageOf(error) });
+        }
+
+        await visit.view.interrupt?.(pid, form.has("end"));
         return visit.c.redirect(visit.link([["view", "sessions"]]), 303);
       }),
     );
@@ -429,29 +461,31 @@ export function databasePage(
           file.name.replace(/\.\w+$/, "").toLowerCase().replace(/[^\p{L}\p{N}]+/gu, "_"),
         );
       } else if (upload === undefined || form.get("upload") !== upload.token) {
-        return await show(c, { problem: "The file is no longer here. Choose it again." });
+        return await show(c, { problem: "The file is imported already, or no longer here." });
       }
+
+      // It is taken out while it is read, so that a second request cannot import it too.
+      const taken = upload;
+      upload = undefined;
       const target = String(form.get("target"));
-      const findTables = async () => (await view.objects()).filter(({ kind }) => kind === "table");
-      const isTarget = ({ name, sql }: DatabaseObject) =>
-        name === target || sql === quoteName(target);
-      const tables = await findTables();
-      const table = tables.find(isTarget);
+      const table = await findTable(view, target);
       const structure = table && await view.structure(table);
-      const outcome = await importOrPreview(view, upload, form, {
-        sql: table?.sql ?? quoteName(target),
+      const outcome = await importOrPreview(view, taken, form, {
+        name: target,
+        sql: table?.sql,
         structure,
       });
       if (typeof outcome !== "number") {
+        upload ??= taken;
+        const tables = (await view.objects()).filter(({ kind }) => kind === "table");
         return await show(c, {
           upload: { ...outcome, target, tables: tables.map(({ name }) => name) },
         });
       }
-      upload = undefined;
-      const name = (await findTables()).find(isTarget)?.name ?? target;
+      const name = (await findTable(view, target))?.name ?? target;
       return c.redirect(visit.link([["table", name], ["imported", `${outcome}`]]), 303);
     });
-    console.post("/upload", importFile, { maxBodyBytes: MAX_UPLOAD_BYTES });
+    console.post("/upload", importFile, { maxBodyBytes: MAX_UPLOAD_BYTES + FORM_OVERHEAD_BYTES });
     console.post("/import", importFile);
   };
   return { ...description, mount };

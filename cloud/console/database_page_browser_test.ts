@@ -337,8 +337,8 @@ ifAllowed.test("a day's work in the console (needs Chromium)", {
       await user.findsItTidy();
       await page.evaluate("URL.createObjectURL = (file) => (window.file = file, '#')");
       await page.evaluate("HTMLAnchorElement.prototype.click = () => {}");
-      await run("SELECT n, '=1' AS text FROM log", "spreadsheet");
-      assertEquals(await page.evaluate("file.text()"), "n,text\r\n1,'=1\r\n");
+      await run("SELECT n, '=1' AS text FROM log", "csv");
+      assertEquals(await page.evaluate("file.text()"), "n,text\r\n1,=1\r\n");
       await run(
         `DO $$ BEGIN RAISE NOTICE '${MARKUP}'; END $$; INSERT INTO log VALUES (1); SELECT 1`,
       );

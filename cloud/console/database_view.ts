@@ -6,6 +6,7 @@ import {
   type Choice,
   type Filter,
   filterParameters,
+  type GridQuery,
   type GridRow,
   type GridSource,
   type Selection,
@@ -21,6 +22,8 @@ export const EXPORT_ROWS = 500;
 /** The rows that the picker of a foreign key offers, and the columns that describe each. */
 const MAX_CHOICES = 30;
 const LABEL_COLUMNS = 2;
+const DATE_TYPE = /^(?:date|timestamp|(?:date|ts|tstz)(?:multi)?range)\b/;
+const YEAR_NOT_FIRST = /(?<![\d./:-])\d\d?(?<mark>[./ -]) ?\d\d?\k<mark> ?\d+/;
 
 export type Rows = readonly (readonly unknown[])[];
 
@@ -104,7 +107,7 @@ export interface SqlSession extends TabSession {
   explain(statement: string, limits: RunLimits): Promise<object>;
 }
 
-/** A panel about the server. With `actions`, the first cell of a row is a session that they apply to. */
+/** A panel about the server. With actions, a row has a session's ID, role and database first, and its statement last. */
 export interface Report extends Grid {
   readonly title: string;
   readonly hasActions: boolean;
@@ -173,10 +176,22 @@ const OPERATORS = [
   "is not null",
 ];
 
+function isComparison(operator: string): boolean {
+  return !/^\w/.test(operator);
+}
+
+/** Refuses a date such as `05.03.2024`, whose month PostgreSQL takes to be the first number. */
+function checkDates({ dialect }: DatabaseView, type: string, text: string): void {
+  if (dialect !== "postgres" || !DATE_TYPE.test(type)) return;
+  const date = YEAR_NOT_FIRST.exec(text)?.[0];
+  if (date === undefined) return;
+  throw new Error(`Write the date ${date} as YYYY-MM-DD, so that day and month cannot be swapped.`);
+}
+
 function conditionOf(view: DatabaseView, { column, operator, value }: Filter): string {
   const name = quoteName(column);
   if (operator.endsWith("null")) return `${name} ${operator}`;
-  if (!/^\w/.test(operator)) return `${name} ${operator} ${view.literal(value)}`;
+  if (isComparison(operator)) return `${name} ${operator} ${view.literal(value)}`;
   const pattern = `${operator === "contains" ? "%" : ""}${value.replace(/[!%_]/g, "!$&")}%`;
   return `lower(CAST(${name} AS text)) LIKE lower(${view.literal(pattern)}) ESCAPE '!'`;
 }
@@ -281,11 +296,23 @@ export async function tableSource(
   const names = columns.map(({ name }) => name);
   const key = (rowKey.length > 0 ? rowKey : primaryKey).map(quoteName);
   const table = object.sql;
+  // Pages overlap unless the order is total. A view has no key, and some types have no order.
+  const tieBreakers = key.length > 0
+    ? key.map((name) => `${table}.${name}`)
+    : names.map((name) => `CAST(${table}.${quoteName(name)} AS text)`);
+  const typeOf = (name: string): string => columns[names.indexOf(name)]!.type;
+  const where = (filters: readonly Filter[]): string => {
+    for (const { column, operator, value } of filters) {
+      if (isComparison(operator)) checkDates(view, typeOf(column), value);
+    }
+    return whereOf(view, filters);
+  };
   const whereAndOrder = ({ filters, sort, isDescending }: Selection): string => {
-    // Equal values keep the table's order: a second column would keep an index from giving the order.
-    const order = (sort === undefined ? primaryKey : [sort])
-      .map((name) => `${table}.${quoteName(name)}${isDescending ? " DESC" : ""}`).join(", ");
-    return `${whereOf(view, filters)} ${order && `ORDER BY ${order}`}`;
+    const terms = (sort === undefined ? primaryKey : [sort])
+      .map((name) => `${table}.${quoteName(name)}`);
+    const order = [...new Set(sort === undefined ? terms : [...terms, ...tieBreakers])]
+      .map((term) => `${term}${isDescending ? " DESC" : ""}`).join(", ");
+    return `${where(filters)} ${order && `ORDER BY ${order}`}`;
   };
   const hasIds = (ids: readonly string[]): string => {
     const keys = ids.map((id) =>
@@ -304,6 +331,17 @@ export async function tableSource(
   });
   const select = async (rest: string): Promise<GridRow[]> =>
     (await view.read(object, `SELECT ${list} FROM ${table} ${rest}`)).rows.map(rowOf);
+  const read = async (query: GridQuery): Promise<GridRow[]> => {
+    const page = `LIMIT ${query.limit} OFFSET ${query.offset}`;
+    const isInOwnOrder = view.dialect === "postgres" && key.length === 0 && !query.sort;
+    if (!isInOwnOrder) return await select(`${whereAndOrder(query)} ${page}`);
+
+    // OFFSET 0 hides the limit from the view's own sort, which would order ties anew for each page.
+    const all = `SELECT ${list} FROM ${table} ${where(query.filters)} OFFSET 0`;
+    return (await view.read(object, `SELECT ${list} FROM (${all}) AS whole ${page}`)).rows.map(
+      rowOf,
+    );
+  };
   const change = async (statement: string): Promise<GridRow | undefined> => {
     const { changes, rows } = await view.write([statement]);
     if (changes + rows.length === 0) throw new Error("No row was changed; it may be gone.");
@@ -312,9 +350,8 @@ export async function tableSource(
   const deleteAll = (ids: readonly string[]) => change(`DELETE FROM ${table} ${whereIds(ids)}`);
   const valueOf = (name: string, text: string | null): string => {
     if (text === null) return "NULL";
-    return view.literal(
-      /^blob$/i.test(columns[names.indexOf(name)]!.type) ? unescapeBytes(text) : text,
-    );
+    checkDates(view, typeOf(name), text);
+    return view.literal(/^blob$/i.test(typeOf(name)) ? unescapeBytes(text) : text);
   };
   return {
     name: object.name,
@@ -335,11 +372,11 @@ export async function tableSource(
       };
       return { name, type, isNullable, choices, operators: OPERATORS, isSortable: true, ...limits };
     }),
-    read: (query) => select(`${whereAndOrder(query)} LIMIT ${query.limit} OFFSET ${query.offset}`),
+    read,
     scan: (selection) => view.scan(object, `SELECT * FROM ${table} ${whereAndOrder(selection)}`),
     async count(filters) {
       return Number(
-        (await view.read(object, `SELECT count(*) FROM ${table} ${whereOf(view, filters)}`))
+        (await view.read(object, `SELECT count(*) FROM ${table} ${where(filters)}`))
           .rows[0],
       );
     },
@@ -357,6 +394,9 @@ export async function tableSource(
     },
     ...key.length > 0 && {
       consequences: (ids: readonly string[]) => describeCascade(view, object, hasIds(ids)),
+      // The database gives a hidden key to another row once its own row is gone.
+      ...rowKey.length > 0 && { identifying: primaryKey.length > 0 ? primaryKey : names },
+      getAll: (ids: readonly string[]) => select(whereIds(ids)),
       get: async (id: string) => (await select(whereIds([id])))[0],
       delete: (id: string) => deleteAll([id]),
       deleteAll,

@@ -9,6 +9,7 @@ import { escapeBytes } from "../../_internal/bytes/escape_bytes.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount } from "../stack/service.ts";
 import { formatNumber } from "./format.ts";
+import { markOf } from "./marks.ts";
 
 export { GRID, tableTemplate } from "./_grid_markup.ts";
 
@@ -68,9 +69,13 @@ export type Referral = Readonly<Record<"name" | "link" | "countLink", string>>;
 export interface GridSource {
   readonly name: string;
   readonly columns: readonly Column[];
+  /** The columns that tell one row from another, if its ID may pass to another row. */
+  readonly identifying?: readonly string[];
   read(query: GridQuery): Promise<GridRow[]>;
   count(filters: readonly Filter[]): Promise<number>;
   get?(id: string): Promise<GridRow | undefined>;
+  /** Returns those of some rows that exist. Without it, they are read one after another. */
+  getAll?(ids: readonly string[]): Promise<GridRow[]>;
   /** Sets the given fields of a row, or adds a row if there is no ID. Returns the row if its ID may change. */
   write?(
     id: string | undefined,
@@ -96,6 +101,8 @@ const MAX_EDIT_BYTES = MAX_FORM_BYTES + 9 * MAX_EDITED_CHARACTERS;
 const TOO_LONG = `Values of over ${
   formatNumber(MAX_EDITED_CHARACTERS)
 } characters cannot be edited here.`;
+const GONE = "This row is gone, or has changed. Load the page again.";
+const MAX_QUOTED_CHARACTERS = 100;
 const FILTER_NAMES = ["where", "is", "value"];
 
 /** Returns a value as text. Bytes that are not text become escapes. */
@@ -149,6 +156,29 @@ function pageSizeOf(search: URLSearchParams): number {
 function digestOf(text: string, isNull: boolean): string {
   const returned = text.replace(/\r\n?/g, "\n").replaceAll("\0", "\ufffd");
   return `${isNull} ${createHash("sha256").update(returned).digest("base64url")}`;
+}
+
+/** Returns the marks of a row's cells, with points between them. */
+function marksOf({ cells }: GridRow): string {
+  return cells.map(markOf).join(".");
+}
+
+/** Returns how a page names a row that it changes: the marks of what it shows, `=`, and the ID. */
+function referenceOf(row: GridRow): string {
+  return `${marksOf(row)}=${row.id}`;
+}
+
+/** A row as a request names it. */
+interface Reference {
+  readonly id: string;
+  /** The marks of its cells as the page has shown them, or nothing. */
+  readonly seen: string;
+}
+
+function readReference(text: unknown): Reference {
+  const { seen, id } = /^(?<seen>[^=]*)=(?<id>.*)$/s.exec(String(text))?.groups ?? {};
+  if (seen === undefined || id === undefined) throw new Error("This row cannot be changed.");
+  return { seen, id };
 }
 
 function filtersOf({ columns }: GridSource, search: URLSearchParams): Filter[] {
@@ -233,6 +263,8 @@ function describeRow(
   const name = `${source.columns[0]?.name} ${textOf(row?.cells[0], 60)}`;
   return {
     fields,
+    // After a refusal the fields keep their old texts, but the message has told of the new ones.
+    seen: row && marksOf(row),
     title: row ? name : `Add to ${source.name}`,
     canSave: fields.some(({ isEditable }) => isEditable),
     question: row?.id !== undefined && source.delete && `Delete ${name} from ${source.name}?`,
@@ -274,7 +306,7 @@ export async function describeGrid(
   const opened = wanted?.startsWith("=")
     ? await source.get?.(wanted.slice(1)).catch(report)
     : rows.find((row, at) => keyOf(row, at) === wanted);
-  if (wanted && wanted !== "new" && opened === undefined) problem ??= "This row is gone.";
+  if (wanted && wanted !== "new" && opened === undefined) problem ??= GONE;
   const referrals = opened && await source.referrals?.(opened).catch(report);
   const hidden = search.getAll("hide").filter((name) =>
     source.columns.some((column) => column.name === name)
@@ -329,7 +361,7 @@ export async function describeGrid(
     rows: rows.map((row, at) => ({
       link: `${link([], [["row", keyOf(row, at)]])}#row`,
       isOpen: keyOf(row, at) === wanted,
-      key: keyOf(row, at),
+      key: referenceOf(row),
       isEditable: source.write !== undefined && row.id !== undefined && !row.isFixed,
       canDelete: source.delete !== undefined && row.id !== undefined,
       cells: describeCells(source, row, hidden),
@@ -351,33 +383,82 @@ export async function describeGrid(
   };
 }
 
-async function change(source: GridSource, row: string, form: FormData): Promise<void> {
-  const id = row.startsWith("=") ? row.slice(1) : undefined;
-  if (!source.write || (id === undefined && row !== "new")) {
+async function findRow(source: GridSource, id: string): Promise<GridRow> {
+  const row = await source.get?.(id);
+  if (row === undefined) throw new Error(GONE);
+  return row;
+}
+
+/** Says why some columns of a row must not be written, if they are no longer as the page has shown them. */
+function conflictOf(
+  { columns, identifying = [] }: GridSource,
+  row: GridRow,
+  seen: string,
+  written: Iterable<string>,
+): string | undefined {
+  if (seen === "") return undefined;
+  const marks = seen.split(".");
+  const names = [...written, ...identifying];
+  const changes = columns.flatMap(({ name }, at) => {
+    const value = row.cells[at];
+    if (!names.includes(name) || marks[at] === markOf(value)) return [];
+    return `${name} is ${value === null ? "NULL" : `"${textOf(value, MAX_QUOTED_CHARACTERS)}"`}`;
+  });
+  if (changes.length === 0) return undefined;
+  return `Nothing was saved: the row has changed, and ${changes.join(", ")} now. ` +
+    "Save again to write over it.";
+}
+
+/** Deletes all of some rows, or none if one is no longer as the page has shown it. */
+async function deleteRows(source: GridSource, chosen: readonly Reference[]): Promise<void> {
+  if (!source.delete) throw new Error("These rows cannot be deleted.");
+  if (chosen.length === 0) return;
+
+  const ids = chosen.map(({ id }) => id);
+  const rows = await source.getAll?.(ids) ?? await Array.fromAsync(ids, (id) => source.get?.(id));
+  const marks = new Map(rows.map((row) => [row?.id, row && marksOf(row)]));
+  const stale = chosen.filter(({ id, seen }) => !marks.has(id) || (seen && seen !== marks.get(id)));
+  if (stale.length > 0) {
+    const subject = stale.length === 1 ? "1 row has" : `${stale.length} rows have`;
+    throw new Error(`Nothing was deleted: ${subject} changed or gone since the page was loaded.`);
+  }
+
+  if (source.deleteAll) await source.deleteAll(ids);
+  else for (const id of ids) await source.delete(id);
+}
+
+async function change(source: GridSource, key: string, form: FormData): Promise<void> {
+  const id = key.startsWith("=") ? key.slice(1) : undefined;
+  if (!source.write || (id === undefined && key !== "new")) {
     throw new Error("This cannot be changed.");
   }
-  if (form.get("do") === "delete" && id !== undefined) return void await source.delete?.(id);
+  const seen = String(form.get("seen") ?? "");
+  if (form.get("do") === "delete" && id !== undefined) {
+    return await deleteRows(source, [{ id, seen }]);
+  }
+
+  const row = id === undefined ? undefined : await findRow(source, id);
   const values = new Map<string, string | null>();
   source.columns.forEach(({ name }, at) => {
     const was = form.get(`was${at}`);
     const text = String(form.get(`text${at}`)).replaceAll("\r\n", "\n");
     // Typing into a field that was NULL is enough.
     const isNull = form.has(`null${at}`) && (text === "" || was !== digestOf("", true));
-    if (was !== null && was !== digestOf(text, isNull)) values.set(name, isNull ? null : text);
+    if (was === null || was === digestOf(text, isNull)) return;
+    // A form does not tell which line breaks the value had.
+    const lineBreak = textOf(row?.cells[at]).includes("\r\n") ? "\r\n" : "\n";
+    values.set(name, isNull ? null : text.replaceAll("\n", lineBreak));
   });
-  if (values.size > 0 || id === undefined) await source.write(id, values);
-}
+  if (row !== undefined && values.size === 0) return;
 
-/** Returns the ID in the `row` of a request. */
-function idOf(row: unknown): string {
-  if (typeof row === "string" && row.startsWith("=")) return row.slice(1);
-  throw new Error("This row cannot be changed.");
+  const conflict = row && conflictOf(source, row, seen, values.keys());
+  if (conflict) throw new Error(conflict);
+  await source.write(id, values);
 }
 
 /** Returns the whole text of the cell that `row` and `column` name. */
 async function readCell(source: GridSource, c: Context): Promise<object> {
-  const row = await source.get?.(idOf(c.query("row")));
-  if (row === undefined) throw new Error("This row is gone.");
+  const row = await findRow(source, readReference(c.query("row")).id);
   const value = row.cells[source.columns.findIndex(({ name }) => name === c.query("column"))];
   const text = textOf(value, MAX_EDITED_CHARACTERS);
   if (text.length > MAX_EDITED_CHARACTERS) throw new Error(TOO_LONG);
@@ -386,7 +467,7 @@ async function readCell(source: GridSource, c: Context): Promise<object> {
 
 /** Sets the cells that a JSON object names, and describes the row as it then is. */
 async function writeCells(source: GridSource, c: Context): Promise<object> {
-  const id = idOf(c.query("row"));
+  const { id, seen } = readReference(c.query("row"));
   const values = new Map<string, string | null>(Object.entries(await c.lazyReq.json()));
   const isAllowed = ([name, value]: [string, unknown]): boolean =>
     (typeof value === "string" || value === null) &&
@@ -395,19 +476,14 @@ async function writeCells(source: GridSource, c: Context): Promise<object> {
     throw new Error("This cannot be changed.");
   }
 
-  const row = await source.write(id, values) ?? await source.get?.(id);
-  if (row === undefined) throw new Error("This row is gone.");
+  let row = await findRow(source, id);
+  const conflict = conflictOf(source, row, seen, values.keys());
+  if (conflict === undefined) row = await source.write(id, values) ?? await findRow(source, id);
   return {
-    key: `=${row.id}`,
+    key: referenceOf(row),
     cells: describeCells(source, row, c.url.searchParams.getAll("hide")),
+    conflict,
   };
-}
-
-async function deleteRows(source: GridSource, ids: readonly string[]): Promise<void> {
-  if (!source.delete) throw new Error("These rows cannot be deleted.");
-  if (ids.length === 0) return;
-  if (source.deleteAll) await source.deleteAll(ids);
-  else for (const id of ids) await source.delete(id);
 }
 
 /** Returns an error's message, with the detail that PostgreSQL gives. */
@@ -434,7 +510,7 @@ export function mountGrid(
   console.get("/cell", asJson(readCell));
   console.post("/cell", asJson(writeCells), { maxBodyBytes: MAX_EDIT_BYTES });
   const consequences = asJson(async (source, c) => {
-    const ids = (await c.lazyReq.json() as unknown[]).map(idOf);
+    const ids = (await c.lazyReq.json() as unknown[]).map((row) => readReference(row).id);
     return { sentences: ids.length > 0 && await source.consequences?.(ids) || [] };
   });
   console.post("/consequences", consequences, { maxBodyBytes: MAX_FORM_BYTES });
@@ -461,7 +537,9 @@ export function mountGrid(
       return c.redirect(`${console.path}?${search}`, 303);
     };
   const saveRow = asForm((source, sent, c) => change(source, c.query("row", ""), sent));
-  const deleteChosen = asForm((source, sent) => deleteRows(source, sent.getAll("row").map(idOf)));
+  const deleteChosen = asForm((source, sent) =>
+    deleteRows(source, sent.getAll("row").map(readReference))
+  );
   console.post("/row", saveRow, { maxBodyBytes: MAX_EDIT_BYTES });
   console.post("/rows", deleteChosen, { maxBodyBytes: MAX_FORM_BYTES });
 }

@@ -24,7 +24,7 @@ export const LAYOUT: string = `<!DOCTYPE html>
 <script type="module" src="{{.}}"></script>
 {{- end}}
 </head>
-<body>
+<body {{if .isPosted}}data-posted{{end}}>
 <a class="skip" href="#content">Skip to content</a>
 <header class="side">
 <a class="brand" href="/"><svg viewBox="0 0 24 24" aria-hidden="true"><g fill="currentColor"><path d="M3 18h18v3H3z"/><path d="M5 11.500h14v4.500H5z" opacity=".75"/><path d="M8 5h8v4.500H8z" opacity=".5"/></g></svg>groundwork</a>
@@ -43,6 +43,8 @@ export const LAYOUT: string = `<!DOCTYPE html>
 </header>
 <main id="content">
 <p class="banner" id="banner" role="alert" hidden></p>
+{{- with .stopped}}<form class="banner" id="stopped" method="post" action="/services">{{.title}} is not running.
+<input type="hidden" name="name" value="{{.name}}"><input type="hidden" name="page" value="{{.path}}"><button class="button" name="do" value="start">Start</button></form>{{end}}
 {{block "content" .}}{{end}}
 </main>
 </body>

@@ -24,7 +24,7 @@ export async function consoleOf(dialect) {
     async download(name) {
       const source = await tableSource(view, tableOf(name), () => "");
       const names = source.columns.map((column) => column.name);
-      return await exportRows(name, "csv", names, source.scan({ filters: [] })).text();
+      return await (await exportRows(name, "csv", names, source.scan({ filters: [] }))).text();
     },
     /** Returns the number of rows, or else the page's data. */
     async import(name, text, choices = {}) {
@@ -33,7 +33,7 @@ export async function consoleOf(dialect) {
       const form = new FormData();
       for (const pair of Object.entries({ do: "import", ...choices })) form.set(...pair);
       const upload = { token: "", name: "a.csv", bytes: new TextEncoder().encode(text) };
-      return await importOrPreview(view, upload, form, { sql: name, structure });
+      return await importOrPreview(view, upload, form, { name, sql: structure && name, structure });
     },
     [Symbol.asyncDispose]: () => db.close(),
   };

@@ -117,7 +117,7 @@ for (const dialect of DIALECTS) {
     for (const [index, text] of files.entries()) {
       assertEquals(await db.import(`t${index}`, text), 2);
     }
-    assertEquals(await db.import("notes", "email,\na,x\nb,y\n", { header: "first" }), 2);
+    assertEquals(await db.import("notes", "email,\na,x\nb,y\n", { header: "line 1" }), 2);
 
     await db.run("CREATE TABLE a (x text)", "INSERT INTO a VALUES ('a;b'), ('c;d'), ('e;f')");
     await db.import("b", await db.download("a"));

@@ -1,6 +1,7 @@
 /** Elasticsearch's page: searching while the user types, and the box for requests. */
 import { byId, fetchPage, fieldsOf, findAll, pagePath } from "./dom.ts";
 import { keepDraft, startEditor } from "./editor.ts";
+import { sendOnce } from "./forms.ts";
 import { highlight, highlightEditor, REQUESTS } from "./highlight.ts";
 
 let running = new AbortController();
@@ -40,7 +41,8 @@ function startRequests(box: HTMLTextAreaElement): void {
   box.form!.addEventListener("submit", async (event) => {
     event.preventDefault();
     const requests = box.value.slice(box.selectionStart, box.selectionEnd) || box.value;
-    await loadResults(pagePath, { method: "POST", body: new URLSearchParams({ requests }) });
+    const body = new URLSearchParams({ requests });
+    await sendOnce(box.form, () => loadResults(pagePath, { method: "POST", body }));
     for (const body of findAll(byId("results"), ".value")) highlight(body, REQUESTS);
   });
 }

@@ -1,5 +1,5 @@
 /** Brings markup from the server to life: its times, trees, buttons, counts and live views. */
-import { findAll } from "./dom.ts";
+import { element, findAll } from "./dom.ts";
 import { jsonTree } from "./json_tree.ts";
 import { startLive } from "./live_view.ts";
 import { localizeTimes } from "./time.ts";
@@ -18,7 +18,13 @@ function offerCopy(button: HTMLElement): void {
   };
 }
 
+function explainPlaceholder(button: HTMLElement): void {
+  if (!/\bPASSWORD\b/.test(button.dataset.copy!)) return;
+  button.before(element("span", { className: "muted small" }, "Replace PASSWORD with yours"));
+}
+
 export function enhance(root: ParentNode): void {
+  findAll(root, "[data-copy]").forEach(explainPlaceholder);
   localizeTimes(root);
   if (navigator.clipboard) findAll(root, "[data-copy]").forEach(offerCopy);
   for (const node of findAll(root, "[data-json]")) node.replaceChildren(jsonTree(node.textContent));

@@ -1,5 +1,6 @@
 /** The nodes of etcd's cluster, and the messages between them. */
 import { byId, fieldsOf, findAll, pagePath, setText } from "./dom.ts";
+import { sendOnce } from "./forms.ts";
 
 interface Member {
   id: number;
@@ -100,7 +101,10 @@ async function refresh(): Promise<void> {
 document.querySelector("main")!.addEventListener("submit", async (event) => {
   event.preventDefault();
   const body = fieldsOf(event.target as HTMLFormElement, event.submitter);
-  const problem = await fetch(pagePath + location.search, { method: "POST", body })
+  const problem = await sendOnce(
+    event.target,
+    () => fetch(pagePath + location.search, { method: "POST", body }),
+  )
     .then((response) => response.text(), () => "The stack cannot be reached.");
   Object.assign(byId("raft-problem"), { textContent: problem, hidden: problem === "" });
 });

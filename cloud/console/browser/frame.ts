@@ -1,8 +1,9 @@
-/** The script of every page: the theme, the time zone and confirmations. */
+/** The script of every page: the theme, the time zone, confirmations and the rules of forms. */
 import { byId, centerCurrent, findAll, remembered } from "./dom.ts";
 import { enhance } from "./enhance.ts";
 import { isUtc, zoneName } from "./time.ts";
 import "./connection.ts";
+import "./forms.ts";
 
 // `up` prints an address with the password, from which a page may not fetch. The browser remembers the login.
 const { username, password } = new URL(document.baseURI);

@@ -184,20 +184,25 @@ class Grid {
   /** The row stays in its place, even if it no longer has the order's or passes the filters. */
   async #save(row: HTMLTableRowElement, values: Values): Promise<void> {
     const url = withQuery(this.#table.dataset.cell!, { row: row.dataset.row! });
-    const { key, cells } = await ask<{ key: string; cells: Cell[] }>(url, {
-      method: "POST",
-      body: JSON.stringify(values),
-    });
+    const { key, cells, conflict } = await ask<{ key: string; cells: Cell[]; conflict?: string }>(
+      url,
+      {
+        method: "POST",
+        body: JSON.stringify(values),
+      },
+    );
     cells.forEach((cell, at) => fill(row.cells[at + 1]!, cell));
-    say(`Saved ${Object.keys(values).join(", ")}.`);
 
     // A change of the primary key gives the row another ID, as does any change in a table without one.
     const link = row.querySelector("a")!;
     const search = new URLSearchParams(link.search);
-    search.set("row", key);
+    search.set("row", key.slice(key.indexOf("=")));
     link.search = String(search);
     row.dataset.row = key;
     row.querySelector("input")?.setAttribute("value", key);
+
+    if (conflict !== undefined) throw new Error(conflict);
+    say(`Saved ${Object.keys(values).join(", ")}.`);
   }
 }
 

@@ -23,7 +23,8 @@ export const SQL: RegExp = new RegExp(
     /(?<comment>--.*|\/\*[^]*?(?:\*\/|$))/.source,
     /(?<string>\be'(?:[^'\\]|\\[^])*'?|'[^']*'?)/.source,
     /"[^"]*"?/.source,
-    /(?<number>\b\d+(?:\.\d+)?(?:e[+-]?\d+)?\b|\$\w*\$|\$\d+)/.source,
+    /(?<dollars>\$(?:[a-z_]\w*)?\$)(?<body>[^]*?)(?:\k<dollars>|$)/.source,
+    /(?<number>\b\d+(?:\.\d+)?(?:e[+-]?\d+)?\b|\$\d+)/.source,
     `(?<keyword>(?<!\\.)\\b(?:${KEYWORDS.join("|")})\\b)`,
     /\w+/.source,
   ].join("|"),
@@ -46,13 +47,25 @@ export const REQUESTS: RegExp = new RegExp(
 const MAX_COLOURED_CHARACTERS = 100_000;
 
 /** Yields all of a text in pieces, each with its kind or an empty one. */
-function* tokensOf(text: string, syntax: RegExp): Generator<[kind: string, text: string]> {
+function* tokensOf(
+  text: string,
+  syntax: RegExp,
+  isInside = false,
+): Generator<[kind: string, text: string]> {
   let end = 0;
   for (const match of text.length > MAX_COLOURED_CHARACTERS ? [] : text.matchAll(syntax)) {
     const kind = Object.keys(match.groups!).find((name) => match.groups![name] !== undefined);
     if (kind === undefined) continue;
     yield ["", text.slice(end, match.index)];
-    yield [kind, match[0]];
+    if (kind !== "dollars") yield [kind, match[0]];
+    else if (isInside) yield ["string", match[0]];
+    else {
+      // Text in dollar quotes is mostly code. Whatever is open in it ends with it.
+      const { dollars, body } = match.groups as Record<"dollars" | "body", string>;
+      yield ["number", dollars];
+      yield* tokensOf(body, syntax, true);
+      yield ["number", match[0].slice(dollars.length + body.length)];
+    }
     end = match.index + match[0].length;
   }
   yield ["", text.slice(end)];

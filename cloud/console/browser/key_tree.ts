@@ -57,7 +57,11 @@ async function* pass<Result extends object>(
 export async function offerDeletion(range: KeyRange, description: string): Promise<void> {
   const message = element("p", { role: "status" }, "Counting…");
   const examples = element("ul", { className: "code muted" });
-  const agree = element("button", { className: "button danger", disabled: true }, "Delete");
+  const agree = element(
+    "button",
+    { className: "button danger", value: "delete", disabled: true },
+    "Delete",
+  );
   const leave = element("button", { className: "button", onclick: () => dialog.close() }, "Cancel");
   const title = `Delete ${description} in db${range.db}`;
   const buttons = element("div", { className: "row" }, leave, agree);
@@ -69,6 +73,8 @@ export async function offerDeletion(range: KeyRange, description: string): Promi
   const closing = new AbortController();
   const { signal } = closing;
   const complain = (error: Error) => message.textContent = error.message;
+  /** The number that the user agrees to. Without it, all keys that match are deleted. */
+  let counted: { count?: string } = {};
 
   async function count(): Promise<void> {
     for await (
@@ -80,6 +86,7 @@ export async function offerDeletion(range: KeyRange, description: string): Promi
       examples.replaceChildren(...found.examples.map((name) => element("li", {}, name)));
       agree.textContent = `Delete ${countKeys(found.count)}`;
       agree.disabled = found.count === 0;
+      counted = { count: String(found.count) };
     }
   }
 
@@ -88,11 +95,17 @@ export async function offerDeletion(range: KeyRange, description: string): Promi
     message.textContent = "Deleting…";
     leave.textContent = "Stop";
     leave.focus();
-    for await (
-      const { count } of pass<{ count: number }>("/delete", range, { method: "POST", signal })
-    ) {
-      message.textContent = `Deleted ${countKeys(count)}.`;
+    type Deletion = { count: number; isRefused?: boolean };
+    const init = { method: "POST", signal };
+    for await (const result of pass<Deletion>("/delete", { ...range, ...counted }, init)) {
+      const keys = countKeys(result.count);
+      message.textContent = result.isRefused
+        ? `Nothing was deleted: ${keys} match by now.`
+        : `Deleted ${keys}.`;
+      agree.hidden = !result.isRefused;
     }
+    agree.textContent = "Delete all that match";
+    counted = {};
     leave.textContent = "Close";
   }
 

@@ -1,5 +1,6 @@
 /** Keeps the inbox up to date. On the mail service's own port it runs without the console's frame. */
 import { byId, fetchPage, keepPolling } from "./dom.ts";
+import "./forms.ts";
 import { localizeTimes } from "./time.ts";
 
 const REFRESH_MS = 700;
@@ -32,7 +33,7 @@ if (!byId("pages")) {
   addEventListener("submit", (event) => {
     const question = event.submitter?.dataset.confirm;
     if (question && !confirm(question)) event.preventDefault();
-  });
+  }, true);
 }
 
 localizeTimes(document);

@@ -1,5 +1,6 @@
 /** The Pub/Sub tab of Redis' page. */
 import { byId, element, fieldsOf, jsonLines, pagePath, problemOf, withQuery } from "./dom.ts";
+import { sendOnce } from "./forms.ts";
 import { isUtc } from "./time.ts";
 
 const MAX_ROWS = 500;
@@ -49,7 +50,9 @@ export function startPubSub(): void {
   const publisher = byId<HTMLFormElement>("publish");
   publisher.onsubmit = async (event) => {
     event.preventDefault();
-    byId("published").textContent = await publish(publisher).catch((error) => error.message);
+    byId("published").textContent = await sendOnce(publisher, () => publish(publisher)).catch((
+      error,
+    ) => error.message);
   };
 
   const subscriber = byId<HTMLFormElement>("subscribe");

@@ -1,7 +1,17 @@
 /** Redis' page. A key's value is shown and changed without a new page, so that the tree and the log stay. */
 import { startCommandBox } from "./command_box.ts";
-import { byId, fetchPage, fieldsOf, findAll, keepPolling, pagePath, setText } from "./dom.ts";
+import {
+  byId,
+  element,
+  fetchPage,
+  fieldsOf,
+  findAll,
+  keepPolling,
+  pagePath,
+  setText,
+} from "./dom.ts";
 import { enhance } from "./enhance.ts";
+import { sendOnce } from "./forms.ts";
 import { KeyTree, offerDeletion } from "./key_tree.ts";
 import { startPubSub } from "./pub_sub.ts";
 
@@ -18,6 +28,13 @@ function startKeys(field: HTMLInputElement): void {
   /** Whether the user has typed into the details, which a refresh would then undo. */
   let isEdited = false;
 
+  /** Says why a change has failed, and leaves the form with what the user has typed. */
+  function showFailure(text: string): void {
+    for (const banner of findAll(details, ".banner")) banner.remove();
+    details.prepend(element("p", { className: "banner", role: "alert" }, text));
+    isEdited = true;
+  }
+
   async function showDetails(url: string, options?: RequestInit): Promise<void> {
     loading.abort();
     loading = new AbortController();
@@ -26,6 +43,10 @@ function startKeys(field: HTMLInputElement): void {
       // A change is not cut off by the choice of another key.
       const page = await fetchPage(url, options ?? { signal });
       if (signal.aborted) return;
+      const problem = page.querySelector("#details [role=alert], main > .banner:not([id])");
+      if (options && isEdited && problem && !page.querySelector("#details form")) {
+        return showFailure(problem.textContent);
+      }
       details.replaceChildren(
         ...(page.getElementById("details") ?? page.querySelector("main"))!.childNodes,
       );
@@ -34,7 +55,9 @@ function startKeys(field: HTMLInputElement): void {
       isEdited = options !== undefined && details.querySelector("[role=alert]") !== null;
       enhance(details);
     } catch {
-      if (!signal.aborted) details.textContent = "The server does not answer.";
+      if (signal.aborted) return;
+      if (options) showFailure("The server does not answer.");
+      else details.textContent = "The server does not answer.";
     }
   }
 
@@ -111,11 +134,12 @@ function startKeys(field: HTMLInputElement): void {
     }
 
     const action = body.get("action");
-    if (action === "delete") history.replaceState(null, "", body.get("back"));
-    await showDetails(form.getAttribute("action")!, { method: "POST", body });
+    await sendOnce(form, () => showDetails(form.getAttribute("action")!, { method: "POST", body }));
     if (isEdited || action === "rename") scrollToDetails();
-    if (action === "delete") tree.refresh();
-    else if (action === "create" || action === "rename") followKey();
+    if (action === "delete" && !isEdited) {
+      history.replaceState(null, "", body.get("back"));
+      tree.refresh();
+    } else if (action === "create" || action === "rename") followKey();
     else refreshIfCheap();
   };
 }

@@ -10,6 +10,7 @@ export type SessionState = "none" | "idle" | "open" | "failed" | "ended";
 type Watcher = (state: SessionState, prompt?: string) => void;
 
 const RENEW_MS = 2000;
+const UNAVAILABLE = 503;
 const STORAGE_KEY = "sessions";
 
 const ids = new Map<string, string>();
@@ -25,6 +26,8 @@ async function send(
   action: string,
 ): Promise<{ id: string; state: SessionState; prompt?: string }> {
   const response = await fetch(urlOf(url, action), { method: "POST" });
+  // A service that does not run has no sessions.
+  if (response.status === UNAVAILABLE && ids.has(url)) watchers.get(url)?.("ended");
   if (!response.ok) throw await problemOf(response);
   return await response.json();
 }

@@ -374,6 +374,8 @@ export function brokerPage(
     ...BROKER.page,
     mount(console) {
       const rates = new Rates();
+      /** The form comes back with its last message, so that a similar one can follow. */
+      let lastSent = { to: "" };
       const styles = [console.asset("broker.css", STYLE)];
       const scripts = [serveModule(console, "broker")];
       console.template(TEMPLATE);
@@ -393,8 +395,8 @@ export function brokerPage(
           tabs: tabs.map((tab) => ({ ...tab, current: tab.id === view })),
           lists: await Promise.all(lists),
           targets: view === "publish" && await targetsOf(broker, shown.queues),
-          sent: { to: "" },
-          notice: noticeOf(query),
+          sent: query.has("done") ? lastSent : { to: "" },
+          notice: query.get("done") ?? noticeOf(query),
           tryQueue: amqp?.replace(" broker queues ", " broker produce --queue jobs hello "),
           tryTopic: kafka?.replace(" broker topics ", " broker produce --topic clicks hello "),
           ...more,
@@ -404,10 +406,18 @@ export function brokerPage(
       console.get("/", (c) => show(c));
       mountLive(console, () => running() && activityOf(running()!));
       console.post("/change", async (c) => {
-        const sent = { to: "", ...Object.fromEntries(new URLSearchParams(await c.lazyReq.text())) };
-        const outcome = await change(running()!, sent)
-          .then((notice) => ({ notice }), ({ message }) => ({ problem: message }));
-        return await show(c, { sent, ...outcome });
+        const sent: Record<string, string> & { to: string } = {
+          to: "",
+          ...Object.fromEntries(new URLSearchParams(await c.lazyReq.text())),
+        };
+        try {
+          const search = new URLSearchParams(c.url.searchParams);
+          search.set("done", await change(running()!, sent));
+          if (sent["do"] === "publish") lastSent = sent;
+          return c.redirect(`${console.path}?${search}`, 303);
+        } catch (error) {
+          return await show(c, { sent, problem: (error as Error).message });
+        }
       });
       console.post("/", async (c) => {
         const broker = running();

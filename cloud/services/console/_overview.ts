@@ -142,7 +142,8 @@ export const overviewPage: ConsolePage = {
         const shown = services.find((service) => service.name === name)?.displayName ?? name;
         return show(c, `Cannot ${action} ${shown}: ${messageOf(error)}`);
       }
-      return c.redirect("/", 303);
+      const origin = services.find(({ page }) => page?.path === form.get("page"))?.page;
+      return c.redirect(origin?.path ?? "/", 303);
     });
   },
 };

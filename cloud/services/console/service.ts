@@ -241,6 +241,15 @@ class ConsoleFrame {
       .map(([title, pages]) => ({ title, pages }));
   }
 
+  /** The service of a page, if it is stopped and the console can start it. */
+  #stoppedService(path: string): object | undefined {
+    const { services, control } = this.#context;
+    const service = services.find(({ page }) => page?.path === path);
+    if (control === undefined || service === undefined || path === "/") return undefined;
+    if (service.state !== "stopped" && service.state !== "failed") return undefined;
+    return { name: service.name, title: service.title ?? service.name, path };
+  }
+
   #render(
     c: Context,
     template: string,
@@ -253,6 +262,8 @@ class ConsoleFrame {
       assets: this.#shared,
       styles: options.styles,
       scripts: options.scripts,
+      isPosted: c.method === "POST",
+      stopped: this.#stoppedService(path),
       navigation: this.#navigation(path),
       current: this.#pages.find((page) => page.path === path)?.title ?? "Pages",
       data,

@@ -1,10 +1,12 @@
 /** Changes that a browser makes to the file host's folder. */
 import { join, SEPARATOR } from "@std/path";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { PRIVATE_FILE_MODE, PRIVATE_FOLDER_MODE } from "../../../_internal/disk/private_files.ts";
 import { throwIfDenial } from "../../../_internal/permissions.ts";
-import { HttpError, readMultipart } from "../../../web/mod.ts";
+import { HttpError } from "../../../web/mod.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
+import { readUploads } from "../../console/uploads.ts";
 
 /** Hidden files are not served; the other characters are not portable. */
 const REFUSED_NAME = /^\.|[\p{Cc}/\\:]/u;
@@ -34,6 +36,12 @@ function entryOf(folder: string, name: string): string {
   return join(folder, name);
 }
 
+/** Returns the mark by which a form notices that a file or a folder has changed. */
+export function markOfEntry(path: string): string {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return markOf(stats && `${stats.mtimeMs} ${stats.size}`);
+}
+
 /** Deletes the entry that a form names as `delete`, or makes the one that it names as `folder`. */
 export async function changeFolder(request: Request, root: string, path: string): Promise<void> {
   if (!(Number(request.headers.get("content-length") ?? NaN) <= MAX_FORM_BYTES)) {
@@ -42,23 +50,27 @@ export async function changeFolder(request: Request, root: string, path: string)
   const form = new URLSearchParams(await request.text());
   const name = form.get("delete") ?? form.get("folder") ?? "";
   const target = entryOf(await folderOf(root, path), name);
-  if (form.has("delete")) return await rm(target, { recursive: true, force: true });
+  if (form.has("delete")) {
+    const seen = new URL(request.url).searchParams.get("seen");
+    checkSeen(seen, markOfEntry(target), JSON.stringify(name));
+    return await rm(target, { recursive: true, force: true });
+  }
   if (existsSync(target)) throw new HttpError(409, `${JSON.stringify(name)} is there already.`);
   await Deno.mkdir(target, { mode: PRIVATE_FOLDER_MODE });
 }
 
 /**
- * Saves the files of a multipart form in a folder below `root`. Each appears whole or not at all, and
- * replaces a file of its name.
+ * Saves the files of a multipart form in a folder below `root`. Each appears whole or not at all.
  *
- * @throws {HttpError} For a folder that is not there, a name that cannot be served, or an empty form.
+ * @throws {HttpError} For a folder that is not there, a name that is taken or cannot be served,
+ * or an empty form.
  */
 export async function saveUploads(request: Request, root: string, path: string): Promise<void> {
   const folder = await folderOf(root, path);
   let count = 0;
-  for await (const part of readMultipart(request)) {
-    const name = part.filename;
-    if (!name) continue;
+  const isTaken = (name: string): boolean =>
+    statSync(entryOf(folder, name), { throwIfNoEntry: false })?.isFile() ?? false;
+  for await (const { name, part } of readUploads(request, isTaken)) {
     const target = entryOf(folder, name);
     if (await Deno.lstat(target).then(({ isDirectory }) => isDirectory, () => false)) {
       throw new HttpError(409, `${JSON.stringify(name)} is a folder.`);

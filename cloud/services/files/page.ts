@@ -1,9 +1,10 @@
 /** The console's page for the files of the file host. */
+import { join } from "@std/path";
 import { type Context, HttpError, type Listing, staticFiles } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
-import { SANDBOX_POLICY } from "../../console/assets.ts";
+import { SANDBOX_POLICY, serveModule } from "../../console/assets.ts";
 import { formatSize, formatTime } from "../../console/format.ts";
-import { changeFolder, saveUploads } from "./_upload.ts";
+import { changeFolder, markOfEntry, saveUploads } from "./_upload.ts";
 import { FILES } from "./definition.ts";
 
 const TEMPLATE = `
@@ -29,7 +30,7 @@ const TEMPLATE = `
 {{- if .isDirectory}}<svg class="icon" viewBox="0 0 24 24" role="img" aria-label="Folder"><path d="M3 6.500A1.500 1.500 0 0 1 4.500 5h4.300l2 2.500h8.700A1.500 1.500 0 0 1 21 9v8.500a1.500 1.500 0 0 1-1.500 1.500h-15A1.500 1.500 0 0 1 3 17.500z"/></svg>
 {{- else}}<svg class="icon" viewBox="0 0 24 24" role="img" aria-label="File"><path d="M6 3h8l5 5v12.500a.5.5 0 0 1-.5.500h-12a.5.500 0 0 1-.5-.500z"/><path d="M14 3v5h5"/></svg>
 {{- end}}<span>{{.name}}</span></a></td><td class="num muted">{{.size}}</td><td class="num muted wide">{{with .modified}}<time>{{.}}</time>{{end}}</td>
-<td class="num">{{if ne .name ".."}}<button class="button plain" form="change" name="delete" value="{{.name}}" data-confirm="Delete {{if .isDirectory}}the folder {{.name}} and all that is in it{{else}}{{.name}}{{end}}?">Delete<span class="sr"> {{.name}}</span></button>{{end}}</td></tr>
+<td class="num">{{if ne .name ".."}}<button class="button plain" form="change" formaction="?seen={{.seen}}" name="delete" value="{{.name}}" data-confirm="Delete {{if .isDirectory}}the folder {{.name}} and all that is in it{{else}}{{.name}}{{end}}?">Delete<span class="sr"> {{.name}}</span></button>{{end}}</td></tr>
 {{- end}}
 </tbody>
 </table>
@@ -56,6 +57,7 @@ export function filesPage(
     ...FILES.page,
     mount(console) {
       console.template(TEMPLATE);
+      const scripts = [serveModule(console, "upload")];
       const answer = (c: Context): Promise<Response> =>
         staticFiles({
           root: folder(),
@@ -65,7 +67,7 @@ export function filesPage(
           listing: (listing) => {
             const data = describeFolder(listing, folder());
             const title = listing.segments.at(-1) ?? "Files";
-            return console.render(c, { ...data, endpoint: endpoint() }, { title });
+            return console.render(c, { ...data, endpoint: endpoint() }, { title, scripts });
           },
         })(c.lazyReq);
       // Through `handle`, since an upload is larger than a form may be.
@@ -106,13 +108,14 @@ function describeFolder(
   const names = ["files", ...segments];
   const rows = entries.map((entry) => ({
     name: entry.name,
+    seen: markOfEntry(join(folder, ...segments, entry.name)),
     isDirectory: entry.isDirectory,
     href: `./${encodeURIComponent(entry.name)}${entry.isDirectory ? "/" : ""}`,
     size: entry.isDirectory ? "" : formatSize(entry.sizeBytes),
     modified: entry.mtimeMs === undefined ? "" : formatTime(entry.mtimeMs),
   }));
   if (segments.length > 0) {
-    rows.unshift({ name: "..", isDirectory: true, href: "../", size: "", modified: "" });
+    rows.unshift({ name: "..", seen: "", isDirectory: true, href: "../", size: "", modified: "" });
   }
   const count = entries.length === 1 ? "1 entry" : `${entries.length} entries`;
   return {

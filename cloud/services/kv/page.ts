@@ -6,6 +6,7 @@ import { unescapeBytes } from "../../../kv/internal.ts";
 import { type Context, HttpError } from "../../../web/mod.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
 import { copyTemplate } from "../../console/workspace.ts";
 import { listNamespaces, nameOf, rootOf } from "./_names.ts";
 import { KV } from "./definition.ts";
@@ -62,7 +63,7 @@ ${copyTemplate(".path")}
 </form>
 {{- if .isChosen}}
 <form class="form kv-gap-top" method="post" action="/kv">
-<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="seen" value="{{.seen}}"><input type="hidden" name="back" value="{{.back}}">
 {{- if .isText}}
 <label>{{if .isNew}}There is no such key. Write a value to add it:{{else}}Value{{end}}<textarea class="field code" id="answer" name="value" rows="{{.rows}}" spellcheck="false">
 {{.answer}}</textarea></label>
@@ -277,7 +278,13 @@ function layOut(text: string): string | undefined {
 /** The entry under a key, or an empty form for a new one. */
 function entryOf(db: Database, key: Uint8Array, back: string): Record<string, unknown> {
   const value = db.getSync(key);
-  const about = { isChosen: true, key: escapeBytes(key), hex: codecs.hex.decode(key), back };
+  const about = {
+    isChosen: true,
+    key: escapeBytes(key),
+    hex: codecs.hex.decode(key),
+    back,
+    seen: markOf(value),
+  };
   if (value === undefined) return { ...about, isNew: true, isText: true, answer: "", rows: 3 };
   const isWhole = value.length <= MAX_SHOWN_BYTES;
   const answerSize = isWhole
@@ -311,6 +318,7 @@ async function change(db: Database, form: FormData): Promise<string> {
     await db.namespace("sample").clear();
     return "The sample entries are removed.";
   }
+  checkSeen(form.get("seen"), markOf(db.getSync(key)), "The entry");
   if (action === "delete") {
     await db.delete(key);
     return "The entry is deleted.";
@@ -419,7 +427,8 @@ export function kvPage(open: () => OpenStore | undefined): ConsolePage {
           back.searchParams.set("done", done);
           return c.redirect(`/kv${back.search}`, 303);
         } catch (error) {
-          if (!(error instanceof KvError)) throw error;
+          const isConflict = error instanceof HttpError && error.status === 409;
+          if (!isConflict && !(error instanceof KvError)) throw error;
           return show(c, error.message);
         }
       });

@@ -23,8 +23,8 @@ export const STYLE = `
 const LIST =
   `<section class="panel" id="list" data-revision="{{.revision}}" data-source="{{.base}}/live">
 <div class="panel-head"><h2>{{.heading}}</h2>
-{{- if .rows}}<form method="post" action="{{.base}}/delete"><input type="hidden" name="id" value="all">
-<button class="button danger" data-confirm="Delete all messages?">Delete all</button></form>{{end}}</div>
+{{- if .rows}}<form method="post" action="{{.base}}/delete"><input type="hidden" name="q" value="{{.query}}"><input type="hidden" name="newest" value="{{.newest}}">
+<button class="button danger" data-confirm="Delete {{.heading}}{{if .query}} found by this search{{end}}?">Delete all</button></form>{{end}}</div>
 {{- if .rows}}
 <ul class="messages">
 {{- range .rows}}

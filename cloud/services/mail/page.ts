@@ -83,10 +83,23 @@ function describeMessage(c: Context, mail: Mail, base: string): object {
   };
 }
 
+/** Returns the messages that a search finds, the oldest first. */
+async function findEntries(store: MailStore, query: string): Promise<MailHeader["entry"][]> {
+  return query === "" ? store.entries() : await store.filter(compileSearch(query));
+}
+
+/** Returns the IDs that a form names: one, or those of its list without what has arrived since. */
+async function chosenIds(store: MailStore, form: URLSearchParams): Promise<string[]> {
+  if (form.has("id")) return form.getAll("id");
+  const entries = await findEntries(store, form.get("q") ?? "");
+  return entries.filter(({ number }) => number <= Number(form.get("newest"))).map(({ id }) => id);
+}
+
 async function describeInbox(c: Context, store: MailStore, base: string): Promise<object> {
   const { revision } = store;
   const query = c.query("q", "").trim();
-  const entries = query === "" ? store.entries() : await store.filter(compileSearch(query));
+  const entries = await findEntries(store, query);
+  const newest = entries.at(-1)?.number;
   const start = Math.max(Math.floor(Number(c.query("start"))) || 0, 0);
   const page = entries.reverse().slice(start, start + PAGE_SIZE);
   const chosen = store.read(c.query("id", "")) ?? store.read(page[0]?.id ?? "");
@@ -101,6 +114,7 @@ async function describeInbox(c: Context, store: MailStore, base: string): Promis
   const pageAt = (first: number) => urlWith(c, { start: String(Math.max(first, 0)), id: "" });
   return {
     revision,
+    newest,
     heading: `${formatNumber(entries.length)} ${entries.length === 1 ? "message" : "messages"}`,
     rows,
     newerUrl: start > 0 && pageAt(start - PAGE_SIZE),
@@ -163,8 +177,9 @@ export function mountInbox(console: InboxMount, opened: () => MailStore | undefi
   });
 
   console.post("/delete", async (c) => {
-    const id = new URLSearchParams(await c.lazyReq.text()).get("id") ?? "";
-    await opened()?.delete(id === "all" ? id : [id]);
+    const form = new URLSearchParams(await c.lazyReq.text());
+    const store = opened();
+    await store?.delete(await chosenIds(store, form));
     return c.redirect(console.path, 303);
   });
 }

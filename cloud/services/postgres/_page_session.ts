@@ -12,11 +12,11 @@ import type {
   Statement,
   StatementResult,
 } from "../../console/database_view.ts";
-import { jsonCell, numberCell } from "../../console/export_rows.ts";
+import { jsonCell, numberCell, timeCell } from "../../console/cells.ts";
 import { describePlan, EXPLAIN } from "./_page_plan.ts";
 import { connectTo } from "./_session.ts";
 
-/** Booleans and integers by OID, which a JSON file holds unquoted. Other types stay text. */
+/** The types that a download keeps, by OID. Others stay text. */
 const READERS = new Map<number, (text: string) => unknown>([
   [16, (text) => text === "t"],
   [20, BigInt],
@@ -25,6 +25,8 @@ const READERS = new Map<number, (text: string) => unknown>([
   [114, jsonCell],
   [700, numberCell],
   [701, numberCell],
+  [1082, timeCell],
+  [1114, timeCell],
   [1700, numberCell],
   [3802, jsonCell],
 ]);

@@ -3,6 +3,7 @@ import { messageOf } from "../../../_internal/message_of.ts";
 import type { TableChange } from "../../../servers/postgres/internal.ts";
 import type { ExtraView } from "../../console/database_page.ts";
 import { formatSize } from "../../console/format.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
 import type { SnapshotRequest, WithSnapshots } from "../../stack/snapshots.ts";
 
 const ACTIONS = ["save", "restore", "delete"] as const;
@@ -18,7 +19,7 @@ const LIST = `<section class="panel" id="snapshots">
 <td><a href="{{$.path}}?view=snapshots&amp;since={{.name}}"{{if .isCompared}} aria-current="true"{{end}}>{{.name}}</a></td>
 <td class="muted"><time datetime="{{.savedAt}}">{{.saved}}</time></td><td class="num wide">{{.size}}</td>
 <td><form class="row" method="post" action="{{$.path}}/snapshots?view=snapshots">
-<input type="hidden" name="name" value="{{.name}}">
+<input type="hidden" name="name" value="{{.name}}"><input type="hidden" name="seen" value="{{.seen}}">
 <button class="button" name="do" value="restore" data-confirm="Return all databases to {{.name}}? Clients are disconnected.">Restore</button>
 <button class="button plain" name="do" value="replace" data-confirm="Replace {{.name}} by the present state?">Replace</button>
 <button class="button plain danger" name="do" value="delete" data-confirm="Delete the snapshot {{.name}}?">Delete</button>
@@ -79,6 +80,7 @@ export function snapshotsView(service: WithSnapshots): ExtraView {
         snapshots: snapshots.map(({ name, savedAt, sizeBytes }) => ({
           name,
           savedAt,
+          seen: markOf(savedAt),
           saved: new Date(savedAt).toISOString().slice(0, 19).replace("T", " "),
           size: formatSize(sizeBytes),
           isCompared: name === compared,
@@ -89,8 +91,17 @@ export function snapshotsView(service: WithSnapshots): ExtraView {
     mount(console, show) {
       console.post("/snapshots", async (c) => {
         try {
-          const { done, note = [] } = await service.snapshot(requestOf(await c.lazyReq.formData()));
-          return await show(c, { done: [done!, note].flat().join(" ") });
+          const form = await c.lazyReq.formData();
+          const { snapshots = [] } = await service.snapshot({ action: "list" });
+          const chosen = snapshots.find(({ name }) => name === form.get("name"));
+          checkSeen(form.get("seen"), markOf(chosen?.savedAt), "The snapshot");
+
+          const { done, note = [] } = await service.snapshot(requestOf(form));
+          const search = new URLSearchParams({
+            view: "snapshots",
+            done: [done!, note].flat().join(" "),
+          });
+          return c.redirect(`${console.path}?${search}`, 303);
         } catch (error) {
           return await show(c, { problem: messageOf(error) });
         }

@@ -100,7 +100,10 @@ ifAllowed.test("The SQL engine's exports keep every column, type and empty text"
   );
   const texts = "SELECT '' a, NULL b, '=1+1' c, -1.5 d";
   assertEquals(await stack.post(texts, "csv"), 'a,b,c,d\r\n"",,=1+1,-1.5\r\n');
-  assertEquals(await stack.post(texts, "spreadsheet"), `a,b,c,d\r\n"",,'=1+1,-1.5\r\n`);
+  assertEquals(
+    await stack.post("SELECT date '2024-03-05' d", "json"),
+    '[\n{"d":"2024-03-05"}\n]\n',
+  );
 });
 
 ifAllowed.test("The stack logs a failed login to the SQL engine", async () => {

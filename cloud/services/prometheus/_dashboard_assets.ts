@@ -1,5 +1,7 @@
 /** The markup and styles of dashboards. */
 
+export const MAX_IMPORT_BYTES: number = 8 * 2 ** 20;
+
 export const DASHBOARD_LIST: string = `
 <div class="split">
 <section class="panel"><div class="panel-head"><h2>Dashboards</h2></div>
@@ -9,7 +11,7 @@ export const DASHBOARD_LIST: string = `
 {{- else}}<div class="empty"><strong>There are no dashboards</strong><p>Draw a graph and save it, or import a dashboard from Grafana.</p></div>{{end}}
 </section>
 <form class="panel form" method="post" action="/prometheus/import" enctype="multipart/form-data"><h2>Import from Grafana</h2>
-<label>A dashboard's JSON file<input class="field" id="file" type="file" name="file" accept=".json,application/json" required></label>
+<label>A dashboard's JSON file<input class="field" id="file" type="file" name="file" data-max-bytes="${MAX_IMPORT_BYTES}" accept=".json,application/json" required></label>
 <div><button class="button primary" id="import">Import</button></div>
 </form>
 </div>`;
@@ -40,7 +42,7 @@ export const DASHBOARD: string = `{{with .dashboard}}
 {{- range .problems}}<p class="banner" role="alert">{{.}}</p>{{end}}
 {{- if .leftOut}}<p class="muted small" id="left-out">Left out: {{range $index, $part := .leftOut}}{{if $index}}; {{end}}{{$part}}{{end}}.</p>{{end}}
 </form>
-<form id="change" method="post" action="/prometheus/remove?id={{$.id}}" hidden></form>
+<form id="change" method="post" action="/prometheus/remove?id={{$.id}}" hidden><input type="hidden" name="seen" value="{{$.seen}}"></form>
 {{- range .rows}}
 {{- if .title}}<details class="group" {{if .isOpen}}open{{end}}><summary>{{.title}}</summary>${PANELS}</details>{{else}}${PANELS}{{end}}
 {{- else}}<section class="panel empty"><strong>This dashboard has no panels</strong></section>

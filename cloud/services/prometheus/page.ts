@@ -11,12 +11,13 @@ import {
   type TimeSeries,
   TimeSeriesError,
 } from "../../../servers/prometheus/mod.ts";
-import type { Context } from "../../../web/mod.ts";
+import { type Context, HttpError } from "../../../web/mod.ts";
 import { PROMETHEUS } from "./definition.ts";
 import type { ConsolePage } from "../../stack/service.ts";
 import { type AlertApi, describeAlerts } from "../../console/alerts_view.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
 import { STYLE } from "./_assets.ts";
-import { DASHBOARD_STYLE } from "./_dashboard_assets.ts";
+import { DASHBOARD_STYLE, MAX_IMPORT_BYTES } from "./_dashboard_assets.ts";
 import { type Dashboards, describeDashboard } from "./_dashboards.ts";
 import type { Period } from "./_variables.ts";
 import { TEMPLATE } from "./_template.ts";
@@ -41,7 +42,6 @@ export interface OpenPrometheus {
 }
 
 const VIEWS = ["Graph", "Table", "Dashboards", "Alerts", "Rules", "Targets", "Cardinality"];
-const MAX_IMPORT_BYTES = 8 * 2 ** 20;
 const DEFAULT_RANGE = "15m";
 const NOT_RUNNING = "Prometheus is not running.";
 const STEPS = 300;
@@ -265,7 +265,8 @@ async function contentOf(
     const json = open.dashboards.get(id);
     if (json === undefined) return { problem: `There is no dashboard ${id}.` };
     const period = (fallback: string): Period => periodOf(search, fallback);
-    return { id, dashboard: await describeDashboard(open.db, json, search, period) };
+    const seen = markOf(JSON.stringify(json));
+    return { id, seen, dashboard: await describeDashboard(open.db, json, search, period) };
   }
   if (view === "alerts") {
     return await describeAlerts(open.api, c, pagePathOf(c.url) + linkTo(view, ""));
@@ -307,6 +308,10 @@ const CHANGES: Record<string, (all: Dashboards, form: FormData, id: string) => u
     return all.import(await file.bytes(), file.name);
   },
   remove(all, form, id) {
+    // A dashboard that cannot be read has no page to see, and must still be deletable.
+    if (form.has("seen")) {
+      checkSeen(form.get("seen"), markOf(JSON.stringify(all.get(id))), "The dashboard");
+    }
     if (!form.has("panel")) return all.remove(id);
     all.removePanel(id, Number(form.get("panel")));
     return id;
@@ -336,7 +341,9 @@ export function prometheusPage(opened: () => OpenPrometheus | undefined): Consol
         try {
           content = open === undefined ? { problem: NOT_RUNNING } : await read(open, query);
         } catch (error) {
-          if (!(error instanceof TimeSeriesError || error instanceof SyntaxError)) throw error;
+          const isRefusal = error instanceof TimeSeriesError || error instanceof SyntaxError ||
+            error instanceof HttpError;
+          if (!isRefusal) throw error;
           content = { problem: error.message, errorAt: errorOffset(query, error.message) };
         }
         if (content instanceof Response) return content;

@@ -152,7 +152,10 @@ export async function* readLevel(session: RedisSession, range: KeyRange): AsyncG
 }
 
 /** Counts the keys of a range, and names a few. */
-export async function countKeys(session: RedisSession, range: KeyRange): Promise<object> {
+export async function countKeys(
+  session: RedisSession,
+  range: KeyRange,
+): Promise<{ count: number; examples: string[] }> {
   const examples: string[] = [];
   let count = 0;
   for await (const keys of scan(session, range)) {
@@ -162,8 +165,17 @@ export async function countKeys(session: RedisSession, range: KeyRange): Promise
   return { count, examples };
 }
 
-/** Deletes the keys of a range, and counts them. */
-export async function deleteKeys(session: RedisSession, range: KeyRange): Promise<object> {
+/** Deletes the keys of a range and counts them, unless there are more than the user has agreed to. */
+export async function deleteKeys(
+  session: RedisSession,
+  range: KeyRange,
+  maxCount: number,
+): Promise<object> {
+  if (maxCount !== Infinity) {
+    const { count } = await countKeys(session, range);
+    if (count > maxCount) return { count, isRefused: true };
+  }
+
   let count = 0;
   for await (const keys of scan(session, range)) {
     const reply = keys.length === 0 ? 0 : await session.run(["UNLINK", ...keys]);

@@ -2,7 +2,7 @@
 import { decode } from "./_reply.ts";
 import type { RedisSession } from "./_session.ts";
 import { SHAPES } from "./_shapes.ts";
-import { bytesOf, runAll } from "./_value.ts";
+import { bytesOf, runAll, secondsOf } from "./_value.ts";
 
 export const NEW_KEY_TEMPLATE = `{{with .newKey}}
 <form class="panel form" id="new-key" method="post" action="{{.action}}"><h2>New key</h2>
@@ -60,12 +60,9 @@ export async function createKey(
   form: FormData,
 ): Promise<string> {
   const key = bytesOf(form, "name");
-  const seconds = bytesOf(form, "seconds").trim();
   if (key === "") throw new Error("A key needs a name.");
   // A transaction would keep the key even if its EXPIRE failed.
-  if (!/^(?:[1-9]\d{0,11})?$/.test(seconds)) {
-    throw new Error("The TTL must be a positive whole number of at most 12 digits, or empty.");
-  }
+  const seconds = secondsOf(form);
 
   const commands = [typeNamed(typeName).add(key, bytesOf(form, "first"), bytesOf(form, "second"))];
   if (seconds !== "") commands.push(["EXPIRE", key, seconds]);

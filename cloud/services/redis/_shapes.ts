@@ -39,6 +39,8 @@ interface Shape {
   readonly searched?: string;
   read(session: RedisSession, request: PageRequest): Promise<Page>;
   add(key: string, first: string, second: string): string[];
+  /** The command that reads an element's second cell, if that can change while its ID stays. */
+  get?(key: string, id: string): string[];
   remove(key: string, id: string): string[][];
 }
 
@@ -110,6 +112,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     searched: "fields",
     read: (session, request) => scan(session, "HSCAN", request, pairRows),
     add: (key, field, value) => ["HSET", key, field, value],
+    get: (key, field) => ["HGET", key, field],
     remove: (key, field) => [["HDEL", key, field]],
   },
   set: {
@@ -150,6 +153,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
       return pageOf(pairRows(values.map((value, index) => [Number(at) + index, value])));
     },
     add: (key, value) => ["RPUSH", key, value],
+    get: (key, index) => ["LINDEX", key, index],
     remove: (key, index) => [["LSET", key, index, REMOVED], ["LREM", key, "1", REMOVED]],
   },
   array: {
@@ -162,6 +166,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
         pairRows(await look(session, "ARSCAN", key, at || "0", LAST_ARRAY_INDEX, "LIMIT", COUNT)),
       ),
     add: (key, index, value) => ["ARSET", key, index, value],
+    get: (key, index) => ["ARGET", key, index],
     remove: (key, index) => [["ARDEL", key, index]],
   },
   stream: {

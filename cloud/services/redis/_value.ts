@@ -8,6 +8,13 @@ import { decode, formatReply, formatScalar } from "./_reply.ts";
 import { type PageRequest, SHAPES } from "./_shapes.ts";
 import { describeGroups, GROUPS_TEMPLATE } from "./_stream_groups.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
+import { textOf } from "../../console/grid.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
+
+const KEY_FIELDS =
+  `<input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="type" value="{{$.type}}">`;
+/** For the forms that replace or delete a text that the page shows. */
+const SEEN_TEXT = `{{with $.seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}`;
 
 export const VALUE_TEMPLATE = `
 {{define "redis value"}}
@@ -18,7 +25,7 @@ export const VALUE_TEMPLATE = `
 <div><dt>TTL</dt><dd id="ttl">{{.ttl}}</dd></div></dl>
 {{- if .isText}}
 <form class="form redis-gap" method="post" action="/redis/key?db={{$.db}}">
-<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+${KEY_FIELDS}${SEEN_TEXT}
 <label>Value<textarea class="field code" id="value" name="value" rows="{{.rows}}" spellcheck="false">
 {{or .typedValue .text}}</textarea></label>
 <p class="row"><button class="button primary" name="action" value="{{if eq .type "JSON"}}save-json{{else}}save{{end}}" type="submit">Save</button></p>
@@ -32,27 +39,27 @@ export const VALUE_TEMPLATE = `
 <thead><tr>{{range .heads}}<th scope="col">{{.}}</th>{{end}}<th scope="col"><span class="sr">Remove</span></th></tr></thead>
 <tbody>
 {{- range .elements}}
-<tr>{{range .cells}}<td class="code redis-cell">{{.}}</td>{{end}}<td class="num"><form method="post" action="/redis/key?db={{$.db}}"><input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="element" value="{{.hex}}"><button class="button plain" name="action" value="remove" type="submit" data-confirm="Remove {{.name}} from {{$.name}}?">Remove<span class="sr"> {{.name}}</span></button></form></td></tr>
+<tr>{{range .cells}}<td class="code redis-cell">{{.}}</td>{{end}}<td class="num"><form method="post" action="/redis/key?db={{$.db}}">${KEY_FIELDS}<input type="hidden" name="element" value="{{.hex}}">{{with .seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}<button class="button plain" name="action" value="remove" type="submit" data-confirm="Remove {{.name}} from {{$.name}}?">Remove<span class="sr"> {{.name}}</span></button></form></td></tr>
 {{- end}}
 </tbody></table></div>
 <form class="row redis-gap" method="post" action="/redis/key?db={{$.db}}">
-<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+${KEY_FIELDS}
 {{- range .inputs}}<input class="field code" name="{{.name}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
 <button class="button" name="action" value="add" type="submit">{{.addLabel}}</button>
 </form>
 {{- else}}<pre class="value redis-gap" id="value" tabindex="0" aria-label="Value">{{.text}}</pre>{{end}}
 <form class="row redis-gap redis-rename" method="post" action="/redis/key?db={{$.db}}">
-<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+${KEY_FIELDS}
 <input class="field code" name="name" value="{{or .typedName .editableName}}" placeholder="New name" aria-label="New name" required autocomplete="off" autocapitalize="off" spellcheck="false">
 <button class="button" name="action" value="rename" type="submit">Rename</button>
 </form>
 <div class="row redis-actions">
 <form class="row" method="post" action="/redis/key?db={{$.db}}">
-<input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+${KEY_FIELDS}
 <input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires; empty for no limit" autocomplete="off">
 <button class="button" name="action" value="expire" type="submit">Expire</button>
 </form>
-<form method="post" action="/redis/key?db={{$.db}}"><input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+<form method="post" action="/redis/key?db={{$.db}}">${KEY_FIELDS}${SEEN_TEXT}
 <button class="button danger" name="action" value="delete" type="submit" data-confirm="Delete the key {{.name}}?">Delete</button></form>
 </div>
 </section>
@@ -66,6 +73,8 @@ const MAX_DOCUMENT_BYTES = 1024 * 1024;
 export const MAX_FORM_BYTES = 8 * MAX_DOCUMENT_BYTES;
 const JSON_LAYOUT = ["INDENT", "  ", "NEWLINE", "\n", "SPACE", " "];
 const MAX_CELL = 2_000;
+const MAX_ATTEMPTS = 20;
+const MAX_NAME = 100;
 const MAX_ROWS = 16;
 
 export function toHex(text: string): string {
@@ -116,7 +125,7 @@ async function describeDocument(
   if (reply.length > MAX_DOCUMENT_BYTES) return tooLarge;
 
   const text = Buffer.from(reply, "latin1").toString();
-  return { isText: true, text, rows: rowsFor(text) };
+  return { isText: true, text, rows: rowsFor(text), seen: markOf(reply) };
 }
 
 /**
@@ -161,6 +170,7 @@ export async function describeValue(
       text: isWhole && isText(bytes) ? text : `${formatReply(value!)}${isWhole ? "" : " …"}`,
       json: isWhole && isText(bytes) && /^\s*[[{]/.test(text) && isJson(text),
       rows: rowsFor(text),
+      seen: isWhole && markOf(bytes),
     };
   }
   if (kind === "JSON") return { ...about, ...await describeDocument(session, key, Number(size)) };
@@ -186,7 +196,8 @@ export async function describeValue(
     addLabel: shape.addLabel,
     elements: rows.map(({ cells, id }) => ({
       hex: toHex(id),
-      name: decode(id).slice(0, 100),
+      name: decode(kind === "list" ? cells[1]! : id).slice(0, MAX_NAME),
+      seen: shape.get && markOf(cells[1]),
       cells: cells.map((cell) => {
         const text = decode(cell);
         return text.length > MAX_CELL ? `${text.slice(0, MAX_CELL)}…` : text;
@@ -198,6 +209,13 @@ export async function describeValue(
 /** Returns a field as a byte string. Forms send line breaks as CR LF. */
 export function bytesOf(form: FormData, name: string): string {
   return utf8ByteString(String(form.get(name) ?? "").replaceAll("\r\n", "\n"));
+}
+
+/** Returns the TTL in a form, which is empty for none. Redis would delete a key for 0 or less. */
+export function secondsOf(form: FormData): string {
+  const seconds = bytesOf(form, "seconds").trim();
+  if (/^(?:[1-9]\d{0,11})?$/.test(seconds)) return seconds;
+  throw new Error("The TTL must be a positive whole number of at most 12 digits, or empty.");
 }
 
 /** Returns the reply to the last command. Throws the first error, also one inside a transaction. */
@@ -212,24 +230,47 @@ export async function runAll(session: RedisSession, commands: string[][]): Promi
   return reply;
 }
 
+/** Refuses a change unless the key is as the form's page has shown it. Returns its type. */
+async function checkKey(session: RedisSession, key: string, form: FormData): Promise<string> {
+  const [reply] = await session.look([["TYPE", key]]);
+  const type = formatType(reply!);
+  if (type === "none") throw new Error("The key has expired or been deleted. Nothing was done.");
+  if (type !== (form.get("type") ?? type)) {
+    throw new Error(`The key has been replaced by one of the type ${type}. Nothing was done.`);
+  }
+
+  const seen = form.get("seen");
+  if (seen === null) return type;
+  const element = SHAPES[type]?.get?.(key, fromHex(String(form.get("element"))));
+  const text = type === "JSON" ? ["JSON.GET", key, ...JSON_LAYOUT] : ["GET", key];
+  const [value] = await session.look([element ?? text]);
+  // The form comes back with the user's text, so only the message can show the other.
+  const subject = element
+    ? "The element"
+    : `The value, now "${textOf(decode(String(value)), MAX_NAME)}",`;
+  checkSeen(seen, markOf(value), subject);
+  return type;
+}
+
 /** The commands for a change that a form asks for. */
-async function commandsFor(session: RedisSession, form: FormData): Promise<string[][]> {
-  const field = (name: string): string => String(form.get(name) ?? "");
+function commandsFor(key: string, type: string, form: FormData): string[][] {
   const bytes = (name: string): string => bytesOf(form, name);
-  const key = fromHex(field("hex"));
-  const action = field("action");
+  const action = form.get("action");
   if (action === "delete") return [["DEL", key]];
   if (action === "save") return [["SET", key, bytes("value"), "KEEPTTL"]];
   if (action === "save-json") return [["JSON.SET", key, "$", bytes("value")]];
+  if (action === "rename") {
+    if (bytes("name") === "") throw new Error("A key needs a name.");
+    return [["RENAMENX", key, bytes("name")]];
+  }
   if (action === "expire") {
-    const seconds = field("seconds").trim();
+    const seconds = secondsOf(form);
     return [seconds === "" ? ["PERSIST", key] : ["EXPIRE", key, seconds]];
   }
-  const [type] = await session.ask([["TYPE", key]]);
-  const shape = SHAPES[formatScalar(type!)];
-  if (shape === undefined) throw new Error("The key is gone, or of another type now.");
-  if (action === "add") return [shape.add(key, bytes("first"), bytes("second"))];
-  if (action === "remove") return shape.remove(key, fromHex(field("element")));
+
+  const shape = SHAPES[type];
+  if (shape && action === "add") return [shape.add(key, bytes("first"), bytes("second"))];
+  if (shape && action === "remove") return shape.remove(key, fromHex(bytes("element")));
   throw new Error("There is no such action.");
 }
 
@@ -242,11 +283,15 @@ const DONE: Readonly<Record<string, string>> = {
   remove: "Removed.",
 };
 
-async function rename(session: RedisSession, key: string, name: string): Promise<void> {
-  if (name === "") throw new Error("A key needs a name.");
-  if (await runAll(session, [["RENAMENX", key, name]]) === 0) {
-    throw new Error(`The key ${decode(name)} already exists. Choose another name.`);
+/** Runs a change as a transaction, again if a client writes the key between the check and the change. */
+async function transact(session: RedisSession, key: string, form: FormData): Promise<RespValue[]> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    await session.ask([["WATCH", key]]);
+    const commands = commandsFor(key, await checkKey(session, key, form), form);
+    const replies = await runAll(session, [["MULTI"], ...commands, ["EXEC"]]);
+    if (replies !== null) return replies as RespValue[];
   }
+  throw new Error("Nothing was done, since the key changes all the time. Use the command box.");
 }
 
 /** Makes a change. Returns a few words on it, and the key's name afterwards in hexadecimal. */
@@ -255,13 +300,13 @@ export async function changeValue(
   form: FormData,
 ): Promise<{ done: string; hex: string }> {
   const hex = String(form.get("hex"));
+  const [reply] = await transact(session, fromHex(hex), form);
   if (form.get("action") === "rename") {
     const name = bytesOf(form, "name");
-    await rename(session, fromHex(hex), name);
+    if (reply === 0) {
+      throw new Error(`The key ${decode(name)} already exists. Choose another name.`);
+    }
     return { done: "Renamed.", hex: toHex(name) };
   }
-
-  const commands = await commandsFor(session, form);
-  await runAll(session, commands.length === 1 ? commands : [["MULTI"], ...commands, ["EXEC"]]);
   return { done: DONE[String(form.get("action"))] ?? "Done.", hex };
 }

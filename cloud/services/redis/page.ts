@@ -196,7 +196,10 @@ function mountStreams(console: ConsoleMount, address: () => OpenRedis | undefine
     });
   console.get("/tree", respond(readLevel));
   console.get("/count", respond(countKeys));
-  console.post("/delete", respond(deleteKeys));
+  console.post("/delete", (c) => {
+    const maxCount = Number(c.query("count") ?? Infinity);
+    return respond((session, range) => deleteKeys(session, range, maxCount))(c);
+  });
   console.post("/subscribe", respond((session, { match }) => listen(session, match)));
 }
 

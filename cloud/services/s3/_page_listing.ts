@@ -2,6 +2,7 @@
 import { immediate } from "../../../_internal/time.ts";
 import { encode, listObjects, type ObjectStore } from "../../../servers/s3/internal.ts";
 import { formatNumber, formatSize, formatTime } from "../../console/format.ts";
+import { markOf } from "../../console/marks.ts";
 import { S3 } from "./definition.ts";
 
 const PAGE_ENTRIES = 200;
@@ -29,6 +30,11 @@ interface Listing {
 interface Usage {
   readonly count: string;
   readonly size: string;
+}
+
+/** Returns the mark by which a form notices that an object has been replaced. */
+export function markOfObject(object: { modifiedMs: number; etag: string } | undefined): string {
+  return markOf(object && `${object.modifiedMs} ${object.etag}`);
 }
 
 /** Whether an object only makes its folder appear. */
@@ -118,6 +124,7 @@ export async function listFolder(
     .map(({ name: key, item }) => ({
       name: key.slice(prefix.length) || key,
       id: encode(key),
+      seen: markOfObject(item),
       icon: OBJECT_ICON,
       href: linkTo({ bucket, key }, "/details"),
       download: linkTo({ bucket, key }, "/download"),

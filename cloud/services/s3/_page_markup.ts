@@ -21,7 +21,7 @@ const ROWS = `<table id="entries">
 {{- range .rows}}
 <tr><td class="file"><a href="{{.href}}"><svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="{{.icon}}"/></svg><span>{{.name}}</span></a></td><td class="num muted wide">{{.count}}</td><td class="num muted">{{.size}}</td><td class="num muted wide">{{with .time}}<time>{{.}}</time>{{end}}</td>
 <td class="num">{{if .download}}<a class="button plain wide" href="{{.download}}">Download<span class="sr"> {{.name}}</span></a>{{end}}
-{{- if .id}}<button class="button plain" form="change" name="delete" value="{{.id}}" data-confirm="Delete {{.name}}?">Delete<span class="sr"> {{.name}}</span></button>{{end}}</td></tr>
+{{- if .id}}<button class="button plain" form="change" name="delete" value="{{.id}}{{with .seen}} {{.}}{{end}}" data-confirm="Delete {{.name}}?">Delete<span class="sr"> {{.name}}</span></button>{{end}}</td></tr>
 {{- end}}
 </tbody></table>`;
 
@@ -38,7 +38,7 @@ const LIST = `${CRUMBS}<section class="panel" aria-label="Objects">${TOOLS}
 /** An SVG runs no script in an `img`, and HTML is shown as its source. */
 const PREVIEW = `<section class="panel" id="preview"><div class="panel-head"><h2>Preview</h2>
 <p class="row"><a class="button" id="open" href="{{.source}}">Open</a><a class="button primary" href="{{.download}}">Download</a>
-<button class="button danger" form="change" name="delete" value="{{.id}}" data-confirm="Delete {{.name}}?">Delete</button></p></div>
+<button class="button danger" form="change" name="delete" value="{{.id}} {{.seen}}" data-confirm="Delete {{.name}}?">Delete</button></p></div>
 {{- if eq .preview.kind "image"}}<img src="{{.source}}" alt="{{.name}}">
 {{- else if eq .preview.kind "video"}}<video src="{{.source}}" controls preload="metadata"></video>
 {{- else if eq .preview.kind "audio"}}<audio src="{{.source}}" controls preload="metadata"></audio>

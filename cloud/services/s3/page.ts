@@ -1,10 +1,12 @@
 /** The console's page for S3: it browses buckets, and uploads, downloads and deletes objects. */
 import { encode, listObjects, presignedUrl } from "../../../servers/s3/internal.ts";
 import type { S3Options } from "../../../servers/s3/mod.ts";
-import { readMultipart } from "../../../web/internal.ts";
 import { type Context, HttpError } from "../../../web/mod.ts";
+import { serveModule } from "../../console/assets.ts";
+import { checkSeen } from "../../console/marks.ts";
+import { readUploads } from "../../console/uploads.ts";
 import type { ConsolePage } from "../../stack/service.ts";
-import { type LinkTo, listBuckets, listFolder, type Place } from "./_page_listing.ts";
+import { type LinkTo, listBuckets, listFolder, markOfObject, type Place } from "./_page_listing.ts";
 import { STYLE, TEMPLATE } from "./_page_markup.ts";
 import { describeObject, serveObject, targetOf } from "./_page_object.ts";
 import { type OpenS3, problemOf } from "./_settings.ts";
@@ -71,6 +73,12 @@ async function describeList({ store }: OpenS3, query: Query, linkTo: LinkTo): Pr
   };
 }
 
+function findObject({ store }: OpenS3, bucket: string, key: string) {
+  if (store.findBucket(bucket) === undefined) return undefined;
+  const query = { bucket, prefix: key, delimiter: "", marker: "", maxEntries: 1 };
+  return listObjects(store, query).items.find(({ name }) => name === key)?.item;
+}
+
 function signLink(s3: RunningS3, { bucket, key }: Query, expiresSeconds: number): string {
   if (!LINK_LIFETIMES.some(({ seconds }) => seconds === expiresSeconds)) {
     throw new HttpError(400, "Choose how long the link is valid.");
@@ -96,6 +104,7 @@ async function describeDetails(
       ...await describeObject(s3, query),
       name: key.slice(prefix.length) || key,
       id: encode(key),
+      seen: markOfObject(findObject(s3, bucket, key)),
       source: linkTo({ bucket, key }, "/object"),
       download: linkTo({ bucket, key }, "/download"),
       lifetimes: LINK_LIFETIMES.map(({ label, seconds }) => (
@@ -130,19 +139,26 @@ async function createFolder(s3: OpenS3, { bucket, prefix }: Place, name: string)
 async function change(s3: OpenS3, request: Request, place: Place): Promise<void> {
   const { bucket, prefix } = place;
   if (request.headers.get("content-type")?.startsWith("multipart/")) {
-    for await (const { filename, type, body } of readMultipart(request)) {
-      if (!filename || bucket === "") continue;
+    const isTaken = (name: string) => findObject(s3, bucket, prefix + name) !== undefined;
+    for await (const { name, part: { type, body } } of readUploads(request, isTaken)) {
+      if (bucket === "") continue;
       const init = { method: "PUT", headers: { "content-type": type }, body };
-      await ask(s3, targetOf(bucket, prefix + filename), init);
+      await ask(s3, targetOf(bucket, prefix + name), init);
     }
     return;
   }
 
   const form = new URLSearchParams(await request.text());
-  const [created, folder, deleted] = [form.get("create"), form.get("folder"), form.get("delete")];
+  const [created, folder] = [form.get("create"), form.get("folder")];
+  // An ID has no spaces. After that of an object comes its mark.
+  const [deleted, seen] = form.get("delete")?.split(" ") ?? [];
   if (created) await ask(s3, targetOf(created, ""), { method: "PUT" });
   if (folder !== null) await createFolder(s3, place, folder);
   if (!deleted) return;
+  if (seen) {
+    const key = decodeURIComponent(deleted);
+    checkSeen(seen, markOfObject(findObject(s3, bucket, key)), `The object ${key}`);
+  }
   const target = bucket === "" ? targetOf(deleted, "") : targetOf(bucket, "") + deleted;
   await ask(s3, target, { method: "DELETE" });
 }
@@ -154,6 +170,7 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
     mount(console) {
       console.template(TEMPLATE);
       const styles = [console.asset("s3.css", STYLE)];
+      const scripts = [serveModule(console, "upload")];
       const linkTo = linker(console.path);
 
       const show = (c: Context, data: object, status = 200): Response => {
@@ -162,7 +179,7 @@ export function s3Page(running: () => RunningS3 | undefined): ConsolePage {
         const defaultSecret = options?.password === DEFAULT_KEY && DEFAULT_KEY;
         const header = { endpoint, accessKey, defaultSecret };
         const title = queryOf(c).bucket || "S3";
-        return console.render(c, { ...data, ...header }, { title, status, styles });
+        return console.render(c, { ...data, ...header }, { title, status, styles, scripts });
       };
 
       // Through `handle`, since an upload is larger than a form may be.

@@ -72,6 +72,7 @@ Deno.test("`EngineShell` prints only rows as JSON and CSV, and errors apart", as
     failed: 1,
   });
   assertEquals((await run("csv", script)).text, 'n,s\n9007199254740993,"a,"";"\n,""');
+  assertEquals((await run("csv", "VALUES ('a'), ('\\.'), ('b')")).text, 'column1\na\n"\\."\nb');
   assertEquals(
     (await run("csv", "CREATE TABLE t (n int);\n\\d\n\\d t")).text,
     "schema,name,type\npublic,t,base table\ncolumn,type,nullable\nn,integer,t",

@@ -1,0 +1,34 @@
+/** Uploads files one by one under their exact names, and asks before one replaces another. */
+import { element, findAll, problemOf } from "./dom.ts";
+import { sendOnce } from "./forms.ts";
+
+const NAME_IS_TAKEN = 412;
+
+async function upload(url: string, file: File, mayReplace = false): Promise<void> {
+  const body = new FormData();
+  body.set("name", file.name);
+  if (mayReplace) body.set("replace", "yes");
+  body.set("file", file);
+  const headers = { accept: "text/html" };
+  const response = await fetch(url, { method: "POST", body, headers });
+
+  if (response.status === NAME_IS_TAKEN) {
+    if (confirm(`${file.name} exists already. Replace it?`)) await upload(url, file, true);
+  } else if (!response.ok) throw await problemOf(response);
+}
+
+for (const field of findAll<HTMLInputElement>(document, "#upload")) {
+  const form = field.form!;
+  const problem = element("p", { className: "banner", role: "alert" });
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    sendOnce(form, async () => {
+      for (const file of field.files!) await upload(form.action, file);
+      form.reset();
+      location.reload();
+    }).catch((error) => {
+      problem.textContent = error.message;
+      form.closest("section")!.before(problem);
+    });
+  };
+}
