@@ -13,7 +13,7 @@ import type { Service } from "../stack/service.ts";
 
 /** What the stack makes anew, or keeps only for a moment. */
 const TRANSIENT =
-  /^(?:stack\.(?:lock|json|log)|ports\.json|\.gitignore$|\.forks$|\.bin\.log$|\.backup-|lost\+found$)|\.first-start$/;
+  /^(?:stack\.(?:lock|json|log)|(?:ports|console)\.json|\.gitignore$|\.forks$|\.bin\.log$|\.backup-|lost\+found$)|\.first-start$/;
 const LOCK_NAME = /^LOCK$|\.lock$/;
 /** A store's lock is in its folder, or in that of one of its nodes. */
 const LOCK_DEPTH = 2;

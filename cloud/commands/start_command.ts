@@ -7,7 +7,7 @@ import { switchToDeno } from "../../_internal/cli/switch_to_deno.ts";
 import { defined } from "../../_internal/defined.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { endpointWithLogin, madeUpPassword } from "../host/_console_password.ts";
+import { endpointWithLogin, madeUpPassword } from "../host/console_password.ts";
 import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import type { FolderServers } from "../host/folder_servers.ts";
 import { describeOtherPorts, listOpenPorts } from "../host/open_ports.ts";

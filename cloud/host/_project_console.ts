@@ -5,7 +5,7 @@ import { CONSOLE, loadService } from "../services/load_services.ts";
 import { Access } from "../stack/access.ts";
 import { movePage } from "../stack/mounting.ts";
 import type { Endpoint, Service, ServiceContext } from "../stack/service.ts";
-import { endpointWithLogin, madeUpPassword, urlWithLogin } from "./_console_password.ts";
+import { endpointWithLogin, madeUpPassword, urlWithLogin } from "./console_password.ts";
 import type { Host } from "./host.ts";
 import type { HostedContainer } from "./hosted_container.ts";
 

@@ -34,6 +34,7 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
   const services = await loadServices({
     ...Object.fromEntries(NAMES.map((name) => [name, { port: 0 }])),
     redis: { port: 0, password: "sesame" },
+    grpc: { port: 0 },
     kv: {},
   });
   const dataDir = cleanup.use(temporaryFolder()).path;
@@ -357,6 +358,12 @@ ifAllowed.test("forms act once, and on what their pages show (needs Chromium)", 
     await page.evaluate("requests.form.requestSubmit(); requests.form.requestSubmit()");
     await user.sees("#results", /second/);
     assertEquals(posts - before, 1);
+  });
+
+  await t.step("a gRPC method is called once, also after a reload", async () => {
+    await page.navigate(`${url}rpc?method=/groundwork.chat.v1.ChatService/SendMessage`);
+    await sendsOnce("form[method=post] .primary", {}, "body[data-posted]", /SendMessage/);
+    await reloads();
   });
 
   await t.step("a dashboard loses no other panel than the one that was shown", async () => {

@@ -58,7 +58,7 @@ for (const dialect of DIALECTS) {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE t (at timestamp)");
     await db.import("t", "at\n2024-01-02 03:00:00\n2024-01-02 05:00:00+02\n");
-    const utc = dialect === "sqlite" ? "datetime(at)" : "at";
+    const utc = dialect === "sqlite" ? "datetime(at)" : "at::text";
     assertEquals(await db.rows(`SELECT DISTINCT ${utc} FROM t`), [["2024-01-02 03:00:00"]]);
   });
 }

@@ -45,6 +45,8 @@ ifAllowed.test("`start` makes up a password for the console if a service has one
     async (url, dataDir) => {
       await assertLogin(url);
       assertStringIncludes((await run(["status", "--data", dataDir])).stdout, url);
+      const { stderr } = await run(["backup", `${dataDir}.tar`, "--data", dataDir]);
+      assertEquals(stderr.includes("Not in the backup"), false, stderr);
     },
   );
   assertMatch(printed, /git push http:\/\/admin:\w{24}@|git clone http:\/\/admin:\w{24}@/);

@@ -4,6 +4,11 @@ import { pagePath } from "./dom.ts";
 /** The forms whose request is under way. */
 const sending = new Set<EventTarget | null>();
 
+/** Reads the attribute, since a field with the name `method` hides the property. */
+function isPosted(form: HTMLFormElement | null | undefined): boolean {
+  return form?.getAttribute("method") === "post";
+}
+
 function stop(event: Event): void {
   event.preventDefault();
   event.stopImmediatePropagation();
@@ -25,14 +30,14 @@ export async function sendOnce<Result>(
 // The second click of a double click may hit the next page, where another row has the same place.
 addEventListener("click", (event) => {
   const button = (event.target as Element).closest("button");
-  const isWriting = button?.form?.method === "post" || Boolean(button?.value);
+  const isWriting = isPosted(button?.form) || Boolean(button?.value);
   if (event.detail > 1 && isWriting) stop(event);
 }, true);
 
 // The first of these comes before the listeners of the pages, and the second after them.
 addEventListener("submit", (event) => sending.has(event.target) && stop(event), true);
 addEventListener("submit", ({ target, defaultPrevented }) => {
-  if (!defaultPrevented && (target as HTMLFormElement).method === "post") sending.add(target);
+  if (!defaultPrevented && isPosted(target as HTMLFormElement)) sending.add(target);
 });
 
 // The user has come back to the page, or has stopped the browser from loading the next.

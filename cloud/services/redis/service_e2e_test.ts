@@ -108,7 +108,7 @@ ifAllowed.test("The Redis page shows a key's type, size and time left, and chang
     assertStringIncludes(await page("grüße"), '<dd id="ttl">no limit</dd>');
     assertStringIncludes(
       await change("grüße", { action: "expire", seconds: "x" }),
-      "not an integer",
+      "positive whole number",
     );
     assertStringIncludes(await change("grüße", { action: "delete" }), "The key is deleted.");
     assertStringIncludes(await page("grüße"), "There is no such key any more.");

@@ -2,7 +2,7 @@ import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { isWindows } from "../../_internal/platform.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { madeUpPassword } from "./_console_password.ts";
+import { madeUpPassword } from "./console_password.ts";
 
 ifAllowed.test("madeUpPassword() keeps a password in a private file, and replaces a damaged one", () => {
   using folder = temporaryFolder();
