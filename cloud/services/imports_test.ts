@@ -58,7 +58,7 @@ for (const dialect of DIALECTS) {
     await using db = await consoleOf(dialect);
     await db.run("CREATE TABLE t (at timestamp)");
     await db.import("t", "at\n2024-01-02 03:00:00\n2024-01-02 05:00:00+02\n");
-    const utc = dialect === "sqlite" ? "datetime(at)" : "at";
+    const utc = dialect === "sqlite" ? "datetime(at)" : "at::text";
     assertEquals(await db.rows(`SELECT DISTINCT ${utc} FROM t`), [["2024-01-02 03:00:00"]]);
   });
 }
@@ -117,7 +117,7 @@ for (const dialect of DIALECTS) {
     for (const [index, text] of files.entries()) {
       assertEquals(await db.import(`t${index}`, text), 2);
     }
-    assertEquals(await db.import("notes", "email,\na,x\nb,y\n", { header: "first" }), 2);
+    assertEquals(await db.import("notes", "email,\na,x\nb,y\n", { header: "line 1" }), 2);
 
     await db.run("CREATE TABLE a (x text)", "INSERT INTO a VALUES ('a;b'), ('c;d'), ('e;f')");
     await db.import("b", await db.download("a"));
