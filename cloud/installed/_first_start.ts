@@ -14,11 +14,12 @@ import {
 import { HOSTNAME } from "../drivers/control.ts";
 import type { DriverContext } from "../drivers/driver.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
+import { declaredNamesOf } from "../services/postgres/declared_names.ts";
 import {
   DEFAULT_NAME,
-  isNamed,
   loginOf,
   type PostgresSettings,
+  superuserOf,
 } from "../services/postgres/definition.ts";
 import {
   type InitTarget,
@@ -61,16 +62,13 @@ export type PostgresContext = DriverContext<InstalledPostgresSettings, Copy>;
 const CONFIG_FILE = "postgresql.conf";
 const SERVER_FILES = [CONFIG_FILE, "postgresql.auto.conf", LOGIN_FILE];
 const FIRST_WITH_SCRAM = 14;
-
-/** Whether it takes any password, role and database, as our server for tests does unless a login is named. */
-export function takesUnknownNames({ settings, folder }: PostgresContext): boolean {
-  return folder === undefined && !isNamed(settings);
-}
+/** Without these settings, the server would let in clients that it is meant to refuse. */
+const GUARD = /^(?:hba_file|config_file|ssl)=/;
 
 function loginRulesOf(context: PostgresContext, major: number): string {
   const { hba, trust, settings } = context.settings;
   const isMd5 = major < FIRST_WITH_SCRAM || settings?.["password_encryption"] === "md5";
-  const method = trust || takesUnknownNames(context) ? "trust" : isMd5 ? "md5" : "scram-sha-256";
+  const method = trust || declaredNamesOf(context) ? "trust" : isMd5 ? "md5" : "scram-sha-256";
   return `${FIRST_RULES}\n${hba ?? `host all all all ${method}`}\n`;
 }
 
@@ -202,6 +200,13 @@ function defaultsOf({ timeZone = "UTC", installed }: InstalledPostgresSettings):
 
 function warnOfDropped(settings: PostgresSettings, warn: PostgresContext["warn"]): void {
   const { dropped } = sortSettings(settings);
+  const guard = dropped.find((setting) => GUARD.test(setting));
+  if (guard !== undefined) {
+    throw new TestServiceError(
+      "unsupported",
+      `${guard} is not supported with --real; leave it out, or give it in a Compose file`,
+    );
+  }
   if (dropped.length > 0) warn(`these settings have no effect with --real: ${dropped.join(", ")}`);
 }
 
@@ -234,7 +239,7 @@ export async function runFirstStart(
   appendFileSync(join(folder, CONFIG_FILE), defaultsOf(settings));
 
   const { migrations, init = [], readableFolders = [] } = settings;
-  const { user, database } = loginOf(settings);
+  const { database } = loginOf(settings);
   const databases = new Set([database, ...settings.databases ?? []]);
   databases.delete(DEFAULT_NAME);
   const initScripts = listInitScripts(workspace, settings);
@@ -255,7 +260,7 @@ export async function runFirstStart(
     await server.reload();
   }
 
-  await createDatabases(server.postmaster, databases, user);
+  await createDatabases(server.postmaster, databases, superuserOf(settings));
   if (hasScripts) {
     const print = (line: string) => stack?.log(`postgres: ${line}`);
     await runInitScriptsOn(server, { ...settings, initScripts }, { print, warn })
@@ -268,6 +273,6 @@ export async function runFirstStart(
   if (isFilled) await redirectStoredLinks(server.postmaster, context);
 
   const isDone = migrations !== true && !settings.prepare;
-  if (isFilled && isDone && takesUnknownNames(context)) await keepAsTemplate(server.postmaster);
+  if (isFilled && isDone && declaredNamesOf(context)) await keepAsTemplate(server.postmaster);
   return folder;
 }

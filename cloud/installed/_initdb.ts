@@ -8,7 +8,8 @@ import {
   UNICODE_LOCALE,
 } from "../../servers/common/postgres_settings.ts";
 import { readFlags } from "../image_settings/container.ts";
-import { loginOf, type PostgresSettings } from "../services/postgres/definition.ts";
+import { loginOf, type PostgresSettings, superuserOf } from "../services/postgres/definition.ts";
+import { HARMLESS_INITDB_FLAG } from "../services/postgres/internal.ts";
 import { Child } from "./_child.ts";
 import { compileLocales, LOCALES_FOLDER, localeVariables } from "./_compiled_locales.ts";
 import type { DataFolders, InstalledSettings } from "./_data_folders.ts";
@@ -132,7 +133,7 @@ export async function initdb(
   warn: (message: string) => void,
 ): Promise<{ folder: string; replacedLocale: string | undefined }> {
   const { workspace, program } = folders;
-  const { user, password } = loginOf(settings);
+  const { password } = loginOf(settings);
   const [folder, secrets] = [workspace.makeFolder(), workspace.makeFolder()];
   using _secrets = { [Symbol.dispose]: () => removeFolder(secrets) };
   workspace.writeFile(join(secrets, "password"), `${password}\n`);
@@ -141,6 +142,10 @@ export async function initdb(
   const dropped = flags.map(([flag]) => flag).filter((flag) =>
     !PASSED_FLAG.test(flag) && !HONOURED_FLAG.test(flag)
   );
+  const refused = dropped.find((flag) => !HARMLESS_INITDB_FLAG.test(flag));
+  if (refused !== undefined) {
+    throw new Error(`initdb ${refused} is not supported with --real; leave it out`);
+  }
   if (dropped.length > 0) {
     warn(`these flags of initdb have no effect with --real: ${dropped.join(", ")}`);
   }
@@ -152,7 +157,7 @@ export async function initdb(
   const argv = [
     executableIn(dirname(program.path), "initdb"),
     `--pgdata=${folder}`,
-    `--username=${user}`,
+    `--username=${superuserOf(settings)}`,
     `--pwfile=${join(secrets, "password")}`,
     "--auth=trust",
     "--encoding=UTF8",

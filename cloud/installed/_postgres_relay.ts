@@ -98,15 +98,13 @@ export class PostgresRelay {
     const secret = parameters?.get(LOCAL_SECRET_PARAMETER);
     const isLocal = localSecret !== undefined && secret !== undefined &&
       isSameSecret(secret, localSecret);
-    let isChanged = parameters?.delete(LOCAL_SECRET_PARAMETER);
+    const isChanged = parameters?.delete(LOCAL_SECRET_PARAMETER);
 
     const user = parameters?.get("user");
     const database = parameters?.get("database") || user;
-    if (user && database && unknownNames?.isKnown(user, database) === false) {
+    if (user && database && unknownNames?.has(user, database)) {
       // If that fails, the server's own refusal of the login says more than a closed connection.
-      const role = await unknownNames.admit(user, database).catch(() => user);
-      parameters!.set("user", role).set("database", database);
-      isChanged = true;
+      await unknownNames.create(user, database).catch(() => {});
     }
     if (link.destroyed) return;
 

@@ -12,6 +12,7 @@ import {
   loginOf,
   POSTGRES,
   type PostgresSettings,
+  superuserOf,
 } from "../services/postgres/definition.ts";
 import { Child, onFreePort } from "./_child.ts";
 import { LOCALES_FOLDER, localeVariables } from "./_compiled_locales.ts";
@@ -155,7 +156,7 @@ export class Postmaster {
 
   /** Logs in to a database as the superuser, in a session like a client's. */
   connectTo(database: string, settings: Record<string, string> = {}): Promise<PostgresConnection> {
-    return this.#logIn(loginOf(this.#settings).user, database, settings);
+    return this.#logIn(superuserOf(this.#settings), database, settings);
   }
 
   #logIn(

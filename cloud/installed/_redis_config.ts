@@ -55,7 +55,7 @@ export const readProjectSetup: (context: RedisContext) => ProjectSetup = setting
     const dropped = new Set<string>();
     let isAppendOnly = settings.installed?.isAppendOnly ?? false;
     const isLogin = (line: string) => LOGIN_LINE.test(keyOf(line));
-    const setup = readSetup(others, warn, NEEDED_COMMAND, isLogin, (line) => {
+    const setup = readSetup(others, NEEDED_COMMAND, isLogin, (line) => {
       if (keyOf(line) === "appendonly") isAppendOnly = /^yes$/i.test(wordsOf(line)[1] ?? "");
       if (DROPPED_LINE.test(line)) dropped.add(keyOf(line));
     });
@@ -80,13 +80,12 @@ function moduleLines({ settings, warn }: RedisContext, program: Program): string
 }
 
 function replicaLines(
-  { settings: { replicaOf, addresses }, folder, warn }: RedisContext,
+  { settings: { replicaOf, addresses }, folder }: RedisContext,
 ): string[] {
   if (replicaOf === undefined) return [];
   if (folder === undefined && addresses?.[replicaOf] === undefined) {
     // On this machine, that address may be the developer's own server.
-    warn(`replicaof ${replicaOf} has no effect without --docker`);
-    return [];
+    throw new TestServiceError("unsupported", `replicaof ${replicaOf} needs --docker`);
   }
   return [`replicaof ${(addresses?.[replicaOf] ?? replicaOf).replace(/:(?=\d+$)/, " ")}`];
 }

@@ -41,7 +41,8 @@ export function startInstalled(
   kind: Kind,
   options: object = {},
   installation: object = {},
+  settings: Record<string, unknown> = {},
 ): Promise<TestService> {
   const installed = { program: PROGRAMS[kind], ...installation };
-  return startService(serviceNamed(kind), options, kind, { installed });
+  return startService(serviceNamed(kind), options, kind, { installed, settings });
 }

@@ -1,21 +1,19 @@
 /**
- * A server for tests whose login nobody has named takes any role and database, as ours does. Tests keep the
- * names of production, and drivers that are given none send that of the system's user.
+ * A server for tests whose login nobody has named creates the roles and databases that the project declares, as
+ * ours does, when a client first asks for them.
  */
-import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { quote } from "../../orm/internal.ts";
+import type { DeclaredNames } from "../services/postgres/declared_names.ts";
 import { DEFAULT_NAME } from "../services/postgres/definition.ts";
 import type { Postmaster } from "./_postmaster.ts";
 
 /** The first database as it was after the migrations. */
 const TEMPLATE = "groundwork_template";
-/** Roles from this OID on were made by clients. */
-const FIRST_USER_OID = 16_384;
 const BOOTSTRAP_OID = 10;
 const LOOK_UP = `SELECT ${BOOTSTRAP_OID}::regrole::text AS owner,
   (SELECT count(DISTINCT datcollate) > 1 FROM pg_database WHERE datname ~ '^template[01]$') AS "hasStandIn",
-  EXISTS (SELECT FROM pg_roles WHERE rolname = $1 OR oid >= ${FIRST_USER_OID}) AS "keepsRole",
+  EXISTS (SELECT FROM pg_roles WHERE rolname = $1) AS "hasRole",
   EXISTS (SELECT FROM pg_database WHERE datname = $2::name) AS "hasDatabase",
   EXISTS (SELECT FROM pg_database WHERE datname = '${TEMPLATE}') AS "hasTemplate"`;
 
@@ -24,7 +22,7 @@ interface Found {
   readonly owner: string;
   /** Whether ICU stands in for the locale, which `template0` then lacks. */
   readonly hasStandIn: boolean;
-  readonly keepsRole: boolean;
+  readonly hasRole: boolean;
   readonly hasDatabase: boolean;
   readonly hasTemplate: boolean;
 }
@@ -38,33 +36,39 @@ export async function keepAsTemplate(postmaster: Postmaster): Promise<void> {
   );
 }
 
-/** The names that the clients of one running server have used. */
+/** The declared names that the clients of one running server have yet to use. */
 export class UnknownNames {
   readonly #postmaster: Postmaster;
   readonly #isMigrated: boolean;
-  /** The first role stands in for an unknown one until any other has been created, so only these are certain. */
-  readonly #databasesOfRoles = new Map([[DEFAULT_NAME, new Set([DEFAULT_NAME])]]);
-  /** A database that is dropped later stays away. */
-  readonly #databases = new Set([DEFAULT_NAME]);
+  /** A role or a database that is dropped later stays away. */
+  readonly #roles: Set<string>;
+  readonly #databases: Set<string>;
   readonly #mutex = new Mutex();
 
   /** @param isMigrated Whether an empty database would lack what the first one has. */
-  constructor(postmaster: Postmaster, isMigrated: boolean) {
+  constructor(postmaster: Postmaster, declared: DeclaredNames, isMigrated: boolean) {
     this.#postmaster = postmaster;
+    this.#roles = new Set(declared.roles);
+    this.#databases = new Set(declared.databases);
     this.#isMigrated = isMigrated;
   }
 
-  /** Whether a login needs no {@linkcode UnknownNames.admit}. */
-  isKnown(user: string, database: string): boolean {
-    return this.#databasesOfRoles.get(user)?.has(database) ?? false;
+  /** Whether a login needs {@linkcode UnknownNames.create}. */
+  has(user: string, database: string): boolean {
+    return this.#roles.has(user) || this.#databases.has(database);
   }
 
-  /** Creates a database that is missing, and returns the role to log in as. */
-  admit(user: string, database: string): Promise<string> {
+  /** Creates those of a login's names that are declared and missing. */
+  create(user: string, database: string): Promise<void> {
     return this.#mutex.run(async () => {
       await using admin = await this.#postmaster.administer();
       const found = (await admin.query<Found>(LOOK_UP, [user, database])).rows[0]!;
-      const isMissing = !found.hasDatabase && !this.#databases.has(database);
+      if (!found.hasRole && this.#roles.has(user)) {
+        await admin.script(`CREATE ROLE ${quote(user)} SUPERUSER LOGIN`);
+      }
+      this.#roles.delete(user);
+
+      const isMissing = !found.hasDatabase && this.#databases.has(database);
       if (isMissing && (found.hasTemplate || !this.#isMigrated)) {
         const template = found.hasTemplate
           ? TEMPLATE
@@ -75,11 +79,7 @@ export class UnknownNames {
           `CREATE DATABASE ${quote(database)} TEMPLATE ${template} OWNER ${found.owner}`,
         );
       }
-
-      this.#databases.add(database);
-      if (!found.keepsRole) return DEFAULT_NAME;
-      getOrInsert(this.#databasesOfRoles, user, () => new Set()).add(database);
-      return user;
+      this.#databases.delete(database);
     });
   }
 }

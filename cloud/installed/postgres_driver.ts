@@ -6,6 +6,7 @@ import type { Driver, Server } from "../drivers/driver.ts";
 import { SERVER_PORT_VARIABLE } from "../drivers/installed.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
 import { POSTGRES } from "../services/postgres/definition.ts";
+import { declaredNamesOf } from "../services/postgres/declared_names.ts";
 import { agreeOnTls, PostgresSession, type SessionHost } from "../services/postgres/internal.ts";
 import { finishRecovery, writeBaseBackup } from "./_base_backup.ts";
 import { type Copy, DataFolders } from "./_data_folders.ts";
@@ -13,7 +14,6 @@ import {
   type InstalledPostgresSettings,
   type PostgresContext,
   runFirstStart,
-  takesUnknownNames,
 } from "./_first_start.ts";
 import { explainFullDisk, sizeBytesOf } from "./_full_disk.ts";
 import { withImageLibrary } from "./_image_extensions.ts";
@@ -97,12 +97,11 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
 
     const { migrations, prepare, init = [], initScripts = [] } = settings;
     const isMigrated = Boolean(migrations ?? prepare) || [init, initScripts].flat().length > 0;
+    const declared = declaredNamesOf(this.#context);
     const rules = linkRulesOf(this.#folders.workspace, postmaster, this.#context);
     return new PostgresRelay(postmaster, {
       localSecret: settings.localSecret,
-      unknownNames: takesUnknownNames(this.#context)
-        ? new UnknownNames(postmaster, isMigrated)
-        : undefined,
+      unknownNames: declared && new UnknownNames(postmaster, declared, isMigrated),
       onUse: () => this.#folders.noteUse(),
       createFilter: () =>
         new LinkFilter(rules, true, () => {
@@ -130,7 +129,7 @@ class InstalledPostgres implements Server<Copy>, SessionHost {
   noteResponse(): void {}
 
   afterMigrations(): void {
-    this.#needsTemplate = takesUnknownNames(this.#context);
+    this.#needsTemplate = declaredNamesOf(this.#context) !== undefined;
     this.#folders.noteUse();
   }
 

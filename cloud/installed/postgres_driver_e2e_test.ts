@@ -157,10 +157,15 @@ test("An installed PostgreSQL serves the methods of a test service", async (t) =
       psql -c "CREATE SCHEMA from_shell"`,
   });
   const migrations = join(folder.path, "migrations");
-  await using server = await startInstalled("postgres", {
-    migrations,
-    initScripts: join(folder.path, "init"),
-  });
+  await using server = await startInstalled(
+    "postgres",
+    {
+      migrations,
+      initScripts: join(folder.path, "init"),
+    },
+    {},
+    { declared: { roles: ["app"], databases: ["app_test"] } },
+  );
   const workspace = dirname(await valueOf(server.url, "SHOW data_directory"));
 
   await t.step("it has run the init scripts and the migrations, and syncs nothing", async () => {
@@ -179,13 +184,15 @@ test("An installed PostgreSQL serves the methods of a test service", async (t) =
     });
   });
 
-  await t.step("it takes any login, and an unknown database has the migrations", async () => {
+  await t.step("it creates the declared names with the migrations, and no others", async () => {
     await rowsOf(server.url, "INSERT INTO names VALUES ('later')");
     const url = `postgres://app:anything@127.0.0.1:${server.port}/app_test`;
     assertEquals(await rowsOf(url, "SELECT name, current_database() AS db FROM names"), [{
       name: "Ada",
       db: "app_test",
     }]);
+    await assertRejects(() => rowsOf(url.replace("//app", "//ap"), "SELECT"), Error, 'role "ap"');
+    await assertRejects(() => rowsOf(`${url}_typo`, "SELECT"), Error, 'database "app_test_typo"');
   });
 
   await t.step(

@@ -125,11 +125,6 @@ export const POSTGRES: ServerTable = {
       on: "plain-postgres",
       ask: fill,
       is: { opened: 100, next: TOO_MANY_CONNECTIONS },
-      except: [{
-        under: ["helper"],
-        is: { opened: 120, next: "accepted" },
-        because: "startPostgres() has always taken any number, and tests may rely on that.",
-      }],
     }],
 
     logins: [{
@@ -175,11 +170,6 @@ export const POSTGRES: ServerTable = {
         unknownRole: INVALID_AUTHORIZATION,
         unknownDatabase: UNKNOWN_DATABASE,
       },
-      except: [{
-        under: ["helper"],
-        is: { anyPassword: "accepted", unknownRole: "accepted", unknownDatabase: "accepted" },
-        because: "A server that is given no login takes any, so that a suite runs unchanged.",
-      }],
     }],
 
     addresses: [{

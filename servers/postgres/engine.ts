@@ -1,4 +1,5 @@
 import { importOutsideContext } from "../../_internal/async_context.ts";
+import { isHarmless, refusedPartOf } from "../common/postgres_harmless.ts";
 import { versionHasSetting } from "../common/postgres_settings.ts";
 import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
@@ -52,8 +53,8 @@ export interface EngineOptions {
    */
   version?: number;
   /**
-   * Settings for all sessions, like `postgres -c name=value`. One that PostgreSQL has and the engine cannot
-   * change, such as `listen_addresses`, is left out with a warning in the `log`.
+   * Settings for all sessions, like `postgres -c name=value`. One that the engine lacks is an error, unless
+   * no client would notice it, as with `listen_addresses`.
    */
   settings?: Readonly<Record<string, string | number | boolean>>;
   /**
@@ -131,21 +132,31 @@ function checkPath(path: unknown, options: unknown): void {
 /** Checks settings, and keeps them for all later sessions. */
 function configure(cluster: Cluster, settings: NonNullable<EngineOptions["settings"]>): void {
   const { config } = cluster;
-  for (const [written, value] of Object.entries(settings)) {
+  for (const [written, given] of Object.entries(settings)) {
     const name = written.toLowerCase().replaceAll("-", "_");
+    const value = String(given);
+    const refused = refusedPartOf(name, value);
+    if (refused !== undefined) throw unsupportedSetting(refused);
+
     using backend = cluster.first.connect();
     try {
       refuseSessionOnly(name);
-      backend.settings.set(name, String(value), false);
-      config.settings.set(name, String(value));
+      backend.settings.set(name, value, false);
+      config.settings.set(name, value);
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
-      const isOfItsVersion = error.code === "42704" && versionHasSetting(config.version, name);
-      if (error.code !== "0A000" && error.code !== "55P02" && !isOfItsVersion) throw error;
-      const message = `the setting ${name} has no effect: ${error.message}`;
-      cluster.log?.(logEntry("warn", message, {}, config.clock));
+      const isOfItsVersion = versionHasSetting(config.version, name);
+      if (isOfItsVersion !== false && isHarmless(name, config.version)) continue;
+
+      const isLacking = error.code === "0A000" || error.code === "55P02" ||
+        error.code === "42704" && isOfItsVersion;
+      throw isLacking ? unsupportedSetting(`${name}=${value}`) : error;
     }
   }
+}
+
+function unsupportedSetting(what: string): SqlError {
+  return new SqlError("0A000", `${what} is not supported; leave it out of the settings`);
 }
 
 /** The shared state behind each engine, for the server. */
@@ -411,7 +422,7 @@ export class Engine implements AsyncDisposable {
   /**
    * From now on, and in forks too, a database that a `socket()` names and that does not exist never stands
    * for the first one. It is created as a copy of what the first one has now, so call this after the
-   * migrations. If the engine was opened with `database` or `user`, unknown databases and roles are refused.
+   * migrations. If the engine was opened with `database` or `user`, unknown databases are refused.
    */
   separateDatabases(): void {
     this.#cluster.unknownNames.separate();

@@ -177,7 +177,7 @@ Deno.test("Engine.query() writes a bigint in JSON as a number, and refuses a cyc
   await assertFails(db.query("select $1::jsonb", [cycle]), "22023");
 });
 
-Deno.test("Engine.socket() refuses an unknown user once a role has been created", async () => {
+Deno.test("Engine.socket() refuses an unknown user, and the missing one once a role has been created", async () => {
   await using db = await Engine.open();
   const answer = async (user: string) => {
     const socket = db.socket();
@@ -189,9 +189,9 @@ Deno.test("Engine.socket() refuses an unknown user once a role has been created"
     }
     return /\0C(\w{5})\0/.exec(text)?.[1];
   };
-  assertEquals(await answer("ap"), "ready");
+  assertEquals([await answer("ap"), await answer("")], ["28000", "ready"]);
   await db.query("create role readers");
-  assertEquals(await answer("ap"), "28000");
+  assertEquals(await answer(""), "28000");
   await db.query("create role app login");
   assertEquals([await answer("ap"), await answer("app")], ["28000", "ready"]);
 });

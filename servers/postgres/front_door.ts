@@ -20,8 +20,10 @@ export interface AdmissionOptions
   readonly hba: string;
   /** The most clients that may be logged in. */
   readonly maxConnections?: number;
-  /** Whether a role or a database that does not exist is treated as in `Engine.socket()`. */
-  readonly takesUnknownNames?: boolean;
+  /** The superusers and databases that are created when a client first asks for them. */
+  readonly declared?: { readonly roles: readonly string[]; readonly databases: readonly string[] };
+  /** The hint of the error for any other role that does not exist. */
+  readonly roleHint?: string;
   /** Hears the message of each error with SQLSTATE 0A000 that a client is sent. */
   readonly onRefusal?: (message: string) => void;
 }
@@ -51,11 +53,20 @@ export interface SharedAdmission {
   doorOf(engine: Engine): FrontDoor;
 }
 
+async function createRole(engine: Engine, name: string): Promise<void> {
+  await using session = engine.session();
+  await session.query(`CREATE ROLE "${name.replaceAll('"', '""')}" SUPERUSER LOGIN`)
+    .catch((error) => {
+      // Another client may have been first.
+      if (error.code !== "42710" && error.code !== "23505") throw error;
+    });
+}
+
 /** @throws {Error} If a rule, the limit or the certificate is unusable. */
 export function prepareAdmission(options: AdmissionOptions): SharedAdmission {
-  const { maxConnections, takesUnknownNames = false, log, serverLog, onRefusal } = options;
+  const { maxConnections, declared, roleHint, log, serverLog, onRefusal } = options;
   const tls = options.tls && checkServerTls("the setting tls", options.tls, POLICY);
-  const policy = { ...policyOf({ ...options, tls }), takesUnknownNames };
+  const rules = { ...policyOf({ ...options, tls }), roleHint };
 
   const limits = { ...DEFAULT_ENGINE_SERVER_LIMITS };
   if (maxConnections !== undefined) {
@@ -66,6 +77,10 @@ export function prepareAdmission(options: AdmissionOptions): SharedAdmission {
 
   function doorOf(engine: Engine): FrontDoor {
     const activity = activityOf(engine);
+    const policy = {
+      ...rules,
+      declared: declared && { ...declared, createRole: (name: string) => createRole(engine, name) },
+    };
     const reception = new Reception(clusters.get(engine)!, settings, activity);
     return {
       activity,
@@ -84,7 +99,7 @@ export function prepareAdmission(options: AdmissionOptions): SharedAdmission {
   }
 
   return {
-    secure: policy.tls && ((socket, isDirect) => acceptTls(policy, socket, isDirect)),
+    secure: rules.tls && ((socket, isDirect) => acceptTls(rules, socket, isDirect)),
     doorOf,
   };
 }

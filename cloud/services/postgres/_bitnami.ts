@@ -1,6 +1,6 @@
 /** What Bitnami's image of PostgreSQL does beyond the official one. */
 import type { Container } from "../../image_settings/container.ts";
-import { DEFAULT_NAME } from "./definition.ts";
+import { DEFAULT_NAME, type OwnerSettings } from "./definition.ts";
 
 const YES = /^(?:yes|true|1)$/i;
 /** The variables that cannot be honoured, with the values that turn them on. */
@@ -33,22 +33,35 @@ export function checkBitnami(container: Container): void {
   if (script !== undefined) container.refuse(`the script ${script}`);
 }
 
-/** Returns the script that makes the image's further roles, if it has any. `user` is the server's first role. */
+/** Returns the roles of a user other than `postgres`, who is not a superuser in this image. */
+export function bitnamiRoles(container: Container, user: string): OwnerSettings {
+  if (user === DEFAULT_NAME) return {};
+  const initUser = container.needed(...bitnamiNames("INITSCRIPTS_USERNAME"));
+  return { superuser: DEFAULT_NAME, ...initUser !== undefined && { initUser } };
+}
+
+/** Returns the script that sets up the image's further roles, if it has any. */
 export function bitnamiRoleScripts(container: Container, user: string): string[] {
-  const create = (role: string, rights: string, variable: string): string => {
-    const password = container.needed(...bitnamiNames(variable));
-    const login = password === undefined ? "LOGIN" : `LOGIN PASSWORD ${quote(password, "'")}`;
-    return `CREATE ROLE ${quote(role, '"')} ${rights} ${login};`;
-  };
+  const passwordOf = (variable: string) => container.needed(...bitnamiNames(variable));
 
   const lines: string[] = [];
   if (user !== DEFAULT_NAME) {
-    lines.push(create(DEFAULT_NAME, "SUPERUSER CREATEDB CREATEROLE", "POSTGRES_PASSWORD"));
-    container.notes.add(`${user} is a superuser, which it is not in Bitnami's image`);
+    // A first role without a password of its own would take the user's.
+    const password = passwordOf("POSTGRES_PASSWORD");
+    const literal = password === undefined ? ":'unknown'" : quote(password, "'");
+    lines.push(
+      "SELECT gen_random_uuid() AS unknown \\gset",
+      `ALTER ROLE ${DEFAULT_NAME} PASSWORD ${literal};`,
+    );
   }
   const replicator = container.needed(...bitnamiNames("REPLICATION_USER"));
   if (replicator !== undefined && replicator !== user && replicator !== DEFAULT_NAME) {
-    lines.push(create(replicator, "REPLICATION", "REPLICATION_PASSWORD"));
+    const password = passwordOf("REPLICATION_PASSWORD");
+    const login = password === undefined ? "LOGIN" : `LOGIN PASSWORD ${quote(password, "'")}`;
+    lines.push(`CREATE ROLE ${quote(replicator, '"')} REPLICATION ${login};`);
   }
-  return lines.length > 0 ? [container.mounts.write("/bitnami-roles.sql", lines.join("\n"))] : [];
+  if (lines.length === 0) return [];
+
+  const script = [`\\connect - ${DEFAULT_NAME}`, ...lines].join("\n");
+  return [container.mounts.write("/bitnami-roles.sql", script)];
 }

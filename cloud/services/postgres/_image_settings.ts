@@ -1,4 +1,5 @@
 /** The settings that a container gives PostgreSQL: by flags, by files, and through `initdb`. */
+import { isHarmless, refusedPartOf } from "../../../servers/common/postgres_harmless.ts";
 import { versionHasSetting } from "../../../servers/common/postgres_settings.ts";
 import { type Container, readFlags } from "../../image_settings/container.ts";
 import { splitWords } from "../../compose_file/values.ts";
@@ -41,48 +42,13 @@ const DEBEZIUM_SETTINGS: Readonly<Values> = {
 };
 const BITNAMI_FOLDERS = ["/opt/bitnami/postgresql/conf", "/bitnami/postgresql/conf"];
 
-/** The harmless settings that the engine lacks, and would warn of one by one. */
-const IDLE_SETTINGS: readonly RegExp[] = [
-  // The process, its sockets and its log
-  /^(?:listen_addresses|unix_socket_(?:directories|group|permissions)|ident_file|external_pid_file|exit_on_error)$/,
-  /^(?:log_(?:file_mode|filename|line_prefix|connections)|syslog_(?:facility|ident|sequence_numbers|split_messages))$/,
-  /^(?:local|session)_preload_libraries$/,
-  // Ways to log in that are off
-  /^ssl_(?:(?:ca|cert|crl|dh_params|key)_file|(?:prefer_server_)?ciphers|ecdh_curve|(?:max|min)_protocol_version)$/,
-  /^(?:ssl_passphrase_command(?:_supports_reload)?|krb_(?:caseins_users|server_keyfile))$/,
-  // Recovery and replication
-  /^max_prepared_transactions$/,
-  /^recovery_(?:end_command|min_apply_delay|target(?:_(?:action|inclusive|lsn|name|time|timeline|xid))?)$/,
-];
-/** The same among those that only some versions have. No other name gets this far, so these may be loose. */
-const IDLE_IN_SOME_VERSIONS: readonly RegExp[] = [
-  /^(?:reserved_connections|log_lock_failures|track_cost_delay_timing|icu_validation_level|default_toast_compression)$/,
-  /^(?:ssl|gss|io|file|extension|recovery|send_abort|(?:auto)?vacuum|max)_|_(?:buffers|libraries|slots)$/,
-  /^(?:summarize_wal|wal_(?:summary_keep_time|keep_segments)|md5_password_warnings)$/,
-  /^(?:stats_temp_directory|replacement_sort_tuples|min_parallel_relation_size|operator_precedence_warning)$/,
-];
 /** The engine has these and shows them, but its log stays as it is. */
 const LOG_SETTING =
   /^log(?:ging)?_(?!(?:statement|duration|min_(?:(?:duration|error)_statement|messages))$)/;
 export const ON = /^(?:on|t|true|y|yes|1)$/i;
-const OFF = /^(?:off|f|false|n|no|0)$/i;
-/** The settings that clients would notice and that the engine lacks, each with the values that it has anyway. */
-const FIXED_SETTINGS: Readonly<Record<string, RegExp>> = {
-  allow_alter_system: ON,
-  idle_replication_slot_timeout: /^0\s*[a-z]*$/,
-  lc_messages: /^(?:C|POSIX|en_\w+|)(?:\..*)?$/,
-  lo_compat_privileges: OFF,
-  sql_inheritance: ON,
-  ssl: OFF,
-  timezone_abbreviations: /^Default$/i,
-  xmlbinary: /^base64$/i,
-};
-/** Libraries that only measure, log or warm caches, and those that are built in. */
-const HARMLESS_LIBRARY =
-  /^(?:pg_stat_statements|auto_explain|pg_prewarm|pgaudit|plpgsql|vector|pgoutput|test_decoding|wal2json|decoderbufs|timescaledb|postgis-3)$/;
 
 /** The flags of `initdb` for its files, and for logins inside the container. */
-const HARMLESS_INITDB_FLAG =
+export const HARMLESS_INITDB_FLAG: RegExp =
   /^-[AdgknNsX]$|^--(?:auth(?:-host|-local)?|(?:no-)?data-checksums|no-?(?:sync|clean|instructions)|sync-method|waldir|wal-segsize|allow-group-access|debug|lc-messages)$/;
 /** Those that stand for a setting. */
 const INITDB_SETTINGS: Readonly<Values> = {
@@ -155,38 +121,28 @@ export function readSettings(container: Container, dataFolder: string, version: 
   return Object.assign(settings, ...files.map((path) => readConfigFile(container, path)), given);
 }
 
-function isIdle(name: string, isInVersion: boolean | undefined): boolean {
-  const patterns = isInVersion ? IDLE_IN_SOME_VERSIONS : IDLE_SETTINGS;
-  return patterns.some((pattern) => pattern.test(name));
-}
-
 /** Refuses the settings that clients would miss, and returns those that the server takes. */
 export function checkSettings(
   container: Pick<Container, "notes" | "ignore" | "refuse" | "fail">,
   settings: Values,
   version: number,
 ): Values {
-  if (settings["synchronous_standby_names"]) container.refuse("synchronous_standby_names");
   if (Number(settings["max_prepared_transactions"]) > 0) {
     container.notes.add(
       "PREPARE TRANSACTION works only in servers for tests, which are in memory",
     );
   }
 
-  const libraries = ["shared", "session", "local"]
-    .flatMap((kind) => settings[`${kind}_preload_libraries`]?.match(/[^\s,"']+/g) ?? []);
-  const missing = libraries.find((name) => !HARMLESS_LIBRARY.test(name.replace("$libdir/", "")));
-  if (missing !== undefined) container.refuse(`the library ${missing}`);
-
   const taken: Values = {};
   for (const [name, value] of Object.entries(settings)) {
     // The server refuses the names that no version has.
-    const isInVersion = versionHasSetting(version, name);
-    if (isInVersion === false) container.fail(`version ${version} has no setting ${name}`);
+    if (versionHasSetting(version, name) === false) {
+      container.fail(`version ${version} has no setting ${name}`);
+    }
 
-    const fixed = Object.hasOwn(FIXED_SETTINGS, name) ? FIXED_SETTINGS[name] : undefined;
-    if (fixed?.test(value) === false) container.refuse(`${name}=${value}`);
-    if (fixed ?? isIdle(name, isInVersion)) container.ignore(name);
+    const refused = refusedPartOf(name, value);
+    if (refused !== undefined) container.refuse(refused);
+    if (isHarmless(name, version)) container.ignore(name);
     else taken[name] = value;
     if (LOG_SETTING.test(name)) container.ignore(name);
   }

@@ -1,13 +1,14 @@
 /** `initScripts`, as `docker-entrypoint.sh` of the official image runs them, and `init`. */
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join, posix, resolve } from "node:path";
+import { quote } from "../../../orm/internal.ts";
 import { readScripts } from "../../stack/first_start.ts";
 import { InitContainer, needsShell } from "./_init_container.ts";
 import { throughMounts } from "./_mounts.ts";
 import type { InitTarget } from "./_init_target.ts";
 import { runPsql, type ScriptOutput } from "./_psql.ts";
 import { runScript, ScriptError } from "./_script.ts";
-import { loginOf, type PostgresSettings } from "./definition.ts";
+import { loginOf, type OwnerSettings, type PostgresSettings } from "./definition.ts";
 
 const SCRIPT = /\.(?:sh|sql(?:\.(?:gz|xz|zst))?)$/;
 /** A path in the folder that the image runs, whose working directory is the root. */
@@ -40,6 +41,17 @@ function locate(
   return places.find((place) => existsSync(place)) ?? join(dirname(from), name);
 }
 
+/** Creates the role of a `user` who is not the superuser, and gives it its database. */
+function createOwner(target: InitTarget, settings: PostgresSettings): Promise<void> {
+  const { user, password, database } = loginOf(settings);
+  const sql = `CREATE ROLE ${quote(user)} CREATEDB LOGIN PASSWORD '${
+    password.replaceAll("'", "''")
+  }';
+    ALTER DATABASE ${quote(database)} OWNER TO ${quote(user)};
+    ALTER SCHEMA public OWNER TO ${quote(user)};`;
+  return runScript(target, database, `the role ${user}`, sql);
+}
+
 /**
  * Runs the scripts of the settings, whose paths are absolute. Their databases must exist.
  *
@@ -47,7 +59,7 @@ function locate(
  */
 export async function runInitScriptsOn(
   target: InitTarget,
-  settings: PostgresSettings,
+  settings: PostgresSettings & OwnerSettings,
   output: ScriptOutput,
 ): Promise<void> {
   const roots = settings.initScripts as readonly string[] | undefined ?? [];
@@ -59,6 +71,7 @@ export async function runInitScriptsOn(
     if (problem !== undefined) throw new ScriptError(path, needsShell(problem));
   }
 
+  if (settings.superuser !== undefined) await createOwner(target, settings);
   for (const path of files) {
     output.print(`Running ${path}`);
     if (path.endsWith(".sh")) {
@@ -70,7 +83,7 @@ export async function runInitScriptsOn(
       await runPsql(path, {
         ...output,
         container,
-        login: { user, dbname: database },
+        login: { user: settings.initUser ?? user, dbname: database },
         locate: (name, from) => locate(settings, name, from),
       });
     }

@@ -1,6 +1,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { assert } from "../../../_internal/assert.ts";
+import { messageOf } from "../../../_internal/message_of.ts";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import {
@@ -18,7 +19,8 @@ import type { Engine } from "../../../servers/postgres/mod.ts";
 import type { DriverContext, Server } from "../../drivers/driver.ts";
 import { noteRefusal, tellRun } from "../../drivers/refusals.ts";
 import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
-import { isNamed, loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
+import { declaredNamesOf, type DeclaredSettings } from "./declared_names.ts";
+import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { IdleWork } from "./_idle_work.ts";
 import { PostgresSession, type SessionHost } from "./_lasting_session.ts";
 import { confineTestLinks } from "./_links.ts";
@@ -27,12 +29,10 @@ import type { Snapshots } from "./_snapshots.ts";
 import { agreeOnTls } from "./_ssl_request.ts";
 
 /** The settings that only servers for tests have. */
-interface TestSettings {
+interface TestSettings extends DeclaredSettings {
   /** A folder. It and `prepare` are `true` if a function will use the server's port. */
   readonly migrations?: string | true;
   readonly prepare?: true;
-  /** Whether connections have no limit unless `max_connections` is set. */
-  readonly takesAnyNumber?: true;
 }
 
 export type PostgresContext = DriverContext<PostgresSettings & TestSettings, ClusterImage>;
@@ -41,42 +41,47 @@ export type PostgresContext = DriverContext<PostgresSettings & TestSettings, Clu
 type WriteImage = (image: ClusterImage) => Iterator<void, unknown>;
 
 const STORED_TLS = new URL("./_stored_tls.ts", import.meta.url);
+const ROLE_HINT =
+  "To create it, start the server with --postgres-user NAME, or with the option user.";
 
 /** The forks on a thread share the rules of their original, which take milliseconds to prepare. */
 const ADMISSIONS = new WeakMap<object, SharedAdmission>();
 
-/** Without usable files the server starts without TLS, since only a running one can change its settings. */
+/** As in PostgreSQL, a server without usable files does not start. */
 async function storedTlsOf(
   engine: Engine,
   context: PostgresContext,
 ): Promise<ServerTls | undefined> {
   const stored = storedSettingsOf(engine);
-  if (stored.get("ssl") !== "on" || !stored.get("ssl_cert_file")) return undefined;
+  if (stored.get("ssl") !== "on") return undefined;
 
   const { readStoredTls }: typeof import("./_stored_tls.ts") = await import(STORED_TLS.href);
   try {
     return readStoredTls(stored, context.settings);
-  } catch (error) {
-    context.warn(`TLS is off: ${(error as Error).message}`);
-    return undefined;
+  } catch (cause) {
+    throw new Error(
+      `Cannot turn on TLS, as the stored settings ask: ${messageOf(cause)}. ` +
+        "Mount a certificate, and give the server -c ssl=on with its ssl_cert_file and ssl_key_file",
+      { cause },
+    );
   }
 }
 
 async function admissionOf(engine: Engine, context: PostgresContext): Promise<SharedAdmission> {
   const { settings, stack, folder, print } = context;
-  const takesUnknownNames = folder === undefined && !isNamed(settings);
-  const method = settings.trust || takesUnknownNames ? "trust" : "scram-sha-256";
+  const declared = declaredNamesOf(context);
+  const method = settings.trust || declared ? "trust" : "scram-sha-256";
   const ownRules = stack?.access?.password === undefined ? settings.hba : undefined;
   const tls = settings.tls ?? await storedTlsOf(engine, context);
   const limit = storedSettingsOf(engine).get("max_connections");
-  const maxConnections = settings.settings?.["max_connections"] ?? limit ??
-    (settings.takesAnyNumber && Infinity);
+  const maxConnections = settings.settings?.["max_connections"] ?? limit;
 
   return prepareAdmission({
     password: loginOf(settings).password,
     // As in PostgreSQL, TLS is only offered, unless the rules demand it.
     hba: ownRules ?? `host all all all ${method}`,
-    takesUnknownNames,
+    ...declared && { declared },
+    ...folder === undefined && { roleHint: ROLE_HINT },
     ...settings.localSecret && { localSecret: settings.localSecret },
     ...tls && { tls },
     ...maxConnections !== undefined && { maxConnections: Number(maxConnections) },

@@ -1,7 +1,7 @@
 /** What the settings mean for an engine, in a stack and in tests. */
 import type { Engine, EngineOptions } from "../../../servers/postgres/mod.ts";
 import { quote } from "../../../orm/internal.ts";
-import { DEFAULT_NAME, loginOf, type PostgresSettings } from "./definition.ts";
+import { DEFAULT_NAME, loginOf, type PostgresSettings, superuserOf } from "./definition.ts";
 
 /** PostgreSQL would cut a longer name, which then is never found. */
 const MAX_NAME_BYTES = 63;
@@ -11,7 +11,7 @@ export function engineOptionsOf(given: PostgresSettings): EngineOptions {
   const { user, version, locale, ctype, timeZone, settings, readableFolders } = given;
   return {
     database: DEFAULT_NAME,
-    ...user !== undefined && { user },
+    ...user !== undefined && { user: superuserOf(given) },
     ...version !== undefined && { version },
     ...locale !== undefined && { locale },
     ...ctype !== undefined && { ctype },

@@ -5,7 +5,7 @@ import { splitWords } from "../../compose_file/values.ts";
 import { wantsInstalled } from "../../drivers/installed.ts";
 import { noteRefusal } from "../../drivers/refusals.ts";
 import type { Settings } from "../../stack/definition.ts";
-import { bitnamiNames, bitnamiRoleScripts, checkBitnami } from "./_bitnami.ts";
+import { bitnamiNames, bitnamiRoles, bitnamiRoleScripts, checkBitnami } from "./_bitnami.ts";
 import { DEFAULT_NAME, FIRST_START_SETTINGS, POSTGRES } from "./definition.ts";
 import { describe, FIRST_VERSIONED_FOLDER, majorVersionOf, RELATIVES } from "./_image_facts.ts";
 import { readLoginRules } from "./_image_logins.ts";
@@ -147,6 +147,7 @@ function read(container: Container): Reading {
     installed: installed && { ...installed, port: ownPort },
     settings: {
       user,
+      ...container.isBitnami && bitnamiRoles(container, user),
       database,
       password,
       trust: trust && hba === undefined || undefined,

@@ -57,9 +57,8 @@ export interface PostgresSettings {
   /** The time zone of sessions; `UTC` by default. */
   timeZone?: string;
   /**
-   * Settings of the server, like `postgres -c name=value`. A setting that the engine cannot change,
-   * such as `listen_addresses`, gives a warning. An unknown name is an error, or a warning if
-   * `version` is not 15.
+   * Settings of the server, like `postgres -c name=value`. One that the engine lacks stops the start,
+   * unless no client would notice it, as with `listen_addresses`.
    */
   settings?: Readonly<Record<string, string | number | boolean>>;
   /** The folders whose files `COPY`, foreign tables and `CREATE EXTENSION` may read; none by default. */
@@ -80,6 +79,19 @@ export interface PostgresSettings {
   init?: readonly string[];
 }
 
+/** The settings that only Bitnami's image gives. */
+export interface OwnerSettings {
+  /** The first role. `user` then only owns its database, and may create others. */
+  superuser?: string;
+  /** The role that runs `initScripts`, if that is not `user`. */
+  initUser?: string;
+}
+
+/** Returns the name of the first role. */
+export function superuserOf(settings: PostgresSettings & OwnerSettings): string {
+  return settings.superuser ?? loginOf(settings).user;
+}
+
 /** Returns the names and the password of the superuser's URL. */
 export function loginOf(
   { user = DEFAULT_NAME, password = LOCAL_PASSWORD, database, databases }: PostgresSettings,
@@ -87,7 +99,7 @@ export function loginOf(
   return { user, password, database: database ?? databases?.[0] ?? user };
 }
 
-/** Whether the settings name a login. Without one, a server for tests takes any. */
+/** Whether the settings name a login. Without one, a server for tests takes any password. */
 export function isNamed({ user, password, database, databases }: PostgresSettings): boolean {
   return (user ?? password ?? database ?? databases) !== undefined;
 }
@@ -95,6 +107,7 @@ export function isNamed({ user, password, database, databases }: PostgresSetting
 /** The settings that PostgreSQL's image applies only to an empty folder. */
 export const FIRST_START_SETTINGS: readonly string[] = [
   "user",
+  "superuser",
   "password",
   "database",
   "trust",
@@ -135,6 +148,8 @@ export const POSTGRES = {
       flag: { value: "name", collects: "list", help: "Create this database." },
     },
     trust: { rule: "boolean", flag: { help: "Accept any password." } },
+    superuser: { rule: NAME },
+    initUser: { rule: NAME },
     hba: { rule: "string" },
     tls: { rule: "object" },
     version: {

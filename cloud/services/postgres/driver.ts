@@ -57,7 +57,7 @@ async function runScripts(
   await runInitScripts(engine, settings, output).catch(noteRefusedScript);
 }
 
-/** Scripts that run within the engine pass no door, which would note their refusals. */
+/** Settings, and scripts that run within the engine, pass no door, which would note their refusals. */
 function noteRefusedScript(error: unknown): never {
   let cause = error;
   while (cause instanceof Error && !(cause instanceof SqlError)) cause = cause.cause;
@@ -76,7 +76,7 @@ async function openInMemory(context: PostgresContext): Promise<Engine> {
     ...isNamed(settings) && { database: first! },
     clock,
     log: consoleLog,
-  }).catch(({ message }) => {
+  }).catch(noteRefusedScript).catch(({ message }) => {
     throw new Error(`Cannot start postgres: ${message}`);
   });
   confineTestLinks(engine, context);

@@ -234,9 +234,8 @@ ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted file
     await Deno.writeTextFile(`${folder.path}/${name}`, text);
   }
 
-  const lines: string[] = [];
   const isEncrypted = async (target: string) => {
-    await using stack = await start({ log: (line) => lines.push(line) }, {
+    await using stack = await start({}, {
       initScripts: [`${folder.path}/tls.sql`],
       initMounts: { [target]: folder.path },
     });
@@ -246,6 +245,5 @@ ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted file
   };
 
   assertEquals(await isEncrypted("/ssl"), [{ ssl: true }]);
-  assertEquals(await isEncrypted("/elsewhere"), [{ ssl: false }]);
-  assertMatch(lines.join("\n"), /TLS is off: ssl_cert_file is .* a mounted file/);
+  await assertRejects(() => isEncrypted("/elsewhere"), Error, "Cannot turn on TLS");
 });

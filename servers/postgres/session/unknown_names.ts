@@ -1,8 +1,11 @@
 // What a connection within the process gets when it names a role or a database that does not exist. Tests
-// keep the names of production, and drivers that are given none send that of the system's user for both.
+// keep the databases of production, and drivers that are given no names send the system's user for both.
+import { userInfo } from "node:os";
+import { isPermitted, optionalVariable } from "../../../_internal/permissions.ts";
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import { FIRST_DATABASE, SharedObjects } from "../catalog/shared_objects.ts";
+import { SqlError } from "../sql_error.ts";
 import { bytesOfForest } from "../storage/versions.ts";
 import { truncateName } from "../syntax/lexer.ts";
 import type { Cluster, ClusterImage } from "./cluster.ts";
@@ -16,6 +19,23 @@ export interface StoredNames {
   alias?: string | undefined;
   /** The latest names that DROP or RENAME took away. They get no new database by themselves. */
   removed?: readonly string[] | undefined;
+}
+
+/** Returns PostgreSQL's error for a login as a role that does not exist. */
+export function unknownRole(name: string, hint: string | undefined): SqlError {
+  return new SqlError("28000", `role "${name}" does not exist`, hint ? { hint } : {});
+}
+
+/** Tells whether a driver that is given no user could have sent this name. */
+function isSystemUser(name: string): boolean {
+  const variables = ["USER", "USERNAME", "LOGNAME"];
+  if (name === "" || variables.some((variable) => optionalVariable(variable) === name)) return true;
+  try {
+    return isPermitted({ name: "sys" }) && userInfo().username === name;
+  } catch {
+    // A container may run under a number that has no name.
+    return false;
+  }
 }
 
 export class UnknownNames {
@@ -59,13 +79,14 @@ export class UnknownNames {
     this.stored = { alias, removed };
   }
 
-  /** The first role stands in until any other has been created. */
+  /** The system's user stands for the first role, as after `initdb`, until any other has been created. */
   role(name: string): string {
     const shared = this.#shared;
     if (shared.findRole(name)) return name;
     const isStrict = (this.isConfigured && this.#isSeparated) ||
       shared.roles.some(({ oid }) => oid >= FIRST_USER_OID);
-    return isStrict ? shared.role(name, "28000").name : this.cluster.config.user;
+    if (!isStrict && isSystemUser(name)) return this.cluster.config.user;
+    throw unknownRole(name, "Create it, or open the engine with the option user.");
   }
 
   database(given: string, user: string): Database {

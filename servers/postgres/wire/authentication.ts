@@ -29,8 +29,14 @@ export interface LoginPolicy {
   socket?: Socket;
   /** Whether that relay has seen the client pass the rules before. */
   isAuthenticated?: boolean;
-  /** Whether a role or a database that does not exist is treated as it is within the process. */
-  takesUnknownNames?: boolean;
+  /** The roles and databases that are created when a client first asks for them. */
+  declared?: {
+    readonly roles: readonly string[];
+    readonly databases: readonly string[];
+    createRole(name: string): Promise<void>;
+  } | undefined;
+  /** The hint of the error for any other role that does not exist. */
+  roleHint?: string | undefined;
 }
 
 /** A string is an MD5 hash. */

@@ -10,7 +10,8 @@ import { TLS_HANDSHAKE } from "../../../_internal/net/tls_acceptor.ts";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
-import { logIn } from "../session/login.ts";
+import { findRole, logIn } from "../session/login.ts";
+import { unknownRole } from "../session/unknown_names.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { isOn } from "../state/settings.ts";
 import { authenticate, type LoginPolicy, takeLocalSecret } from "./authentication.ts";
@@ -99,6 +100,16 @@ function settingsOf(parameters: Map<string, string>): [string, string][] {
   ];
 }
 
+/** As in PostgreSQL, a missing role is reported before a missing database. */
+async function admitRole(cluster: Cluster, admission: Admission, user: string): Promise<string> {
+  if (findRole(cluster.first, user)) return user;
+  const { declared, roleHint } = admission;
+  if (!declared?.roles.includes(user)) throw unknownRole(user, roleHint);
+
+  await declared.createRole(user);
+  return user;
+}
+
 class Startup {
   channel: Channel;
   backend: Backend | undefined;
@@ -128,9 +139,12 @@ class Startup {
     const replication = isReplication &&
       await importOutsideContext(() => import("./replication_commands.ts"));
     sendAuthentication(channel, 0);
-    const [role, database] = admission && !admission.takesUnknownNames
-      ? [user, cluster.database(name)]
-      : [cluster.unknownNames.role(user), cluster.unknownNames.database(name, user)];
+    const role = admission
+      ? await admitRole(cluster, admission, user)
+      : cluster.unknownNames.role(user);
+    const database = !admission || admission.declared?.databases.includes(name)
+      ? cluster.unknownNames.database(name, user)
+      : cluster.database(name);
     const connection = new Connection(
       channel,
       database,
