@@ -62,5 +62,5 @@ export async function copy(invocation: Invocation, source: string, target: strin
   copyTree(source, guest.pathOf(top)!);
 
   const snapshot = written.find((path) => path === surroundings.data?.snapshotFile);
-  if (snapshot !== undefined) renewSnapshot(guest.pathOf(snapshot)!);
+  if (snapshot !== undefined) renewSnapshot(guest.pathOf(snapshot)!, surroundings.data!);
 }

@@ -203,3 +203,32 @@ ifAllowed.test("`reset` leaves a dump.rdb that the user has put there", async ()
   await machine.ok(".", "reset --yes --purge");
   assertEquals([readFileSync("rd/dump.rdb"), await visit(machine)], [own, 2]);
 });
+
+ifAllowed.test("with `appendonly yes`, another dump.rdb leaves the data as it is", async () => {
+  await using machine = await shopWith("redis:7", "--appendonly yes");
+  await visit(machine);
+  await machine.ok(".", "exec db redis-cli SAVE");
+  cpSync("rd/dump.rdb", "other_branch.rdb");
+  await visit(machine);
+  await machine.ok(".", "down");
+
+  await shell("mv other_branch.rdb rd/dump.rdb");
+  assertEquals(await visit(machine), 3);
+});
+
+ifAllowed.test("without persistence, a restart keeps only what was on disk and what is saved", async () => {
+  await using machine = await shopWith("redis:7", "--appendonly yes");
+  const visitWith = async (command: string) => {
+    await machine.ok(".", "down");
+    machine.write("compose.yaml", fileWith("redis:7", `'${command}'`));
+    return await visit(machine);
+  };
+  const volatile = '--save "" --appendonly no';
+  await visit(machine);
+  assertEquals([await visitWith(volatile), await visitWith(volatile)], [2, 2]);
+
+  await machine.ok(".", "exec db redis-cli SAVE");
+  await visit(machine);
+  assertEquals(await visitWith(volatile), 3);
+  assertEquals([await visitWith("--appendonly yes"), await visitWith("--appendonly yes")], [3, 4]);
+});

@@ -69,7 +69,7 @@ export class ContainerFiles implements ApiFiles {
       if (!guest.isReadOnly?.(target)) return guest.pathOf(target)!;
       throw new ContainerError("denied", `Cannot write ${target}: its mount is read-only`);
     });
-    if (snapshot !== undefined) renewSnapshot(snapshot);
+    if (snapshot !== undefined) renewSnapshot(snapshot, data!);
   }
 
   #find(target: string): { path: string; info: Stats } {

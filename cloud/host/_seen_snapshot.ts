@@ -8,7 +8,7 @@
  * may be missing.
  *
  * The folder `ID.snapshot.marks` has one empty file, which is named after the digest. `markStamp` has its identity
- * and its times, one of which any copy over it changes.
+ * and its times, one of which any copy over it changes. `cp` adds the empty file `copied-DIGEST`.
  */
 import { createHash } from "node:crypto";
 import { existsSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -65,6 +65,21 @@ export function readSeen(serverFolder: string, home: string): Seen | undefined {
   return Array.isArray(seen?.digests) ? seen : undefined;
 }
 
+/** @param home The folder with the description. */
+export function marksOf(serverFolder: string, home: string): string {
+  return join(home, `${basename(serverFolder)}.snapshot.marks`);
+}
+
+function copyMarkOf(marks: string, bytes: Uint8Array): string {
+  return join(marks, `copied-${digestOf(bytes).slice(0, MARK_DIGITS)}`);
+}
+
+/** Notes that `cp` has written a file with these bytes. The note lasts until the file is next described. */
+export function noteCopy(marks: string, bytes: Uint8Array): void {
+  makePrivateFolder(marks);
+  writeFileSync(copyMarkOf(marks, bytes), "");
+}
+
 export class SeenSnapshot {
   readonly #file: string;
   readonly #serverFolder: string;
@@ -76,7 +91,7 @@ export class SeenSnapshot {
     this.#file = file;
     this.#serverFolder = serverFolder;
     this.#path = descriptionOf(serverFolder, home);
-    this.#marks = join(home, `${basename(serverFolder)}.snapshot.marks`);
+    this.#marks = marksOf(serverFolder, home);
   }
 
   read(): Seen | undefined {
@@ -122,6 +137,11 @@ export class SeenSnapshot {
 
     const identity = identityOf(this.#file);
     return identity === (seen.fileIdentity ?? identity) ? "time" : "replaced";
+  }
+
+  /** Tells whether `cp` has written the file, which has these bytes. */
+  isCopy(bytes: Uint8Array): boolean {
+    return existsSync(copyMarkOf(this.#marks, bytes));
   }
 
   #markOf(digest: string): string {

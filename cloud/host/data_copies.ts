@@ -7,6 +7,7 @@ import { posix } from "node:path";
 import { replaceSharedContents } from "../../_internal/disk/replace_contents.ts";
 import { OWN_FOLDER } from "./bind_places.ts";
 import type { ServerSpec } from "./container_spec.ts";
+import { noteCopy } from "./_seen_snapshot.ts";
 
 /** A server's use of its container's snapshot file. */
 export interface SnapshotUse {
@@ -14,6 +15,8 @@ export interface SnapshotUse {
   readonly isSnapshotStale?: boolean;
   /** Whether its next start loads a new file all the same. */
   readonly loadsSnapshot?: boolean;
+  /** The folder in which a copy over the file is noted, for a server that would otherwise ignore that. */
+  readonly snapshotMarks?: string | undefined;
 }
 
 /** Where a container's programs expect the data of its server. */
@@ -52,9 +55,9 @@ const ANY_SERVER: Rule = {
 
 export function dataPathOf(
   { kind, dataPath, snapshotFile }: ServerSpec,
-  { isSnapshotStale = false, loadsSnapshot = false }: SnapshotUse = {},
+  { isSnapshotStale = false, loadsSnapshot = false, snapshotMarks }: SnapshotUse = {},
 ): DataPath {
-  return { kind, dataPath, snapshotFile, isSnapshotStale, loadsSnapshot };
+  return { kind, dataPath, snapshotFile, isSnapshotStale, loadsSnapshot, snapshotMarks };
 }
 
 function isBelow(folder: string, path: string): boolean {
@@ -93,8 +96,10 @@ export function refuseCopyIn(data: DataPath | undefined, path: string): string |
 }
 
 /** Makes a snapshot that was copied over the old one a new file, so that a start loads it even if the bytes are equal. */
-export function renewSnapshot(file: string): void {
-  replaceSharedContents(realpathSync(file), readFileSync(file));
+export function renewSnapshot(file: string, { snapshotMarks }: DataPath): void {
+  const bytes = readFileSync(file);
+  replaceSharedContents(realpathSync(file), bytes);
+  if (snapshotMarks !== undefined) noteCopy(snapshotMarks, bytes);
 }
 
 /** Says why an absolute path of the container may not be copied out. */

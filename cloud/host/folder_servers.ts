@@ -302,6 +302,7 @@ export class FolderServers implements Servers {
       findPort: (target) => idlePorts.get(target),
       ...secret && { secret },
       isSnapshotStale: !snapshotFile?.isWritten,
+      snapshotMarks: snapshotFile?.marks,
       pause: (isPaused, sparedPort) => member.pause(isPaused, sparedPort),
       stop: async (timeoutMs) => {
         if (snapshotFile !== undefined) snapshotFile.isEnding = true;

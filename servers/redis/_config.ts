@@ -268,9 +268,14 @@ const UNSUPPORTED: Record<string, string> = {
   "gopher-enabled": "Redis 7 has dropped that protocol",
   "tls-auth-clients-user": "clients log in with AUTH",
   "lua-enable-deprecated-api": "scripts have no getfenv, setfenv or newproxy",
+  "tls-ciphers": "the runtime chooses ciphers",
+  "tls-ciphersuites": "the runtime chooses ciphers",
+  "import-mode": "Redis 7.2 has no such mode",
+  "extended-redis-compatibility": "Redis 7.2 has no such mode",
+  "locale-collate": "strings are compared by their bytes",
 };
 
-/** Parameters that have one value here, with the reason, where it matters to somebody who sets another. */
+/** Parameters that have one value here, with the reason. No client sees another, so that only gets a warning. */
 const FIXED: Record<string, string> = {
   "daemonize": "it stays in the foreground: a supervisor can put it into the background",
   "supervised": "it does not notify a supervisor",
@@ -282,14 +287,9 @@ const FIXED: Record<string, string> = {
   "syslog-facility": "there is no syslog: use logfile",
   "aof-timestamp-enabled": "the append-only file has no timestamps",
   "close-on-oom": "clients get an OOM error",
-  "tls-ciphers": "the runtime chooses ciphers",
-  "tls-ciphersuites": "the runtime chooses ciphers",
   "tls-prefer-server-ciphers": "the runtime chooses ciphers",
   "propagation-error-behavior": "it cannot be chosen",
-  "import-mode": "Redis 7.2 has no such mode",
   "hide-user-data-from-log": "Redis 7.2 has no such mode",
-  "extended-redis-compatibility": "Redis 7.2 has no such mode",
-  "locale-collate": "strings are compared by their bytes",
   "bind-source-addr": "the system chooses the address of outgoing connections",
   "socket-mark-id": "sockets are not marked",
   "aof-load-corrupt-tail-max-size": "a damaged file is cut only by the command repair",
@@ -327,6 +327,7 @@ const NEWER_POLICIES = [
   ...["lru", "lfu", "random", "lrm"].map((kind) => `allkeys-${kind}`),
   "noeviction",
 ];
+const BYTE_ORDER = /^(?:C(?:\..*)?|POSIX)$/;
 const MAX_HZ = 500;
 const MAX_INCLUDE_DEPTH = 16;
 
@@ -462,6 +463,7 @@ export class Config {
 
   /** Why a parameter cannot have a value, or undefined. */
   refusal(name: string, text: string): string | undefined {
+    if (name === "locale-collate" && BYTE_ORDER.test(text)) return undefined;
     return text === this.#defaults.get(name) ? undefined : FIXED[name] ?? UNSUPPORTED[name];
   }
 

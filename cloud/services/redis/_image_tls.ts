@@ -4,8 +4,9 @@ import type { Directive } from "./_directives.ts";
 
 /** The parameters that name a file or a folder. */
 const PATH = /^tls-(?:(?:client-)?(?:cert|key)-file|ca-cert-(?:file|dir))$/;
-/** The other parameters that the server follows. */
-const PLAIN = /^tls-(?:auth-clients|protocols|replication|(?:client-)?key-file-pass)$/;
+/** The other parameters that the server follows, or refuses. */
+const PLAIN =
+  /^tls-(?:auth-clients|ciphers|ciphersuites|protocols|replication|(?:client-)?key-file-pass)$/;
 
 /** Whether `readTls()` takes a parameter. */
 export function isTlsParameter(name: string): boolean {

@@ -2,11 +2,12 @@
  * A Sentinel that polls a primary and its replicas, and replaces a primary that stays silent.
  *
  * It holds no election with other Sentinels. They agree all the same: each picks the same replica, and each follows
- * a change of roles that it finds.
+ * a change of roles that it finds. As in Redis, each subscribes to a channel of every server, so the number of
+ * subscribers tells whether enough of them are running.
  */
 import { messageOf } from "../../../_internal/message_of.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
-import { sleep, systemClock } from "../../../_internal/time.ts";
+import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
 import {
   announceSwitch,
   becomeSentinel,
@@ -34,6 +35,7 @@ export interface SentinelHost {
 const DEFAULT_DOWN_AFTER_MS = 30_000;
 const POLL_MS = 500;
 const TIMEOUT_MS = 2_000;
+const HELLO_CHANNEL = "__sentinel__:hello";
 /** The polls for which a server is left in a wrong role, since another Sentinel may be changing the roles. */
 const PATIENCE_POLLS = 6;
 
@@ -49,6 +51,10 @@ class Node implements Watched {
   isDown = false;
   lastGoodMs: number = systemClock.monotonic();
   pollsInWrongRole = 0;
+  /** This Sentinel's subscription. */
+  presence: RedisSession | undefined;
+  /** The Sentinels that it has, this one included. */
+  sentinelCount = 0;
 
   constructor(address: Address) {
     this.hostname = address.hostname;
@@ -97,6 +103,9 @@ function byFitness(a: Node, b: Node): number {
 /** A primary and its replicas. */
 class WatchedSet implements SentinelView {
   readonly name: string;
+  readonly quorum: number;
+  /** The most Sentinels that have run at once. Like Redis, it forgets none. */
+  knownSentinels = 1;
   readonly #settings: WatchedPrimary;
   readonly #nodes: Node[];
   readonly #log: (message: string) => void;
@@ -110,6 +119,7 @@ class WatchedSet implements SentinelView {
     onSwitch: (from: Node, to: Node) => void,
   ) {
     this.name = utf8ByteString(settings.name);
+    this.quorum = settings.quorum ?? 1;
     this.#settings = settings;
     this.#primary = new Node(host.locate(settings.address));
     this.#nodes = [this.#primary];
@@ -125,6 +135,14 @@ class WatchedSet implements SentinelView {
     return this.#nodes.filter((node) => node !== this.#primary);
   }
 
+  get usableSentinels(): number {
+    return Math.max(1, ...this.#nodes.filter(({ isUp }) => isUp).map((node) => node.sentinelCount));
+  }
+
+  get hasQuorum(): boolean {
+    return this.usableSentinels >= this.quorum && this.usableSentinels > this.knownSentinels / 2;
+  }
+
   failover(): void {
     this.#turns.run(() => this.#promoteFittest());
   }
@@ -136,12 +154,13 @@ class WatchedSet implements SentinelView {
       await sleep(POLL_MS, { signal });
     }
     await this.#turns.run(() => {});
+    for (const { presence } of this.#nodes) presence?.[Symbol.dispose]();
   }
 
-  async #open({ dialled }: Node): Promise<RedisSession> {
+  async #open({ dialled }: Node, timeoutMs = TIMEOUT_MS): Promise<RedisSession> {
     const { username, password } = this.#settings;
     const login = { ...username && { username }, ...password && { password } };
-    return await RedisSession.to({ ...dialled, ...login, ownUse: new OwnUse() }, TIMEOUT_MS);
+    return await RedisSession.to({ ...dialled, ...login, ownUse: new OwnUse() }, timeoutMs);
   }
 
   async #refresh(node: Node): Promise<void> {
@@ -149,6 +168,8 @@ class WatchedSet implements SentinelView {
       using session = await this.#open(node);
       node.info = new Map([...await session.info("server"), ...await session.info("replication")]);
       node.isUp = node.info.has("role");
+      const [reply] = await session.ask([["PUBSUB", "NUMSUB", HELLO_CHANNEL]]);
+      node.sentinelCount = Array.isArray(reply) ? Number(reply[1]) : 0;
     } catch {
       // A server that cannot be asked is down, whatever the reason.
       node.isUp = false;
@@ -158,6 +179,18 @@ class WatchedSet implements SentinelView {
     const nowMs = systemClock.monotonic();
     if (node === this.#primary ? node.isPrimary : node.isUp) node.lastGoodMs = nowMs;
     node.isDown = nowMs - node.lastGoodMs > (this.#settings.downAfterMs ?? DEFAULT_DOWN_AFTER_MS);
+  }
+
+  /** Subscribes again, which finds a connection that has ended. The next poll then opens another. */
+  async #showPresence(node: Node): Promise<void> {
+    const subscribe = async () => {
+      node.presence ??= await this.#open(node, Infinity);
+      await node.presence.ask([["SUBSCRIBE", HELLO_CHANNEL]]);
+      return true;
+    };
+    if (await deadline(subscribe().catch(() => false), TIMEOUT_MS, () => false)) return;
+    node.presence?.[Symbol.dispose]();
+    node.presence = undefined;
   }
 
   async #discover(address: Address): Promise<void> {
@@ -171,6 +204,11 @@ class WatchedSet implements SentinelView {
 
   async #poll(): Promise<void> {
     await Promise.all(this.#nodes.map((node) => this.#refresh(node)));
+    await Promise.all(
+      this.#nodes.filter(({ isUp }) => isUp).map((node) => this.#showPresence(node)),
+    );
+    this.knownSentinels = Math.max(this.knownSentinels, this.usableSentinels);
+
     const primary = this.#primary;
     if (primary.isPrimary) {
       for (const text of primary.info.values()) {
@@ -184,7 +222,7 @@ class WatchedSet implements SentinelView {
     if (primary.isUp) await this.#discover(primary.followed);
     const successor = this.replicas().find(({ isPrimary }) => isPrimary);
     if (successor !== undefined) this.#switchTo(successor);
-    else if (primary.isDown) await this.#promoteFittest();
+    else if (primary.isDown && this.hasQuorum) await this.#promoteFittest();
   }
 
   /** An old primary that comes back, and a replica that has missed a failover, follow the new primary. */

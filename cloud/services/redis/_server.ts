@@ -19,6 +19,7 @@ import { CONFIG_FILE, removePassword } from "./_config.ts";
 import type { RedisSettings, RedisTopologySettings } from "./definition.ts";
 import { writeForkFile } from "./_fork_file.ts";
 import { addressOf, type OpenRedis, RedisSession } from "./_session.ts";
+import type { RedisSetup } from "./settings.ts";
 
 export interface RedisData {
   readonly contents: RedisContents;
@@ -48,17 +49,20 @@ export class OpenRedisServer implements Server<RedisData> {
   isSuspect = false;
   readonly #server: RedisServer;
   readonly #context: RedisContext;
+  readonly #isVolatile: boolean;
   /** A template is forked many times without a change. */
   #latest: RedisData | undefined;
   /** While writes are refused, the value of `MIN_REPLICAS` before that. */
   #usualMinReplicas: string | undefined;
 
-  constructor(server: RedisServer, context: RedisContext, ownPassword: string | undefined) {
+  constructor(server: RedisServer, context: RedisContext, setup: RedisSetup) {
+    const { password: ownPassword } = setup;
     const password = context.stack?.access?.password ?? ownPassword;
     const figures = { activity: activityOf(server), stats: () => server.stats() };
     this.address = { ...addressOf(server, password), ...figures };
     this.foundSettings = ownPassword === undefined ? {} : { password: ownPassword };
     this.#server = server;
+    this.#isVolatile = setup.isVolatile;
     this.#context = context;
 
     // A client may end the server, by SHUTDOWN.
@@ -99,7 +103,8 @@ export class OpenRedisServer implements Server<RedisData> {
   }
 
   afterRestart(): Promise<void> {
-    return runCommands(this.#server, [["script", "flush"]]);
+    const losses = this.#isVolatile ? [["flushall"], ["function", "flush"]] : [];
+    return runCommands(this.#server, [["script", "flush"], ...losses]);
   }
 
   /** A sound server is sent no command, which would show in its SLOWLOG, MONITOR and statistics. */

@@ -5,7 +5,7 @@ import type { RedisSettings } from "./definition.ts";
 import { readSetup } from "./settings.ts";
 
 export const APPEND_FILE = "appendonly.aof";
-const APPEND_FOLDER = "appendonlydir";
+export const APPEND_FOLDER = "appendonlydir";
 
 /** Writes the append-only files of an empty folder. `writeBase` puts the snapshot at a path. */
 export async function writeAppendSet(
@@ -40,7 +40,7 @@ export async function fillFromSnapshot(
   }
   await writeAppendSet(dir, (path) => Deno.writeFile(path, snapshot, { mode: 0o600 }));
 
-  const { options, lines } = readSetup(settings, () => {});
+  const { options, lines } = readSetup(settings);
   const server = await RedisServer.start({
     ...options,
     dir,

@@ -255,7 +255,10 @@ function readSentinel(
     if (option === undefined) continue;
     if (option === "monitor") {
       links.set(name, linkOf(container, rest));
-      primaries.set(name, { ...primaries.get(name), name, address: addressOf(links.get(name)!) });
+      const quorum = Number(rest.join(" ").split(" ")[2]);
+      if (!(quorum >= 1)) container.fail(`sentinel monitor ${name} needs a quorum of at least 1`);
+      const address = addressOf(links.get(name)!);
+      primaries.set(name, { ...primaries.get(name), name, address, quorum });
     } else if (option === "auth-pass") primary().password = rest[0] ?? "";
     else if (option === "auth-user") primary().username = rest[0] ?? "";
     else if (option === "down-after-milliseconds") primary().downAfterMs = Number(rest[0]);
@@ -321,6 +324,12 @@ function read(container: Container): Reading {
   const kept = directives.filter(({ name }) => !OF_CONTAINER.test(name) && !READ_HERE.test(name));
   const args = kept.filter(({ name, line }) => line === undefined && name !== "requirepass")
     .flatMap(({ name, values }) => [`--${name}`, ...values]);
+  // Bitnami's image has the append-only file without a line for it.
+  const isUnsaved = lastValues(directives, "save").join("") === "" &&
+    directives.some(({ name }) => name === "save");
+  if (isUnsaved && valueOf("appendonly") === undefined && isAppendOnly(container, directives)) {
+    args.push("--appendonly", "yes");
+  }
   if (isStack(container) && !wantsInstalled()) args.push("--loadmodule", STACK_JSON_MODULE);
   const password = valueOf("requirepass") || undefined;
   if (valueOf("requirepass") === "") container.noteEmptySecret("requirepass");

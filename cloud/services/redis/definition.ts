@@ -28,6 +28,8 @@ export interface WatchedPrimary {
   password?: string;
   /** How long it may be silent before a replica replaces it; 30 seconds by default. */
   downAfterMs?: number;
+  /** How many Sentinels must be running for a failover; 1 by default. */
+  quorum?: number;
 }
 
 /** The settings that tie a Redis in a stack to other servers. */
@@ -116,7 +118,8 @@ export const REDIS = {
   },
   // A stored `redis.conf` may hold the stack's password.
   backup: {
-    entries: /^(?:appendonlydir|lost|fork\.json|(?:dump\.rdb|redis\.conf)(?:\.temp-\d+-\d+)?)$/,
+    entries:
+      /^(?:appendonlydir|lost|snapshot-only|fork\.json|(?:dump\.rdb|redis\.conf)(?:\.temp-\d+-\d+)?)$/,
     secrets: { "redis.conf": /^[ \t]*requirepass[ \t].*\n?/gim },
   },
   testing: {

@@ -24,6 +24,7 @@ import { OpenRedisServer, type RedisContext, type RedisData, SNAPSHOT_FILE } fro
 import { keyOf, readSetup, type RedisSetup } from "./settings.ts";
 import { runScripts } from "./_setup.ts";
 import { openDoors, tlsLinesOf } from "./_tls_port.ts";
+import { leaveAppendSet, resumeAppendSet } from "./_volatile.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const SENTINEL = new URL("./_sentinel.ts", import.meta.url);
@@ -38,8 +39,8 @@ interface Start {
   readonly log: NonNullable<RedisServerOptions["log"]>;
 }
 
-const setupOf = settingsReader(({ settings, folder, warn }: RedisContext) =>
-  readSetup(settings, warn, folder ? undefined : EVERY_COMMAND)
+const setupOf = settingsReader(({ settings, folder }: RedisContext) =>
+  readSetup(settings, folder ? undefined : EVERY_COMMAND)
 );
 
 function locate({ settings }: RedisContext, address: string): BorrowedAddress {
@@ -86,14 +87,18 @@ async function startOnFolder(start: Start, dir: string): Promise<RedisServer> {
   });
 
   makePrivateFolder(dir);
+  if (setup.isVolatile) await leaveAppendSet(dir, setup, address);
+  else await resumeAppendSet(dir);
+
   const primary = settings.replicaOf && locate(context, settings.replicaOf);
   const role = primary ? [`replicaof ${primary.hostname} ${primary.port}`] : [];
   const lines = [...setup.lines, ...role, ...tlsLinesOf(settings)];
+  if (setup.isVolatile) lines.push("appendonly no");
   const server = await startBehind({
     ...setup.options,
     ...address,
     dir,
-    aof: join(dir, APPEND_FILE),
+    ...!setup.isVolatile && { aof: join(dir, APPEND_FILE) },
     config: configOf(dir, stack, { ...setup, lines }),
     configFile: join(dir, CONFIG_FILE),
     // The address of a primary in a Compose project holds only while that runs.
@@ -147,7 +152,7 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
 
     ENGINES.get(server)!.onRefusal = (message) => noteRefusal(REDIS, message);
     ENGINES.get(server)!.acl.onLogIn = (name, isRight) => notePassword(REDIS, name, isRight);
-    open = new OpenRedisServer(server, context, setup.password);
+    open = new OpenRedisServer(server, context, setup);
     open.tlsPort = tlsPort;
     if (settings.sentinel) {
       const { startSentinel }: typeof import("./_sentinel.ts") = await import(SENTINEL.href);

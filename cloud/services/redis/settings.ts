@@ -10,8 +10,16 @@ import type { RedisSettings } from "./definition.ts";
 /** Files, addresses and the process, which the service chooses itself. Nearly every redis.conf has some. */
 const OWN_PARAMETER =
   /^(?:dir|\w+(?:file|dir)name|logfile|pidfile|cluster-config-file|appendonly|port|bind|unixsocket\w*|protected-mode|daemonize|supervised|syslog-.*)$/;
-/** The same for what somebody has chosen, who is told. With protected configs a client could set `dir`. */
-const IGNORED_PARAMETER = /^(?:tls-.*|replicaof|cluster-enabled|enable-protected-configs)$/;
+/** These have no effect without `tls-port`. */
+const TLS_PARAMETER = /^tls-/;
+/** Parameters that only an image's reader can follow, with the value that turns each off. */
+const FIXED: ReadonlyMap<string, string> = new Map([
+  ["cluster-enabled", "no"],
+  // A client could set `dir`.
+  ["enable-protected-configs", "no"],
+  ["replicaof", "no one"],
+  ["tls-port", "0"],
+]);
 
 const REFUSED = new Map([
   ["aclfile", 'give its lines as "user" lines'],
@@ -28,6 +36,8 @@ export interface RedisSetup {
   readonly password: string | undefined;
   /** The settings that are options of the server, since a redis.conf has no line for them. */
   readonly options: Pick<RedisSettings, "version" | "json">;
+  /** Whether the user has turned persistence off: `save ""`, without `appendonly yes`. */
+  readonly isVolatile: boolean;
 }
 
 /** Returns what a line sets: a parameter's name, or `user NAME`. */
@@ -35,6 +45,10 @@ export function keyOf(line: string): string {
   const [word = "", user] = splitArguments(utf8ByteString(line.trim())) ?? [];
   const name = canonicalName(word);
   return name === "user" ? `user ${user}` : name;
+}
+
+function valueOf(line: string): string {
+  return (splitArguments(utf8ByteString(line.trim())) ?? []).slice(1).join(" ").toLowerCase();
 }
 
 /** Returns the line that asks for a password. */
@@ -56,20 +70,14 @@ function linesOfArguments(args: readonly string[]): string[] {
 }
 
 /** Empties the lines that must have no effect, which keeps the numbers of the others for errors. */
-function keepSafe(
-  lines: readonly string[],
-  warn: (message: string) => void,
-  needed: RegExp,
-): string[] {
+function keepSafe(lines: readonly string[], needed: RegExp): string[] {
   return lines.map((line, index) => {
     const name = keyOf(line);
     const isNeeded = name === "rename-command" &&
       needed.test(splitArguments(line.trim())?.[1] ?? "");
     const reason = isNeeded ? 'the service needs it; deny it in a "user" line' : REFUSED.get(name);
     if (reason) throw new Error(`Line ${index + 1}: ${name} is not supported: ${reason}`);
-    const isIgnored = IGNORED_PARAMETER.test(name);
-    if (isIgnored && !/\sno\s*$/.test(line)) warn(`${name} has no effect here`);
-    return isIgnored || OWN_PARAMETER.test(name) ? "" : line;
+    return FIXED.has(name) || TLS_PARAMETER.test(name) || OWN_PARAMETER.test(name) ? "" : line;
   });
 }
 
@@ -91,20 +99,25 @@ function passwordOf(config: Config): string | undefined {
  */
 export function readSetup(
   settings: RedisSettings,
-  warn: (message: string) => void,
   needed = NEEDED_COMMAND,
   isChecked: (line: string) => boolean = () => true,
   onLine: (line: string) => void = () => {},
 ): RedisSetup {
   const { config: path, args, password } = settings;
   const options = defined({ version: settings.version, json: settings.json });
-  if ((path ?? args ?? password) === undefined) return { lines: [], password, options };
+  if ((path ?? args ?? password) === undefined) {
+    return { lines: [], password, options, isVolatile: false };
+  }
   const config = new Config(settings.version);
+  const lastValues = new Map<string, string>();
   const load = (source: string, read: () => string[]): string[] => {
     try {
       const given = read();
-      for (const line of given) onLine(line);
-      const lines = keepSafe(given, warn, needed);
+      for (const line of given) {
+        onLine(line);
+        lastValues.set(keyOf(line), valueOf(line));
+      }
+      const lines = keepSafe(given, needed);
       config.load(lines.map((line) => isChecked(line) ? line : "").join("\n"));
       return lines;
     } catch (cause) {
@@ -119,5 +132,14 @@ export function readSetup(
     ...load("the args of redis", () => linesOfArguments(args ?? [])),
     ...password === undefined ? [] : [requirePassword(password)],
   ];
-  return { lines, password: password ?? passwordOf(config), options };
+
+  for (const [name, off] of FIXED) {
+    const value = lastValues.get(name) || off;
+    if (value === off) continue;
+    throw new Error(
+      `Cannot use the settings of redis: ${name} ${value} is not supported; leave it out`,
+    );
+  }
+  const isVolatile = lastValues.get("save") === "" && lastValues.get("appendonly") !== "yes";
+  return { lines, password: password ?? passwordOf(config), options, isVolatile };
 }

@@ -103,6 +103,10 @@ class ReplicaSet implements RedisReplicaSet {
     // A server also ends by its own `close()`, or by `SHUTDOWN`.
     for (const node of nodes) node.server.finished.then(() => node.isStopped = true);
     becomeSentinel(sentinel.engine, [{
+      quorum: 1,
+      usableSentinels: 1,
+      knownSentinels: 1,
+      hasQuorum: true,
       name: utf8(name),
       primary: () => watched(this.#primary),
       replicas: () => nodes.filter((node) => node !== this.#primary).map(watched),

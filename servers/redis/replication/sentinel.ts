@@ -24,6 +24,12 @@ export interface Watched {
 export interface SentinelView {
   /** Its name, as a byte string. */
   readonly name: string;
+  readonly quorum: number;
+  /** The Sentinels that are running, and those that ever were, this one included. */
+  readonly usableSentinels: number;
+  readonly knownSentinels: number;
+  /** Whether enough of them are running for a failover. */
+  readonly hasQuorum: boolean;
   primary(): Watched;
   replicas(): Watched[];
   /** Starts a failover. */
@@ -42,7 +48,11 @@ function describe(client: Caller, view: SentinelView, node: Watched, isPrimary: 
     "flags": node.isDown ? `s_down,${role},disconnected` : role,
     "role-reported": role,
     ...isPrimary
-      ? { "num-slaves": view.replicas().length, "num-other-sentinels": 0, "quorum": 1 }
+      ? {
+        "num-slaves": view.replicas().length,
+        "num-other-sentinels": view.knownSentinels - 1,
+        "quorum": view.quorum,
+      }
       : {
         "master-link-status": node.isLinked ? "ok" : "err",
         "master-host": primary.hostname,
@@ -86,7 +96,8 @@ function sentinel(views: readonly SentinelView[], client: Caller, args: string[]
     case "sentinels":
       return client.array(0);
     case "ckquorum":
-      return client.simple("OK 1 usable Sentinels");
+      if (view.hasQuorum) return client.simple(`OK ${view.usableSentinels} usable Sentinels`);
+      throw new CommandError(`NOQUORUM ${view.usableSentinels} usable Sentinels`);
     case "failover":
       if (replicas.every(({ isDown }) => isDown)) {
         throw new CommandError("NOGOODSLAVE No suitable replica to promote");
