@@ -13,6 +13,14 @@ export interface FixedSetting {
   readonly note?: string;
 }
 
+/** Returns a table that also stops the start for every setting whose name is not among the harmless ones. */
+export function closed(
+  table: readonly FixedSetting[],
+  harmless: readonly RegExp[],
+): readonly FixedSetting[] {
+  return [...table, ...harmless.map((names) => ({ names, value: /^/ })), { names: /^/ }];
+}
+
 /** Reads a text in the unit of a limit. Zero, a negative number and `infinity` turn a limit off. */
 function amountOf(text: string, limit: string): number | undefined {
   if (/^(?:0[a-z]*|-\d+|infinity)$/i.test(text)) return Infinity;

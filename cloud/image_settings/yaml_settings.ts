@@ -2,7 +2,8 @@
 import { SettingsError, toTree, type Tree } from "../../servers/common/yaml/settings.ts";
 import type { Container } from "./container.ts";
 
-function flatten(tree: Tree, path: string): [path: string, value: string][] {
+/** Returns the single values of a tree by their paths with dots. */
+export function flatten(tree: Tree, path = ""): [path: string, value: string][] {
   if (tree === null) return [];
   if (typeof tree === "string") return [[path, tree]];
   if (Array.isArray(tree)) return tree.flatMap((item) => flatten(item, path));
@@ -18,7 +19,7 @@ export function readYamlSettings(
 ): [path: string, value: string][] {
   const text = container.read(target);
   try {
-    return flatten(toTree(text, target), "");
+    return flatten(toTree(text, target));
   } catch (error) {
     if (error instanceof SettingsError) container.fail(error.message);
     throw error;

@@ -20,7 +20,6 @@ import { RabbitVersion } from "./amqp/version.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
 import type { KafkaClient } from "./client/mod.ts";
-import { EFFECTIVE_BROKER_CONFIGS } from "./kafka/topic_config.ts";
 import { type KafkaListener, KafkaService, type KafkaStats } from "./kafka/mod.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import type { ManagementApi } from "./management/api.ts";
@@ -207,13 +206,7 @@ export class Broker implements AsyncDisposable {
     for (const [name, options] of Object.entries(this.#options.topics ?? {})) {
       await this.kafka.createTopic(name, options);
     }
-    const { core } = this.#amqp;
-    await core.load(file);
-    const inert = Object.keys(this.#options.kafkaConfigs!)
-      .filter((name) => !EFFECTIVE_BROKER_CONFIGS.includes(name));
-    if (inert.length > 0) {
-      core.log("warn", `these configs of Kafka have no effect: ${inert.join(", ")}`);
-    }
+    await this.#amqp.core.load(file);
   }
 
   readonly #onAbort = (): void => void this.close();

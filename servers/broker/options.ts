@@ -76,14 +76,14 @@ export interface BrokerOptions {
   vhosts?: readonly string[] | undefined;
   /**
    * The parsed contents of RabbitMQ's `definitions.json`. Its users are for AMQP only, and replace guest/guest.
-   * Its settings replace the stored ones, and the rest is declared if it is missing. What has no effect is logged.
+   * Its settings replace the stored ones, and the rest is declared if it is missing. A part that the broker lacks is an error.
    */
   definitions?: object | undefined;
   /** Kafka's topics by name, which are created if they are missing. */
   topics?: Readonly<Record<string, TopicOptions>> | undefined;
   /**
    * Kafka's broker configs by its own names, such as `log.retention.hours`. Options and limits that mean the
-   * same come first. Those that only tune Kafka have no effect, and are logged.
+   * same come first. Those that only tune Kafka have no effect, and any other that the broker lacks is an error.
    */
   kafkaConfigs?: Readonly<Record<string, string | number | boolean>> | undefined;
   /** How long a Kafka group that was empty waits for further members. Default: 0. */

@@ -23,6 +23,7 @@ Deno.test("A broker's options that contradict each other are refused", async () 
     ],
     [{ kafkaConfigs: { "num.partitions": 0 } }, '"0" of num.partitions'],
     [{ kafkaConfigs: { "ssl.keystore.type": "PEM" } }, "is not supported"],
+    [{ kafkaConfigs: { "transactional.id.expiration.ms": 1_000 } }, "ms=1000 is not supported"],
     [{ kafkaConfigs: { "my.secret": "a" } }, "is not supported"],
     [{ kafkaConfigs: { long: "x".repeat(70_000) } }, "at most 65536 bytes"],
   ];

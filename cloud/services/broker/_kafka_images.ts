@@ -1,13 +1,12 @@
 /** The images of Kafka by Apache, Confluent and Bitnami, and Redpanda's. */
 import { KAFKA_VERSIONS } from "../../../servers/common/versions.ts";
-import { CHECKED_BROKER_CONFIGS } from "../../../servers/broker/internal.ts";
+import { CHECKED_BROKER_CONFIGS, refusedPartOf } from "../../../servers/broker/internal.ts";
 import {
   type Container,
   type Image,
   readFlags,
   type Reading,
 } from "../../image_settings/container.ts";
-import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 import { REDPANDA_ADMIN } from "./definition.ts";
 import {
@@ -28,16 +27,6 @@ const NOT_A_CONFIG =
 /** Configs that are read here. */
 const READ =
   /^(?:(?:advertised\.)?listeners|port|listener\.security\.protocol\.map|controller\.(?:listener\.names|quorum\.(?:voters|bootstrap\.servers))|zookeeper\.connect|process\.roles|log\.dirs?)$|sasl\.(?:jaas\.config|enabled\.mechanisms)$/;
-/** Plug-ins, quotas and expiry, which would refuse what is accepted here. */
-const FIXED: readonly FixedSetting[] = [
-  { names: /^authorizer\.class\.name$|\.policy\.class\.name$|\.callback(?:\.handler)?\.class$/ },
-  { names: /^principal\.builder\.class$/, value: /\.DefaultKafkaPrincipalBuilder$/ },
-  { names: /(?:^|\.)max\.connection|^quota\.(?:producer|consumer)\.default$/ },
-  { names: /\.connections\.max\.reauth\.ms$/, value: /^0$/ },
-  { names: /^group\.consumer\.max\.size$/, value: /^2147483647$/ },
-  { names: /^producer\.id\.expiration\.ms$/, value: /^(?:86400000|\d{9,})$/ },
-  { names: /^transactional\.id\.expiration\.ms$/, value: /^(?:604800000|\d{10,})$/ },
-];
 /** Redpanda's properties, as the configs of Kafka that they stand for. */
 const REDPANDA_PROPERTIES: Readonly<Record<string, string>> = {
   auto_create_topics_enabled: "auto.create.topics.enable",
@@ -148,7 +137,11 @@ function readBroker(container: Container, configs: KafkaConfigs): Reading {
       configs.get("allow.everyone.if.no.acl.found")?.toLowerCase() === "true";
     if (isIdle) container.notes.add("its authorizer allows everything, and ACLs cannot be created");
     else if (CHECKED_BROKER_CONFIGS.includes(name)) checked.set(name, value);
-    else if (!READ.test(name)) reportUnread(container, FIXED, [name, value]);
+    else if (!READ.test(name)) {
+      const refused = refusedPartOf(name, value);
+      if (refused !== undefined) container.refuse(refused);
+      container.ignore(name);
+    }
   }
   const take = (name: string): string | undefined => {
     const value = checked.get(name);

@@ -1,7 +1,7 @@
 /** The images of RabbitMQ: the official one, and Bitnami's. */
 import { RABBITMQ_VERSIONS } from "../../../servers/common/versions.ts";
 import type { Container, Image, Reading } from "../../image_settings/container.ts";
-import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { closed, type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { isKnownPlugin } from "../../programs/broker/plugins.ts";
 
 const AMQP_PORT = 5_672;
@@ -57,6 +57,26 @@ const FIXED: readonly FixedSetting[] = [
     value: /^none$/,
     note: "its management API refuses requests from web pages",
   },
+];
+/** The other keys of RabbitMQ's schema that no client would miss. Those of a plug-in count only if it is on. */
+const HARMLESS: readonly RegExp[] = [
+  // Memory, the disk and the runtime
+  /^(?:vm_memory_|total_memory_|memory_monitor_|disk_free_limit|background_gc_|hipe_compile$|sysmon_handler\.|erlang\.)/,
+  /^(?:queue_index_|msg_store_|message_store_|classic_queue\.|lazy_queue_|quorum_queue\.|raft\.|stream\.|mnesia_|khepri_)/,
+  /^(?:default_worker_pool_size|delegate_count|vhost_restart_strategy|channel_operation_timeout|channel_tick_interval)$/,
+  // Sockets, and TLS without a listener
+  /^(?:tcp_listen_options|ssl_|num_acceptors\.|socket_writer\.|reverse_dns_lookups$|initial_frame_max$)/,
+  // The nodes of a cluster
+  /^(?:cluster_(?:formation|name|keepalive_interval|partition_handling|tags)|node_tags|distribution\.|net_ticktime$)/,
+  /^(?:mirroring_|queue_(?:master|leader)_locator$)/,
+  // Logs, metrics and pages
+  /^(?:log\.|collect_statistics|prometheus\.|management_agent\.|product\.|motd_file$|track_auth_attempt_source$)/,
+  /^management\.(?:tcp|ssl|listener|http|cors|csp|hsts|headers|sample_retention_policies)\./,
+  /^management\.(?:db_cache_multiplier|disable_stats|enable_queue_totals|http_log_dir|login_session_timeout|rates_mode)$/,
+  // Parts of settings that are read or checked
+  /^(?:definitions\.(?:import_backend|skip_if_unchanged|hashing\.algorithm)$|default_user_tags\.|anonymous_login_pass$)/,
+  // Other protocols and ways to log in
+  /^(?:(?:web_)?(?:mqtt|stomp)|amqp1_0|auth_(?:ldap|http|oauth2|cache)|trust_store|aws)\.|^(?:session|link)_max_/,
 ];
 /** The settings that are looked for in Erlang terms. */
 const ERLANG_SETTING =
@@ -159,7 +179,7 @@ function readLimits(container: Container, config: Map<string, string>): Record<s
   for (const [name, value] of config) {
     const row = LIMITS.find(({ names }) => names.test(name));
     if (row === undefined) {
-      reportUnread(container, FIXED, [name, value]);
+      reportUnread(container, closed(FIXED, HARMLESS), [name, value]);
       continue;
     }
     if (!/^(?:\d+|infinity|undefined|false)$/.test(value)) {

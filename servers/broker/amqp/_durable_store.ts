@@ -13,6 +13,7 @@ import {
   type MessageStore,
   REMOVED_KEY,
   RETURNED_KEY,
+  TRANSIENT_KEY,
   TRIM_BYTES,
 } from "./_message_store.ts";
 import { OffsetSet } from "./_offset_set.ts";
@@ -64,6 +65,7 @@ export class DurableStore implements MessageStore {
   readonly live: OffsetSet = new OffsetSet();
   readonly #log: WritableLog;
   readonly #alarm: DiskAlarm;
+  readonly #losesTransient: boolean;
   readonly #reader = new MessageReader();
   readonly #removed = new Runs(REMOVED_KEY);
   readonly #returned = new Runs(RETURNED_KEY);
@@ -76,7 +78,9 @@ export class DurableStore implements MessageStore {
   #isClosed = false;
   #timer: Timer | undefined;
 
-  constructor(log: WritableLog, alarm: DiskAlarm) {
+  /** @param losesTransient Whether a restart loses the messages with the delivery mode 1. */
+  constructor(log: WritableLog, alarm: DiskAlarm, losesTransient = false) {
+    this.#losesTransient = losesTransient;
     this.#log = log;
     this.#alarm = alarm;
     this.#untrimmedBytes = log.sizeBytes;
@@ -89,6 +93,10 @@ export class DurableStore implements MessageStore {
     const returns = new Map<number, number>();
     await log.flush();
     for (const { offset, key, value } of log.records(log.startOffset)) {
+      const turn = turnIfDue();
+      if (turn) await turn;
+
+      if (key?.[0] === TRANSIENT_KEY[0]) continue;
       if (key?.[0] !== MESSAGE_KEY[0]) {
         throw new BrokerLogError("unsupported", `Cannot read ${log.name}: its format is newer`);
       }
@@ -105,8 +113,6 @@ export class DurableStore implements MessageStore {
           }
         }
       }
-      const turn = turnIfDue();
-      if (turn) await turn;
     }
     return returns;
   }
@@ -150,7 +156,7 @@ export class DurableStore implements MessageStore {
       this.#returned.write(this.#append);
       this.#removed.write(this.#append);
       while (this.#unwritten.length > 0) {
-        const records = firstBatch(this.#unwritten);
+        const records = firstBatch(this.#unwritten, this.#losesTransient);
         const offset = this.#append(records);
         this.#unsynced.pushBack({ offset, entries: this.#unwritten.splice(0, records.length) });
       }

@@ -7,14 +7,17 @@
  * 1 removed:   runs of ids, each as first u64 and count u32
  * 2 returned:  likewise; each of these has had one more failed delivery
  * ```
+ *
+ * Version 2 has only the kind 0, for a transient message, which the next start does not recover.
  */
 import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { BrokerLogError, type LogReader, type LogRecord, type NewRecord } from "../log/mod.ts";
 import { batchesOf } from "../log/record_batch.ts";
 import { FieldReader, FieldWriter } from "./fields.ts";
-import { type Message, readMessage, writeMessage } from "./message.ts";
+import { isTransient, type Message, readMessage, writeMessage } from "./message.ts";
 
 export const MESSAGE_KEY: Uint8Array = Uint8Array.of(1, 0);
+export const TRANSIENT_KEY: Uint8Array = Uint8Array.of(2, 0);
 export const REMOVED_KEY: Uint8Array = Uint8Array.of(1, 1);
 export const RETURNED_KEY: Uint8Array = Uint8Array.of(1, 2);
 
@@ -50,7 +53,10 @@ export function isFull(error: unknown): boolean {
 }
 
 /** Returns the records of one batch: those of the first messages, up to {@linkcode BATCH_BYTES}. */
-export function firstBatch(entries: readonly { message: Message }[]): NewRecord[] {
+export function firstBatch(
+  entries: readonly { message: Message }[],
+  marksTransient = false,
+): NewRecord[] {
   const writer = new FieldWriter(4_096);
   const ends: number[] = [];
   for (let i = 0; i < entries.length && writer.length < BATCH_BYTES; i++) {
@@ -58,7 +64,7 @@ export function firstBatch(entries: readonly { message: Message }[]): NewRecord[
     ends.push(writer.length);
   }
   return ends.map((end, i) => ({
-    key: MESSAGE_KEY,
+    key: marksTransient && isTransient(entries[i]!.message) ? TRANSIENT_KEY : MESSAGE_KEY,
     value: writer.bytes.subarray(i === 0 ? 0 : ends[i - 1], end),
   }));
 }

@@ -1,6 +1,7 @@
 import { groupOf, type Replication } from "../log/mod.ts";
 import { Service } from "./_calls.ts";
 import { isLasting, logNameOf, type QueueDefinition } from "./definitions.ts";
+import { queueTypeOf } from "./arguments.ts";
 import { DurableStore } from "./_durable_store.ts";
 import { ForwardedQueue } from "./_forwarded_queue.ts";
 import type { DiskAlarm } from "./_message_store.ts";
@@ -126,7 +127,9 @@ export class Queues {
   #lead(entry: Entry): void {
     const log = entry.local ? undefined : this.#replication.writable(logNameOf(entry.definition));
     if (log === undefined || log.signal.aborted) return;
-    const store = new DurableStore(log, this.#alarm);
+    // In a cluster every durable queue is replicated, as a quorum queue is.
+    const isClassic = !this.#service && queueTypeOf(entry.definition.arguments) === "classic";
+    const store = new DurableStore(log, this.#alarm, isClassic);
     const queue = entry.local = new Queue(entry.definition, store, entry.context);
     log.signal.addEventListener("abort", () => {
       if (entry.forwarded === undefined) queue.fail(log.signal.reason);

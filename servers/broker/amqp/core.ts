@@ -275,7 +275,7 @@ export class Core {
   async load({ declared, ignored }: Definitions): Promise<void> {
     await this.declareMissing(declared);
     if (ignored.length === 0) return;
-    this.log("warn", `these parts of the definitions have no effect: ${ignored.join("; ")}`);
+    this.log("info", `skipped in the definitions, as RabbitMQ does: ${ignored.join("; ")}`);
   }
 
   /** Deletes a queue, and returns the number of its ready messages. */

@@ -17,7 +17,7 @@ import type { AmqpLimits } from "./limits.ts";
 export interface Definitions {
   /** The settings, the exchanges, the queues, then the bindings. The queues have no id and no home yet. */
   readonly declared: readonly Definition[];
-  /** The parts that have no effect here. */
+  /** The parts that RabbitMQ would not create either. */
   readonly ignored: readonly string[];
 }
 
@@ -177,6 +177,10 @@ export function readSetting(section: Setting["section"], item: Item, vhost: stri
   return decodeTable(bytes) as Setting;
 }
 
+function unsupported(what: string): string {
+  return `${what} is not supported; leave it out, or use RabbitMQ itself`;
+}
+
 /** Reads one item after another, and tries each declaration on a topology of its own. */
 class Reader {
   readonly ignored = new Set<string>();
@@ -207,7 +211,7 @@ class Reader {
 
   #set(section: Setting["section"], item: Item, vhost = ""): void {
     this.topology.apply({ exists: true, definition: readSetting(section, item, vhost) });
-    if (Object.keys(item.limits ?? {}).length > 0) this.ignored.add(`the limits of ${section}`);
+    if (Object.keys(item.limits ?? {}).length > 0) throw new Error(unsupported('"limits"'));
   }
 
   #common(item: Item) {
@@ -242,8 +246,9 @@ class Reader {
 
   parameters(item: Item): void {
     if (item.component !== "operator_policy") {
-      this.ignored.add(`the ${item.component} ${item.name}`);
-    } else this.#set("operator_policies", { ...item, ...item.value as Item }, this.#vhostOf(item));
+      throw new Error(unsupported(`the ${item.component} ${item.name}`));
+    }
+    this.#set("operator_policies", { ...item, ...item.value as Item }, this.#vhostOf(item));
   }
 
   policies(item: Item): void {
@@ -300,15 +305,18 @@ class Reader {
   }
 }
 
-/** Names a section that nothing reads, with its items: `topic_permissions (app)`. */
-function describeSection(key: string, value: unknown): string[] {
-  if (NOTE.test(key)) return [];
+/** Refuses a section that nothing reads, unless it changes nothing. */
+function checkUnread(key: string, value: unknown): void {
+  if (NOTE.test(key)) return;
   const hint = didYouMean(key, SECTIONS);
   if (hint) throw new DefinitionsError(`/${key}`, `"${key}" is not a section.${hint}`);
-  if (!Array.isArray(value)) return [key];
-  const names = value.map((item) => item?.name ?? item?.user);
-  if (names.length === 0) return [];
-  return [names.every(Boolean) ? `${key} (${names.join(", ")})` : key];
+
+  // RabbitMQ passes over keys that are not lists, such as comments.
+  if (!Array.isArray(value)) return;
+  const allowsAll = (item: Item | null) =>
+    key === "topic_permissions" && item?.read === ".*" && item.write === ".*";
+  const index = value.findIndex((item) => !allowsAll(item));
+  if (index >= 0) throw new DefinitionsError(`/${key}/${index}`, unsupported(`"${key}"`));
 }
 
 /**
@@ -318,8 +326,9 @@ function describeSection(key: string, value: unknown): string[] {
  */
 export function readDefinitions(file: unknown, target: Target): Definitions {
   if (!isTable(file)) throw new DefinitionsError("", "it must hold an object");
-  const unread = Object.entries(file).filter(([key]) => !SECTIONS.includes(key as "users"))
-    .flatMap(([key, value]) => describeSection(key, value));
+  for (const [key, value] of Object.entries(file)) {
+    if (!SECTIONS.includes(key as "users")) checkUnread(key, value);
+  }
   const reader = new Reader(target);
   for (const section of SECTIONS) {
     const items = file[section] ?? [];
@@ -337,6 +346,6 @@ export function readDefinitions(file: unknown, target: Target): Definitions {
   }
   return {
     declared: [...reader.topology.definitions.values()],
-    ignored: [...unread, ...reader.ignored],
+    ignored: [...reader.ignored],
   };
 }

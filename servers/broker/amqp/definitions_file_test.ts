@@ -23,7 +23,7 @@ const SHOP = {
     { user: "reader", vhost: "shop", configure: "^(amq\\.gen.*|own)$", write: "", read: "orders" },
   ],
   policies: [{ vhost: "shop", name: "short", pattern: "^orders", definition: { "max-length": 9 } }],
-  parameters: [{ vhost: "shop", component: "shovel", name: "away", value: {} }],
+  topic_permissions: [{ user: "app", vhost: "shop", exchange: "events", write: ".*", read: ".*" }],
   global_parameters: [{ name: "internal_cluster_id", value: "x" }],
   exchanges: [{ name: "events", vhost: "shop", type: "topic", arguments: [] }],
   queues: [
@@ -40,7 +40,7 @@ function connect(broker: Broker, login: string, vhost = "shop"): Promise<AmqpCli
   return AmqpClient.connect(`${broker.url.replace("//", `//${login}@`)}/${vhost}`);
 }
 
-ifAllowed.test("`definitions` declares what is missing at each start, and names what has no effect", async () => {
+ifAllowed.test("`definitions` declares what is missing at each start, and names what it skips", async () => {
   using folder = temporaryFolder();
   for (const ready of [1, 2]) {
     const warnings: string[] = [];
@@ -48,13 +48,14 @@ ifAllowed.test("`definitions` declares what is missing at each start, and names 
       port: 0,
       dataDir: folder.path,
       definitions: SHOP,
-      log: ({ level, message }) => level === "warn" && warnings.push(message),
+      log: ({ level, message }) =>
+        level !== "debug" && /skipped/.test(message) && warnings.push(message),
     });
     await broker.vhost("shop").publish({ exchange: "events", routingKey: "order.paid" }, "1");
     const queues = await broker.vhost("shop").queues();
     assertEquals(queues.map((one) => [one.name, one.ready]), [["orders", ready], ["scratch", 0]]);
     assertEquals(warnings, [
-      "these parts of the definitions have no effect: the shovel away; " +
+      "skipped in the definitions, as RabbitMQ does: " +
       "the binding from events to x, which lacks an end",
     ]);
   }
@@ -124,20 +125,49 @@ Deno.test("`readDefinitions()` passes over what RabbitMQ exports of its own, and
   const settings = new Settings({ vhosts: ["/"], users: new Map() });
   const read = (file: object) => readDefinitions(file, { limits: DEFAULT_AMQP_LIMITS, settings });
   const { declared, ignored } = read({
-    vhosts: [{ name: "v", limits: { "max-queues": 1 } }],
+    vhosts: [{ name: "v", limits: {} }],
     global_parameters: [{ name: "internal_cluster_id", value: "a" }, { name: "own", value: 1 }],
     exchanges: [{ name: "" }],
     bindings: [{ source: "", destination: "q" }],
-    ...{ extra: 1, nothing: [], nameless: [{}] },
+    ...{ extra: 1, nothing: [] },
   });
   const names = declared.flatMap((one) => one.kind === "setting" ? [one.name] : []);
   assertEquals(names, ["v", "own"]);
-  assertEquals(ignored, ["extra", "nameless", "the limits of vhosts"]);
+  assertEquals(ignored, []);
   const faults: [object, string][] = [
     [{ queues: [{ name: "" }] }, '"name" is empty'],
+    [{ vhosts: [{ name: "v", limits: { "max-queues": 1 } }] }, '"limits" is not supported'],
+    [{ parameters: [{ component: "shovel", name: "away" }] }, "the shovel away is not supported"],
+    [{ topic_permissions: [{ read: "^public\\.", write: ".*" }] }, '"topic_permissions" is not'],
+    [{ nameless: [{}] }, '"nameless" is not supported'],
     [{ queues: [1] }, 'an item of "queues" must be an object'],
     [{ users: [{ name: "a", password: "b", hashing_algorithm: "crc" }] }, "crc is not supported"],
     [{ global_parameters: [{ name: "a", value: "x".repeat(2 ** 20) }] }, "it exceeds"],
   ];
   for (const [file, reason] of faults) assertThrows(() => read(file), Error, reason);
+});
+
+ifAllowed.test("a restart loses only the messages with the delivery mode 1 in a classic queue", async () => {
+  using folder = temporaryFolder();
+  const queues = [{ name: "classic" }, { name: "quorum", arguments: { "x-queue-type": "quorum" } }];
+  const start = () => Broker.start({ port: 0, dataDir: folder.path, definitions: { queues } });
+  const readyIn = async (broker: Broker) =>
+    (await broker.vhost("/").queues()).map(({ ready }) => ready);
+  {
+    await using broker = await start();
+    const before = { contentType: "text/plain", contentEncoding: "utf8", headers: { a: 1 } };
+    const all = [{ deliveryMode: 1 }, { ...before, deliveryMode: 1 }, {
+      ...before,
+      deliveryMode: 2,
+    }];
+    for (const { name } of queues) {
+      for (const properties of all) {
+        await broker.vhost("/").publish({ exchange: "", routingKey: name }, "1", properties);
+      }
+    }
+    assertEquals(await readyIn(broker), [3, 3]);
+  }
+
+  await using broker = await start();
+  assertEquals(await readyIn(broker), [1, 3]);
 });

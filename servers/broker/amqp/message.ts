@@ -18,7 +18,7 @@ export interface MessageProperties {
   contentEncoding?: string | undefined;
   /** The application's headers. */
   headers?: FieldTable | undefined;
-  /** 2 for persistent. A durable queue stores every message, whatever this says. */
+  /** 2 for persistent. With 1, a classic queue loses the message at a restart. */
   deliveryMode?: number | undefined;
   /** The priority, in a queue that has `x-max-priority`. Higher ones go first. */
   priority?: number | undefined;
@@ -81,6 +81,13 @@ export interface Message {
   readonly ttlMs: number;
   readonly priority: number;
 }
+
+/** The bits of the first byte of the properties' flags. */
+const HAS_CONTENT_TYPE = 0x80;
+const HAS_CONTENT_ENCODING = 0x40;
+const HAS_HEADERS = 0x20;
+const HAS_DELIVERY_MODE = 0x10;
+const TRANSIENT = 1;
 
 export function decodeProperties(bytes: Uint8Array): MessageProperties {
   const reader = new FieldReader(bytes);
@@ -150,6 +157,21 @@ export function detached(message: Message): Message {
   const own = (part: Uint8Array): Uint8Array =>
     part.buffer.byteLength <= body.length + properties.length ? part : new Uint8Array(part);
   return { ...message, body: own(body), properties: own(properties) };
+}
+
+/** Tells whether its publisher has given it the delivery mode 1. A delayed message never counts. */
+export function isTransient({ properties, dueAt }: Message): boolean {
+  const flags = properties[0]!;
+  if ((flags & HAS_DELIVERY_MODE) === 0 || dueAt > 0) return false;
+
+  // Only these three come before it, and skipping them allocates nothing.
+  let at = 2;
+  if (flags & HAS_CONTENT_TYPE) at += 1 + properties[at]!;
+  if (flags & HAS_CONTENT_ENCODING) at += 1 + properties[at]!;
+  if (flags & HAS_HEADERS) {
+    at += 4 + (properties[at + 1]! << 16 | properties[at + 2]! << 8 | properties[at + 3]!);
+  }
+  return properties[at] === TRANSIENT;
 }
 
 /** Estimates the memory that a message takes. */

@@ -1,4 +1,5 @@
 /** The configs of topics and brokers, as Kafka 3.9 names and reads them. */
+import { refusedPartOf } from "./harmless_configs.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 
 export type Configs = Readonly<Record<string, string>>;
@@ -154,7 +155,7 @@ const BROKER_CONFIGS: Readonly<Record<string, BrokerConfig>> = {
   "group.max.session.timeout.ms": { read: int(1_800_000, 1_800_000) },
   "offset.metadata.max.bytes": { read: int(4_096, 4_096) },
 };
-/** Plug-ins, listeners, logins and quotas. Any name that neither table has is stored without effect. */
+/** Plug-ins, listeners, logins and quotas. Any other name is stored if it is harmless. */
 const UNSUPPORTED =
   /^(?:authorizer\.|.*\.policy\.class|client\.quota\.|(?:advertised\.)?listener|ssl\.|sasl\.(?:enabled|jaas)|max\.connection)/;
 
@@ -265,6 +266,12 @@ export function changeBrokerConfigs(
     if (!isRunning || topic && !scale) return read;
     throw refusal("invalid_request", `Cannot update these configs dynamically: ${name}`);
   });
+  for (const { name } of changes) {
+    const isUnread = !Object.hasOwn(BROKER_CONFIGS, name) && Object.hasOwn(changed, name);
+    const refused = isUnread && !EFFECTIVE_BROKER_CONFIGS.includes(name) &&
+      refusedPartOf(name, changed[name]!);
+    if (refused) throw refusal("invalid_config", `the broker config ${refused} is not supported`);
+  }
   if (JSON.stringify(changed).length <= MAX_BROKER_CONFIG_LENGTH) return changed;
   throw refusal(
     "invalid_config",
