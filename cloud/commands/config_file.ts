@@ -7,7 +7,6 @@ import { decodeText, TextEncodingError } from "../../_internal/decode_text.ts";
 import { readYaml } from "../../servers/common/yaml/read.ts";
 import { serviceNamed } from "../services/catalog.ts";
 import { readSelection, type Selection } from "../services/load_services.ts";
-import { LOGIN_SETTINGS } from "../services/login_settings.ts";
 import type { Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
 
@@ -42,11 +41,6 @@ function settingsOf(word: string, given: unknown, folder: string): Settings {
   const definition = serviceNamed(word);
   if (!isPlainObject(given)) {
     throw new Error(`the settings of ${word} must be keys with values, such as "port: 5000"`);
-  }
-
-  // An empty string is refused later, but a key without a value counts as absent.
-  for (const name of LOGIN_SETTINGS.filter((name) => given[name] === null)) {
-    console.error(`Warning: "${name}" of ${word} is empty, so it has its default login, or none.`);
   }
   return resolveSettings(definition, given, folder);
 }

@@ -204,7 +204,13 @@ ifAllowed.test("`readPlan()` links replicas and Sentinels to the service that th
   assertEquals([servers[3]!.target, servers[3]!.settings], [26_379, {
     ...NEWEST_REDIS,
     json: false,
-    sentinel: [{ name: "mymaster", address: "primary:6379", password: "x", downAfterMs: 60_000 }],
+    sentinel: [{
+      name: "mymaster",
+      address: "primary:6379",
+      password: "x",
+      downAfterMs: 60_000,
+      quorum: 2,
+    }],
   }]);
 });
 
@@ -340,10 +346,10 @@ ifAllowed.test("`readPlan()` gives Bitnami's images their own defaults and roles
       [POSTGRESQL_USER=app, POSTGRESQL_PASSWORD=x, POSTGRESQL_POSTGRES_PASSWORD=it's] } }`,
   });
   const { settings } = (await planIn(folder.path)).servers[0]!;
-  assertObjectMatch(settings, { user: "app" });
+  assertObjectMatch(settings, { user: "app", superuser: "postgres" });
   assertEquals(
-    Deno.readTextFileSync((settings["initScripts"] as string[])[0]!),
-    `CREATE ROLE "postgres" SUPERUSER CREATEDB CREATEROLE LOGIN PASSWORD 'it''s';`,
+    Deno.readTextFileSync((settings["initScripts"] as string[])[0]!).split("\n").at(-1),
+    `ALTER ROLE postgres PASSWORD 'it''s';`,
   );
 });
 

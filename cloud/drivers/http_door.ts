@@ -4,7 +4,6 @@ import { authorityOf } from "../../_internal/net/address.ts";
 import type { App } from "../../web/mod.ts";
 import { HttpHost, type ServeConnectionOptions } from "../../web/server/internal.ts";
 import type { Handler } from "../../web/server/mod.ts";
-import type { Access } from "../stack/access.ts";
 import { httpStats, shutdownTimeoutOf } from "../stack/listen.ts";
 import { reachableAddress } from "../stack/reachable_address.ts";
 import {
@@ -66,11 +65,6 @@ export async function openHttpDoor(
 
 function guardedBy({ stack }: Context, password: string | undefined): ServiceAppContext {
   return withPassword<ServiceAppContext>(stack ?? { hostname: HOSTNAME, log() {} }, password);
-}
-
-/** Returns who may come in, if there are rules. The stack's password overrides the server's own. */
-export function accessOf(context: Context, password: string | undefined): Access | undefined {
-  return guardedBy(context, password).access;
 }
 
 /** Returns an application with the guards of {@linkcode serviceApp}, and in a stack with its log and metrics. */

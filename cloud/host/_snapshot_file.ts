@@ -1,6 +1,7 @@
 /**
  * The `dump.rdb` that a container of Redis has at its data path. Our server keeps its data elsewhere, so each of
- * its snapshots is copied there, and a start loads a file that somebody else has put there.
+ * its snapshots is copied there, and a start loads a file that somebody else has put there. With
+ * `appendonly yes`, Redis ignores such a file, so it then replaces data only if `cp` has written it.
  *
  * Its description is beside the server's own folder, or among the container's files if the snapshot is there too.
  *
@@ -22,7 +23,7 @@ import type { ContainerSpec, ServerData } from "./container_spec.ts";
 import type { SnapshotUse } from "./data_copies.ts";
 import { dataOf, type DataStore, type Owner } from "./data_store.ts";
 import type { HostedContainer } from "./hosted_container.ts";
-import { digestOf, readSeen, SeenSnapshot } from "./_seen_snapshot.ts";
+import { digestOf, marksOf, readSeen, SeenSnapshot } from "./_seen_snapshot.ts";
 import { adviseTakingBack } from "./disk_advice.ts";
 import { upgradeData } from "./prepare_data.ts";
 
@@ -75,10 +76,20 @@ function placeOf(spec: ContainerSpec, guest: Guest, store: DataStore): Place | u
   return isOfOther ? undefined : { path, mount: "folder", isWritten: !isApart };
 }
 
+/** Only a server with an append-only file needs to know that `cp` has written its snapshot. */
+function copyMarksOf(spec: ContainerSpec, serverFolder: string, place: Place): string | undefined {
+  if (!spec.server!.isAppendOnly) return undefined;
+  return marksOf(serverFolder, place.home ?? dirname(serverFolder));
+}
+
 /** Returns what a start of a container's server would do with the file. */
 export function snapshotUseOf(spec: ContainerSpec, guest: Guest, store: DataStore): SnapshotUse {
   const place = placeOf(spec, guest, store);
-  return { isSnapshotStale: !place?.isWritten, loadsSnapshot: place !== undefined };
+  return {
+    isSnapshotStale: !place?.isWritten,
+    loadsSnapshot: place !== undefined,
+    snapshotMarks: place && copyMarksOf(spec, store.serverFolderOf(spec, spec.server!), place),
+  };
 }
 
 /** Returns where the file of a server that has no container would be. */
@@ -195,6 +206,11 @@ export class SnapshotFile {
     return this.#place.isWritten;
   }
 
+  /** The folder in which `cp` notes that it has written the file, if that matters. */
+  get marks(): string | undefined {
+    return copyMarksOf(this.#container.spec, this.#serverFolder, this.#place);
+  }
+
   /** Copies the server's own snapshot to the file if it has changed since the first call. */
   follow(source: string): void {
     const stamp = stampOf(source);
@@ -238,8 +254,16 @@ export class SnapshotFile {
       return this.#seen.note(bytes, false);
     }
 
-    // After a reset, the user's own file fills the server again, as init scripts do.
     const { isAppendOnly } = this.#container.spec.server!;
+    if (hasData && isAppendOnly && change === "replaced" && !this.#seen.isCopy(bytes)) {
+      say(
+        `${this.#name} keeps its data, since it has appendonly yes. To load ${this.#shownPath}, ` +
+          "copy it in with compose cp",
+      );
+      return this.#seen.note(bytes, false);
+    }
+
+    // After a reset, the user's own file fills the server again, as init scripts do.
     const isKnown = change === "none" || change === "time" && isAppendOnly;
     if (isKnown && (hasData || seen!.isOwn)) return this.#seen.note(bytes, seen!.isOwn);
 

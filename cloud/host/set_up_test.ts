@@ -87,6 +87,17 @@ ifAllowed.test("the last line says what a set-up has left undone", async () => {
   }
 });
 
+ifAllowed.test("a set-up that has gone on without a command has not completed", async () => {
+  const script = "set -e; mc mb m/one; mc retention set --default governance 1d m/one";
+  await using _project = await enterProject(`s3: { ${MINIO} }
+  job: { image: minio/mc, ${running(`${LOGIN}; ${script}`)} }
+  after: { image: redis, depends_on: { job: { condition: service_completed_successfully } } }`);
+
+  const { code, stderr } = await compose("up -d");
+  assertEquals(code, 1, stderr);
+  assertStringIncludes(stderr, "mc retention");
+});
+
 ifAllowed.test("a script does not delete the files whose upload was left out", async () => {
   const script =
     "mc batch start m /in/a.txt && touch /tmp/a && rm /tmp/a && mc mb m/one && rm /in/a.txt";
@@ -194,7 +205,7 @@ ifAllowed.test("LocalStack runs its hooks in their order, and reports their stat
   );
   assertEquals(
     await inside("s3", `${status}/init | jq -r '.scripts[].state' | xargs`),
-    "SUCCESSFUL ERROR SUCCESSFUL SUCCESSFUL UNKNOWN",
+    "SUCCESSFUL ERROR ERROR SUCCESSFUL UNKNOWN",
   );
   assertStringIncludes(
     await inside("s3", `${status}/init/ready`),

@@ -72,6 +72,8 @@ export class SetUpScript implements Activity {
   readonly #ended = new AbortController();
   #serverStopped = new AbortController();
   #workingJobs = 0;
+  /** Whether a client has reported success for a command that it left out. The script then fails at its end. */
+  #isIncomplete = false;
 
   /**
    * @param serverCalls Present for a script in a server's container: the commands with which it starts that
@@ -130,6 +132,10 @@ export class SetUpScript implements Activity {
       // The container goes on, and so do the jobs that the script has left behind.
       using _resting = this.rest();
       await this.idle;
+    }
+    if (code === 0 && this.#isIncomplete && !signal.aborted) {
+      await streams.stderr(encode("Remove those commands, or run this service with Docker\n"));
+      return EXIT_CODE.notFound;
     }
     if (!signal.aborted || streams.signal.aborted) return code;
 
@@ -228,6 +234,7 @@ export class SetUpScript implements Activity {
       if (error instanceof Failure) this.#noteOutcome(process, `${name}: ${error.message}`);
       if (!(error instanceof Unsupported && mayLeaveOut)) throw error;
 
+      this.#isIncomplete = true;
       if (this.leftOut.size < MAX_PROBLEMS) this.leftOut.add(error.what);
       await process.stderr.write(`${error.message}, and is left out\n`);
       return 0;

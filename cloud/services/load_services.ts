@@ -15,6 +15,7 @@ import type { Service } from "../stack/service.ts";
 import type { FirstUse } from "../stack/thread/thread_service.ts";
 import type { BrokerSettings } from "./broker/definition.ts";
 import { CATALOG, serviceNamed } from "./catalog.ts";
+import { checkSecrets } from "./login_settings.ts";
 import type { ElasticsearchSettings } from "./elasticsearch/definition.ts";
 import type { S3Settings } from "./s3/definition.ts";
 
@@ -116,6 +117,7 @@ export function readSelection(named: readonly [word: string, settings: object][]
   for (const [word, given] of named) {
     const definition = serviceNamed(word);
     const { name } = definition;
+    checkSecrets(name, given as Settings);
     const { port, ...settings } =
       checkSettings(definition, given as Settings, `the settings of ${name}`) ?? {};
     const { setting = "port" } = portsOf(definition).find(({ name }) => name === word) ?? {};

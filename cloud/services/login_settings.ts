@@ -1,13 +1,31 @@
 /** The settings that give a server logins. */
 import { readFileSync } from "node:fs";
 import { decodeText } from "../../_internal/decode_text.ts";
+import { refuseLiteralSecrets } from "../../_internal/net/literal_secret.ts";
 import type { Settings } from "../stack/definition.ts";
 
-export const LOGIN_SETTINGS: readonly string[] = ["password", "secretKey", "users", "inboxUsers"];
+const LOGIN_SETTINGS: readonly string[] = ["password", "secretKey", "users", "inboxUsers"];
 
 const REDIS_LOGIN_FLAG = /^--(?:user|aclfile|requirepass)$/i;
 const REDIS_LOGIN_LINE = /^[ \t]*(?:user|aclfile|include|requirepass(?!\s+""))\s/im;
 const DEFINED_USER = /"users"\s*:\s*\[\s*\{/;
+
+/**
+ * Checks the secrets in our own files, flags and options. An image's are any text, as they are there.
+ *
+ * @throws {TypeError} For one without a value, and for a hash or a variable.
+ */
+export function checkSecrets(owner: string, settings: Settings | undefined): void {
+  for (const name of [...LOGIN_SETTINGS, "localSecret"]) {
+    const secret = settings?.[name];
+    if (secret === null) {
+      throw new TypeError(
+        `Cannot use "${name}" of ${owner}: it has no value. Give one, or leave it out`,
+      );
+    }
+    refuseLiteralSecrets(owner, { [name]: secret });
+  }
+}
 
 function mayHave(path: unknown, pattern: RegExp): boolean {
   if (typeof path !== "string") return false;

@@ -103,11 +103,6 @@ export const ETCD: ServerTable = {
         };
       },
       is: { added: "accepted", ownPassword: "accepted", passwordOfRoot: WRONG_LOGIN },
-      except: [{
-        under: ON_FOLDERS,
-        is: { added: "accepted", ownPassword: WRONG_LOGIN, passwordOfRoot: "accepted" },
-        because: "On a folder, the password is documented to be right with any user name.",
-      }],
     }, {
       name: "tells its health without one",
       ask: async (server) => (await request(server.port(), "GET /health")).status,

@@ -62,7 +62,7 @@ export class Authenticator {
   async authenticate(name: string, password: string, context: Context): Promise<string> {
     const { state } = this.#backend;
     const { external, jwt } = this.#options;
-    const token = await this.#ask(() => external?.authenticate(password));
+    const token = await this.#ask(() => external?.authenticate(password, name));
     if (token !== undefined) return token;
     await this.#backend.synchronize(context);
     if (!state.auth.enabled) {

@@ -42,8 +42,8 @@ export const DEFAULT_ETCD_LIMITS: EtcdLimits = {
 
 /** A password that is kept outside the store. It is required even while the store's own users are not. */
 export interface ExternalAuth {
-  /** Returns a token for the right password, and undefined for any other. */
-  authenticate(password: string): string | undefined;
+  /** Returns a token for the right password of a user, and undefined for any other. */
+  authenticate(password: string, name: string): string | undefined;
   /** Whether a token is valid. Its bearer acts as `root`. */
   verify(token: string): boolean;
 }

@@ -32,7 +32,11 @@ ifAllowed.test("A server that scrapes itself reports a broken configuration by m
     log,
     routePrefix: "p",
   });
-  const job = { job_name: "self", metrics_path: "/p/metrics", scrape_native_histograms: true };
+  const job = {
+    job_name: "self",
+    metrics_path: "/p/metrics",
+    always_scrape_classic_histograms: true,
+  };
   folder.write(
     "p.yml",
     JSON.stringify({

@@ -6,7 +6,7 @@ import {
   readFlags,
   type Reading,
 } from "../../image_settings/container.ts";
-import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { closed, type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 import { isHttpsSetting, type Product, readHttps } from "./_image_tls.ts";
 
@@ -39,6 +39,24 @@ const FIXED: readonly FixedSetting[] = [
   { names: /^search\.max_buckets$/, limit: "65536", value: /^65535$/ },
   { names: /^search\.max_keep_alive$/, limit: "24h" },
   { names: /^search\.max_open_scroll_context$/, limit: "1000", value: /^500$/ },
+];
+/** The groups of settings that only tune a node or its cluster, or switch parts whose requests are refused here. */
+const HARMLESS: readonly RegExp[] = [
+  // The node, its files and its log
+  /^(?:node|path|bootstrap|logger|monitor|thread_pool|processors|gateway|discovery|network|transport)\b/,
+  // The cluster, and where its shards go
+  /^cluster\.(?:name|initial_|routing\.|info\.|election\.|fault_detection\.|publish\.|join\.|deprecation_indexing\.|max_shards_per_node|remote_store\.|logsdb\.)/,
+  // Caches, buffers and circuit breakers
+  /^indices\.(?:breaker|cache|fielddata|memory|queries|recovery|requests|store|lifecycle|id_field_data)\./,
+  /^(?:indexing_pressure|script\.(?:cache|context|max_compilations_rate|painless)|search\.(?:concurrent|default_keep_alive|max_async))/,
+  // Connections
+  /^http\.(?:(?:bind_|publish_)?host|publish_port|compression|cors\.|tcp|netty|type|pipelining|max_(?:chunk|header|initial_line|warning)_)/,
+  // Parts that are missing, so that their requests fail
+  /^(?:ingest\.geoip|reindex|repositories|s3|azure|gcs|slm|stack\.templates|knn|telemetry|tracing|opensearch|opendistro)[._]/,
+  /^xpack\.(?!security\.)|^plugins\.(?!security\.)/,
+  // Security between nodes, its log, and TLS that is off
+  /^xpack\.security\.(?:transport|http\.ssl|audit|enrollment|autoconfiguration|authc\.(?:api_key|token|anonymous|password_hashing))\./,
+  /^plugins\.security\.(?:ssl|audit|authcz|nodes_dn|allow_|restapi|system_indices|enable_snapshot|check_snapshot|cache)/,
 ];
 /** The files in the configuration's folder that have further users and their rights. */
 const USER_FILES = ["users", "opensearch-security/internal_users.yml"];
@@ -161,7 +179,7 @@ function read(container: Container): Reading {
     else if (PEERS.test(name)) peers.push(...value.replace(/:\d+/g, "").match(/[\w.-]+/g) ?? []);
     else if (hasCors && CORS.test(name)) cors[name.replace(CORS, "")] = unquote(value);
     else if (tls !== undefined && isHttpsSetting(product, name)) continue;
-    else if (!READ.test(name)) reportUnread(container, FIXED, [name, value]);
+    else if (!READ.test(name)) reportUnread(container, closed(FIXED, HARMLESS), [name, value]);
   }
 
   const port = /^\d+/.exec(config.get("http.port") ?? `${DEFAULT_PORT}`)?.[0] ??

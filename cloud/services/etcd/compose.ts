@@ -7,7 +7,7 @@ import {
   readFlags,
   type Reading,
 } from "../../image_settings/container.ts";
-import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { closed, type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 
 const PEER_PORT = 2_380;
@@ -27,7 +27,32 @@ const FIXED: readonly FixedSetting[] = [
   { names: /^host-whitelist$/, value: /^\*$/ },
   { names: /^cors$/, note: "it refuses requests from web pages" },
   { names: /^(?:experimental-)?watch-progress-notify-interval$/, value: /^(?:10m(?:0s)?|0s?)$/ },
+  { names: /^auth-token$/, value: /^simple$/ },
+  { names: /^auth-token-ttl$/, value: /^300$/ },
+  { names: /^(?:start-from-snapshot|disaster-recovery)$/, value: /^(?:no|false|0)$/i },
+  { names: /^(?:experimental-)?enable-v2v3$/, value: /^$/ },
+  { names: /^max-concurrent-streams$/, limit: "10000" },
 ];
+/** The rest of `etcd --help`. Those for TLS count only with an `https:` URL, which is refused. */
+const HARMLESS: readonly RegExp[] = [
+  // The members of a cluster
+  /^(?:initial-|peer-|discovery|proxy-|listen-peer-urls$|advertise-client-urls$|max-learners$)/,
+  /^(?:heartbeat-interval|election-timeout|pre-vote|strict-reconfig-check|force-new-cluster|raft-\w+-timeout)$/,
+  // Storage and connections
+  /^(?:wal-dir|snapshot-(?:count|catchup-entries)|max-(?:snapshots|wals)|unsafe-no-fsync|bcrypt-cost)$/,
+  /^(?:backend-|grpc-keepalive-|socket-reuse-|compact(?:ion|-hash)-|corrupt-check-|bootstrap-defrag-|memory-mlock$)/,
+  /^(?:experimental-|feature-gates$|v2-deprecation$|downgrade-check-time$)/,
+  // TLS
+  /^(?:client-transport-security\.|client-c|client-key-file$|tls-m|self-signed-cert-validity$)/,
+  /^(?:(?:cert|key|ca|trusted-ca)-file|auto-tls|cipher-suites)$/,
+  // Logs and metrics
+  /^(?:log|warning-|distributed-tracing-|(?:debug|metrics|listen-metrics-urls)$)/,
+  /^enable-(?:pprof|log-rotation|distributed-tracing)$/,
+];
+
+function flagOf(variable: string): string {
+  return variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");
+}
 
 /** Returns the flags by their names without dashes. A configuration file replaces all others. */
 function readConfig(container: Container): ReadonlyMap<string, string> {
@@ -35,7 +60,7 @@ function readConfig(container: Container): ReadonlyMap<string, string> {
   for (const name of container.variableNames(/^ETCD_(?!ROOT_PASSWORD|ENDPOINTS$)/)) {
     const value = container.variable(name);
     if (value !== undefined) {
-      config.set(name.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"), value);
+      config.set(flagOf(name), value);
     }
   }
   for (const [flag, value = "true"] of readFlags(container.args)) {
@@ -85,7 +110,12 @@ function read(container: Container): Reading {
         container.fail(`--${name} needs a whole number, not "${value}"`);
       }
       if (Number(value) > 0) limits[LIMITS[name]!] = Number(value);
-    } else if (!READ.test(name)) reportUnread(container, FIXED, [name, value], `--${name}`);
+    } else if (!READ.test(name)) {
+      // etcd passes over a variable that is none of its flags.
+      const isVariable = container.variableNames(/^ETCD_/).some((other) => flagOf(other) === name);
+      const table = isVariable ? FIXED : closed(FIXED, HARMLESS);
+      reportUnread(container, table, [name, value], `--${name}`);
+    }
   }
 
   const urls = ["listen-client-urls", "listen-client-http-urls"].map((name) => config.get(name))

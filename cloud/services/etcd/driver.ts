@@ -13,7 +13,7 @@ import { GrpcError, type ServerInterceptor, status } from "../../../rpc/grpc/mod
 import { http2 } from "../../../web/http2/mod.ts";
 import type { RouteHandler } from "../../../web/mod.ts";
 import type { Driver, DriverContext, Server, ServerClock } from "../../drivers/driver.ts";
-import { accessOf, appOf, type HttpDoor, openHttpDoor } from "../../drivers/http_door.ts";
+import { appOf, type HttpDoor, openHttpDoor } from "../../drivers/http_door.ts";
 import { Access } from "../../stack/access.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { ETCD } from "./definition.ts";
@@ -25,7 +25,7 @@ export interface RaftServiceOptions {
   version?: string | number;
   /** Port that must be free; without it 2379, or the next free one. 0 for any. */
   port?: number;
-  /** The password, with any user name. A stack's own password overrides it. */
+  /** The password of the user `root`. A stack's own password overrides it. */
   password?: string;
   /** The limits of the store. By default its quota follows the stack's memory. */
   limits?: Partial<EtcdLimits>;
@@ -78,7 +78,6 @@ export class OpenEtcd implements Server<EtcdData> {
     const respond: RouteHandler = (c) =>
       this.#serving?.fetch(c.req, c.info) ?? c.text("No node is running\n", 503);
     const app = appOf(context, ETCD.id, {
-      // In memory, the password is that of the store's own user `root`.
       password: context.folder && context.settings.password,
       beforePassword: (open) =>
         [...GATEWAY_PATHS, ...PROBE_PATHS].forEach((path) => open.all(path, respond)),
@@ -113,9 +112,10 @@ export class OpenEtcd implements Server<EtcdData> {
   async #startCluster(context: Context, dataDir: string): Promise<void> {
     const { password, limits, autoCompaction = { revisions: KEPT_REVISIONS } } = context.settings;
     const stack = context.stack!;
-    const access = accessOf(context, password);
+    const { access } = stack;
     const quotaBytes = Math.ceil((stack.memoryBytes ?? Infinity) / MEMORY_FACTOR);
-    this.cluster = await LocalCluster.start({
+    await using resources = new AsyncDisposableStack();
+    const cluster = await LocalCluster.start({
       ...TIMING,
       dataDir,
       advertiseClientUrls: [this.#door.url],
@@ -127,6 +127,14 @@ export class OpenEtcd implements Server<EtcdData> {
       onFailure: () => context.ended("failure"),
       log: ({ level, message }) => level === "error" && stack.log(message),
     });
+    resources.defer(() => cluster.close());
+
+    // Clients reach the cluster only once it asks for the password.
+    if (password !== undefined && access?.password === undefined) {
+      await setRootPassword(cluster.serving!, password);
+    }
+    this.cluster = cluster;
+    resources.move();
   }
 
   get #serving(): EtcdMember | undefined {
@@ -244,7 +252,8 @@ function passwordAuth(access: Access): ExternalAuth {
   const token = randomBytes(24).toString("hex");
   const byToken = new Access({ password: token });
   return {
-    authenticate(password) {
+    authenticate(password, name) {
+      if (name !== "root") return undefined;
       const basic = `Basic ${Buffer.from(`:${password}`).toString("base64")}`;
       return access.authenticate(basic) === undefined ? undefined : token;
     },

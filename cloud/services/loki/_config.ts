@@ -2,6 +2,8 @@
 import { dirname } from "@std/path";
 import { readText, Settings, toTree } from "../../../servers/common/yaml/settings.ts";
 import type { LogHttpLimits, LogStoreLimits } from "../../../servers/loki/mod.ts";
+import { flatten } from "../../image_settings/yaml_settings.ts";
+import { refusedPartOf } from "./_harmless.ts";
 
 /** The parts of a file that have an effect here. */
 export interface LokiConfig {
@@ -49,7 +51,7 @@ function given<Limits>(limits: Record<string, number | undefined>): Partial<Limi
 }
 
 /**
- * Reads a file, if there is one, and gives `warn` the keys that have no effect.
+ * Reads a file, if there is one, and gives `warn` the harmless keys, which have no effect.
  *
  * @throws {SettingsError} With the file, and the line or the key.
  */
@@ -60,7 +62,11 @@ export function readLokiConfig(
   if (location === undefined) return { limits: {}, httpLimits: {} };
   const path = String(location);
   const origin = { name: path, folder: dirname(path) };
-  const file = new Settings(toTree(readText(path), path), undefined, origin);
+  const tree = toTree(readText(path), path);
+  const file = new Settings(tree, undefined, origin);
+  const refused = flatten(tree).map((setting) => refusedPartOf(...setting)).find(Boolean);
+  if (refused !== undefined) file.fail("", `${refused} is not supported; leave it out`);
+
   const names = ["server", "limits_config", "compactor", "table_manager"];
   const sections = names.map((name) => new Section(file, name));
   const [server, limits, compactor, tables] = sections as [Section, Section, Section, Section];
@@ -87,8 +93,11 @@ export function readLokiConfig(
     }),
     httpLimits: given({ maxLokiLines: limits.limit("max_entries_limit_per_query", "count") }),
   };
-  // There are no tenants, as in a Loki with `auth_enabled: false`.
-  if (!file.flag("auth_enabled", false)) names.push("auth_enabled");
+  // All tenants would see each other's lines.
+  if (file.flag("auth_enabled", false)) {
+    file.fail("auth_enabled", "tenants are not supported; set it to false");
+  }
+  names.push("auth_enabled");
   const others = file.keys().filter((key) => !names.includes(key));
   const ignored = [...others, ...sections.flatMap(({ ignored }) => ignored)];
   if (ignored.length > 0) warn(`these keys of ${path} have no effect: ${ignored.join(", ")}`);

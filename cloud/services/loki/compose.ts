@@ -8,6 +8,7 @@ import {
 } from "../../image_settings/container.ts";
 import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
+import { refusedPartOf } from "./_harmless.ts";
 
 const GRPC_PORT = 9_095;
 const DEFAULT_PORT = "3100";
@@ -24,17 +25,6 @@ const FIXED_FLAGS: readonly FixedSetting[] = [
       /^--?(?:querier\.(?:max-query-(?!parallelism)|query-timeout)|distributor\.max-line-size)/,
   },
   { names: /^--?(?:store\.(?:retention|max-query-length)$|server\.(?:path-prefix|http-tls-))/ },
-];
-const FIXED_KEYS: readonly FixedSetting[] = [
-  { names: /^server\.(?:http_tls_config\.cert_file|http_path_prefix)$/, value: /^\/?$/ },
-  {
-    names: /^limits_config\.(?:max_line_size_truncate|increment_duplicate_timestamp)$/,
-    value: /^false$/,
-  },
-  {
-    names:
-      /^limits_config\.(?:retention_stream|\w*(?:required|enforced)_labels|minimum_labels_number|block_ingestion_\w*until)\b/,
-  },
 ];
 
 /** Returns the path of the configuration in the container, if it is mounted. */
@@ -59,12 +49,10 @@ function read(container: Container): Reading {
       reportUnread(container, FIXED_FLAGS, [flag, value]);
     }
   }
-  for (const setting of settings) {
-    // The server names the other keys in its log.
-    if (FIXED_KEYS.some(({ names }) => names.test(setting[0]))) {
-      reportUnread(container, FIXED_KEYS, setting);
-    }
-  }
+  // The server names the harmless keys in its log.
+  const refused = settings.map((setting) => refusedPartOf(...setting)).find(Boolean);
+  if (refused !== undefined) container.refuse(refused);
+
   // All tenants would see each other's lines. Loki has them unless a file turns them off, as the image's does.
   const file = configFile(container);
   if ((config.get("auth_enabled") ?? `${file !== undefined}`) === "true") {

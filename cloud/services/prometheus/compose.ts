@@ -1,5 +1,6 @@
 /** The images of Prometheus, and of Alertmanager, for which the same server's notifier stands in. */
 import { ALERTMANAGER_VERSION, PROMETHEUS_VERSION } from "../../../servers/common/versions.ts";
+import { OPTIONAL_APIS, type OptionalApi } from "../../../servers/common/prometheus_apis.ts";
 import { posix } from "node:path";
 import { globToRegExp } from "@std/path";
 import { parseSize } from "../../../_internal/cli/units.ts";
@@ -11,7 +12,7 @@ import {
   readFlags,
   type Reading,
 } from "../../image_settings/container.ts";
-import { type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
+import { closed, type FixedSetting, reportUnread } from "../../image_settings/fixed_settings.ts";
 import { readYamlSettings } from "../../image_settings/yaml_settings.ts";
 
 const PROMETHEUS_PORT = 9_090;
@@ -27,8 +28,16 @@ const FIXED: readonly FixedSetting[] = [
   {
     names: /^--enable-feature$/,
     value:
-      /^(?!.*\b(?:agent|expand-external-labels|extra-scrape-metrics|created-timestamp-zero-ingestion|promql-delayed-name-removal|type-and-unit-labels)\b)/,
+      /^(?!.*\b(?:agent|native-histograms|expand-external-labels|extra-scrape-metrics|created-timestamp-zero-ingestion|promql-delayed-name-removal|type-and-unit-labels)\b)/,
   },
+];
+/** The flags of both programs that only tune them. */
+const HARMLESS: readonly RegExp[] = [
+  /^--(?:no-)?(?:alertmanager|alerts|auto-gomemlimit|cluster|config|data|discovery|dispatch|log|scrape|silences|storage)\./,
+  /^--(?:no-)?auto-go(?:maxprocs|memlimit)$/,
+  /^--(?:query\.max-concurrency|rules\.(?:max-concurrent-evals|alert\.(?:resend-delay|for-outage-tolerance|for-grace-period)))$/,
+  /^--web\.(?:console\.\w+|page-title|user-assets|(?:read-)?timeout|get-concurrency|max-(?:connections|notifications-subscribers))$/,
+  /^--web\.remote-write-receiver\.accepted-protobuf-messages$/,
 ];
 /** The groups of both programs' flags. They exit at a flag of any other. */
 const KNOWN_FLAG =
@@ -58,7 +67,9 @@ function readCommonFlags(
     const isRead = /^--(?:config\.file|web\.(?:listen-address|route-prefix|external-url))$/.test(
       flag,
     );
-    if (!isRead && !read.test(flag)) reportUnread(container, FIXED, [flag, value]);
+    if (!isRead && !read.test(flag)) {
+      reportUnread(container, closed(FIXED, HARMLESS), [flag, value]);
+    }
   }
 
   const config = container.resolve(container.flag(/^--config\.file$/) ?? usual.config);
@@ -100,6 +111,19 @@ function linksIn(settings: readonly [path: string, value: string][]): Link[] {
   });
 }
 
+/** Returns the APIs that no flag turns on. Before version 3, two of them were features. */
+function readDisabledApis(container: Container): OptionalApi[] {
+  const flags = readFlags(container.args);
+  const features = flags.flatMap(([flag, value = ""]) =>
+    flag === "--enable-feature" ? value.replace("otlp-write-", "otlp-").split(",") : []
+  );
+  return OPTIONAL_APIS.filter((api) => {
+    const [flag, value] = flags.findLast(([flag]) => flag.endsWith(`web.enable-${api}`)) ?? [];
+    if (flag === undefined) return !features.includes(api);
+    return flag.startsWith("--no-") || value === "false";
+  });
+}
+
 function readPrometheus(container: Container): Reading {
   container.runsAs(PROMETHEUS_VERSION);
   const folder = container.isBitnami ? "/opt/bitnami/prometheus/conf" : "/etc/prometheus";
@@ -107,7 +131,7 @@ function readPrometheus(container: Container): Reading {
   const flags = readCommonFlags(
     container,
     usual,
-    /^--storage\.tsdb\.(?:path|retention(?:\.time|\.size)?)$/,
+    /^--storage\.tsdb\.(?:path|retention(?:\.time|\.size)?)$|^--(?:no-)?web\.enable-/,
   );
   const retention = container.flag(/^--storage\.tsdb\.retention(?:\.time)?$/);
   const retentionMs = retention &&
@@ -125,6 +149,7 @@ function readPrometheus(container: Container): Reading {
       retentionDays: retentionMs ? retentionMs / DAY_MS : undefined,
       retentionBytes: retentionBytes || undefined,
       routePrefix: flags.routePrefix,
+      disabledApis: readDisabledApis(container),
       scrapeStack: false,
     },
   };
@@ -148,6 +173,7 @@ function readAlertmanager(container: Container): Reading {
         ? container.mounts.write(usual.config, WITHOUT_RECEIVERS)
         : container.mounted(flags.config),
       mounts: flags.config && container.mounts.forServer(),
+      disabledApis: OPTIONAL_APIS.filter((api) => api !== "lifecycle"),
       routePrefix: flags.routePrefix,
       scrapeStack: false,
     },

@@ -51,6 +51,7 @@ export const PROMETHEUS = {
       },
     },
     routePrefix: { rule: "string" },
+    disabledApis: { rule: "strings" },
     retentionDays: { rule: "positive" },
     retentionBytes: { rule: "positive" },
     scrapeStack: { rule: "boolean" },

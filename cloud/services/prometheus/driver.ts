@@ -38,6 +38,8 @@ export interface PrometheusServiceOptions {
   addresses?: Readonly<Record<string, string>>;
   /** A path, such as `/prometheus`, below which the API is served too. */
   routePrefix?: string;
+  /** The APIs that are off, as in a Prometheus without their `--web.enable-…` flags; none by default. */
+  disabledApis?: readonly ("admin-api" | "lifecycle" | "otlp-receiver" | "remote-write-receiver")[];
   /**
    * How many days samples are kept; `Infinity` keeps them all.
    *
@@ -149,7 +151,12 @@ async function open(context: Context, externalUrl: string): Promise<PrometheusSt
   const monitor = resources.use(
     await Monitor.start(db, { ...source, alertmanager, mounts, addresses, externalUrl }),
   );
-  const handler = createHandler(db, { monitor, admin: true, routePrefix });
+  const handler = createHandler(db, {
+    monitor,
+    admin: true,
+    routePrefix,
+    disabledApis: settings.disabledApis,
+  });
   const scraper = stack && scrapeStack ? resources.use(new StackScraper(stack, db)) : undefined;
   const owned = resources.move();
 

@@ -1,4 +1,5 @@
 /** The paths of the API, with the methods and the rights that each needs. */
+import type { OptionalApi } from "../../common/prometheus_apis.ts";
 import { ALERTMANAGER_PATH } from "../../alerts/internal.ts";
 import { TEXT_TYPE } from "../../series/http/internal.ts";
 import { cleanTombstones, deleteSeries, reload, snapshot } from "./_admin.ts";
@@ -18,8 +19,10 @@ import { importText } from "./_text_import.ts";
 export interface Route {
   readonly methods: readonly string[];
   readonly endpoint: Endpoint;
-  /** `open` needs no secret, since probes seldom have one; `admin` needs that option too. */
-  readonly access: "open" | "user" | "admin";
+  /** `open` needs no secret, since probes seldom have one. */
+  readonly access: "open" | "user";
+  /** The API that must be on. */
+  readonly api?: OptionalApi;
 }
 
 const LABEL_VALUES = "/api/v1/label/:name/values";
@@ -29,8 +32,8 @@ function read(endpoint: Endpoint): Route {
   return { methods: ["GET", "POST"], endpoint, access: "user" };
 }
 
-function write(endpoint: Endpoint, access: Route["access"] = "user"): Route {
-  return { methods: ["POST", "PUT"], endpoint, access };
+function write(endpoint: Endpoint, api: OptionalApi): Route {
+  return { methods: ["POST", "PUT"], endpoint, access: "user", api };
 }
 
 function probe(state: string): Route {
@@ -70,19 +73,19 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(Object.entries(
     "/api/v1/status/tsdb": read(tsdbStatus),
     // The log is replayed before there is a handler.
     "/api/v1/status/walreplay": read((call) => call.data({ min: 0, max: 0, current: 0 })),
-    "/api/v1/write": write(remoteWrite),
+    "/api/v1/write": write(remoteWrite, "remote-write-receiver"),
     "/api/v1/read": { methods: ["POST"], endpoint: remoteRead, access: "user" },
-    "/api/v1/import/prometheus": write(importText),
-    "/api/v1/admin/tsdb/delete_series": write(deleteSeries, "admin"),
-    "/api/v1/admin/tsdb/clean_tombstones": write(cleanTombstones, "admin"),
-    "/api/v1/admin/tsdb/snapshot": write(snapshot, "admin"),
-    "/api/v1/otlp/v1/metrics": write(otlpWrite),
+    "/api/v1/import/prometheus": write(importText, "remote-write-receiver"),
+    "/api/v1/admin/tsdb/delete_series": write(deleteSeries, "admin-api"),
+    "/api/v1/admin/tsdb/clean_tombstones": write(cleanTombstones, "admin-api"),
+    "/api/v1/admin/tsdb/snapshot": write(snapshot, "admin-api"),
+    "/api/v1/otlp/v1/metrics": write(otlpWrite, "otlp-receiver"),
     [ALERTMANAGER]: { ...read(monitoring.alertmanager), methods: ["GET", "POST", "DELETE"] },
     "/federate": read(federate),
     "/metrics": read((call, { metrics }) => metrics.respond(call)),
     "/-/healthy": probe("Healthy"),
     "/-/ready": probe("Ready"),
-    "/-/reload": write(reload, "admin"),
+    "/-/reload": write(reload, "lifecycle"),
   } satisfies Record<string, Route>,
 ));
 

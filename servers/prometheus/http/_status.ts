@@ -1,4 +1,6 @@
 /** The endpoints that describe the server. */
+import { OPTIONAL_APIS } from "../../common/prometheus_apis.ts";
+import { isEnabled } from "./options.ts";
 import { VERSION } from "../../../_internal/cli/command_line.ts";
 import { formatDuration } from "../../../_internal/go_text.ts";
 import { PROMETHEUS_VERSION } from "../../common/versions.ts";
@@ -52,10 +54,9 @@ export function flags(call: Call, context: Context): Response {
     "storage.tsdb.path": db.path ?? "",
     "storage.tsdb.retention.size": size || "0B",
     "storage.tsdb.retention.time": time || "0s",
-    "web.enable-admin-api": String(options.admin === true),
-    "web.enable-lifecycle": String(options.admin === true),
-    "web.enable-otlp-receiver": "true",
-    "web.enable-remote-write-receiver": "true",
+    ...Object.fromEntries(
+      OPTIONAL_APIS.map((api) => [`web.enable-${api}`, String(isEnabled(options, api))]),
+    ),
   });
 }
 

@@ -14,7 +14,7 @@ import { routeName, ROUTES } from "./_routes.ts";
 import { SeriesCache } from "./_series_cache.ts";
 import { ServerMetrics } from "./_status.ts";
 import { DEFAULT_TIME_SERIES_HTTP_LIMITS } from "./limits.ts";
-import { API_RULES, SECRETS, type TimeSeriesHandlerOptions } from "./options.ts";
+import { API_RULES, isEnabled, SECRETS, type TimeSeriesHandlerOptions } from "./options.ts";
 
 /** Counts of a handler's work since it was made. */
 export interface TimeSeriesHandlerStats {
@@ -47,7 +47,10 @@ function dispatch(call: Call, name: string | undefined, access: Access, context:
   if (route?.access !== "open") access.checkSecret(call.request);
   if (!route) throw new Failure(404, "not_found", "there is no such path");
   call.allowMethods(route.methods);
-  if (route.access === "admin" && !context.options.admin) {
+  if (route.api !== undefined && !isEnabled(context.options, route.api)) {
+    if (route.api.endsWith("-receiver")) {
+      throw new Failure(404, "not_found", `this API needs --web.enable-${route.api}`);
+    }
     throw new Failure(403, "unavailable", "admin APIs disabled");
   }
   if (context.closing.aborted) throw failureOf("closed", "the server is shutting down");

@@ -1,3 +1,4 @@
+import { OPTIONAL_APIS, type OptionalApi } from "../../common/prometheus_apis.ts";
 import type { Log } from "../../../_internal/log.ts";
 import type { OptionRules } from "../../../_internal/options.ts";
 import { ACCESS_RULES } from "../../../web/api/internal.ts";
@@ -27,6 +28,10 @@ export interface TimeSeriesApiOptions {
   token?: string;
   /** Allows deleting series, taking snapshots and reloading the configuration. Default: false. */
   admin?: boolean | undefined;
+  /** The APIs that are off whatever `admin` says, by the ends of Prometheus' `--web.enable-…` flags. Default: none. */
+  disabledApis?:
+    | readonly ("admin-api" | "lifecycle" | "otlp-receiver" | "remote-write-receiver")[]
+    | undefined;
   /** Responds to a write only when it is on disk, as `?sync=true` does for one request. Default: false. */
   sync?: boolean | undefined;
   /** The URL at which users reach the server, if that is through a proxy or a name. */
@@ -57,7 +62,18 @@ export const API_RULES: OptionRules<TimeSeriesApiOptions> = {
   ...ACCESS_RULES,
   routePrefix: "string",
   admin: "boolean",
+  disabledApis: {
+    expected: `an array of ${OPTIONAL_APIS.join(", ")}`,
+    test: (value) => Array.isArray(value) && value.every((api) => OPTIONAL_APIS.includes(api)),
+  },
   sync: "boolean",
   peers: "array",
   replicaLabels: "strings",
 };
+
+export function isEnabled(
+  { admin, disabledApis }: TimeSeriesApiOptions,
+  api: OptionalApi,
+): boolean {
+  return (admin === true || api.endsWith("-receiver")) && !disabledApis?.includes(api);
+}

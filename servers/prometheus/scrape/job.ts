@@ -25,7 +25,7 @@ export const INHERITED_KEYS: Keys = [
   "label_value_length_limit",
   "target_limit",
   "keep_dropped_targets",
-  { ignored: "scrape_native_histograms" },
+  "scrape_native_histograms",
   { ignored: "always_scrape_classic_histograms" },
   { ignored: "scrape_failure_log_file" },
   { unsupported: "convert_classic_histograms_to_nhcb", unless: "false" },
@@ -103,6 +103,11 @@ export function readInherited(settings: Settings, base = DEFAULTS): InheritedSet
       `${quote(name)} is not supported; choose from ${[...PROTOCOLS.keys()].join(", ")}`,
     )
   );
+  // Prometheus' own sample file has it in the job that scrapes the server, and this server has no such histograms.
+  const isOwnJob = settings.text("job_name", "") === "prometheus";
+  if (settings.flag("scrape_native_histograms", false) && !isOwnJob) {
+    settings.fail("scrape_native_histograms", "native histograms are not supported; leave it out");
+  }
   return {
     intervalMs,
     timeoutMs,

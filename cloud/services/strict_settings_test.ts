@@ -1,0 +1,134 @@
+/** A setting takes effect, changes nothing that a client sees, or stops the start. */
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { Engine } from "../../servers/postgres/mod.ts";
+import { createHandler, Monitor, TimeSeries } from "../../servers/prometheus/mod.ts";
+import { readConfigFile } from "../commands/config_file.ts";
+import { serverOf } from "../compose/_test_project.ts";
+import { folderWith } from "../testing/_test_folder.ts";
+import { listWanted } from "../testing/_wanted.ts";
+import { startElasticsearch } from "../testing/start.ts";
+import { serviceNamed } from "./catalog.ts";
+import { readLokiConfig } from "./loki/_config.ts";
+import { readDeclaredNames } from "./postgres/declared_names.ts";
+import { readSetup } from "./redis/settings.ts";
+
+ifAllowed.test("a secret of ours that is missing, a variable or a hash is refused", async () => {
+  const hash = `$6$abcdefgh$${"a".repeat(86)}`;
+  for (
+    const [value, reason] of [["", "no value"], ["${ES_PASSWORD}", "variable"], [hash, "hash"]]
+  ) {
+    for (const service of ["elasticsearch", "postgres", "redis"]) {
+      using folder = folderWith({ "g.yaml": `services:\n  ${service}:\n    password: ${value}\n` });
+      assertThrows(() => readConfigFile(`${folder.path}/g.yaml`), Error, reason);
+    }
+  }
+  const named = new Map([[serviceNamed("postgres"), { password: hash }]]);
+  assertThrows(() => listWanted(named), TypeError, "hash");
+  await assertRejects(() => startElasticsearch({ password: "${A}" }), TypeError, "variable");
+});
+
+Deno.test("Redis refuses the parameters that it cannot follow, unless they are off", () => {
+  for (
+    const flag of [
+      "cluster-enabled yes",
+      "enable-protected-configs yes",
+      "tls-port 6380",
+      "slaveof primary 6379",
+      "locale-collate de_DE",
+      "import-mode yes",
+    ]
+  ) assertThrows(() => readSetup({ args: [`--${flag}`] }), Error, "is not supported", flag);
+
+  const off = "--cluster-enabled yes --cluster-enabled no --tls-port 0 --replicaof no one";
+  assertEquals(readSetup({ args: [off] }).lines.join(""), "");
+});
+
+Deno.test("the engine refuses the settings that it lacks, unless they are harmless", async () => {
+  for (
+    const setting of [
+      "xmloption=document",
+      "backslash_quote=off",
+      "hba_file=/rules",
+      "ssl=on",
+      "lc_monetary=de_DE.utf8",
+      "exit_on_error=on",
+    ]
+  ) {
+    const settings = Object.fromEntries([setting.split("=")]);
+    await assertRejects(() => Engine.open(undefined, { settings }), Error, `${setting} is not`);
+  }
+
+  const settings = { listen_addresses: "*", log_file_mode: "0600", lc_time: "en_US.utf8" };
+  await using engine = await Engine.open(undefined, { settings: { ...settings, work_mem: "8MB" } });
+  assertEquals((await engine.query("SHOW work_mem")).rows, [{ work_mem: "8MB" }]);
+});
+
+ifAllowed.test("an image stops at a setting that is not among its harmless ones", async () => {
+  const rabbit = "image: rabbitmq, volumes: [./a:/etc/rabbitmq/rabbitmq.conf]";
+  const cases: [keys: string, name: string, file?: string][] = [
+    [rabbit, "management.oauth_client_id", "management.oauth_client_id = a"],
+    ["image: apache/kafka, environment: [KAFKA_DELEGATION_TOKEN_MAX_LIFETIME_MS=1]", "delegation"],
+    ["image: bitnami/etcd, command: etcd --auth-token-ttl 1", "--auth-token-ttl"],
+    ["image: bitnami/etcd, command: etcd --unheard-of", "--unheard-of"],
+    ["image: prom/prometheus, command: [--enable-feature=native-histograms]", "native-histograms"],
+    ["image: elasticsearch:7.17.0, environment: [script.max_size_in_bytes=1]", "max_size_in_bytes"],
+  ];
+  for (const [keys, name, a = ""] of cases) {
+    await assertRejects(() => serverOf(keys, { a }), Error, name);
+  }
+
+  const a = "vm_memory_high_watermark.relative = 0.6\nlog.console = true\nheartbeat = 30";
+  assertEquals((await serverOf(rabbit, { a })).settings["limits"], { heartbeatMs: 30_000 });
+});
+
+ifAllowed.test("Loki refuses tenants, and a limit below Loki's default that it lacks", () => {
+  const read = (text: string) => {
+    using folder = folderWith({ "loki.yaml": text });
+    return readLokiConfig(`${folder.path}/loki.yaml`, () => {});
+  };
+  assertThrows(() => read("auth_enabled: true"), Error, "tenants");
+  assertThrows(() => read("limits_config: { max_query_length: 1h }"), Error, "below 721h");
+  const usual = "reject_old_samples_max_age: 1w, ingestion_rate_mb: 16, max_query_series: 7";
+  assertEquals(read(`limits_config: { ${usual} }`).limits, { maxSeries: 7 });
+});
+
+ifAllowed.test("Prometheus' image serves only the APIs that its flags turn on", async () => {
+  const statusesWith = async (flags: string) => {
+    const { settings } = await serverOf(`image: prom/prometheus, command: [${flags}]`);
+    await using db = await TimeSeries.open();
+    const disabledApis = settings["disabledApis"] as [];
+    await using handler = createHandler(db, { admin: true, disabledApis });
+    const paths = ["api/v1/admin/tsdb/delete_series?match[]=up", "-/reload", "api/v1/write"];
+    const isOn = async (path: string) => {
+      const response = await handler(new Request(`http://localhost/${path}`, { method: "POST" }));
+      return !/disabled|needs --web/.test(await response.text());
+    };
+    return await Promise.all(paths.map(isOn));
+  };
+  assertEquals(await statusesWith(""), [false, false, false]);
+  assertEquals(await statusesWith("--web.enable-admin-api"), [true, false, false]);
+  assertEquals(await statusesWith("--web.enable-lifecycle"), [false, true, false]);
+  assertEquals(await statusesWith("--web.enable-remote-write-receiver"), [false, false, true]);
+});
+
+ifAllowed.test("Prometheus refuses to scrape native histograms", async () => {
+  await using db = await TimeSeries.open();
+  const config = { scrape_configs: [{ job_name: "app", scrape_native_histograms: true }] };
+  await assertRejects(() => Monitor.start(db, { config }), Error, "scrape_native_histograms");
+});
+
+Deno.test("`readDeclaredNames()` finds roles and databases in URLs and in variables", () => {
+  const variables = {
+    DATABASE_URL: "postgresql://shop:p@ss@${HOST}:5432/shop%20test?schema=public",
+    DB_USERNAME: "app",
+    POSTGRES_DB: "main",
+    TEST_DATABASE_NAME: "other",
+    USER: "ada",
+    REDIS_DB: "1",
+  };
+  assertEquals(readDeclaredNames(Object.entries(variables)), {
+    roles: ["shop", "app"],
+    databases: ["shop test", "main", "other"],
+  });
+});
