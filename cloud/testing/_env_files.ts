@@ -80,6 +80,12 @@ export function isLoadedEnvFile(path: string): boolean {
   return ENV_FILE.test(basename(path)) && !NOT_LOADED.test(basename(path));
 }
 
+/** Lists the nearby env files that tests may load, and those that steps name. */
+export function listEnvFiles(steps: readonly Step[], files: readonly string[]): string[] {
+  const nearby = files.filter(isLoadedEnvFile).filter(isNearby);
+  return [...new Set([...nearby, ...steps.flatMap(listNamedFiles)])];
+}
+
 /**
  * Lists the local addresses in the command's variables, in its steps, and in the nearby env files.
  *
@@ -105,7 +111,7 @@ export function listMentions(
   }
 
   const named = steps.flatMap(listNamedFiles);
-  for (const source of new Set([...files.filter(isLoadedEnvFile).filter(isNearby), ...named])) {
+  for (const source of listEnvFiles(steps, files)) {
     const variables = readVariables(source);
     const added = listAddresses({ ...variables, ...env }).filter(({ name }) => !(name in env));
     const hidden = listAddresses({ ...env, ...variables })

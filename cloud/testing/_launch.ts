@@ -1,5 +1,6 @@
 /** Starts a server for tests on a thread. It names no service, so that each entry point downloads only its own. */
 import { checkOptions, type Rule } from "../../_internal/options.ts";
+import { checkSecrets } from "../services/login_settings.ts";
 import type { ServiceDescription, Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
 import { type Descriptor, send } from "../drivers/control.ts";
@@ -58,6 +59,8 @@ export interface Hosting {
   readonly settings?: Settings;
   /** Present if an installed program is to run: the setting `installed` of its driver. */
   readonly installed?: Settings | undefined;
+  /** Whether its secrets are any text, as those of an image are. */
+  readonly takesAnySecret?: boolean;
   /** The module of that driver. */
   readonly installedDriver?: URL | undefined;
 }
@@ -84,6 +87,7 @@ export async function launch(
   }
   rules["prepare"] = "function";
   rules["port"] = "port";
+  if (!hosting.takesAnySecret) checkSecrets(owner, options as Settings);
   const settings = checkOptions(owner, resolveSettings(definition, options as Settings), rules);
   const setup: Record<string, unknown> = { ...hosting.settings };
   const preparations: ((url: string) => unknown)[] = [];

@@ -35,6 +35,7 @@ function adviseDatabases(logins: readonly Login[], settings: PostgresSettings): 
   const flags = [...isImplied ? [database] : [], ...missing].flatMap((
     name,
   ) => ["--postgres-databases", name]);
+  if (!isNamed(settings)) flags.push("--postgres-trust");
   const names = missing.map((name) => JSON.stringify(name)).join(" or ");
   return [
     `A login failed because PostgreSQL has no database ${names}. ` +
@@ -50,8 +51,7 @@ function adviseRole(logins: readonly Login[], settings: PostgresSettings): strin
   const flags = [
     "--postgres-user",
     user,
-    "--postgres-password",
-    "PASSWORD",
+    ...isNamed(settings) ? ["--postgres-password", "PASSWORD"] : ["--postgres-trust"],
     "--postgres-database",
     database,
   ];
@@ -63,9 +63,9 @@ function adviseRole(logins: readonly Login[], settings: PostgresSettings): strin
 }
 
 function adviseNames(notes: readonly ServerNote[], wanted: readonly Wanted[]): string[] {
-  // Flags apply to the first server of a kind. One without a named login creates unknown databases by itself.
+  // Flags apply to the first server of a kind.
   const [first, second] = wanted.filter(({ definition }) => definition.name === POSTGRES.name);
-  if (first === undefined || !isNamed(first.options)) return [];
+  if (first === undefined) return [];
 
   const lines = [
     ...adviseDatabases(failuresOf(notes, "unknownDatabase"), first.options),
@@ -116,5 +116,6 @@ export function hasFailedLogin(notes: readonly ServerNote[]): boolean {
       note.type === "rightPassword" && note.kind === kind && note.name === name
     );
 
-  return passwords.some(hasNeverWorked) || failuresOf(notes, "unknownDatabase").length > 0;
+  return passwords.some(hasNeverWorked) || failuresOf(notes, "unknownDatabase").length > 0 ||
+    failuresOf(notes, "refusedRole").length > 0;
 }

@@ -9,6 +9,21 @@ import { type Descriptor, send } from "../drivers/control.ts";
 import { Handle } from "./_handle.ts";
 import { startService, testableNamed } from "./start.ts";
 
+/** The settings that have no flags, so that only an image or the run gives them. */
+const WITHOUT_FLAG: readonly string[] = [
+  "declared",
+  "disabledApis",
+  "hba",
+  "initUser",
+  "isRustFs",
+  "requiresTls",
+  "retentionBytes",
+  "retentionDays",
+  "routePrefix",
+  "superuser",
+  "tls",
+];
+
 function isRabbitMq({ targets }: ServerSpec): boolean {
   return "management" in targets;
 }
@@ -60,25 +75,18 @@ export class MemoryServers implements Servers {
 
   async #start(container: HostedContainer, server: ServerSpec): Promise<Handle> {
     const { kind, authorityFile, installed } = server;
-    // These have no flags, so only an image gives them.
-    const {
-      tls,
-      requiresTls,
-      hba,
-      isRustFs,
-      routePrefix,
-      retentionDays,
-      retentionBytes,
-      ...others
-    } = server.settings;
+    const entries = Object.entries(server.settings);
+    const others = Object.fromEntries(entries.filter(([name]) => !WITHOUT_FLAG.includes(name)));
+    const flagless = Object.fromEntries(entries.filter(([name]) => WITHOUT_FLAG.includes(name)));
     const settings = { ...others, ...isRabbitMq(server) && { localSecret: this.#secret } };
     return await startService(testableNamed(kind), settings, kind, {
       installed: installed?.settings,
+      takesAnySecret: true,
       predecessor: this.#servers.get(container),
       settings: {
         ...container.pathSettings(),
-        tls: authorityFile ? await container.ownCertificate() : tls,
-        ...defined({ requiresTls, hba, isRustFs, routePrefix, retentionDays, retentionBytes }),
+        ...defined(flagless),
+        ...authorityFile && { tls: await container.ownCertificate() },
       },
     });
   }

@@ -8,6 +8,7 @@ import type { ServiceAddress } from "../path_programs/machine_settings.ts";
 import { bareSpecOf, type ContainerSpec, type PublishedPort } from "../host/container_spec.ts";
 import { secondPortOf, secondTargets } from "../host/second_port.ts";
 import type { Installation } from "../installed/types.ts";
+import { checkSecrets } from "../services/login_settings.ts";
 import type { ServiceDefinition, Settings } from "../stack/definition.ts";
 import type { Descriptors } from "./shared.ts";
 import { testableNamed } from "./start.ts";
@@ -61,6 +62,7 @@ export function listWanted(
   }
   for (const [definition, own] of named) {
     const key = definition.name;
+    checkSecrets(key, own as Settings);
     const first = wanted.get(key);
     wanted.set(key, { ...first, key, definition, options: { ...first?.options, ...own } });
   }

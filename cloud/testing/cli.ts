@@ -36,6 +36,7 @@ import { REAL_PATH_VARIABLE, wantsInstalled } from "../drivers/installed.ts";
 import { waitForGuard } from "../drivers/remove_after_kill.ts";
 import { SERVER_LOG_VARIABLE } from "../drivers/server_log.ts";
 import { advisePermissions, onlyCompiles, planDeno } from "./_deno_plan.ts";
+import { withDeclaredNames } from "./_declared_names.ts";
 import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
@@ -382,7 +383,8 @@ async function runServices(
   const opened = lost.detours.filter(({ from, isFree }) =>
     isFree && (given.flags["own-network"] || plan?.furtherPorts.includes(from))
   );
-  const published = wanted.map((service) => withOpenPorts(service, opened));
+  const published = withDeclaredNames(wanted, { ...planned, ...kept }, lineOf(child))
+    .map((service) => withOpenPorts(service, opened));
   const services = await startShared(published, plan?.others, parallel?.settings);
   lastLines.push(...plan?.missing ?? [], ...services.missing ?? [], ...lost.warnings);
   try {

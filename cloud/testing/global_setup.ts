@@ -9,6 +9,7 @@ import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { waitForGuard } from "../drivers/remove_after_kill.ts";
+import { withDeclaredNames } from "./_declared_names.ts";
 import { explainAtExit } from "./_refusal_log.ts";
 import { guardPorts } from "./_real_servers.ts";
 import { SetUpDetours } from "./_setup_detours.ts";
@@ -195,7 +196,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     request.dispose();
     kept.defer(explainAtExit(chosen));
     const detours = kept.use(await SetUpDetours.start(lost));
-    const wanted = chosen.map((service) => detours.whileStarting(service));
+    const wanted = withDeclaredNames(chosen, configuredVariablesOf(runner[0]))
+      .map((service) => detours.whileStarting(service));
 
     const releaseDocker = options.docker ? await useDocker(parallel) : undefined;
     const started = setup?.startOnThread(wanted, plan?.others, parallel!) ??

@@ -35,8 +35,8 @@ export type { PostgresSettings, ServiceOptions, TestService };
 
 /**
  * Options of {@linkcode startPostgres}. With `user`, `password`, `database` or `databases`, names and passwords
- * are checked as PostgreSQL checks them. Otherwise any password is accepted, and an unknown database is created
- * as the first one was after the migrations.
+ * are checked as PostgreSQL checks them. Otherwise the role and the database are `postgres`, and any password
+ * is accepted.
  */
 export interface PostgresOptions extends ServiceOptions, PostgresSettings {
   /**
@@ -48,7 +48,7 @@ export interface PostgresOptions extends ServiceOptions, PostgresSettings {
 
 /**
  * Starts a PostgreSQL-compatible server in memory, on a free port and a thread of its own. It does not
- * keep the process alive, and takes any number of connections unless `settings` has `max_connections`.
+ * keep the process alive, and takes 100 connections unless `settings` has `max_connections`.
  * Under `groundwork run --real` or `GROUNDWORK_REAL=1`, it starts the installed PostgreSQL instead.
  *
  * @throws {TestServiceError} With code `bad_migrations` or `migration_failed` for a folder of
@@ -57,6 +57,5 @@ export interface PostgresOptions extends ServiceOptions, PostgresSettings {
  */
 export async function startPostgres(options: PostgresOptions = {}): Promise<TestService> {
   const installedDriver = new URL("../installed/postgres_driver.ts", import.meta.url);
-  const hosting = { ...inheritedHosting(installedDriver), settings: { takesAnyNumber: true } };
-  return await launch(POSTGRES, options, "startPostgres()", hosting);
+  return await launch(POSTGRES, options, "startPostgres()", inheritedHosting(installedDriver));
 }

@@ -132,6 +132,6 @@ ifAllowed.test("startRedis() names the setting that it cannot use", async () => 
   const config = `${folder.path}/redis.conf`;
   await assertRejects(() => startRedis({ config }), Error, "redis.conf:2: unknown parameter");
   // The thread reads them so, and each start of one loads the server anew.
-  assertThrows(() => readSetup({ args: ["--maxmemory", "lots"] }, () => {}), Error, "maxmemory");
-  assertThrows(() => readSetup({ args: [config] }, () => {}), Error, "is not a flag");
+  assertThrows(() => readSetup({ args: ["--maxmemory", "lots"] }), Error, "maxmemory");
+  assertThrows(() => readSetup({ args: [config] }), Error, "is not a flag");
 });

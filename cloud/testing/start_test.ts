@@ -8,6 +8,8 @@ import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { Peer } from "../../servers/postgres/wire/_test_peer.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { EtcdClient } from "../../servers/etcd/client.ts";
+import { serviceNamed } from "../services/catalog.ts";
+import { startService } from "./start.ts";
 import { Handle } from "./_handle.ts";
 import { folderWith } from "./_test_folder.ts";
 import { ConnectClient } from "../../_internal/testing/kv_connect.ts";
@@ -45,9 +47,14 @@ async function runAs(url: string, user: string, database: string, sql: string): 
   }
 }
 
-ifAllowed.test("startPostgres() gives each unknown name the migrated database", async () => {
+ifAllowed.test("a PostgreSQL for tests creates the declared names, and refuses any other", async () => {
   const create = "CREATE TABLE t AS SELECT 1 AS n";
-  await using db = await startPostgres({ migrations: (url) => runAs(url, "app", "main", create) });
+  await using db = await startService(
+    serviceNamed("postgres"),
+    { migrations: (url: string) => runAs(url, "app", "main", create) },
+    "postgres",
+    { settings: { declared: { roles: ["app"], databases: ["main", "app", "new"] } } },
+  );
   const add = (database: string, { url } = db) =>
     runAs(url, "app", database, "UPDATE t SET n = n + 1 RETURNING n");
   const addToEach = async () => [await add("postgres"), await add("main"), await add("app")];
@@ -60,8 +67,10 @@ ifAllowed.test("startPostgres() gives each unknown name the migrated database", 
   await db.reset();
   assertEquals(await valueOf(client, "SELECT current_database() || n FROM t"), "main1");
   assertEquals(await addToEach(), [2, 2, 2]);
-  await client.query("CREATE ROLE readers");
-  assertEquals(await add("main"), "28000");
+
+  assertEquals(await runAs(db.url, "app", "main", "SELECT current_user"), "app");
+  assertEquals(await runAs(db.url, "ap", "main", "SELECT 1"), "28000");
+  assertEquals(await add("typo"), "3D000");
 });
 
 ifAllowed.test("startPostgres() refuses unknown names once it was given its own", async () => {
