@@ -49,7 +49,7 @@ ifAllowed.test("Bitnami's user is not a superuser, and one Sentinel is not a quo
 
   await using sentinel = await RedisClient.connect(urls["sentinel"]!);
   const ask = async (what: string) =>
-    JSON.stringify(await sentinel.command("SENTINEL", what, "main"));
+    Deno.inspect(await sentinel.command("SENTINEL", what, "main"));
   await eventually("the Sentinel knows the replica", async () => await ask("REPLICAS") !== "[]");
   await project.ok("compose kill primary");
   await eventually("the primary is down", async () => (await ask("MASTER")).includes("s_down"));

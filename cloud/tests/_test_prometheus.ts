@@ -21,6 +21,7 @@ export const PROMETHEUS: ServerTable = {
           "--config.file=/etc/prometheus/prometheus.yml",
           "--storage.tsdb.retention.time=3d",
           "--web.route-prefix=/metrics-api",
+          "--web.enable-remote-write-receiver",
         ],
         volumes: ["./prometheus.yml:/etc/prometheus/prometheus.yml"],
       },

@@ -12,6 +12,7 @@ import type { Cluster, ClusterImage } from "./cluster.ts";
 import type { Database, DatabaseImage } from "./database.ts";
 
 const MAX_REMOVED_NAMES = 1000;
+const USER_VARIABLES = ["USER", "USERNAME", "LOGNAME"];
 
 /** The part of the state that a folder stores. */
 export interface StoredNames {
@@ -27,9 +28,9 @@ export function unknownRole(name: string, hint: string | undefined): SqlError {
 }
 
 /** Tells whether a driver that is given no user could have sent this name. */
-function isSystemUser(name: string): boolean {
-  const variables = ["USER", "USERNAME", "LOGNAME"];
-  if (name === "" || variables.some((variable) => optionalVariable(variable) === name)) return true;
+function isDefaultUser(name: string): boolean {
+  if (name === "" || name === "postgres") return true;
+  if (USER_VARIABLES.some((variable) => optionalVariable(variable) === name)) return true;
   try {
     return isPermitted({ name: "sys" }) && userInfo().username === name;
   } catch {
@@ -79,13 +80,13 @@ export class UnknownNames {
     this.stored = { alias, removed };
   }
 
-  /** The system's user stands for the first role, as after `initdb`, until any other has been created. */
+  /** A driver's default user stands for the first role, until any other has been created. */
   role(name: string): string {
     const shared = this.#shared;
     if (shared.findRole(name)) return name;
     const isStrict = (this.isConfigured && this.#isSeparated) ||
       shared.roles.some(({ oid }) => oid >= FIRST_USER_OID);
-    if (!isStrict && isSystemUser(name)) return this.cluster.config.user;
+    if (!isStrict && isDefaultUser(name)) return this.cluster.config.user;
     throw unknownRole(name, "Create it, or open the engine with the option user.");
   }
 
