@@ -59,6 +59,9 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "replacementOf(folder": UNFINISHED,
     "stagingOf(folder": UNFINISHED,
   },
+  "services/redis/_volatile.ts": {
+    "join(dir": "our marker, and append-only files whose data is in the snapshot",
+  },
   "stack/snapshot_store.ts": { "folder": UNFINISHED },
   "services/prometheus/_dashboards.ts": { "this.#path(id": BY_CLIENT },
   "services/redis/_fork_file.ts": { "path": "a copy that has been loaded" },

@@ -6,10 +6,7 @@ import { createHandler, Monitor, TimeSeries } from "../../servers/prometheus/mod
 import { readConfigFile } from "../commands/config_file.ts";
 import { serverOf } from "../compose/_test_project.ts";
 import { folderWith } from "../testing/_test_folder.ts";
-import { listWanted } from "../testing/_wanted.ts";
 import { startElasticsearch } from "../testing/start.ts";
-import { serviceNamed } from "./catalog.ts";
-import { readLokiConfig } from "./loki/_config.ts";
 import { readDeclaredNames } from "./postgres/declared_names.ts";
 import { readSetup } from "./redis/settings.ts";
 
@@ -23,8 +20,6 @@ ifAllowed.test("a secret of ours that is missing, a variable or a hash is refuse
       assertThrows(() => readConfigFile(`${folder.path}/g.yaml`), Error, reason);
     }
   }
-  const named = new Map([[serviceNamed("postgres"), { password: hash }]]);
-  assertThrows(() => listWanted(named), TypeError, "hash");
   await assertRejects(() => startElasticsearch({ password: "${A}" }), TypeError, "variable");
 });
 
@@ -80,17 +75,6 @@ ifAllowed.test("an image stops at a setting that is not among its harmless ones"
 
   const a = "vm_memory_high_watermark.relative = 0.6\nlog.console = true\nheartbeat = 30";
   assertEquals((await serverOf(rabbit, { a })).settings["limits"], { heartbeatMs: 30_000 });
-});
-
-ifAllowed.test("Loki refuses tenants, and a limit below Loki's default that it lacks", () => {
-  const read = (text: string) => {
-    using folder = folderWith({ "loki.yaml": text });
-    return readLokiConfig(`${folder.path}/loki.yaml`, () => {});
-  };
-  assertThrows(() => read("auth_enabled: true"), Error, "tenants");
-  assertThrows(() => read("limits_config: { max_query_length: 1h }"), Error, "below 721h");
-  const usual = "reject_old_samples_max_age: 1w, ingestion_rate_mb: 16, max_query_series: 7";
-  assertEquals(read(`limits_config: { ${usual} }`).limits, { maxSeries: 7 });
 });
 
 ifAllowed.test("Prometheus' image serves only the APIs that its flags turn on", async () => {

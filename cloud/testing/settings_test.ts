@@ -4,6 +4,8 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { RedisClient } from "../../cache/redis_client/mod.ts";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { readSetup } from "../services/redis/settings.ts";
+import { serviceNamed } from "../services/catalog.ts";
+import { listWanted } from "./_wanted.ts";
 import { folderWith } from "./_test_folder.ts";
 import { startPostgres, startRedis, TestServiceError } from "./mod.ts";
 
@@ -134,4 +136,9 @@ ifAllowed.test("startRedis() names the setting that it cannot use", async () => 
   // The thread reads them so, and each start of one loads the server anew.
   assertThrows(() => readSetup({ args: ["--maxmemory", "lots"] }), Error, "maxmemory");
   assertThrows(() => readSetup({ args: [config] }), Error, "is not a flag");
+});
+
+Deno.test("a password in a flag or in the options of globalSetup() is not a variable", () => {
+  const named = new Map([[serviceNamed("postgres"), { password: "${PASSWORD}" }]]);
+  assertThrows(() => listWanted(named), TypeError, "variable");
 });

@@ -52,10 +52,11 @@ ifAllowed.test("The Raft service serves with any two nodes, and is unhealthy wit
 
 ifAllowed.test("The Raft service asks for the stack's password, and refuses other sites", () =>
   withStack({ password: "open sesame" }, async ({ url, page }) => {
-    const connect = (password: string) =>
-      EtcdClient.connect(url, { user: { name: "ada", password }, timeoutMs: 60_000 });
+    const connect = (password: string, name = "root") =>
+      EtcdClient.connect(url, { user: { name, password }, timeoutMs: 60_000 });
     await assertRejects(() => EtcdClient.connect(url), GrpcError, "user name is empty");
     await assertRejects(() => connect("wrong"), GrpcError, "authentication failed");
+    await assertRejects(() => connect("open sesame", "ada"), GrpcError, "authentication failed");
     await using client = await connect("open sesame");
     assertEquals(await client.put("a", "1"), 2n);
     const post = (path: string, headers = {}) =>
