@@ -115,6 +115,8 @@ async function checkLinks(t) {
   assertEquals(decoys.visits, [5432], "the decoy notices a client");
 }
 
+const DECLARED = { declared: { roles: [], databases: ["unknown"] } };
+
 /** Returns the order of a new database. */
 async function orderWith({ url }, options) {
   const name = crypto.randomUUID();
@@ -155,7 +157,7 @@ testInNamespaces("An installed server is independent of its machine", async (t) 
     name: "a missing locale is compiled (needs glibc's sources)",
     ignore: !existsSync("/usr/share/i18n/locales/en_NZ"),
     async fn() {
-      await using original = await startInstalled("postgres", { locale });
+      await using original = await startInstalled("postgres", { locale }, {}, DECLARED);
       const fork = await original.fork();
       await checkLocale(fork);
       assertEquals(await orderWith(fork, `TEMPLATE template0 LC_COLLATE '${locale}'`), "aAbB");
@@ -167,7 +169,7 @@ testInNamespaces("An installed server is independent of its machine", async (t) 
     ignore: parseInt(PROGRAMS.postgres.version) < 15,
     async fn() {
       using _sources = existsSync("/usr/share/i18n") ? mountEmpty("/usr/share/i18n") : undefined;
-      await using server = await startInstalled("postgres", { locale });
+      await using server = await startInstalled("postgres", { locale }, {}, DECLARED);
       await checkLocale(server);
     },
   });

@@ -280,12 +280,17 @@ test("An installed PostgreSQL serves the methods of a test service", async (t) =
 test("An installed PostgreSQL keeps the connection of a function that migrates it", async () => {
   await using clients = new AsyncDisposableStack();
   let client;
-  await using server = await startInstalled("postgres", {
-    async migrations(url) {
-      client = clients.use(await PostgresConnection.connect(url));
-      await client.script("CREATE TABLE names AS SELECT 'Ada' AS name");
+  await using server = await startInstalled(
+    "postgres",
+    {
+      async migrations(url) {
+        client = clients.use(await PostgresConnection.connect(url));
+        await client.script("CREATE TABLE names AS SELECT 'Ada' AS name");
+      },
     },
-  });
+    {},
+    { declared: { roles: [], databases: ["other"] } },
+  );
 
   await client.script("DELETE FROM names");
   assertEquals(await valueOf(server.url.replace(/postgres$/, "other"), "TABLE names"), "Ada");

@@ -1,8 +1,8 @@
 /** Loki's configuration file, of which the port, the limits and the retention have an effect. */
 import { dirname } from "@std/path";
+import { flatten } from "../../../servers/common/yaml/flatten.ts";
 import { readText, Settings, toTree } from "../../../servers/common/yaml/settings.ts";
 import type { LogHttpLimits, LogStoreLimits } from "../../../servers/loki/mod.ts";
-import { flatten } from "../../image_settings/yaml_settings.ts";
 import { refusedPartOf } from "./_harmless.ts";
 
 /** The parts of a file that have an effect here. */
