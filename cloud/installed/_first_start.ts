@@ -22,6 +22,7 @@ import {
   superuserOf,
 } from "../services/postgres/definition.ts";
 import {
+  asUser,
   type InitTarget,
   migrate,
   runInitScriptsOn,
@@ -269,7 +270,7 @@ export async function runFirstStart(
       });
     await warnOfOverridden(server.postmaster, context);
   }
-  if (typeof migrations === "string") await migrate(server, database, migrations);
+  if (typeof migrations === "string") await migrate(asUser(server, settings), database, migrations);
   if (isFilled) await redirectStoredLinks(server.postmaster, context);
 
   const isDone = migrations !== true && !settings.prepare;

@@ -20,6 +20,18 @@ ifAllowed.test("`run` creates the login of an env file, and names the flag for a
   assertStringIncludes(stderr, "add --postgres-user app --postgres-trust");
 });
 
+ifAllowed.test("under `run`, Bitnami's user owns its migrations and is not a superuser", async () => {
+  await using project = projectWith({
+    "migrations/1_pay.sql": "CREATE TABLE pay ()",
+    "compose.yaml": `services:
+  db: { image: bitnami/postgresql, environment: [POSTGRESQL_USERNAME=app, POSTGRESQL_PASSWORD=pw] }`,
+  });
+  const sql = "SELECT rolname, rolsuper FROM pg_roles, pg_tables " +
+    "WHERE rolname = tableowner AND tablename = 'pay'";
+  const words = "run --compose --migrations migrations -- psql -XAtc".split(" ");
+  assertEquals(await project.ok([...words, sql]), "app|f\n");
+});
+
 ifAllowed.test("Bitnami's user is not a superuser, and one Sentinel is not a quorum of 2", async () => {
   await using project = projectWith({
     "init.sql": `CREATE TABLE pay AS SELECT 1 AS n;

@@ -7,7 +7,7 @@ import { InitContainer, needsShell } from "./_init_container.ts";
 import { throughMounts } from "./_mounts.ts";
 import type { InitTarget } from "./_init_target.ts";
 import { runPsql, type ScriptOutput } from "./_psql.ts";
-import { runScript, ScriptError } from "./_script.ts";
+import { asUser, runScript, ScriptError } from "./_script.ts";
 import { loginOf, type OwnerSettings, type PostgresSettings } from "./definition.ts";
 
 const SCRIPT = /\.(?:sh|sql(?:\.(?:gz|xz|zst))?)$/;
@@ -92,6 +92,6 @@ export async function runInitScriptsOn(
   // The image restarts its server here, which applies ALTER SYSTEM.
   await target.reload();
   for (const { path, text } of readScripts(settings.init ?? [], ".sql")) {
-    await runScript(target, database, path, text);
+    await runScript(asUser(target, settings), database, path, text);
   }
 }

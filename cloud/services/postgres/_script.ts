@@ -1,6 +1,7 @@
 /** Runs a file of SQL as the queries that PostgreSQL can take. Most files are one query. */
 import { messageOf } from "../../../_internal/message_of.ts";
-import { statementsIn } from "../../../orm/internal.ts";
+import { quote, statementsIn } from "../../../orm/internal.ts";
+import { loginOf, type OwnerSettings, type PostgresSettings } from "./definition.ts";
 
 /** A connection for one script. It rejects with our engine's `SqlError`, or a {@linkcode StatementError}. */
 export interface ScriptSession extends AsyncDisposable {
@@ -10,6 +11,28 @@ export interface ScriptSession extends AsyncDisposable {
 /** A server that runs scripts: our engine, or an installed program. */
 export interface ScriptTarget {
   session(options: { database: string }): ScriptSession;
+}
+
+/** Returns a target whose sessions are those of `user`, so that it owns what they create. */
+export function asUser(
+  target: ScriptTarget,
+  settings: PostgresSettings & OwnerSettings,
+): ScriptTarget {
+  if (settings.superuser === undefined) return target;
+  return {
+    session(options) {
+      const session = target.session(options);
+      let ready: Promise<unknown> | undefined;
+      return {
+        async query(...args) {
+          ready ??= session.query(`SET SESSION AUTHORIZATION ${quote(loginOf(settings).user)}`);
+          await ready;
+          return await session.query(...args);
+        },
+        [Symbol.asyncDispose]: () => session[Symbol.asyncDispose](),
+      };
+    },
+  };
 }
 
 /** An error that a server has sent. It has the name and the members of our engine's, which it does not load. */

@@ -25,7 +25,7 @@ import {
 import { finish } from "./_idle_work.ts";
 import { confineTestLinks } from "./_links.ts";
 import { migrate } from "./_migrations.ts";
-import { ScriptError } from "./_script.ts";
+import { asUser, ScriptError } from "./_script.ts";
 import { type PostgresContext, PostgresServer } from "./_server.ts";
 import { createDatabases, engineOptionsOf } from "./_setup.ts";
 
@@ -90,7 +90,9 @@ async function openInMemory(context: PostgresContext): Promise<Engine> {
   }
   const { migrations, prepare } = settings;
   if (typeof migrations === "string") {
-    await migrate(engine, loginOf(settings).database, migrations).catch(noteRefusedScript);
+    await migrate(asUser(engine, settings), loginOf(settings).database, migrations).catch(
+      noteRefusedScript,
+    );
   }
   if (isNamed(settings) || (migrations !== true && !prepare)) engine.separateDatabases();
   return engine;

@@ -12,6 +12,6 @@ export {
 } from "./_messages.ts";
 export { migrate } from "./_migrations.ts";
 export { runInitScriptsOn } from "./_run_init_scripts.ts";
-export { ScriptError, type ScriptSession, StatementError } from "./_script.ts";
+export { asUser, ScriptError, type ScriptSession, StatementError } from "./_script.ts";
 export { agreeOnTls, SSL_REQUEST } from "./_ssl_request.ts";
 export { HARMLESS_INITDB_FLAG } from "./_image_settings.ts";
