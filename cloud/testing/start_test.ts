@@ -55,7 +55,7 @@ ifAllowed.test("a PostgreSQL for tests creates the declared names, and refuses a
     "postgres",
     { settings: { declared: { roles: ["app"], databases: ["main", "app", "new"] } } },
   );
-  const add = (database: string, { url } = db) =>
+  const add = (database: string, { url }: { url: string } = db) =>
     runAs(url, "app", database, "UPDATE t SET n = n + 1 RETURNING n");
   const addToEach = async () => [await add("postgres"), await add("main"), await add("app")];
   assertEquals(await addToEach(), [2, 2, 2]);
