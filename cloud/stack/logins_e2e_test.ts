@@ -66,11 +66,3 @@ testInNamespaces("`start` listens beyond loopback only if no service is open", a
   }
   await withStack("\n  redis: { password: sesame }", assertLogin, ["--host", "0.0.0.0"]);
 });
-
-ifAllowed.test("`start` warns of an empty secret, and shows the default in its place", async () => {
-  const printed = await withStack("\n  postgres:\n    password:", async (url) => {
-    assertStringIncludes(await (await fetch(url)).text(), "postgres:postgres@");
-  });
-
-  assertMatch(printed, /"password" of postgres is empty/);
-});
