@@ -5,6 +5,14 @@ import { activeTracer } from "../../_internal/trace/active_trace.ts";
 /** Whether the caller responds to a statement's error by reading again in another way. */
 export type IsRetried = (error: unknown) => boolean;
 
+/** The key of an {@linkcode IsRetried}. As a symbol, it stays out of a query that is serialized. */
+export const IS_RETRIED = Symbol("isRetried");
+
+/** A combined statement, or its options. An error that is retried stays out of logs and spans. */
+export interface MayBeRetried {
+  readonly [IS_RETRIED]?: IsRetried;
+}
+
 /** Returns a statement's first keyword. Unlike its text, that has few values, as a span's name should. */
 export function operationOf(text: string): string {
   return /^[\s(]*([a-z]{1,20})\b/i.exec(text)?.[1]?.toUpperCase() ?? "SQL";

@@ -10,22 +10,13 @@
 import type { Driver, DriverConnection } from "../driver.ts";
 import type { CompiledQuery } from "../sql.ts";
 import type { Executor } from "./executor.ts";
-import type { IsRetried } from "../base/spans.ts";
+import type { MayBeRetried } from "../base/spans.ts";
 
 /** The relations that share the statement of their parents. */
 export type Combining = "none" | "joins" | "all";
 
-/** The key of an {@linkcode IsRetried}. As a symbol, it stays out of a query that is serialized. */
-export const IS_RETRIED = Symbol("isRetried");
-
 /** A query that may be one of relations with their parents. */
-export interface PlannedQuery extends CompiledQuery {
-  /**
-   * Present in a combined statement, which fails with SQLSTATE 55P03 where it would wait for a lock.
-   * An error that is retried is not the program's, so logs and spans leave it out.
-   */
-  readonly [IS_RETRIED]?: IsRetried;
-}
+export interface PlannedQuery extends CompiledQuery, MayBeRetried {}
 
 /** A session whose `BEGIN` can share a round trip with the transaction's first statement. */
 export interface EarlyBeginning extends DriverConnection {

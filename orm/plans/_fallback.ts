@@ -14,7 +14,6 @@ const NOT_OF_THE_STATEMENT: readonly DatabaseErrorCode[] = [
   "unknown_outcome",
 ];
 
-const LOCK_NOT_AVAILABLE = "55P03";
 /** Outside of a transaction, `transaction_timeout` applies to each statement. */
 const TRANSACTION_TIMEOUT = "25P04";
 /** A cancellation and `statement_timeout` share this SQLSTATE. Only their messages differ. */
@@ -30,12 +29,11 @@ const STATEMENT_TIMEOUT_MS = {
 /**
  * The reason to read again with separate statements:
  *
- * - `lock`: they wait only for the tables that they need, and for one at a time.
  * - `timeout`: each of them gets the whole of a limit that applies per statement.
  * - `canceled`: the same, if that is what the server has said in another language.
  * - `misfit`: they tell which select fails, and whether it has to run at all.
  */
-export type Reason = "lock" | "timeout" | "canceled" | "misfit";
+export type Reason = "timeout" | "canceled" | "misfit";
 
 /** The rules for one call, which starts now. */
 export class Fallback {
@@ -53,7 +51,6 @@ export class Fallback {
     if (this.#signal?.aborted || systemClock.monotonic() >= this.#endMs) return undefined;
 
     const { code, sqlState, message } = error;
-    if (sqlState === LOCK_NOT_AVAILABLE) return "lock";
     if (sqlState === TRANSACTION_TIMEOUT || timedOutInClient(error)) return "timeout";
     if (sqlState === QUERY_CANCELED && code !== "aborted") {
       if (message.includes(CANCELED_BY_USER)) return undefined;

@@ -1,7 +1,8 @@
 /** Runs a plan with the values of one call. */
 import { systemClock } from "../../_internal/time.ts";
+import { IS_RETRIED } from "../base/spans.ts";
 import type { Executor } from "../execution/executor.ts";
-import { IS_RETRIED, type PlannedQuery } from "../execution/shortcuts.ts";
+import type { PlannedQuery } from "../execution/shortcuts.ts";
 import { inArray } from "../expressions.ts";
 import { bindAll } from "../sql.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
@@ -95,7 +96,7 @@ export class PlanRun {
       }
 
       if (reason === "misfit") this.isMisfit = true;
-      else if (reason !== "lock") this.hasTimedOut = true;
+      else this.hasTimedOut = true;
       return undefined;
     }
   }

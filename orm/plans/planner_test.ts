@@ -571,20 +571,6 @@ postgresTest("A call's deadline, its signal and an operator end a combined read"
   }
 });
 
-postgresTest("A combined statement that meets a lock is not reported as an error", async () => {
-  const url = await cluster.createDatabase();
-  const reports = new Reports();
-  await using owner = orm.open(url);
-  await using db = orm.open(url, { log: reports.log });
-  await addBooks(owner);
-
-  await owner.transaction(async (tx) => {
-    await tx.run(orm.sql`LOCK TABLE authors`);
-    const read = () => readTea(newSchema(), db, { where: eq(books.id, 0) });
-    assertEquals(await reports.of(read), [[], 2, []]);
-  });
-});
-
 Deno.test("Only the separate statement reports the error of a read", async () => {
   for (const url of ["sqlite::memory:", "engine::memory:"]) {
     const reports = new Reports();
@@ -597,9 +583,9 @@ Deno.test("Only the separate statement reports the error of a read", async () =>
   }
 });
 
-serverTest("Only separate statements wait for a lock, and the plan is kept", async () => {
+serverTest("`lock_timeout` ends a combined read, and the plan is kept", async () => {
   const joins = await joinsUntilTimeout(ONE_WITH_AUTHOR, "55P03", { lock_timeout: "50" });
-  assertEquals(joins, [[true, false], [true, false]]);
+  assertEquals(joins, [[true], [true]]);
 });
 
 /** The number of statements for a joined relation and one to many rows. */

@@ -64,11 +64,7 @@ function driverOf(url: string, options: PoolOptions<BasicConnection>): Driver {
     check: (text) => pool.check(text),
     query(text, values, how) {
       pool.check(text);
-      return pool.shareQuery(
-        text,
-        (connection) => connection.query(text, values, how),
-        how?.signal,
-      );
+      return pool.query(text, values, how);
     },
     acquire: (signal) => pool.acquire(signal),
     openExtra: () => pool.openExtra(),

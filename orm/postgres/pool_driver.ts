@@ -1,3 +1,4 @@
+import { activeSpan } from "../../_internal/trace/active_trace.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type {
   Actor,
@@ -8,19 +9,14 @@ import type {
   StreamQueryOptions,
 } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import {
-  allowCombining,
-  allowEarlyBegin,
-  IS_RETRIED,
-  type PlannedQuery,
-} from "../execution/shortcuts.ts";
-import type { IsRetried } from "../base/spans.ts";
+import { allowCombining, allowEarlyBegin, type PlannedQuery } from "../execution/shortcuts.ts";
+import { IS_RETRIED, type IsRetried, type MayBeRetried } from "../base/spans.ts";
 import type { CompiledQuery } from "../sql.ts";
 import { actingDriver } from "./_acting_driver.ts";
 import { effectsOf } from "../wire/effects.ts";
 import { ConnectionLostError } from "../wire/errors.ts";
 import type { QueryResult } from "../wire/operations.ts";
-import { IDENTITY, type WithIdentity, withoutWaiting } from "../wire/preamble.ts";
+import { IDENTITY, type WithIdentity } from "../wire/preamble.ts";
 import {
   type BasicConnection,
   type CursorOptions,
@@ -70,10 +66,13 @@ interface Pool extends Pick<BasicConnection, "query" | "close" | "keepsStatement
 function queryOptions(
   given: DriverQueryOptions & WithIdentity,
   isRetried?: IsRetried,
-): QueryOptions & WithIdentity {
-  const { wide, signal, [IDENTITY]: acting } = given;
-  const identity = isRetried ? { ...withoutWaiting(acting), isRetried } : acting;
+): QueryOptions & WithIdentity & MayBeRetried {
+  const { wide, signal, [IDENTITY]: identity } = given;
   const options = wide ? WIDE_ROWS : NARROW_ROWS;
+  // Only a span needs to know, and the usual options are not checked again.
+  if (isRetried !== undefined && activeSpan() !== undefined) {
+    return { ...options, signal, [IDENTITY]: identity, [IS_RETRIED]: isRetried };
+  }
   if (identity !== undefined) return { ...options, signal, [IDENTITY]: identity };
   return signal === undefined ? options : { ...options, signal };
 }

@@ -2,55 +2,32 @@
 /** The tables that the read of a relation touches, and the rows that it receives. */
 import { assertEquals } from "@std/assert";
 import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
-import { collectWarnings } from "../../_internal/testing/warnings.ts";
+import { until } from "../../_internal/testing/until.ts";
 import * as orm from "../mod.ts";
 import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
 
-/** Reads relations that have no parent, or only a NULL key, while their table is locked. */
-async function readBesideLock(url, sessionOf) {
-  const users = orm.table("users", { id: orm.integer().primaryKey(), pinned: orm.integer() });
+postgresTest("a read waits for a lock on a relation's table, in its one statement", async () => {
+  const users = orm.table("users", { id: orm.integer().primaryKey() });
   const notes = orm.table("notes", { id: orm.integer().primaryKey(), author: orm.integer() });
   const schema = new orm.Schema({ users, notes }, {
-    users: {
-      notes: orm.many("notes", { from: "id", to: "author" }),
-      note: orm.one("notes", { from: "pinned", to: "id" }),
-    },
+    users: { notes: orm.many("notes", { from: "id", to: "author" }) },
   });
-  await using db = orm.open(url, { maxConnections: 3 });
-  await db.createTables(users, notes);
-  await db.insert(users).values({ id: 1 }).run();
+  const url = await cluster.createDatabase();
+  await using owner = orm.open(url);
+  await owner.createTables(users, notes);
+  await owner.insert(users).values({ id: 1 }).run();
 
-  // The limit only ends a read that waits for the lock.
-  const read = (options) => schema.find(sessionOf(db), "users", { ...options, timeoutMs: 20_000 });
-  const readBoth = async () => [
-    await read({ where: orm.eq(users.id, 2), with: { notes: true } }),
-    await read({ with: { note: true } }),
-  ];
-  await readBoth();
-
-  const holder = await db.reserve();
-  try {
-    await holder.script("BEGIN; LOCK TABLE notes");
-    return await readBoth();
-  } finally {
-    holder.release();
-  }
-}
-
-const BESIDE_LOCK = [[], [{ id: 1, pinned: null, note: null }]];
-
-postgresTest("a relation without parents does not wait for a lock on its table", async () => {
-  assertEquals(await readBesideLock(await cluster.createDatabase(), (db) => db), BESIDE_LOCK);
-});
-
-Deno.test("a relation without parents does not wait for a lock in the SQL engine", async () => {
-  assertEquals(await readBesideLock("engine::memory:", (db) => db), BESIDE_LOCK);
-});
-
-postgresTest("a relation without parents does not wait for a lock under `actAs()`", async () => {
-  using _warnings = collectWarnings();
-  const acting = (db) => db.actAs({ settings: { lock_timeout: "0" } });
-  assertEquals(await readBesideLock(await cluster.createDatabase(), acting), BESIDE_LOCK);
+  let statements = 0;
+  await using db = orm.open(url, { log: () => statements++ });
+  const [read] = await owner.transaction(async (tx) => {
+    await tx.run(orm.sql`LOCK TABLE notes`);
+    await tx.insert(notes).values({ id: 5, author: 1 }).run();
+    const waiting = orm.sql`SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'notes'::regclass`;
+    const read = schema.find(db, "users", { with: { notes: true }, limit: 1 });
+    await until(async () => (await tx.query(waiting)).length > 0);
+    return [read];
+  });
+  assertEquals([await read, statements], [[{ id: 1, notes: [{ id: 5, author: 1 }] }], 1]);
 });
 
 postgresTest(

@@ -5,9 +5,9 @@ import { currentSchemaVersion } from "./schema_version.ts";
 import type { PostgresError } from "./errors.ts";
 
 /** Another process may replace a function, so a verdict expires. */
-const MAX_AGE_MS = 10_000;
+export const MAX_VERDICT_AGE_MS = 10_000;
 /** From this age on a call renews its verdict, so that steady traffic never has to wait for one. */
-const RENEW_AFTER_MS = MAX_AGE_MS / 2;
+export const RENEW_VERDICT_AFTER_MS = MAX_VERDICT_AGE_MS / 2;
 const MAX_NAMES = 2_000;
 
 /** The compiled functions that change a session, or that run a query which they are given. */
@@ -17,9 +17,10 @@ const HARMFUL = "^(set_config|pg_(try_)?advisory_lock|ts_(stat|rewrite)$|crossta
 /** The transaction had failed, or the lookup was cancelled. Neither says that it cannot work. */
 const PASSING_FAILURES = ["25P02", "57014"];
 
-const IS_OWN = `oid >= ${FIRST_USER_OID}`;
+/** The condition that an object is not one of the server's own. */
+export const IS_OWN = `oid >= ${FIRST_USER_OID}`;
 /** The OIDs in `pg_language` of the languages `internal`, `c` and `sql` are fixed. */
-const LANGUAGE_C = 13;
+export const LANGUAGE_C = 13;
 const LANGUAGE_SQL = 14;
 
 /**
@@ -61,13 +62,18 @@ const DEFINITION = `CASE id WHEN 0 THEN ARRAY(${UNNAMED})::text ELSE coalesce(` 
 /** Returns the SQL for a text in lower case, with only ASCII folded, as PostgreSQL folds names. */
 const folded = (text: string) => `lower(${text} COLLATE "C")`;
 
+/** Returns the SQL for the first {@linkcode WORD} of a name. */
+export function firstWordOf(name: string): string {
+  return `substring(${folded(name)}, ${WORD})`;
+}
+
 /**
  * Returns the query for those of the names that lead to something harmful. It follows definitions,
  * since PostgreSQL lets a stable or an immutable function call a volatile one. Each word of a
  * definition leads to all objects whose names start with that word, in every schema.
  */
 function findHarmful(names: readonly string[]): string {
-  const firstWord = `substring(${folded("name")}, ${WORD})`;
+  const firstWord = firstWordOf("name");
   // Grouping keeps the planner's estimates low, so that a large catalog does not start its JIT.
   return "WITH RECURSIVE objects AS (" +
     `SELECT ${firstWord} AS word, array_agg(id) ids, bool_or(bad) bad ` +
@@ -97,7 +103,7 @@ export class FunctionVerdicts {
   #find(name: string): Verdict | undefined {
     const verdict = this.#verdicts.get(name);
     if (verdict?.schemaVersion !== currentSchemaVersion()) return undefined;
-    return ageOf(verdict) < MAX_AGE_MS ? verdict : undefined;
+    return ageOf(verdict) < MAX_VERDICT_AGE_MS ? verdict : undefined;
   }
 
   /** Whether all of the functions leave a session alone; `undefined` if a lookup has to tell. */
@@ -118,7 +124,7 @@ export class FunctionVerdicts {
     for (const name of called) {
       const verdict = this.#find(name);
       if (verdict !== undefined) {
-        if (verdict.isRenewing || ageOf(verdict) < RENEW_AFTER_MS) continue;
+        if (verdict.isRenewing || ageOf(verdict) < RENEW_VERDICT_AFTER_MS) continue;
         verdict.isRenewing = true;
       }
       names.push(name);
@@ -137,7 +143,7 @@ export class FunctionVerdicts {
       findHarmful(names),
       { asArray: true, integers: "string", format: "raw" },
       new Settle(
-        ([result]) => record(result!.rows.flat().map(decode)),
+        ([result]) => record(result!.rows.flat().map(decodeName)),
         (error) => {
           const { sqlState } = error as Partial<PostgresError>;
           if (sqlState !== undefined && !PASSING_FAILURES.includes(sqlState)) record(names);
@@ -148,6 +154,6 @@ export class FunctionVerdicts {
 }
 
 /** Names are read as bytes, since a program's own codec for text could change them. */
-function decode(bytes: unknown): string {
+export function decodeName(bytes: unknown): string {
   return new TextDecoder().decode(bytes as Uint8Array);
 }

@@ -7,7 +7,12 @@ import type { Attributes } from "../../_internal/trace/span.ts";
 import { activeSpan, outsideTrace } from "../../_internal/trace/active_trace.ts";
 import { abortedError, startDeadline, streamWithDeadline } from "../base/deadline.ts";
 import { BAD_QUERY, DEADLINE_RULES } from "../base/options.ts";
-import { inStatementSpan, withStatementSpan } from "../base/spans.ts";
+import {
+  inStatementSpan,
+  IS_RETRIED,
+  type MayBeRetried,
+  withStatementSpan,
+} from "../base/spans.ts";
 import { DatabaseError } from "../errors.ts";
 import { bindListener, callListener } from "./call_listener.ts";
 import { allocate, type Bytes, malformed, MessageReader } from "./bytes.ts";
@@ -29,7 +34,7 @@ import {
 } from "./operations.ts";
 import type { LocalSettings } from "./local_settings.ts";
 import { isProxied, restoreScript } from "./_pooler.ts";
-import { IDENTITY, preambleOf, type WithIdentity } from "./preamble.ts";
+import { preambleOf } from "./preamble.ts";
 import { noteSchemaChange } from "./schema_version.ts";
 import { StatementCache } from "./_statement_cache.ts";
 import { type Session, setParameter } from "./_startup.ts";
@@ -449,7 +454,7 @@ export class BasicConnection implements AsyncDisposable {
    */
   traced<T>(text: string, result: Promise<T>, options?: QueryOptions): Promise<T> {
     if (activeSpan() === undefined) return result;
-    const isRetried = (options as WithIdentity | undefined)?.[IDENTITY]?.isRetried;
+    const isRetried = (options as MayBeRetried | undefined)?.[IS_RETRIED];
     return inStatementSpan(this.#spanAttributes(), text, () => result, isRetried);
   }
 
@@ -537,6 +542,34 @@ export class BasicConnection implements AsyncDisposable {
   /** @internal */
   sendHeld(): void {
     this.#pump();
+  }
+
+  /**
+   * The operation that was queued last, unless it has been sent.
+   *
+   * @internal
+   */
+  get lastQueued(): Operation | undefined {
+    return this.#queue.peekBack();
+  }
+
+  /**
+   * The operation that the server is working on.
+   *
+   * @internal
+   */
+  get running(): Operation | undefined {
+    return this.#underWay.peekFront();
+  }
+
+  /**
+   * Cancels the running operation. The request may hit one that was sent behind it instead.
+   *
+   * @internal
+   */
+  cancelRunning(): void {
+    const { running } = this;
+    if (running !== undefined) this.#cancelHead(running);
   }
 
   /** @internal */
@@ -629,7 +662,7 @@ export class BasicConnection implements AsyncDisposable {
    * @internal
    */
   asLast<T>(result: T): T {
-    const operation = this.#queue.peekBack();
+    const operation = this.lastQueued;
     if (operation === undefined) return result;
     operation.isIndependent = true;
     if (this.reset === "never") return result;

@@ -8,9 +8,11 @@ import { DatabaseError } from "../errors.ts";
 import { bindCallbacks, callListener, CONNECTION_CALLBACKS } from "./call_listener.ts";
 import { type Effects, effectsOf } from "./effects.ts";
 import { FunctionVerdicts } from "./_function_verdicts.ts";
+import { findHiddenEffects } from "./_hidden_effects.ts";
 import { hasChangedRole } from "./hosts.ts";
 import { refuseLeftovers } from "./lone_statements.ts";
-import { QUICK_MS, QuickReads, type ReadHistory } from "./_quick_reads.ts";
+import { QuickReads, type ReadHistory } from "./_quick_reads.ts";
+import { DISPLACED, type ReadGroup, ReadGroups } from "./_read_groups.ts";
 import type { PostgresConnection } from "./connection.ts";
 import {
   checkConnectionOptions,
@@ -19,7 +21,8 @@ import {
   mergeOptions,
   optionsOfUrl,
 } from "./options.ts";
-import type { BasicConnection } from "./basic_connection.ts";
+import type { BasicConnection, QueryOptions } from "./basic_connection.ts";
+import type { QueryResult } from "./operations.ts";
 
 /**
  * Options of a pool, beyond those of its connections.
@@ -46,19 +49,13 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
    */
   healthCheckAfterMs?: number;
   /**
-   * How many queries of callers that wait may be sent together on one connection, if there are more
-   * callers than connections; 16 by default, 1 for none. A query is sent only behind plain reads
-   * that have been quick, unless `max` is 1.
+   * How many quick reads of different callers may go out in one write on one connection; 1 for
+   * none. That saves CPU time in the program and in the server. A read that is held up by another
+   * is sent again on a connection of its own. If `max` is 1, waiting writes are sent together too.
+   *
+   * @default {16}
    */
   pipelining?: number;
-  /**
-   * Whether plain reads that have been quick share a connection even while others are idle. Those
-   * of one turn of the event loop then go out in one write, up to `pipelining` of them. That saves
-   * CPU time, but a read that is unexpectedly slow holds up the rest of its group.
-   *
-   * @default {false}
-   */
-  autoPipelining?: boolean;
   /**
    * When a connection is cleaned of settings, temporary tables, advisory locks and LISTENs: after a
    * command or a volatile function that may have left any (`auto`, the default), after each caller
@@ -87,7 +84,6 @@ const RULES: OptionRules<PoolOptions<never>> = {
   maxLifetimeMs: "nonNegative",
   healthCheckAfterMs: "nonNegative",
   pipelining: "nonNegative",
-  autoPipelining: "boolean",
   reset: oneOf("auto", "always", "never"),
   onConnect: "function",
   onClose: "function",
@@ -152,21 +148,26 @@ class Slot<Connection> {
 
 /** Somebody who waits for a connection. */
 interface Waiter<Connection> {
-  /** The effects of its statement, unless it needs the connection to itself whatever they are. */
+  /** The effects of its statement, if that may be sent behind any other on the only connection. */
   readonly effects: Readonly<Effects> | undefined;
-  /** The earlier runs of its statement, if that is a plain read. */
+  /** The earlier runs of its statement, if that may join a group of reads. */
   readonly history: ReadHistory | undefined;
-  readonly deadline: number;
-  /** Gets the connection. */
-  readonly take: (slot: Slot<Connection>) => void;
+  /** Whether its statement was in a group that has been broken up. */
+  readonly isDisplaced: boolean;
+  deadline: number;
+  /** Gets the connection, or a place in a group if it has a `history`. */
+  readonly take: (place: Place<Connection>) => void;
   readonly fail: (error: unknown) => void;
 }
 
-/** The quick reads of this turn of the event loop, which have not been sent yet. */
-interface Group<Connection> {
-  readonly slot: Slot<Connection>;
-  size: number;
-  expectedMs: number;
+type Place<Connection> = Slot<Connection> | ReadGroup;
+
+/** What a caller says about its wait for a connection. */
+interface Wish {
+  readonly effects?: Readonly<Effects> | undefined;
+  readonly history?: ReadHistory | undefined;
+  readonly signal?: AbortSignal | undefined;
+  readonly isDisplaced?: boolean;
 }
 
 /** Opens, shares, cleans and closes connections. Callers are served first come, first served. */
@@ -183,11 +184,13 @@ export class ConnectionPool<Connection extends BasicConnection> {
   readonly #idle: Slot<Connection>[] = [];
   readonly #waiting = new Deque<Waiter<Connection>>();
   readonly #functions = new FunctionVerdicts();
-  /** Whether the options let callers without a signal share a connection. */
-  readonly #mayShare: boolean;
-  /** Missing where the options turn pipelining off. */
+  /** Whether callers without a signal are sent behind each other, since they must wait anyway. */
+  readonly #sharesAll: boolean;
+  /** Missing where the options allow no groups. */
   readonly #quickReads: QuickReads | undefined;
-  #group: Group<Connection> | undefined;
+  readonly #groups: ReadGroups;
+  /** How many single statements are in progress outside of groups. */
+  #running = 0;
   #opening = 0;
   /** Ends the waiting of the first. */
   #timer: Timer | undefined;
@@ -206,9 +209,15 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.#connect = connect;
     this.connectionOptions = pickOptions(options, CONNECTION_RULES);
     this.#max = options.max ?? 10;
-    this.#mayShare = !options.queryTimeoutMs && options.reset !== "always";
-    if (this.#mayShare && (options.pipelining ?? PIPELINING) > 1) {
-      this.#quickReads = new QuickReads();
+
+    const { pipelining = PIPELINING } = options;
+    const mayShare = pipelining > 1 && !options.queryTimeoutMs && options.reset !== "always";
+    this.#sharesAll = mayShare && this.#max === 1;
+    this.#groups = new ReadGroups(pipelining);
+    if (mayShare && this.#max > 1) {
+      this.#quickReads = new QuickReads((words) =>
+        outsideTrace(() => this.share("", (connection) => findHiddenEffects(connection, words)))
+      );
     }
   }
 
@@ -229,7 +238,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   /** Waits for a connection of one's own. */
   async acquire(signal?: AbortSignal): Promise<Lease<Connection>> {
-    const slot = await this.#wait(undefined, signal);
+    const slot = await this.#waitForSlot({ signal });
     return { connection: slot.connection, release: () => outsideTrace(() => this.#clean(slot)) };
   }
 
@@ -260,6 +269,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     }
     this.#ended = true;
     this.#timer?.cancel();
+    this.#groups.close();
     for (let waiter; (waiter = this.#waiting.popFront()) !== undefined;) waiter.fail(closedError());
     const slots = [...this.#slots];
     await Promise.all(slots.map((slot) => {
@@ -270,65 +280,43 @@ export class ConnectionPool<Connection extends BasicConnection> {
   }
 
   /** Like {@linkcode share}, for a single statement, which may join a group of quick reads. */
-  shareQuery<T>(
+  query<Row>(
     text: string,
-    run: (connection: Connection) => Promise<T>,
-    signal?: AbortSignal,
-  ): Promise<T> {
-    const { autoPipelining } = this.#options;
-    const idle = autoPipelining || this.#waiting.length > 0 ? undefined : this.#takeIdle();
-    if (idle !== undefined) return this.#runOn(idle, run);
+    parameters: readonly unknown[] | undefined,
+    options: QueryOptions | undefined,
+  ): Promise<QueryResult<Row>> {
+    const signal = options?.signal;
+    const run = (connection: Connection) => connection.query<Row>(text, parameters, options);
 
-    const history = signal === undefined ? this.#quickReads?.historyOf(text) : undefined;
+    // A caller who is alone has nobody to share a write with.
+    const isAlone = this.#running === 0 && this.#groups.size === 0 && this.#idle.length > 0;
+    const history = isAlone ? null : this.#quickReads?.historyOf(text);
     if (!history) return this.share(text, run, signal);
+    if (!this.#quickReads!.mayGroup(history)) return this.share(text, history.timed(run), signal);
 
-    const timed = (connection: Connection) => {
-      const startMs = systemClock.now();
-      const record = () => history.record(systemClock.now() - startMs);
-      const result = run(connection);
-      result.then(record, record);
-      return result;
+    const runAgain = () =>
+      this.#waitForSlot({ signal, isDisplaced: true }).then((slot) => this.#runOn(slot, run));
+    const runAt = (place: Place<Connection>): Promise<QueryResult<Row>> => {
+      if (place instanceof Slot) return this.#runOn(place, run);
+      return place.query<Row>(history, parameters, options)
+        .then((result) => result === DISPLACED ? runAgain() : result);
     };
-    const { expectedMs } = history;
-    const mayJoin = autoPipelining && expectedMs !== undefined;
-    const slot = mayJoin ? this.#joinGroup(expectedMs) : undefined;
-    if (slot !== undefined) return this.#runOn(slot, timed);
-    return this.share(text, timed, undefined, history);
+    const group = this.#closing === undefined ? this.#groups.join(history) : undefined;
+    if (group !== undefined) return runAt(group);
+
+    const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
+    if (slot !== undefined) return runAt(this.#startGroup(slot, history));
+    return this.#wait({ history, signal }).then(runAt);
   }
 
-  /** Takes a place in this turn's group, or starts a group if a connection is idle. */
-  #joinGroup(expectedMs: number): Slot<Connection> | undefined {
-    if (this.#closing !== undefined || this.#waiting.length > 0) return undefined;
-
-    const { pipelining = PIPELINING } = this.#options;
-    let group = this.#group;
-    const hasRoom = group !== undefined && group.size < pipelining &&
-      group.expectedMs + expectedMs <= QUICK_MS && !group.slot.connection.closed;
-    if (!hasRoom) group = this.#startGroup();
-    if (group === undefined) return undefined;
-
-    group.size++;
-    group.expectedMs += expectedMs;
-    group.slot.users++;
-    return group.slot;
-  }
-
-  /** Nothing joins a group that has been sent, so no read is put behind one that is late. */
-  #startGroup(): Group<Connection> | undefined {
+  /** Returns a read's place in a new group, or the slot itself if that cannot have one. */
+  #startGroup(slot: Slot<Connection>, history: ReadHistory): Place<Connection> {
+    const { connection } = slot;
     // A connection that makes its settings in each transaction sends one query at a time.
-    if (this.#idle.at(-1)?.connection.localSettings !== undefined) return undefined;
-    // The group itself counts as a user until its turn ends.
-    const slot = this.#takeIdle();
-    if (slot === undefined) return undefined;
+    if (connection.localSettings !== undefined || connection.closed) return slot;
 
-    const group = { slot, size: 0, expectedMs: 0 };
-    slot.connection.hold();
-    immediate(() => {
-      if (this.#group === group) this.#group = undefined;
-      slot.connection.sendHeld();
-      this.#leave(slot);
-    });
-    return this.#group = group;
+    this.#groups.start(connection, () => this.#leave(slot));
+    return this.#groups.join(history)!;
   }
 
   /** Runs something on a connection that others may use at the same time. */
@@ -336,15 +324,13 @@ export class ConnectionPool<Connection extends BasicConnection> {
     text: string,
     run: (connection: Connection) => Promise<T>,
     signal?: AbortSignal,
-    history?: ReadHistory,
   ): Promise<T> {
     const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
     if (slot !== undefined) return this.#runOn(slot, run);
 
     // Cancelling a statement may cost its connection.
-    const mayShare = signal === undefined && this.#mayShare;
-    return this.#wait(mayShare ? effectsOf(text) : undefined, signal, history)
-      .then((other) => this.#runOn(other, run));
+    const effects = signal === undefined && this.#sharesAll ? effectsOf(text) : undefined;
+    return this.#waitForSlot({ effects, signal }).then((other) => this.#runOn(other, run));
   }
 
   /** Decided when its turn comes, since a caller ahead of it may have had its functions looked up. */
@@ -356,7 +342,9 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   #runOn<T>(slot: Slot<Connection>, run: (connection: Connection) => Promise<T>): Promise<T> {
     const result = slot.connection.asLast(run(slot.connection));
+    this.#running++;
     const done = () => {
+      this.#running--;
       if (this.#options.reset === "always") outsideTrace(() => this.#clean(slot));
       else this.#leave(slot);
     };
@@ -378,19 +366,20 @@ export class ConnectionPool<Connection extends BasicConnection> {
     return slot;
   }
 
-  #wait(
-    effects: Waiter<Connection>["effects"],
-    signal: AbortSignal | undefined,
-    history?: ReadHistory,
-  ): Promise<Slot<Connection>> {
+  #waitForSlot(wish: Omit<Wish, "history">): Promise<Slot<Connection>> {
+    return this.#wait(wish) as Promise<Slot<Connection>>;
+  }
+
+  #wait({ effects, history, signal, isDisplaced = false }: Wish): Promise<Place<Connection>> {
     return new Promise((resolve, reject) => {
-      if (this.#closing !== undefined) return reject(closedError());
+      // A displaced read was let in before.
+      if (isDisplaced ? this.#ended : this.#closing !== undefined) return reject(closedError());
       const aborted = () => abortedError("The wait for a connection", signal?.reason);
       if (signal?.aborted) return reject(aborted());
       const { maxWaiting = 100_000, acquireTimeoutMs = 30_000 } = this.#options;
       const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
       if (slot !== undefined) return resolve(slot);
-      if (this.#waiting.length >= maxWaiting) {
+      if (this.#waiting.length >= maxWaiting && !isDisplaced) {
         return reject(new DatabaseError("busy", `${maxWaiting} callers wait for a connection`));
       }
       const abort = () => {
@@ -401,10 +390,11 @@ export class ConnectionPool<Connection extends BasicConnection> {
       const waiter: Waiter<Connection> = {
         effects,
         history,
+        isDisplaced,
         deadline: acquireTimeoutMs === 0 ? Infinity : systemClock.now() + acquireTimeoutMs,
-        take: (slot) => {
+        take: (place) => {
           signal?.removeEventListener("abort", abort);
-          resolve(slot);
+          resolve(place);
         },
         fail: (error) => {
           signal?.removeEventListener("abort", abort);
@@ -412,10 +402,22 @@ export class ConnectionPool<Connection extends BasicConnection> {
         },
       };
       signal?.addEventListener("abort", abort, { once: true });
-      this.#waiting.pushBack(waiter);
+      if (isDisplaced) this.#queueAhead(waiter);
+      else this.#waiting.pushBack(waiter);
       this.#armTimer();
       this.#serve();
     });
+  }
+
+  /** Queues a displaced read ahead of all callers who have not had a connection yet. */
+  #queueAhead(waiter: Waiter<Connection>): void {
+    const earlier: Waiter<Connection>[] = [];
+    while (this.#waiting.peekFront()?.isDisplaced) earlier.push(this.#waiting.popFront()!);
+
+    // The timer needs the deadlines in order.
+    waiter.deadline = this.#waiting.peekFront()?.deadline ?? waiter.deadline;
+    this.#waiting.pushFront(waiter);
+    while (earlier.length > 0) this.#waiting.pushFront(earlier.pop()!);
   }
 
   /** All wait equally long, so the first is the first whose time is over. */
@@ -458,24 +460,35 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.#leave(slot);
   }
 
-  /** Gives a connection to the first who waits, and if those share, to more of them. */
+  /** Gives a connection to the first who waits, and to those behind who may share it. */
   #give(slot: Slot<Connection>): void {
-    slot.users = 0;
-    const { pipelining = PIPELINING } = this.#options;
-    const connections = Math.max(1, this.#slots.size);
-    let share = Math.min(pipelining, Math.ceil(this.#waiting.length / connections));
-    for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
-      const shares = this.#shares(waiter);
-      if (slot.users > 0 && (!shares || share <= 0)) break;
-      this.#waiting.popFront();
-      slot.users++;
-      share--;
-      waiter.take(slot);
-      // Behind a statement that may wait, a caller would miss the next connection that is free.
-      const mayLead = this.#max === 1 || waiter.history?.expectedMs !== undefined;
-      if (!shares || !mayLead) break;
+    const first = this.#waiting.popFront()!;
+    slot.users = 1;
+    if (first.history?.expectedMs !== undefined) {
+      first.take(this.#startGroup(slot, first.history));
+      this.#fillGroup();
+    } else {
+      first.take(slot);
+      if (this.#shares(first)) this.#fillPipeline(slot);
     }
     this.#disarm();
+  }
+
+  #fillGroup(): void {
+    for (let waiter; (waiter = this.#waiting.peekFront())?.history !== undefined;) {
+      const group = this.#groups.join(waiter!.history!);
+      if (group === undefined) return;
+      this.#waiting.popFront()!.take(group);
+    }
+  }
+
+  #fillPipeline(slot: Slot<Connection>): void {
+    const { pipelining = PIPELINING } = this.#options;
+    for (let waiter; (waiter = this.#waiting.peekFront()) !== undefined;) {
+      if (slot.users >= pipelining || !this.#shares(waiter)) return;
+      slot.users++;
+      this.#waiting.popFront()!.take(slot);
+    }
   }
 
   #disarm(): void {

@@ -103,10 +103,8 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     parameters?: readonly unknown[],
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
-    return this.#refusal(text) ?? this.#timed(options, (how) => {
-      const run = (connection: PostgresConnection) => connection.query<Row>(text, parameters, how);
-      return this.#pool.shareQuery(text, run, how?.signal);
-    });
+    return this.#refusal(text) ??
+      this.#timed(options, (how) => this.#pool.query<Row>(text, parameters, how));
   }
 
   /** @internal */

@@ -3,7 +3,6 @@
  * messages, with no Sync in between. Both then share a round trip, a pooler's session and a
  * transaction, and the server itself takes the settings back when that transaction ends.
  */
-import type { IsRetried } from "../base/spans.ts";
 import * as ANSWER from "./_answer_types.ts";
 import {
   type Channel,
@@ -30,8 +29,6 @@ export interface Identity {
   readonly values: readonly string[];
   /** The role and the server's own settings, which may change what the text of a statement means. */
   readonly scope: string;
-  /** Present ahead of a combined statement, for its span. */
-  readonly isRetried?: IsRetried;
 }
 
 /** The key of an {@linkcode Identity} in the options of a query. */
@@ -61,12 +58,6 @@ export function identityOf({ role, settings }: RoleAndSettings): Identity {
   if (role !== undefined) values.push("role", role);
 
   return { text: textFor(values.length / 2), values, scope: JSON.stringify(scope) };
-}
-
-/** Adds the shortest `lock_timeout` to an identity. It counts only while a statement waits. */
-export function withoutWaiting(identity: Identity | undefined): Identity {
-  const values = [...identity?.values ?? [], "lock_timeout", "1"];
-  return { text: textFor(values.length / 2), values, scope: identity?.scope ?? "" };
 }
 
 /** Writes an identity ahead of one operation, and consumes the responses. */
