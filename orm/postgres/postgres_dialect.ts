@@ -273,9 +273,44 @@ function listText(items: readonly DriverValue[]): string {
 
 const MOMENT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d(?::\d\d)?(?::\d\d)?)?$/;
 
+/** A moment as the server prints it in the ORM's sessions. `Date.UTC()` shifts years below 100. */
+const UTC_MOMENT = /^[1-9]\d{3}-\d\d-\d\d (?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d+)?(?:\+00)?$/;
+const FRACTION_START = 20;
+
+/** Returns the number that some digits of a text spell. Missing digits count as zeros. */
+function digitsAt(text: string, start: number, count: number, end = text.length): number {
+  let number = 0;
+  for (let at = start; at < start + count; at++) {
+    number = number * 10 + (at < end ? text.charCodeAt(at) - 0x30 : 0);
+  }
+  return number;
+}
+
+/** Computes the usual form from its digits, which is several times faster than parsing a `Date`. */
+function readUtcTime(text: string): number | undefined {
+  if (!UTC_MOMENT.test(text)) return undefined;
+  const month = digitsAt(text, 5, 2);
+  const day = digitsAt(text, 8, 2);
+  if (month < 1 || month > 12 || day < 1 || day > 31) return undefined;
+
+  const end = text.endsWith("+00") ? text.length - 3 : text.length;
+  return Date.UTC(
+    digitsAt(text, 0, 4),
+    month - 1,
+    day,
+    digitsAt(text, 11, 2),
+    digitsAt(text, 14, 2),
+    digitsAt(text, 17, 2),
+    digitsAt(text, FRACTION_START, 3, end),
+  );
+}
+
 function readDate(value: unknown): Date {
   if (value instanceof Date) return value;
   const text = String(value);
+  const timeMs = readUtcTime(text);
+  if (timeMs !== undefined) return new Date(timeMs);
+
   const parts = MOMENT.exec(text);
   if (parts !== null) {
     // `2025-01-15 00:00:00.123+00`; a type without a zone is in UTC, as it was written.

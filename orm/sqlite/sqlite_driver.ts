@@ -56,6 +56,7 @@ interface Prepared {
   readonly columns: readonly string[];
   /** The schema's version for which the columns are right, where they depend on it. */
   readonly schemaVersion: number | undefined;
+  readonly mayWrite: boolean;
 }
 
 type Rows = DriverValue[][];
@@ -87,6 +88,12 @@ export class SqliteDriver implements Driver {
   readonly #wideStatements = new Map<string, Prepared>();
   /** Whether SQLite has ended the transaction of the session that is handed out. */
   #rolledBack = false;
+  /** Whether the schema may have changed in the transaction that is open. */
+  #isSchemaPending = false;
+  /** Whether other files may be attached, whose schemas have versions of their own. */
+  #mayHaveAttached = false;
+  /** Whether `query_only` is due. It expires all statements, so it waits for one that may write. */
+  #owesReadOnly = false;
   #versionStatement: StatementSync | undefined;
   #refreshStatement: StatementSync | undefined;
   #closed = false;
@@ -246,7 +253,7 @@ export class SqliteDriver implements Driver {
       // Only the start waits for a transaction: one that begins later detaches the cursor.
       if (shared) await this.#lane.acquire(signal);
       try {
-        if (mayWrite(query.text)) this.#detachCursors();
+        if (mayWrite(query.text)) this.#beforeWrite();
         batch = read();
         this.#cursors.add(cursor);
       } finally {
@@ -257,6 +264,13 @@ export class SqliteDriver implements Driver {
       this.#cursors.delete(cursor);
       cursor.close();
     }
+  }
+
+  #beforeWrite(): void {
+    this.#detachCursors();
+    if (!this.#owesReadOnly) return;
+    this.#database.exec(REFUSE_WRITES);
+    this.#owesReadOnly = false;
   }
 
   /** Keeps what is written next out of the streams that are being read. */
@@ -302,14 +316,44 @@ export class SqliteDriver implements Driver {
   }
 
   #script(text: string): void {
-    this.#detachCursors();
-    this.#forget();
     try {
-      this.#refresh();
-      this.#database.exec(wholeText(text));
+      if (!this.#steer(text)) this.#runScript(text);
     } catch (error) {
       throw translate(error, text);
     }
+  }
+
+  /** Runs a script that only steers a transaction, and so keeps the statements; `false` if it is not. */
+  #steer(text: string): boolean {
+    this.#detachCursors();
+    if (text === BEGIN_READ_ONLY) {
+      this.#owesReadOnly = true;
+      this.#database.exec("BEGIN");
+    } else if (text === sqliteDialect.allowWrites && this.#owesReadOnly) {
+      this.#owesReadOnly = false;
+    } else if (STEERS.test(text)) this.#database.exec(text);
+    else return false;
+    return true;
+  }
+
+  #runScript(text: string): void {
+    this.#beforeWrite();
+    this.#noteSchemaChange(text);
+    this.#refresh();
+    this.#database.exec(wholeText(text));
+  }
+
+  #noteSchemaChange(text: string): void {
+    this.#forget();
+    this.#isSchemaPending = true;
+    this.#mayHaveAttached ||= /\bATTACH\b/i.test(text);
+  }
+
+  /** Whether the schema's version tells when the columns of `SELECT *` have changed. */
+  #isVersionReliable(): boolean {
+    // After a rollback, the next change of the schema gets the same version again.
+    this.#isSchemaPending &&= this.#database.isTransaction;
+    return !this.#isSchemaPending && !this.#mayHaveAttached;
   }
 
   /**
@@ -344,7 +388,7 @@ export class SqliteDriver implements Driver {
       // After the write, Node.js 26 throws if the last inserted key does not fit into a number.
       if (columns.length === 0) statement.setReadBigInts(true);
       const schemaVersion = columns.length > 0 && isOpen ? this.#schemaVersion() : undefined;
-      return { statement, columns, schemaVersion };
+      return { statement, columns, schemaVersion, mayWrite: mayWrite(text) };
     } catch (error) {
       throw translate(error, text);
     }
@@ -353,8 +397,8 @@ export class SqliteDriver implements Driver {
   #run(query: CompiledQuery, options: DriverQueryOptions): DriverResult {
     const cache = options.wide ? this.#wideStatements : this.#statements;
     const { text } = query;
-    if (this.#cursors.size > 0 && mayWrite(text)) this.#detachCursors();
     let prepared = cache.get(text);
+    if (prepared?.mayWrite ?? mayWrite(text)) this.#beforeWrite();
     if (
       prepared?.schemaVersion !== undefined && prepared.schemaVersion !== this.#schemaVersion()
     ) {
@@ -368,8 +412,10 @@ export class SqliteDriver implements Driver {
           break;
         }
       }
-      if (CHANGES_SCHEMA.test(text)) this.#forget();
-      else cache.set(text, prepared);
+      if (CHANGES_SCHEMA.test(text)) this.#noteSchemaChange(text);
+      else if (prepared.schemaVersion === undefined || this.#isVersionReliable()) {
+        cache.set(text, prepared);
+      }
     }
     const bound = parametersOf(query);
     try {
@@ -386,6 +432,13 @@ export class SqliteDriver implements Driver {
   }
 }
 
+const REFUSE_WRITES = "PRAGMA query_only = ON";
+const BEGIN_READ_ONLY = `${REFUSE_WRITES}; BEGIN`;
+
+/** The scripts of transactions and savepoints. The empty one only detaches streams. */
+const STEERS =
+  /^(?:(?:BEGIN(?: IMMEDIATE)?|COMMIT|ROLLBACK|(?:RELEASE |ROLLBACK TO )?SAVEPOINT "?\w+"?)(?:; |$))*$/;
+
 /** Statements after which `SELECT *` may have other columns. */
 const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i;
 
@@ -397,6 +450,8 @@ const ENDS = /^\s*(?:PRAGMA query_only|ROLLBACK|COMMIT|END|BEGIN)\b/i;
 
 /** Whether a statement may change what a query reads; true in case of doubt. */
 function mayWrite(text: string): boolean {
+  // Full-text search and `pragma_optimize` write from within a select.
+  if (/optimize|pragma_query_only/i.test(text)) return true;
   if (/^\s*WITH\b/i.test(text)) return /\b(?:INSERT|UPDATE|DELETE|REPLACE)\b/i.test(text);
   return !/^\s*(?:SELECT|VALUES|EXPLAIN|PRAGMA (?:data|schema)_version$)/i.test(text);
 }

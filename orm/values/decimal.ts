@@ -7,6 +7,9 @@ const MAX_DIGITS = 147_455;
 
 const DECIMAL = /^([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?$/;
 
+/** A decimal as {@linkcode writeDecimal} writes it. Zero has no sign. */
+const WRITTEN = /^(?:-(?=.*[1-9]))?(?:0|[1-9]\d*)(?:\.\d+)?$/;
+
 interface Parts {
   readonly negative: boolean;
   readonly whole: string;
@@ -27,6 +30,8 @@ function partsOf(content: string): Parts | undefined {
  * zeros at its end. Returns `undefined` if the text is not a decimal or has too many digits.
  */
 export function writeDecimal(content: string): string | undefined {
+  if (content.length <= MAX_DIGITS && WRITTEN.test(content)) return content;
+
   const parts = partsOf(content);
   if (parts === undefined) return undefined;
   let { whole, fraction } = parts;
@@ -50,6 +55,10 @@ export function writeDecimal(content: string): string | undefined {
 export function roundDecimal(written: string, scale: number): string {
   const point = written.indexOf(".");
   const digits = point < 0 ? 0 : written.length - point - 1;
+  if (digits <= scale && WRITTEN.test(written)) {
+    return `${written}${digits === 0 && scale > 0 ? "." : ""}${"0".repeat(scale - digits)}`;
+  }
+
   const plain = written.replace(".", "").replace("-", "");
   let units = BigInt(plain);
   if (digits <= scale) units *= 10n ** BigInt(scale - digits);

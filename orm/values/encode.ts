@@ -144,7 +144,11 @@ function written(
   return (kind === "date" || kind === "instant") && isFar(text) ? text : refuse(kind, content, why);
 }
 
+const CANONICAL_UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+
 function writeUuid(text: string): string | undefined {
+  if (CANONICAL_UUID.test(text)) return text;
+
   const digits = text.toLowerCase().replaceAll(/[{}-]/g, "");
   return /^[\da-f]{32}$/.test(digits)
     ? digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
@@ -196,8 +200,10 @@ export function fitDecimal(content: unknown, precision: number, scale: number): 
   const written = check("numeric", content) as string;
   if (written === "NaN") return written;
   const rounded = roundDecimal(written, scale);
-  const whole = rounded.replace("-", "").split(".")[0]!.replace(/^0+/, "");
-  if (whole.length > precision - scale) {
+  const start = rounded.startsWith("-") ? 1 : 0;
+  const end = scale === 0 ? rounded.length : rounded.length - scale - 1;
+  const wholeDigits = rounded[start] === "0" ? 0 : end - start;
+  if (wholeDigits > precision - scale) {
     refuse("numeric", content, `it has more than ${precision - scale} digits before the point`);
   }
   return rounded;

@@ -7,7 +7,7 @@ import { currentSchemaVersion } from "./schema_version.ts";
 
 /** The longest that a quick read takes, and that the reads of one group are expected to take. */
 export const QUICK_MS = 10;
-/** How many quick runs in a row make a read count as quick. */
+/** How many more quick runs than slow ones make a read count as quick. */
 const QUICK_RUNS = 8;
 const MAX_TEXTS = 1_000;
 const MAX_TEXT_LENGTH = 10_000;
@@ -37,7 +37,7 @@ interface Verdict {
   readonly askedMs: number;
 }
 
-/** The runs of one read since its last slow one. */
+/** The runs of one read since it last held up a group. */
 export class ReadHistory {
   readonly text: string;
   verdict: Verdict | undefined;
@@ -67,11 +67,17 @@ export class ReadHistory {
     };
   }
 
-  /** Records a run, from the time at which it got its connection. */
+  /** Records a run, from the time at which it got its connection. A group's is shared out. */
   record(durationMs: number): void {
     const isQuick = durationMs >= 0 && durationMs <= QUICK_MS;
-    this.#quickRuns = isQuick ? this.#quickRuns + 1 : 0;
-    this.#fastestMs = isQuick ? Math.min(this.#fastestMs, durationMs) : QUICK_MS;
+    this.#quickRuns = Math.max(0, Math.min(QUICK_RUNS, this.#quickRuns + (isQuick ? 1 : -1)));
+    if (isQuick) this.#fastestMs = Math.min(this.#fastestMs, durationMs);
+  }
+
+  /** Starts over. */
+  forget(): void {
+    this.#quickRuns = 0;
+    this.#fastestMs = QUICK_MS;
   }
 }
 

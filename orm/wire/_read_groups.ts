@@ -16,6 +16,8 @@ import { QUICK_MS, type ReadHistory } from "./_quick_reads.ts";
 
 /** How often the groups in progress are looked at. */
 const WATCH_MS = 5;
+/** The age at which a group is broken up even if its answers keep coming. */
+const MAX_GROUP_MS = 40;
 /** How long dropped reads may keep their connection before they are cancelled. */
 export const CANCEL_DROPPED_AFTER_MS = 100;
 
@@ -39,7 +41,9 @@ export class ReadGroup {
   /** The reads without an answer. The group itself counts as one until it is sent. */
   #unanswered = 1;
   #sentMs: number | undefined;
-  #wasLate = false;
+  /** The operation that was running when it was last found to be late. */
+  #suspect: Operation | undefined;
+  #isBrokenUp = false;
   /** The dropped read that is being waited for or cancelled, once no caller is left. */
   #obstacle: { member: Member; sinceMs: number; cancelAtMs: number } | undefined;
   #isLost = false;
@@ -123,22 +127,28 @@ export class ReadGroup {
   }
 
   #countAnswer(): void {
-    if (--this.#unanswered === 0) this.#onEnd();
+    if (--this.#unanswered > 0) return;
+
+    const eachMs = (systemClock.now() - this.#sentMs!) / this.#members.length;
+    if (!this.#isBrokenUp) { for (const { history } of this.#members) history.record(eachMs); }
+    this.#onEnd();
   }
 
   /** Breaks the group up if it is late. */
   check(nowMs: number): void {
     const { running } = this.#connection;
-    if (running === undefined || Math.abs(nowMs - (this.#sentMs ?? nowMs)) < QUICK_MS) return;
-    if (!this.#wasLate) {
-      // The program may have been too busy to read the answers. It has until the next check.
-      this.#wasLate = true;
-      return;
-    }
+    const ageMs = Math.abs(nowMs - (this.#sentMs ?? nowMs));
+    if (running === undefined || ageMs < QUICK_MS) return;
 
+    // The program may have been too busy to read the answers, so one look proves nothing.
+    const suspect = this.#suspect;
+    this.#suspect = running;
+    if (suspect !== running && (suspect === undefined || ageMs < MAX_GROUP_MS)) return;
+
+    this.#isBrokenUp = true;
     // A read whose statement was out of date goes to the back, so the order tells nothing.
     const leader = this.#members.find(({ operation }) => operation === running);
-    leader?.history.record(Infinity);
+    leader?.history.forget();
     for (const member of this.#members) if (member !== leader) member.displace?.();
     if (leader !== undefined && leader.displace === undefined) this.#remove(leader, nowMs);
   }
