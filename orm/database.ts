@@ -241,7 +241,12 @@ export class Database extends Session implements AsyncDisposable {
     const afterCommit: (() => unknown)[] = [];
     const result = await withDeadline(
       this.#withDefault(options),
-      (signal) => this.#retry(run, { ...options, signal }, afterCommit),
+      (signal) => {
+        const timed = signal === undefined ? options : { ...options, signal };
+        return options.retries
+          ? this.#retry(run, timed, afterCommit)
+          : this.#attempt(run, timed, afterCommit);
+      },
     );
 
     for (const callback of afterCommit) {

@@ -216,7 +216,12 @@ export class Transaction extends Session {
   }
 
   /** Waits for what the function left running inside a savepoint: it must not outlive the transaction. */
-  async #end(): Promise<void> {
+  #end(): Promise<void> | undefined {
+    if (this.#lane.held) return this.#endLater();
+    this.#ended = true;
+  }
+
+  async #endLater(): Promise<void> {
     await this.#lane.acquireToClose();
     this.#ended = true;
     this.#lane.release();
@@ -251,7 +256,8 @@ export class Transaction extends Session {
     let result: T;
     try {
       result = await runEnclosed(outer, () => untilAborted(run(this), this.#signal));
-      await this.#end();
+      const ending = this.#end();
+      if (ending !== undefined) await ending;
       await this.#commit(commit);
     } catch (error) {
       await this.#end();

@@ -87,7 +87,21 @@ export function startDeadline(
 }
 
 /** Runs a function with a deadline's signal, unless that has aborted already. */
-export async function withDeadline<T>(
+export function withDeadline<T>(
+  options: DeadlineOptions,
+  run: (signal: AbortSignal | undefined) => T | Promise<T>,
+  outer?: AbortSignal,
+): Promise<T> {
+  if (options.timeoutMs || options.signal || outer) return withSignal(options, run, outer);
+
+  try {
+    return Promise.resolve(run(undefined));
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+async function withSignal<T>(
   options: DeadlineOptions,
   run: (signal: AbortSignal | undefined) => T | Promise<T>,
   outer?: AbortSignal,

@@ -67,7 +67,9 @@ export function refuseExtra(name: string, given: IArguments, count: number): voi
 
 /** Refuses a condition or a key that is passed to a method which takes only a deadline. */
 export function refuseAllButOptions(name: string, given: IArguments): void {
-  const [options] = given;
+  if (given.length === 0) return;
+
+  const options = given[0];
   const isDeadline = options?.constructor?.name === "Object" &&
     Object.keys(options).every((key) => key === "signal" || key === "timeoutMs");
   if ((options === undefined || isDeadline) && given[1] === undefined) return;

@@ -10,6 +10,7 @@ import { Column } from "../column.ts";
 import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { identifier, join, type Sql, sql, value } from "../sql.ts";
+import { limitClause } from "../statements/limit.ts";
 import { readCursor, writeCursor } from "./_cursor.ts";
 import { after, type PagedShape, reversed, type SortKey, sortKeysOf, termOf } from "./_keys.ts";
 
@@ -121,10 +122,10 @@ export class Paging {
     const where = start === undefined ? sql`` : sql` WHERE ${after(this.#keys, start)}`;
     const order = join(this.#keys.map(termOf));
     // One row more shows whether another page follows.
-    const limit = value(this.#limit + 1, "integer");
+    const limit = limitClause(this.#limit + 1, true);
     return sql`SELECT ${list} FROM (${query}) AS ${
       identifier(ALIAS)
-    }${where} ORDER BY ${order} LIMIT ${limit}`;
+    }${where} ORDER BY ${order} ${limit}`;
   }
 
   /** Takes the statement's cells, read with wide integers, and returns the page's rows. */

@@ -10,9 +10,9 @@ import {
   type NamedPlaceholder,
   type Parameter,
   type ParameterList,
-  raw,
   Sql,
 } from "../sql.ts";
+import { writtenLimit } from "../statements/limit.ts";
 import type { Range } from "../statements/relation_link.ts";
 import { type AnyOptions, checkDepth, FIND_RULES } from "../statements/relation_options.ts";
 
@@ -41,8 +41,6 @@ export const UNPLANNED: unique symbol = Symbol("unplanned");
 
 /** Each argument is compared with those before it, and longer calls gain little from a plan. */
 const MAX_ARGUMENTS = 200;
-/** The largest limit that gets a plan of its own. */
-const MAX_PAGE_ROWS = 100;
 const NO_OPTIONS: AnyOptions = {};
 /** Ends a list of tokens. */
 const END = null;
@@ -83,7 +81,7 @@ export class Shape {
     tokens.push(END);
 
     if (above === undefined) {
-      level.limit = this.#limit(options);
+      level.limit = this.#count(writtenLimit(options.limit));
       level.offset = this.#count(options.offset);
     } else level.range = this.#range(options);
     if (present(options.computed) !== undefined) this.#computed(level);
@@ -149,15 +147,6 @@ export class Shape {
       after: this.#count(offset)!,
       last: this.#count(limit === undefined ? undefined : offset + limit),
     };
-  }
-
-  /**
-   * PostgreSQL plans a statement anew for each value of a limit that is a parameter, which costs more
-   * than running it once it has joins. So the size of a page is part of the text.
-   */
-  #limit({ limit, with: relations, count }: AnyOptions): Sql | undefined {
-    const isPage = isCount(limit) && limit <= MAX_PAGE_ROWS && (relations ?? count) !== undefined;
-    return this.#count(isPage ? raw(String(limit)) : limit);
   }
 
   #count(rows: number | Sql | undefined): Sql<number> | undefined {

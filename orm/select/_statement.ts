@@ -4,6 +4,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { DETACHED } from "../execution/executor.ts";
 import { marked } from "../execution/rights.ts";
 import { DECIMAL_FRACTIONS, FRACTION_QUERIES, withAllDigits } from "../values/integer_sums.ts";
+import { limitClause } from "../statements/limit.ts";
 import { layOut, layOutJoin, layOutTable, listOf, type Selection } from "../statements/mapper.ts";
 import { noteSubquery } from "../statements/select_hooks.ts";
 import { Column } from "../column.ts";
@@ -382,7 +383,7 @@ export function statementOf(
     const outer = joins.some(({ kind }) => kind !== "INNER JOIN" && kind !== "CROSS JOIN");
     parts.push(sql`ORDER BY ${share(orderList(orders, outer || compound))}`);
   }
-  if (limit !== undefined) parts.push(sql`LIMIT ${value(limit, "integer")}`);
+  if (limit !== undefined) parts.push(limitClause(limit, !named));
   if (offset !== undefined) {
     // SQLite has no OFFSET without a LIMIT.
     if (limit === undefined) parts.push(dialectText((to) => to.noLimit));

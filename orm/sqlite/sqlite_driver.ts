@@ -86,6 +86,8 @@ export class SqliteDriver implements Driver {
   /** The statements by their text, the oldest first; narrow and wide apart. */
   readonly #statements = new Map<string, Prepared>();
   readonly #wideStatements = new Map<string, Prepared>();
+  /** The statements of the scripts that steer transactions. No schema concerns them. */
+  readonly #steering = new Map<string, StatementSync[]>();
   /** Whether SQLite has ended the transaction of the session that is handed out. */
   #rolledBack = false;
   /** Whether the schema may have changed in the transaction that is open. */
@@ -326,14 +328,27 @@ export class SqliteDriver implements Driver {
   /** Runs a script that only steers a transaction, and so keeps the statements; `false` if it is not. */
   #steer(text: string): boolean {
     this.#detachCursors();
-    if (text === BEGIN_READ_ONLY) {
-      this.#owesReadOnly = true;
-      this.#database.exec("BEGIN");
-    } else if (text === sqliteDialect.allowWrites && this.#owesReadOnly) {
+    if (text === sqliteDialect.allowWrites && this.#owesReadOnly) {
       this.#owesReadOnly = false;
-    } else if (STEERS.test(text)) this.#database.exec(text);
-    else return false;
+      return true;
+    }
+
+    const isReadOnly = text === BEGIN_READ_ONLY;
+    const statements = this.#steeringOf(isReadOnly ? "BEGIN" : text);
+    if (statements === undefined) return false;
+    this.#owesReadOnly ||= isReadOnly;
+    for (const statement of statements) statement.all();
     return true;
+  }
+
+  #steeringOf(text: string): StatementSync[] | undefined {
+    let statements = this.#steering.get(text);
+    if (statements === undefined && STEERS.test(text)) {
+      if (this.#steering.size >= MAX_STATEMENTS) this.#steering.clear();
+      statements = text.split("; ").filter(Boolean).map((part) => this.#database.prepare(part));
+      this.#steering.set(text, statements);
+    }
+    return statements;
   }
 
   #runScript(text: string): void {

@@ -98,6 +98,28 @@ function requestTls(socket: Socket, tap: SocketTap): Promise<number> {
   });
 }
 
+/**
+ * The servers that had no TLS when they were last asked. Each connection asks again, but on the
+ * cheaper kind of socket, which could not go on with TLS.
+ */
+const WITHOUT_TLS = new Set<string>();
+const MAX_WITHOUT_TLS = 1_000;
+
+/** Asks for TLS, and closes the connection unless the server responds that it has none. */
+async function stillLacksTls(transport: Transport, signal: AbortSignal): Promise<boolean> {
+  const close = () => transport.close();
+  signal.addEventListener("abort", close);
+  const answer = new Uint8Array(2);
+  // The next attempt reports what is wrong.
+  const count = await transport.write(SSL_REQUEST).then(() => transport.read(answer))
+    .catch(() => null);
+  signal.removeEventListener("abort", close);
+
+  const lacksTls = count === 1 && answer[0] === 0x4e;
+  if (!lacksTls) close();
+  return lacksTls;
+}
+
 /** Opens a connection without TLS more cheaply than the `node:net` of Deno does. */
 export type DialPlain = typeof dial;
 
@@ -127,6 +149,14 @@ export async function openTransport(
   if (isPlain && dialPlain && isDeno()) {
     return new PlainTransport(await dialPlain(address, { keepAlive, signal }));
   }
+
+  const place = placeOf(options);
+  if (dialPlain && isDeno() && mode === "prefer" && WITHOUT_TLS.has(place)) {
+    const transport = new PlainTransport(await dialPlain(address, { keepAlive, signal }));
+    if (await stillLacksTls(transport, signal)) return transport;
+    WITHOUT_TLS.delete(place);
+  }
+
   const tap = new SocketTap();
   const socket = await openUnlessAborted(
     signal,
@@ -146,6 +176,7 @@ export async function openTransport(
     if (mode !== "prefer") {
       throw new ConnectError(`The server has no TLS, and sslmode is ${mode}`);
     }
+    if (WITHOUT_TLS.size < MAX_WITHOUT_TLS) WITHOUT_TLS.add(place);
     return new NodeTransport(socket, tap);
   } catch (error) {
     destroy();
