@@ -55,16 +55,15 @@ const runtimes = [
   { runtime: "Deno", command: [Deno.execPath(), "run", "-A"], peer: "hono" },
 ];
 for (const { runtime, command, peer } of runtimes) {
-  const ours = [...command, "shop_groundwork.mjs"];
-  const commands = [ours, [...ours, "--auto-pipelining"], [...command, `shop_${peer}.mjs`]];
+  const commands = ["groundwork", peer].map((name) => [...command, `shop_${name}.mjs`]);
 
-  const rows = [[runtime, "groundwork", "autoPipelining", peer, "ratio", "with the option"]];
+  const rows = [[runtime, "groundwork", peer, "ratio"]];
   for (const [name, work] of Object.entries(WORKS)) {
     const results = await inRounds(rounds, commands, (command) => measure(command, work));
     for (const [at, label] of [`${name}, µs`, "  in PostgreSQL"].entries()) {
       const costs = results.map((result) => result[at]!);
-      const ratios = costs.slice(0, 2).map((cost) => (costs[2]! / cost).toFixed(2));
-      rows.push([label, ...costs.map((cost) => cost.toFixed(0)), ...ratios]);
+      const ratio = (costs[1]! / costs[0]!).toFixed(2);
+      rows.push([label, ...costs.map((cost) => cost.toFixed(0)), ratio]);
     }
   }
   console.log(`${formatTable(rows)}\n`);

@@ -13,9 +13,9 @@ import {
   text as dText,
 } from "npm:drizzle-orm@0.44.5/sqlite-core";
 import { eq as dEq, gt as dGt, sql as dSql } from "npm:drizzle-orm@0.44.5";
-import { Kysely, SqliteDialect } from "npm:kysely@0.28.7";
 import { count, eq, gt, integer, memory, placeholder, real, table, text } from "../../orm/mod.ts";
 import "../_only.ts";
+import { kyselyOn } from "./_kysely.ts";
 
 const ROWS = 10_000;
 const CREATE =
@@ -78,23 +78,7 @@ const dPoint = dDb.select().from(dUsers).where(dEq(dUsers.id, dSql.placeholder("
 interface Tables {
   users: { id: number; name: string; age: number; score: number };
 }
-const kDb = new Kysely<Tables>({
-  dialect: new SqliteDialect({
-    database: {
-      close: () => {},
-      prepare: (text: string) => {
-        const statement = prepared(text, false);
-        return {
-          reader: /^\s*select/i.test(text),
-          all: (parameters: readonly unknown[]) => statement.all(...parameters as SQLInputValue[]),
-          run: (parameters: readonly unknown[]) => statement.run(...parameters as SQLInputValue[]),
-          iterate: (parameters: readonly unknown[]) =>
-            statement.iterate(...parameters as SQLInputValue[]),
-        };
-      },
-    } as never,
-  }),
-});
+const kDb = kyselyOn<Tables>(raw);
 
 const CALLS = 100;
 const point = db.select().from(users).where(eq(users.id, placeholder("id"))).prepare();

@@ -14,7 +14,7 @@ const PACKAGES = [
   ...["@fastify/session@11.2.2", "hono@4.13.28", "@hono/node-server@2.1.13"],
   ...["@hono/zod-validator@0.9.1", "zod@4.6.7", "drizzle-orm@0.45.4", "pg@8.23.1"],
 ];
-const CONNECTIONS = 16;
+const CONNECTIONS = 32;
 const WARM_UP_REQUESTS = 8_000;
 const MEASURED_REQUESTS = 12_000;
 const POLL_MS = 25;

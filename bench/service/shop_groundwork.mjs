@@ -1,4 +1,4 @@
-/** The API of `../requests.ts` on our modules. `--auto-pipelining` turns that option on. */
+/** The API of `../requests.ts` on our modules. */
 import * as orm from "@groundwork/std/orm";
 import { JsonSchema } from "@groundwork/std/parser/json";
 import { App, serve, TemplateSet, validate } from "@groundwork/std/web";
@@ -38,8 +38,7 @@ const schema = new orm.Schema({ customers, products, orders, items }, {
   items: { product: one("products", { from: "productId", to: "id", required: true }) },
 });
 
-const autoPipelining = process.argv.includes("--auto-pipelining");
-const db = orm.open(process.env.DATABASE_URL, { postgres: { autoPipelining } });
+const db = orm.open(process.env.DATABASE_URL);
 
 function firstOrders() {
   const withProduct = { with: { product: true }, orderBy: [items.id] };

@@ -8,7 +8,7 @@ import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./sqlite_functions.ts";
-import { parametersOf, prepareArrays, readRows } from "./sqlite_rows.ts";
+import { parametersOf, prepareArrays, readRows, withoutLeadingBlanks } from "./sqlite_rows.ts";
 import type {
   Driver,
   DriverConnection,
@@ -337,6 +337,7 @@ export class SqliteDriver implements Driver {
     const statements = this.#steeringOf(isReadOnly ? "BEGIN" : text);
     if (statements === undefined) return false;
     this.#owesReadOnly ||= isReadOnly;
+    this.#isSchemaPending &&= this.#database.isTransaction;
     for (const statement of statements) statement.all();
     return true;
   }
@@ -389,7 +390,7 @@ export class SqliteDriver implements Driver {
   #prepare(text: string, wide: boolean): Prepared {
     try {
       const isOpen = ALL_COLUMNS.test(text);
-      if (isOpen || CHANGES_SCHEMA.test(text)) this.#refresh();
+      if (isOpen || changesSchema(text)) this.#refresh();
       const statement = prepareArrays(this.#database, text, wide);
       const compiled = statement.sourceSQL;
       if (statementsIn(text.slice(compiled.length), "sqlite").length > 0) {
@@ -427,7 +428,7 @@ export class SqliteDriver implements Driver {
           break;
         }
       }
-      if (CHANGES_SCHEMA.test(text)) this.#noteSchemaChange(text);
+      if (changesSchema(text)) this.#noteSchemaChange(text);
       else if (prepared.schemaVersion === undefined || this.#isVersionReliable()) {
         cache.set(text, prepared);
       }
@@ -454,8 +455,11 @@ const BEGIN_READ_ONLY = `${REFUSE_WRITES}; BEGIN`;
 const STEERS =
   /^(?:(?:BEGIN(?: IMMEDIATE)?|COMMIT|ROLLBACK|(?:RELEASE |ROLLBACK TO )?SAVEPOINT "?\w+"?)(?:; |$))*$/;
 
-/** Statements after which `SELECT *` may have other columns. */
-const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i;
+/** Whether `SELECT *` may have other columns after a statement. */
+function changesSchema(text: string): boolean {
+  return /^(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i
+    .test(withoutLeadingBlanks(text));
+}
 
 /** Statements whose columns are those that the tables have at the time. */
 const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;

@@ -15,13 +15,18 @@ import { wholeText } from "./_whole_text.ts";
 /** What SQLite passes over before a statement. */
 const LEADING_BLANKS = /^(?:[\s;]+|--[^\n]*|\/\*[^]*?(?:\*\/|$))*/;
 
+/** Returns a text from the first word of its statement on. */
+export function withoutLeadingBlanks(text: string): string {
+  return text.replace(LEADING_BLANKS, "");
+}
+
 /**
  * Compiles the first statement of a text.
  *
  * @throws {DatabaseError} With code `bad_query` if it has none, which would crash Deno 2.9.
  */
 export function prepareFirst(database: DatabaseSync, text: string): StatementSync {
-  if (text.replace(LEADING_BLANKS, "") === "") {
+  if (withoutLeadingBlanks(text) === "") {
     throw new DatabaseError("bad_query", "The SQL query contains no statements", { query: text });
   }
   return database.prepare(text);
