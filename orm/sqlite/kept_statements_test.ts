@@ -55,7 +55,7 @@ Deno.test("transactions and savepoints compile nothing again", async () => {
     await undone(db, write);
     await read(db);
   };
-  assertEquals((await compiledDuring(work)).includes("COMMIT"), true);
+  assertEquals((await compiledDuring(work)).includes("BEGIN"), true);
   // Whether another program has written is asked after some time, so it may be new.
   const again = await compiledDuring(work);
   assertEquals(again.filter((text) => text !== "PRAGMA data_version"), []);

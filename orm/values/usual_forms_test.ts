@@ -14,7 +14,7 @@ function outcomeOf(call: () => unknown): unknown {
   }
 }
 
-Deno.test("a time in UTC is read as its spelling with a `T` is", () => {
+Deno.test("a time in UTC is read as its spelling with a `T` is (seeded)", () => {
   for (const seed of drawSeeds(3_000)) {
     const below = randomIntegers(seed);
     const digits = (limit: number, width = 2) => String(below(limit)).padStart(width, "0");
@@ -29,7 +29,7 @@ Deno.test("a time in UTC is read as its spelling with a `T` is", () => {
   }
 });
 
-Deno.test("a decimal is written, rounded and measured as its longer spellings are", () => {
+Deno.test("a decimal is written, rounded and measured as its longer spellings are (seeded)", () => {
   for (const seed of drawSeeds(3_000)) {
     const below = randomIntegers(seed);
     const digits = () => Array.from({ length: below(4) }, () => "00159"[below(5)]).join("");
