@@ -2,7 +2,7 @@
 /** Grouped reads on a real server. The clock stands still, so a group is late only on command. */
 import { assertEquals } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
-import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { cluster, engineTest, postgresTest } from "../postgres/_test_cluster.ts";
 import { directAndPooledTest, outcomeOf } from "../postgres/_test_pooled.ts";
 import { StoppedClock } from "../postgres/_test_waits.ts";
 import { postgres } from "../postgres/database.ts";
@@ -327,6 +327,15 @@ postgresTest("the catalog tells which reads have hidden effects, without a lock"
   }
   await holder.script("COMMIT; CREATE OPERATOR ## (RIGHTARG = int, FUNCTION = audit)");
   assertEquals(await hasEffect("SELECT ## 1"), true);
+});
+
+engineTest("on a server that only imitates the catalog, all views and policies count", async () => {
+  await using connection = await PostgresConnection.connect(cluster.url);
+  await connection.script(`CREATE TABLE a (n int); CREATE TABLE b (n int); CREATE SEQUENCE calls;
+    CREATE VIEW counted AS SELECT nextval('calls'); CREATE POLICY p ON b USING (nextval('calls') > 0);
+    ALTER TABLE b ENABLE ROW LEVEL SECURITY`);
+  const found = await findHiddenEffects(connection, wordsOf("SELECT * FROM a, b, counted"));
+  assertEquals(found, new Set(["b", "counted"]));
 });
 
 postgresTest("the options that turn groups off", async () => {
