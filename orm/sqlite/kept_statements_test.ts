@@ -121,6 +121,10 @@ ifAllowed.test("`SELECT *` follows rollbacks, and the changes of another connect
   await neighbour.script("ALTER TABLE items ADD b");
   assertEquals(await inTransaction("items"), ["id", "price", "a", "b"]);
 
+  await neighbour.script("ALTER TABLE items DROP a");
+  const stream = (tx) => Array.fromAsync(tx.queryStream(sql`SELECT * FROM items`));
+  assertEquals(await db.transaction(stream), [{ id: 1, price: 1, b: null }]);
+
   await db.run(sql`ATTACH ${otherPath} AS other`);
   assertEquals(await inTransaction("other.items"), ["id", "price"]);
   await attached.script("ALTER TABLE items ADD c");

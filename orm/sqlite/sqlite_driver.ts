@@ -241,10 +241,11 @@ export class SqliteDriver implements Driver {
     this.#checkOpen();
     const { signal, batchRows } = options;
     const cursor = new RowCursor(readRows(this.#database, query, options));
-    const read = () => {
+    const read = (needsSchema = false) => {
       if (signal?.aborted) throw abortError(signal);
       this.#checkOpen();
       try {
+        if (needsSchema) this.#refresh();
         return cursor.read(batchRows);
       } catch (error) {
         throw translate(error, query.text);
@@ -256,7 +257,7 @@ export class SqliteDriver implements Driver {
       if (shared) await this.#lane.acquire(signal);
       try {
         if (mayWrite(query.text)) this.#beforeWrite();
-        batch = read();
+        batch = read(ALL_COLUMNS.test(query.text));
         this.#cursors.add(cursor);
       } finally {
         if (shared) this.#lane.release();

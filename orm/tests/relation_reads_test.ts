@@ -22,7 +22,8 @@ postgresTest("a read waits for a lock on a relation's table, in its one statemen
   const [read] = await owner.transaction(async (tx) => {
     await tx.run(orm.sql`LOCK TABLE notes`);
     await tx.insert(notes).values({ id: 5, author: 1 }).run();
-    const waiting = orm.sql`SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'notes'::regclass`;
+    const waiting = orm
+      .sql`SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'notes'::regclass`;
     const read = schema.find(db, "users", { with: { notes: true }, limit: 1 });
     await until(async () => (await tx.query(waiting)).length > 0);
     return [read];

@@ -88,9 +88,9 @@ postgresTest("callers that wait are queued behind a read that has been quick", a
   using _clock = new StoppedClock();
   await using pool = new PostgresPool(cluster.url, { max: 2 });
   await using _busy = await pool.acquire();
-  const burst = () => Array.from({ length: 8 }, () => pool.query("SELECT 1"));
+  const burst = () => Array.from({ length: 12 }, () => pool.query("SELECT 1"));
 
-  for (const expected of [7, 4]) {
+  for (const expected of [11, 0]) {
     const lease = await pool.acquire();
     const reads = burst();
     await lease.release();

@@ -1,5 +1,5 @@
 /** Remembers which reads are quick and may run twice, and so may share a connection. */
-import { systemClock } from "../../_internal/time.ts";
+import { microtask, systemClock } from "../../_internal/time.ts";
 import { effectsOf, tokenize } from "./effects.ts";
 import { MAX_VERDICT_AGE_MS, RENEW_VERDICT_AFTER_MS } from "./_function_verdicts.ts";
 import { wordsOf } from "./_hidden_effects.ts";
@@ -120,7 +120,11 @@ export class QuickReads {
     const isCurrent = verdict?.schemaVersion === currentSchemaVersion();
     const ageMs = isCurrent ? Math.abs(systemClock.now() - verdict.askedMs) : Infinity;
     this.#wanted.add(history);
-    if (ageMs >= RENEW_VERDICT_AFTER_MS && !this.#isLookingUp) this.#lookUp();
+    if (ageMs >= RENEW_VERDICT_AFTER_MS && !this.#isLookingUp) {
+      this.#isLookingUp = true;
+      // The pool may be in the middle of handing out a connection.
+      microtask(() => this.#lookUp());
+    }
     return ageMs < MAX_VERDICT_AGE_MS && verdict!.mayRepeat;
   }
 
@@ -129,7 +133,6 @@ export class QuickReads {
     const reads = [...this.#wanted].map((history) => ({ history, words: wordsOf(history.text) }));
     this.#wanted.clear();
 
-    this.#isLookingUp = true;
     // A server that cannot answer, such as one with another catalog, gets no groups.
     const doubtful = await this.#findEffects(new Set(reads.flatMap(({ words }) => words)))
       .catch(() => undefined);

@@ -164,6 +164,8 @@ export class ReadGroup {
     // On a connection that the network has dropped, a cancellation gets no response either.
     const connection = this.#connection;
     if (nowMs - this.#obstacle.sinceMs > connection.cancelTimeoutMs) return connection.destroy();
+    if (connection.cancelling !== undefined) return;
+
     // The server ignores a request that overtakes the statement, as in a pooler's queue.
     this.#obstacle.cancelAtMs = nowMs + CANCEL_DROPPED_AFTER_MS;
     connection.cancelRunning();

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** Grouped reads on a real server. The clock stands still, so a group is late only on command. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
 import { until } from "../../_internal/testing/until.ts";
 import { cluster, engineTest, postgresTest } from "../postgres/_test_cluster.ts";
 import { directAndPooledTest, outcomeOf } from "../postgres/_test_pooled.ts";
@@ -15,6 +15,8 @@ import { PostgresConnection } from "./connection.ts";
 import { PostgresPool } from "./pool.ts";
 
 const CONNECTIONS = 4;
+/** However far a test moves the clock, no connection is given up. */
+const PATIENT = { connectTimeoutMs: 600_000, idleTimeoutMs: 0, healthCheckAfterMs: 0 };
 const DIVIDE = "SELECT 6 / $1::int AS n";
 const READ_A = "SELECT n FROM a";
 const READ_B = "SELECT n FROM b";
@@ -40,7 +42,12 @@ class Rig {
   static async start(url, directUrl = url, options = {}) {
     const rig = new Rig();
     rig.wire = new Wire(url);
-    rig.pool = new PostgresPool(url, { max: CONNECTIONS, socket: rig.wire.socket, ...options });
+    rig.pool = new PostgresPool(url, {
+      ...PATIENT,
+      max: CONNECTIONS,
+      socket: rig.wire.socket,
+      ...options,
+    });
     rig.holder = await PostgresConnection.connect(directUrl);
     rig.observer = await PostgresConnection.connect(directUrl);
     await rig.holder.script(TABLES);
@@ -80,11 +87,15 @@ class Rig {
   }
 
   /** Waits until so many sessions wait for a lock or sleep, and returns their process IDs. */
-  async untilStuck(count) {
+  async untilStuck(count, stepMs = 0) {
     const text = `SELECT pid FROM pg_stat_activity WHERE datname = current_database()
       AND (wait_event_type = 'Lock' OR wait_event = 'PgSleep')`;
     let rows;
-    await until(async () => (rows = (await this.observer.query(text)).rows).length === count);
+    await until(async () => {
+      this.clock.advance(stepMs);
+      ({ rows } = await this.observer.query(text));
+      return rows.length === count;
+    });
     return rows.map(({ pid }) => pid);
   }
 
@@ -155,28 +166,9 @@ groupTest("a read leaves one that sleeps, and a signal ends only its own read", 
   assertEquals(await other, 2);
   running.abort();
   assertEquals(await sleeper, "aborted");
-  await untilCancelled(rig, 0);
+  await rig.untilStuck(0, CANCEL_DROPPED_AFTER_MS / 10);
   await rig.untilIdle();
 });
-
-/** Lets time pass until only so many sessions are stuck, but too little to give up a connection. */
-async function untilCancelled(rig, count) {
-  const { cancelRunning } = PostgresConnection.prototype;
-  let isAsked = false;
-  PostgresConnection.prototype.cancelRunning = function () {
-    isAsked = true;
-    cancelRunning.call(this);
-  };
-  try {
-    await until(() => {
-      if (!isAsked) rig.clock.advance(CANCEL_DROPPED_AFTER_MS / 10);
-      return isAsked;
-    });
-  } finally {
-    delete PostgresConnection.prototype.cancelRunning;
-  }
-  await rig.untilStuck(count);
-}
 
 groupTest("the dropped copies of reads give their connection back", async (rig) => {
   const [a, b] = [rig.reader(READ_A), rig.reader(READ_B)];
@@ -191,7 +183,7 @@ groupTest("the dropped copies of reads give their connection back", async (rig) 
   assertEquals(await first, 1);
 
   await rig.untilStuck(3);
-  await untilCancelled(rig, 2);
+  await rig.untilStuck(2, CANCEL_DROPPED_AFTER_MS / 10);
   await until(() => rig.pool.statistics.idle === 2);
   await rig.holder.script("COMMIT");
   assertEquals(await Promise.all(others), [2, 2]);
@@ -336,6 +328,16 @@ engineTest("on a server that only imitates the catalog, all views and policies c
     ALTER TABLE b ENABLE ROW LEVEL SECURITY`);
   const found = await findHiddenEffects(connection, wordsOf("SELECT * FROM a, b, counted"));
   assertEquals(found, new Set(["b", "counted"]));
+});
+
+postgresTest("a first burst is grouped as soon as its read is known", async () => {
+  await using rig = await Rig.start(await cluster.createDatabase());
+  const leases = await atOnce(CONNECTIONS - 1, () => rig.pool.acquire());
+  const writes = await rig.wire.during(() => atOnce(200, rig.reader(READ_A)));
+  for (const lease of leases) await lease.release();
+
+  // About ten reads go alone, and the others make 12 groups.
+  assertLess(writes.length, 30);
 });
 
 postgresTest("the options that turn groups off", async () => {

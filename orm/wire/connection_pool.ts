@@ -150,10 +150,10 @@ class Slot<Connection> {
 interface Waiter<Connection> {
   /** The effects of its statement, if that may be sent behind any other on the only connection. */
   readonly effects: Readonly<Effects> | undefined;
-  /** The earlier runs of its statement, if that may join a group of reads. */
+  /** The earlier runs of its statement, if that is a plain read. */
   readonly history: ReadHistory | undefined;
-  /** Whether its statement was in a group that has been broken up. */
-  readonly isDisplaced: boolean;
+  /** Whether it was displaced from a group, or is the lookup that groups depend on. */
+  readonly goesFirst: boolean;
   deadline: number;
   /** Gets the connection, or a place in a group if it has a `history`. */
   readonly take: (place: Place<Connection>) => void;
@@ -167,7 +167,7 @@ interface Wish {
   readonly effects?: Readonly<Effects> | undefined;
   readonly history?: ReadHistory | undefined;
   readonly signal?: AbortSignal | undefined;
-  readonly isDisplaced?: boolean;
+  readonly goesFirst?: boolean;
 }
 
 /** Opens, shares, cleans and closes connections. Callers are served first come, first served. */
@@ -216,7 +216,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
     this.#groups = new ReadGroups(pipelining);
     if (mayShare && this.#max > 1) {
       this.#quickReads = new QuickReads((words) =>
-        outsideTrace(() => this.share("", (connection) => findHiddenEffects(connection, words)))
+        outsideTrace(() => this.#runFirst((connection) => findHiddenEffects(connection, words)))
       );
     }
   }
@@ -292,16 +292,13 @@ export class ConnectionPool<Connection extends BasicConnection> {
     const isAlone = this.#running === 0 && this.#groups.size === 0 && this.#idle.length > 0;
     const history = isAlone ? null : this.#quickReads?.historyOf(text);
     if (!history) return this.share(text, run, signal);
-    if (!this.#quickReads!.mayGroup(history)) return this.share(text, history.timed(run), signal);
 
-    const runAgain = () =>
-      this.#waitForSlot({ signal, isDisplaced: true }).then((slot) => this.#runOn(slot, run));
     const runAt = (place: Place<Connection>): Promise<QueryResult<Row>> => {
-      if (place instanceof Slot) return this.#runOn(place, run);
+      if (place instanceof Slot) return this.#runOn(place, history.timed(run));
       return place.query<Row>(history, parameters, options)
-        .then((result) => result === DISPLACED ? runAgain() : result);
+        .then((result) => result === DISPLACED ? this.#runFirst(run, signal) : result);
     };
-    const group = this.#closing === undefined ? this.#groups.join(history) : undefined;
+    const group = this.#closing === undefined ? this.#joinGroup(history) : undefined;
     if (group !== undefined) return runAt(group);
 
     const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
@@ -309,11 +306,24 @@ export class ConnectionPool<Connection extends BasicConnection> {
     return this.#wait({ history, signal }).then(runAt);
   }
 
-  /** Returns a read's place in a new group, or the slot itself if that cannot have one. */
+  /** Runs something alone, ahead of the callers who have not had a connection yet. */
+  async #runFirst<T>(
+    run: (connection: Connection) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
+    return await this.#runOn(await this.#waitForSlot({ signal, goesFirst: true }), run);
+  }
+
+  #joinGroup(history: ReadHistory): ReadGroup | undefined {
+    return this.#quickReads!.mayGroup(history) ? this.#groups.join(history) : undefined;
+  }
+
+  /** Returns a read's place in a new group, or the slot itself if it has to run alone. */
   #startGroup(slot: Slot<Connection>, history: ReadHistory): Place<Connection> {
     const { connection } = slot;
     // A connection that makes its settings in each transaction sends one query at a time.
     if (connection.localSettings !== undefined || connection.closed) return slot;
+    if (!this.#quickReads!.mayGroup(history)) return slot;
 
     this.#groups.start(connection, () => this.#leave(slot));
     return this.#groups.join(history)!;
@@ -370,16 +380,16 @@ export class ConnectionPool<Connection extends BasicConnection> {
     return this.#wait(wish) as Promise<Slot<Connection>>;
   }
 
-  #wait({ effects, history, signal, isDisplaced = false }: Wish): Promise<Place<Connection>> {
+  #wait({ effects, history, signal, goesFirst = false }: Wish): Promise<Place<Connection>> {
     return new Promise((resolve, reject) => {
-      // A displaced read was let in before.
-      if (isDisplaced ? this.#ended : this.#closing !== undefined) return reject(closedError());
+      // It works for callers who were let in before.
+      if (goesFirst ? this.#ended : this.#closing !== undefined) return reject(closedError());
       const aborted = () => abortedError("The wait for a connection", signal?.reason);
       if (signal?.aborted) return reject(aborted());
       const { maxWaiting = 100_000, acquireTimeoutMs = 30_000 } = this.#options;
       const slot = this.#waiting.length === 0 ? this.#takeIdle() : undefined;
       if (slot !== undefined) return resolve(slot);
-      if (this.#waiting.length >= maxWaiting && !isDisplaced) {
+      if (this.#waiting.length >= maxWaiting && !goesFirst) {
         return reject(new DatabaseError("busy", `${maxWaiting} callers wait for a connection`));
       }
       const abort = () => {
@@ -390,7 +400,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
       const waiter: Waiter<Connection> = {
         effects,
         history,
-        isDisplaced,
+        goesFirst,
         deadline: acquireTimeoutMs === 0 ? Infinity : systemClock.now() + acquireTimeoutMs,
         take: (place) => {
           signal?.removeEventListener("abort", abort);
@@ -402,17 +412,17 @@ export class ConnectionPool<Connection extends BasicConnection> {
         },
       };
       signal?.addEventListener("abort", abort, { once: true });
-      if (isDisplaced) this.#queueAhead(waiter);
+      if (goesFirst) this.#queueAhead(waiter);
       else this.#waiting.pushBack(waiter);
       this.#armTimer();
       this.#serve();
     });
   }
 
-  /** Queues a displaced read ahead of all callers who have not had a connection yet. */
+  /** Queues a waiter behind only those that go first too. */
   #queueAhead(waiter: Waiter<Connection>): void {
     const earlier: Waiter<Connection>[] = [];
-    while (this.#waiting.peekFront()?.isDisplaced) earlier.push(this.#waiting.popFront()!);
+    while (this.#waiting.peekFront()?.goesFirst) earlier.push(this.#waiting.popFront()!);
 
     // The timer needs the deadlines in order.
     waiter.deadline = this.#waiting.peekFront()?.deadline ?? waiter.deadline;
@@ -464,7 +474,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
   #give(slot: Slot<Connection>): void {
     const first = this.#waiting.popFront()!;
     slot.users = 1;
-    if (first.history?.expectedMs !== undefined) {
+    if (first.history !== undefined) {
       first.take(this.#startGroup(slot, first.history));
       this.#fillGroup();
     } else {
@@ -476,7 +486,7 @@ export class ConnectionPool<Connection extends BasicConnection> {
 
   #fillGroup(): void {
     for (let waiter; (waiter = this.#waiting.peekFront())?.history !== undefined;) {
-      const group = this.#groups.join(waiter!.history!);
+      const group = this.#joinGroup(waiter!.history!);
       if (group === undefined) return;
       this.#waiting.popFront()!.take(group);
     }
