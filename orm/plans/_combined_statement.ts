@@ -77,11 +77,11 @@ export function joinCondition(
 /** The condition that a key is in a cell of a section, on PostgreSQL. */
 export function sectionCondition(key: Sql, section: number, index: number): Sql {
   const keys = sql`SELECT ${cell(index)} FROM ${sectionName(section)}`;
-  const size = sql`SELECT count(*) FROM ${sectionName(section)}`;
+  const isFew = sql`count(*) BETWEEN 1 AND ${raw(String(MAX_SECTION_PARENTS))}`;
   // The array is scanned like a list of keys, and so gives the rows in the same order, which a join
   // would not. Without an index it would be searched for every row, so a hash table filters first.
   return join([
-    sql`(${size}) BETWEEN 1 AND ${raw(String(MAX_SECTION_PARENTS))}`,
+    sql`(SELECT ${isFew} FROM ${sectionName(section)})`,
     sql`(${key} IN (${keys})) IS TRUE`,
     sql`${key} = ANY(ARRAY(${keys}))`,
   ], " AND ");
