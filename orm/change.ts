@@ -372,7 +372,7 @@ export abstract class RowChange<Row> extends Change<Row> {
       info: TableInfo,
       state: ChangeState,
     ) => this;
-    return new Class(this.#executor, this.#info, { ...this.#state, ...change });
+    return new Class(this.#executor, this.#info, Object.assign({ ...this.#state }, change));
   }
 
   /** Returns a copy that reads another table as well. */
@@ -469,7 +469,8 @@ export abstract class RowChange<Row> extends Change<Row> {
     const [info, operation] = [this.#info, this.#operation];
     const { dialect } = executor;
     let { set: values, where } = this.#state;
-    if (hasHooks(executor, operation, info)) {
+    const isHooked = hasHooks(executor, operation, info);
+    if (isHooked) {
       // The caller may change its objects while a hook runs.
       given = snapshot(given);
       values = filledIn(values, given);
@@ -481,13 +482,15 @@ export abstract class RowChange<Row> extends Change<Row> {
 
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
-    const statement = this.#toSql({ ...this.#state, set: values, where }, selection);
+    const state = isHooked ? { ...this.#state, set: values, where } : this.#state;
+    const statement = this.#toSql(state, selection);
     const template = new CheckedTemplate(executor, statement);
     const adapted = template.adapt(template.plain.bind(given));
     const query = adapted instanceof Promise ? await adapted : adapted;
     let result: DriverResult;
     try {
-      result = await executor.execute(query, selection?.wide ?? false);
+      const running = executor.execute(query, selection?.wide ?? false);
+      result = "then" in running ? await running : running;
     } catch (error) {
       throw operation === "update" ? withProperties(error, info) : error;
     }

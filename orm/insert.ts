@@ -169,7 +169,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   #next<R = Row>(change: Partial<InsertState>): Insert<T, R> {
-    return new Insert<T, R>(this.#executor, this.#info, { ...this.#state, ...change });
+    return new Insert<T, R>(this.#executor, this.#info, Object.assign({ ...this.#state }, change));
   }
 
   /**

@@ -131,6 +131,7 @@ export function isSet(set: Readonly<Record<string, unknown>>, key: string): bool
   return Object.hasOwn(set, key) && set[key] !== undefined;
 }
 
+const MADE_ON_UPDATE = new WeakMap<TableInfo, readonly [string, Column][]>();
 const REFERRING_KEYS = new WeakMap<TableInfo, readonly Column[]>();
 
 /** The columns of the primary key that refer to another column, and so are never numbered. */
@@ -166,10 +167,13 @@ export function checkReferringKeys(
 
 /** Adds the values of `onUpdateWith()` for the columns that `set` leaves out. */
 export function addOnUpdate(info: TableInfo, set: Record<string, unknown>): void {
-  for (const [key, { definition }] of info.columns) {
-    if (definition.makeOnUpdate && !isSet(set, key)) {
-      set[key] = computed(definition, definition.makeOnUpdate);
-    }
+  const columns = getOrInsert(
+    MADE_ON_UPDATE,
+    info,
+    () => [...info.columns].filter(([, { definition }]) => definition.makeOnUpdate),
+  );
+  for (const [key, { definition }] of columns) {
+    if (!isSet(set, key)) set[key] = computed(definition, definition.makeOnUpdate!);
   }
 }
 
@@ -181,7 +185,8 @@ export function nextVersion(table: string, version: Column): Sql {
 /** The terms of a SET. */
 export function assignments(info: TableInfo, set: Readonly<Record<string, unknown>>): Sql {
   const pieces: Sql[] = [];
-  for (const [key, content] of Object.entries(set)) {
+  for (const key of Object.keys(set)) {
+    const content = set[key];
     const column = columnOf(info, key);
     if (content === undefined) continue;
     pieces.push(join([identifier(column.name), cell(column, content)], " = "));
