@@ -8,7 +8,7 @@ import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./node_sqlite.ts";
 import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./sqlite_functions.ts";
-import { parametersOf, prepareArrays, readRows } from "./sqlite_rows.ts";
+import { parametersOf, prepareArrays, readRows, withoutLeadingBlanks } from "./sqlite_rows.ts";
 import type {
   Driver,
   DriverConnection,
@@ -56,6 +56,7 @@ interface Prepared {
   readonly columns: readonly string[];
   /** The schema's version for which the columns are right, where they depend on it. */
   readonly schemaVersion: number | undefined;
+  readonly mayWrite: boolean;
 }
 
 type Rows = DriverValue[][];
@@ -85,8 +86,16 @@ export class SqliteDriver implements Driver {
   /** The statements by their text, the oldest first; narrow and wide apart. */
   readonly #statements = new Map<string, Prepared>();
   readonly #wideStatements = new Map<string, Prepared>();
+  /** The statements of the scripts that steer transactions. No schema concerns them. */
+  readonly #steering = new Map<string, StatementSync[]>();
   /** Whether SQLite has ended the transaction of the session that is handed out. */
   #rolledBack = false;
+  /** Whether the schema may have changed in the transaction that is open. */
+  #isSchemaPending = false;
+  /** Whether other files may be attached, whose schemas have versions of their own. */
+  #mayHaveAttached = false;
+  /** Whether `query_only` is due. It expires all statements, so it waits for one that may write. */
+  #owesReadOnly = false;
   #versionStatement: StatementSync | undefined;
   #refreshStatement: StatementSync | undefined;
   #closed = false;
@@ -232,10 +241,11 @@ export class SqliteDriver implements Driver {
     this.#checkOpen();
     const { signal, batchRows } = options;
     const cursor = new RowCursor(readRows(this.#database, query, options));
-    const read = () => {
+    const read = (needsSchema = false) => {
       if (signal?.aborted) throw abortError(signal);
       this.#checkOpen();
       try {
+        if (needsSchema) this.#refresh();
         return cursor.read(batchRows);
       } catch (error) {
         throw translate(error, query.text);
@@ -246,8 +256,8 @@ export class SqliteDriver implements Driver {
       // Only the start waits for a transaction: one that begins later detaches the cursor.
       if (shared) await this.#lane.acquire(signal);
       try {
-        if (mayWrite(query.text)) this.#detachCursors();
-        batch = read();
+        if (mayWrite(query.text)) this.#beforeWrite();
+        batch = read(ALL_COLUMNS.test(query.text));
         this.#cursors.add(cursor);
       } finally {
         if (shared) this.#lane.release();
@@ -257,6 +267,13 @@ export class SqliteDriver implements Driver {
       this.#cursors.delete(cursor);
       cursor.close();
     }
+  }
+
+  #beforeWrite(): void {
+    this.#detachCursors();
+    if (!this.#owesReadOnly) return;
+    this.#database.exec(REFUSE_WRITES);
+    this.#owesReadOnly = false;
   }
 
   /** Keeps what is written next out of the streams that are being read. */
@@ -302,14 +319,58 @@ export class SqliteDriver implements Driver {
   }
 
   #script(text: string): void {
-    this.#detachCursors();
-    this.#forget();
     try {
-      this.#refresh();
-      this.#database.exec(wholeText(text));
+      if (!this.#steer(text)) this.#runScript(text);
     } catch (error) {
       throw translate(error, text);
     }
+  }
+
+  /** Runs a script that only steers a transaction, and so keeps the statements; `false` if it is not. */
+  #steer(text: string): boolean {
+    this.#detachCursors();
+    if (text === sqliteDialect.allowWrites && this.#owesReadOnly) {
+      this.#owesReadOnly = false;
+      return true;
+    }
+
+    const isReadOnly = text === BEGIN_READ_ONLY;
+    const statements = this.#steeringOf(isReadOnly ? "BEGIN" : text);
+    if (statements === undefined) return false;
+    this.#owesReadOnly ||= isReadOnly;
+    this.#isSchemaPending &&= this.#database.isTransaction;
+    for (const statement of statements) statement.all();
+    return true;
+  }
+
+  #steeringOf(text: string): StatementSync[] | undefined {
+    let statements = this.#steering.get(text);
+    if (statements === undefined && STEERS.test(text)) {
+      if (this.#steering.size >= MAX_STATEMENTS) this.#steering.clear();
+      statements = text.split("; ").filter(Boolean).map((part) => this.#database.prepare(part));
+      this.#steering.set(text, statements);
+    }
+    return statements;
+  }
+
+  #runScript(text: string): void {
+    this.#beforeWrite();
+    this.#noteSchemaChange(text);
+    this.#refresh();
+    this.#database.exec(wholeText(text));
+  }
+
+  #noteSchemaChange(text: string): void {
+    this.#forget();
+    this.#isSchemaPending = true;
+    this.#mayHaveAttached ||= /\bATTACH\b/i.test(text);
+  }
+
+  /** Whether the schema's version tells when the columns of `SELECT *` have changed. */
+  #isVersionReliable(): boolean {
+    // After a rollback, the next change of the schema gets the same version again.
+    this.#isSchemaPending &&= this.#database.isTransaction;
+    return !this.#isSchemaPending && !this.#mayHaveAttached;
   }
 
   /**
@@ -330,7 +391,7 @@ export class SqliteDriver implements Driver {
   #prepare(text: string, wide: boolean): Prepared {
     try {
       const isOpen = ALL_COLUMNS.test(text);
-      if (isOpen || CHANGES_SCHEMA.test(text)) this.#refresh();
+      if (isOpen || changesSchema(text)) this.#refresh();
       const statement = prepareArrays(this.#database, text, wide);
       const compiled = statement.sourceSQL;
       if (statementsIn(text.slice(compiled.length), "sqlite").length > 0) {
@@ -344,7 +405,7 @@ export class SqliteDriver implements Driver {
       // After the write, Node.js 26 throws if the last inserted key does not fit into a number.
       if (columns.length === 0) statement.setReadBigInts(true);
       const schemaVersion = columns.length > 0 && isOpen ? this.#schemaVersion() : undefined;
-      return { statement, columns, schemaVersion };
+      return { statement, columns, schemaVersion, mayWrite: mayWrite(text) };
     } catch (error) {
       throw translate(error, text);
     }
@@ -353,8 +414,8 @@ export class SqliteDriver implements Driver {
   #run(query: CompiledQuery, options: DriverQueryOptions): DriverResult {
     const cache = options.wide ? this.#wideStatements : this.#statements;
     const { text } = query;
-    if (this.#cursors.size > 0 && mayWrite(text)) this.#detachCursors();
     let prepared = cache.get(text);
+    if (prepared?.mayWrite ?? mayWrite(text)) this.#beforeWrite();
     if (
       prepared?.schemaVersion !== undefined && prepared.schemaVersion !== this.#schemaVersion()
     ) {
@@ -368,8 +429,10 @@ export class SqliteDriver implements Driver {
           break;
         }
       }
-      if (CHANGES_SCHEMA.test(text)) this.#forget();
-      else cache.set(text, prepared);
+      if (changesSchema(text)) this.#noteSchemaChange(text);
+      else if (prepared.schemaVersion === undefined || this.#isVersionReliable()) {
+        cache.set(text, prepared);
+      }
     }
     const bound = parametersOf(query);
     try {
@@ -386,8 +449,18 @@ export class SqliteDriver implements Driver {
   }
 }
 
-/** Statements after which `SELECT *` may have other columns. */
-const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i;
+const REFUSE_WRITES = "PRAGMA query_only = ON";
+const BEGIN_READ_ONLY = `${REFUSE_WRITES}; BEGIN`;
+
+/** The scripts of transactions and savepoints. The empty one only detaches streams. */
+const STEERS =
+  /^(?:(?:BEGIN(?: IMMEDIATE)?|COMMIT|ROLLBACK|(?:RELEASE |ROLLBACK TO )?SAVEPOINT "?\w+"?)(?:; |$))*$/;
+
+/** Whether `SELECT *` may have other columns after a statement. */
+function changesSchema(text: string): boolean {
+  return /^(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i
+    .test(withoutLeadingBlanks(text));
+}
 
 /** Statements whose columns are those that the tables have at the time. */
 const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;
@@ -397,6 +470,8 @@ const ENDS = /^\s*(?:PRAGMA query_only|ROLLBACK|COMMIT|END|BEGIN)\b/i;
 
 /** Whether a statement may change what a query reads; true in case of doubt. */
 function mayWrite(text: string): boolean {
+  // Full-text search and `pragma_optimize` write from within a select.
+  if (/optimize|pragma_query_only/i.test(text)) return true;
   if (/^\s*WITH\b/i.test(text)) return /\b(?:INSERT|UPDATE|DELETE|REPLACE)\b/i.test(text);
   return !/^\s*(?:SELECT|VALUES|EXPLAIN|PRAGMA (?:data|schema)_version$)/i.test(text);
 }
