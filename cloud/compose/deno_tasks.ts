@@ -187,12 +187,12 @@ export function listDenoTasks(args: readonly string[], start: string): Task[] | 
   }));
 }
 
-/** Returns the list of addresses in the set of permissions that `-P` or `-P=NAME` chooses, if it has one. */
+/** Returns the addresses that the set of permissions of `-P` or `-P=NAME` allows: a list, all or none. */
 export function readNetPermission(
   folder: string,
   name: string | undefined,
   subcommand: string,
-): string[] | undefined {
+): string[] | boolean {
   const configs = listHomes(folder).map((home) => readConfig(home));
   const ofTests = configs.map(({ test }) => test?.permissions).find(Boolean);
   const choice = name ?? (subcommand === "test" ? ofTests : undefined) ?? "default";
@@ -200,7 +200,7 @@ export function readNetPermission(
     ? configs.map(({ permissions }) => permissions?.[choice]).find(Boolean)
     : choice;
 
-  const net = set?.all ? undefined : set?.net;
+  const net = set?.all ? true : set?.net;
   const list = typeof net === "object" && !Array.isArray(net) ? net?.allow : net;
-  return Array.isArray(list) ? list.map(String) : undefined;
+  return Array.isArray(list) ? list.map(String) : list === true;
 }
