@@ -1,8 +1,10 @@
 import { createInterface } from "node:readline";
 import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { listenSockets, type SocketListener } from "../../_internal/net/listen.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { probePort } from "../host/probe_port.ts";
+import { DenoSettings } from "./_deno_settings.ts";
+import { DenoTurns } from "./_deno_turns.ts";
 import { askForRoute, askHosts } from "./preload/ask.ts";
 import type { RelayAddress, RelayReply, RelayRequest } from "./preload/deno/line.ts";
 import type { Answer, RunFolder, ServicePort, WorkerState } from "./preload/run_folder.ts";
@@ -11,16 +13,18 @@ const { process } = globalThis;
 
 /** The name of Deno's runner in the last lines. */
 export const DENO_RUNNER = "deno test";
+/** How long a caller waits before it asks again for its turn. */
+const TURN_POLL_MS = 20;
 
 /** A process, a thread or a test file that has joined. */
 interface Caller {
   readonly worker: string;
   /** The answers so far, each for one start of its container. */
   readonly answers: Map<string, Answer>;
-  /** The fixed ports on which it listens. */
-  readonly ports: Set<number>;
   /** For a test file, its place among the workers. */
   readonly number?: number;
+  /** When it began to wait for a fixed port, while it does. */
+  waitStartMs?: number | undefined;
 }
 
 /**
@@ -33,15 +37,20 @@ export class DenoRelay implements AsyncDisposable {
   readonly #token = crypto.randomUUID();
   readonly #sockets = new Set<Socket>();
   readonly #taken = new Set<number>();
+  readonly #turns: DenoTurns;
+  readonly #settings = new DenoSettings();
+  /** The test file that each running worker is. */
+  readonly #files = new Map<string, object>();
   #listener: SocketListener | undefined;
   #sinceMs: number | undefined;
   #generation = 0;
-  /** Two probes of a port at once would see each other. */
-  #probes: Promise<unknown> = Promise.resolve();
+  /** Whether two files have ever run at the same time. */
+  #hasOverlap = false;
 
   private constructor(folder: RunFolder, workers: number) {
     this.#folder = folder;
     this.#workers = workers;
+    this.#turns = new DenoTurns(folder);
   }
 
   static async start(folder: RunFolder, workers: number): Promise<DenoRelay> {
@@ -55,6 +64,11 @@ export class DenoRelay implements AsyncDisposable {
 
   get address(): RelayAddress {
     return { port: this.#listener!.port, token: this.#token };
+  }
+
+  /** Returns the reasons to fail the run that show only once all files have ended. */
+  listRefusals(): string[] {
+    return this.#hasOverlap ? this.#settings.listLeaks(this.#generation) : [];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -86,7 +100,7 @@ export class DenoRelay implements AsyncDisposable {
   }
 
   #join(inherited: string | undefined): Caller {
-    const caller = { answers: new Map(), ports: new Set<number>() };
+    const caller = { answers: new Map() };
     if (inherited !== undefined) return { ...caller, worker: inherited };
 
     let number = 0;
@@ -97,6 +111,9 @@ export class DenoRelay implements AsyncDisposable {
     }
 
     const worker = `${process.pid}.${number}`;
+    this.#files.set(worker, caller);
+    this.#turns.add(worker);
+    this.#hasOverlap ||= Math.min(this.#taken.size, this.#workers) > 1;
     this.#sinceMs ??= systemClock.now();
     const state: WorkerState = { sinceMs: this.#sinceMs, generation: String(++this.#generation) };
     this.#folder.write("workers", worker, state);
@@ -108,58 +125,71 @@ export class DenoRelay implements AsyncDisposable {
     return { ...caller, worker, number };
   }
 
-  #leave({ worker, ports, number }: Caller): void {
-    for (const port of ports) this.#folder.remove("listeners", `${worker}.${port}`);
+  #leave({ worker, number }: Caller): void {
     if (number === undefined) return;
 
+    this.#files.delete(worker);
+    this.#turns.remove(worker);
     this.#taken.delete(number);
     this.#folder.remove("workers", worker);
     this.#folder.record({ type: "testsEnd", runner: process.pid });
   }
 
   async #answer(caller: Caller, request: RelayRequest): Promise<RelayReply> {
-    const { worker, ports } = caller;
-    if (request.type === "join") return { worker };
-
-    const { port } = request;
-    if (request.type === "route") return { answer: await this.#route(caller, port) };
-    if (request.type === "listen") return { port: await this.#choosePort(worker, port) };
-
-    if (request.bound === undefined) {
-      ports.delete(port);
-      this.#folder.remove("listeners", `${worker}.${port}`);
-    } else {
-      ports.add(port);
-      this.#folder.write("listeners", `${worker}.${port}`, request.bound);
-      this.#folder.record({ type: "listener", port });
+    const { worker } = caller;
+    switch (request.type) {
+      case "join":
+        return { worker };
+      case "start":
+        return await this.#takeTurn(worker, "start");
+      case "listen":
+        return await this.#takePort(caller, request.port);
+      case "alone": {
+        const reply = await this.#takeTurn(worker, "alone");
+        if (!reply.mustWait && caller.number !== undefined) this.#folder.record(request);
+        return reply;
+      }
+      case "change":
+        this.#settings.noteChange(this.#files.get(worker) ?? caller, request);
+        return {};
+      case "variables":
+        this.#settings.noteVariables(request.names);
+        return {};
+      case "route":
+        // In a serial run, another file's server would not be there.
+        if (caller.waitStartMs !== undefined || this.#turns.isForeign(request.port, worker)) {
+          return await this.#takePort(caller, request.port);
+        }
+        return { answer: await this.#route(caller, request.port) };
     }
-    return {};
+  }
+
+  async #takeTurn(worker: string, wish: "start" | "alone" | number): Promise<RelayReply> {
+    if (await this.#turns.ask(worker, wish)) return {};
+    await sleep(TURN_POLL_MS);
+    return { mustWait: true };
+  }
+
+  async #takePort(caller: Caller, port: number): Promise<RelayReply> {
+    const reply = await this.#takeTurn(caller.worker, port);
+    if (reply.mustWait) {
+      caller.waitStartMs ??= systemClock.monotonic();
+    } else if (caller.waitStartMs !== undefined) {
+      const durationMs = systemClock.monotonic() - caller.waitStartMs;
+      this.#folder.record({ type: "portWait", port, durationMs });
+      caller.waitStartMs = undefined;
+    }
+    return reply;
   }
 
   async #route({ worker, answers }: Caller, port: number): Promise<Answer | undefined> {
     const service = this.#folder.read<ServicePort>("services", port);
-    if (service === undefined) {
-      const bound = this.#folder.read<number>("listeners", `${worker}.${port}`);
-      return bound === undefined ? undefined : { port: bound, isListener: true };
-    }
+    if (service === undefined) return undefined;
 
     const key = `${port} ${service.startedMs}`;
     const answer = answers.get(key) ??
       await askForRoute(this.#folder, service, { worker, port, mayWrite: true });
     if (!("refusal" in answer)) answers.set(key, answer);
     return answer;
-  }
-
-  /** A listener must fail as it would have, if its own worker or another program has the port. */
-  async #choosePort(worker: string, port: number): Promise<number> {
-    const held = this.#folder.read<number>("listeners", `${worker}.${port}`);
-    if (held !== undefined) return held;
-
-    const probe = this.#probes.then(() => probePort(port));
-    this.#probes = probe;
-    if (await probe === "free") return 0;
-
-    this.#folder.record({ type: "busyPort", port });
-    return port;
   }
 }

@@ -1,9 +1,10 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
+import { isAlive } from "./preload/is_alive.ts";
 import { Requests } from "./preload/requests.ts";
 import type { RunFolder, Use } from "./preload/run_folder.ts";
 import { nameOf } from "./worker_forks.ts";
-import { isAlive, runnerOf } from "./_workers.ts";
+import { runnerOf } from "./_workers.ts";
 
 /** A connection to an original from outside of the workers. */
 export interface Reader extends Disposable {
@@ -16,8 +17,8 @@ interface Original {
   readonly writers: Set<string>;
   /** The runners whose workers have used forks, each with the changes to the original recorded since. */
   readonly changes: Map<string, Set<string>>;
-  /** For each consumer that waits for messages, the function that names it. */
-  readonly consumers: Set<() => string>;
+  /** The clients that wait for messages, or may, by the functions that name them. */
+  readonly consumers: Map<() => string, Use>;
   /** The latest use that has been recorded of each client. */
   readonly uses: Map<string, Use>;
 }
@@ -41,7 +42,7 @@ export class OriginalReaders {
     const { writers, consumers } = this.#originalOf(container);
     writers.add(runnerOf(worker));
     this.#folder.record({ type: "write" });
-    for (const name of consumers) this.#record(container, name(), "wait");
+    for (const [name, use] of consumers) this.#record(container, name(), use);
   }
 
   /** A later runner's forks are copies of the original too. */
@@ -67,8 +68,8 @@ export class OriginalReaders {
 
     const take = (bytes: Uint8Array): void => {
       for (const use of requests.take(bytes)) {
-        if (use === "wait") consumers.add(name);
-        if (use === "clean" || use === "write") {
+        if (use === "wait" || use === "hidden") consumers.set(name, use);
+        if (use === "clean" || use === "write" || use === "hidden") {
           this.#recordChange(container, name, use === "clean");
         }
         if (writers.size > 0 && use !== "encrypt") this.#record(container, name(), use);
@@ -86,7 +87,7 @@ export class OriginalReaders {
     const create = (): Original => ({
       writers: new Set(),
       changes: new Map(),
-      consumers: new Set(),
+      consumers: new Map(),
       uses: new Map(),
     });
     return getOrInsert(this.#originals, container, create);

@@ -1,6 +1,6 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
-import { isAlive } from "./_workers.ts";
+import { isAlive } from "./preload/is_alive.ts";
 
 interface Spare {
   /** The version of the original when the copy began. */

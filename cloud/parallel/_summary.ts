@@ -1,6 +1,7 @@
 /** The last lines of a parallel run. */
 import { count, eventsOf, list, mostWorkers, seconds } from "./_events.ts";
 import { findHint, type Measurements } from "./_hint.ts";
+import { hasObjection, hasUnknownWorkers, listObjections } from "./_objections.ts";
 import type { RunEvent, RunSettings } from "./preload/run_folder.ts";
 import { listReuseLines, listUnfinished } from "./_reuse_summary.ts";
 
@@ -27,20 +28,6 @@ const LONG_WAIT_MS = 1_000;
 /** After a failure, a wait inside a test is named from this length on. */
 const SHORT_WAIT_MS = 100;
 
-/** A custom pool or runner has workers of its own, which the lifted settings let run at once. */
-function hasUnknownWorkers(events: readonly RunEvent[]): boolean {
-  return eventsOf(events, "worker").length === 0 && eventsOf(events, "stranger").length > 1;
-}
-
-/** Tells whether `--isolate file` had no runner to work on. A runner that we know refuses by itself. */
-export function lacksIsolation(
-  events: readonly RunEvent[],
-  isolate: RunSettings["isolate"],
-): boolean {
-  const hasNoRunner = eventsOf(events, "runner").length + eventsOf(events, "refusal").length === 0;
-  return isolate === "file" && (hasNoRunner || hasUnknownWorkers(events));
-}
-
 function hasForkFailed(events: readonly RunEvent[]): boolean {
   return eventsOf(events, "forkFailure").length > 0;
 }
@@ -65,72 +52,22 @@ function sharedPorts(events: readonly RunEvent[]): number[] {
     .map(([port]) => port);
 }
 
-/** Returns the changes to originals after which a runner still had tests running. The others are clean-ups. */
-function changesDuringTests(events: readonly RunEvent[]): Extract<RunEvent, { type: "change" }>[] {
-  return eventsOf(events, "change").filter((change) => {
-    const later = events.slice(events.indexOf(change));
-    return eventsOf(later, "testsEnd").some(({ runner }) => runner === change.runner);
-  });
-}
+/** Says how long tests have waited for fixed ports. */
+function listPortWaits(events: readonly RunEvent[], { hasFailed }: Circumstances): string[] {
+  const waits = eventsOf(events, "portWait")
+    .filter(({ durationMs }) => durationMs >= (hasFailed ? SHORT_WAIT_MS : LONG_WAIT_MS));
+  if (waits.length === 0) return [];
 
-/** Names the clients that have missed the tests' data in an original, or whose changes the tests have missed. */
-function nameOutsiders(events: readonly RunEvent[]): string[] {
-  const keyOf = ({ client, service }: { client: string; service: string }) =>
-    `${client} ${service}`;
-  const lines = new Map<string, string>();
-
-  for (const [key, uses] of Map.groupBy(eventsOf(events, "original"), keyOf)) {
-    // A client's last use says most. One that ends by cleaning has listed only what it cleans.
-    const { client, service, use } = uses.at(-1)!;
-    if (use === "clean") continue;
-    const verb = use === "wait" ? "waited for messages from" : "used";
-    lines.set(
-      key,
-      `${client} ${verb} the original ${service}, which has nothing that the tests wrote to their forks.`,
-    );
-  }
-
-  for (const [key, changes] of Map.groupBy(changesDuringTests(events), keyOf)) {
-    if (lines.has(key)) continue;
-    const { client, service } = changes[0]!;
-    const verb = changes.some(({ isCertain }) => isCertain) ? "changed" : "may have changed";
-    lines.set(
-      key,
-      `${client} ${verb} the original ${service} while tests ran on earlier forks of it.`,
-    );
-  }
-  return [...lines.values()].map((line) => `${line} A serial run may have another result.`);
-}
-
-/** Returns what may have made a run pass that fails serially, or the other way round. */
-function listWarnings(events: readonly RunEvent[], run: Circumstances): string[] {
-  const lines = nameOutsiders(events);
-
-  const hasWritten = eventsOf(events, "write").length > 0;
-  const isSplit = mostWorkers(events) > 1 || run.isolate === "file";
-  for (
-    const { setting } of isSplit && (hasWritten || run.hasFailed) ? eventsOf(events, "order") : []
-  ) {
-    lines.push(
-      `${setting} orders the files, but a file may not see what an earlier one wrote, ` +
-        "since they can have different forks. If it must, run serially.",
-    );
-  }
-
-  // Each has found the port free before the other's program had it.
-  const probed = new Set(eventsOf(events, "listener").map(({ port }) => port));
-  const contested = sharedPorts(events).filter((port) => probed.has(port));
-  if (contested.length > 0) {
-    lines.push(
-      `Several workers chose port ${list(contested)}, and so used the same server. ` +
-        "To find a free port, listen on port 0.",
-    );
-  }
-  return lines;
+  const longestMs = waits.reduce((most, { durationMs }) => Math.max(most, durationMs), 0);
+  const ports = list(waits.map(({ port }) => port));
+  return [
+    `Tests waited up to ${seconds(longestMs)} for their turn at port ${ports}, which can count ` +
+    "against a timeout. Listen on port 0, or use --parallel=1.",
+  ];
 }
 
 /** Says how long workers have waited for their forks. */
-function listWaits(events: readonly RunEvent[], { hasFailed }: Circumstances): string[] {
+function listForkWaits(events: readonly RunEvent[], { hasFailed }: Circumstances): string[] {
   const waits = eventsOf(events, "forkWait").filter(({ service, durationMs }) => {
     // AVA and node:test can limit the time of a whole file, which includes the wait before its tests.
     if (service === undefined) return hasFailed && durationMs >= LONG_WAIT_MS;
@@ -147,20 +84,26 @@ function listWaits(events: readonly RunEvent[], { hasFailed }: Circumstances): s
   });
 }
 
+/** Says what has held up the workers. */
+function listWaits(events: readonly RunEvent[], run: Circumstances): string[] {
+  const reasons = eventsOf(events, "alone").map(({ reason }) => reason);
+  const alone = `${count(reasons.length, "file")} ran alone, since all files share ${
+    list(reasons)
+  }.`;
+  return [
+    ...listForkWaits(events, run),
+    ...listPortWaits(events, run),
+    ...reasons.length > 0 ? [alone] : [],
+  ];
+}
+
 /** Returns what differed from a serial run, and so may explain a failure. */
 function listDifferences(events: readonly RunEvent[], run: Circumstances): string[] {
   const lines: string[] = [];
-  const portsOf = (type: "listener" | "busyPort") => eventsOf(events, type).map(({ port }) => port);
   const addIfAny = (items: readonly (string | number)[], line: (items: string) => string) =>
     items.length > 0 && lines.push(line(list(items)));
 
   addIfAny(sharedPorts(events), (ports) => `Several workers used the server on port ${ports}.`);
-  addIfAny(portsOf("busyPort"), (ports) => `A test could not listen on port ${ports}.`);
-  addIfAny(
-    portsOf("listener"),
-    (ports) =>
-      `Tests listened on port ${ports}, which only their own clients in Node.js or Deno reach.`,
-  );
   if (eventsOf(events, "mockedFiles").length > 0) {
     lines.push(
       "Tests mocked the file system, so they cannot load a module that another worker's file has loaded.",
@@ -185,12 +128,8 @@ function listDifferences(events: readonly RunEvent[], run: Circumstances): strin
 }
 
 function listFindings(events: readonly RunEvent[], run: Circumstances): string[] {
-  const lines = hasUnknownWorkers(events)
-    ? [
-      "The runner has workers of a kind that we do not know. They had no forks and shared the " +
-      "services, so do not trust this result, and run without --parallel.",
-    ]
-    : reasonsForSerial(events, run).map((reason) => `Tests ran serially: ${reason}.`);
+  const reasons = hasUnknownWorkers(events) ? [] : reasonsForSerial(events, run);
+  const lines = reasons.map((reason) => `Tests ran serially: ${reason}.`);
   const hasSeenRunner = events.some(({ type }) =>
     ["runner", "serial", "unforked", "refusal"].includes(type)
   );
@@ -198,24 +137,16 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
   for (const { name } of run.hasFailed ? eventsOf(events, "unforked") : []) {
     lines.push(`${name} had no forks, so its workers and files shared the same data.`);
   }
-  if (lacksIsolation(events, run.isolate)) {
-    lines.push("Cannot give each test file its own forks under this command.");
-  }
+  lines.push(...listObjections(events, run.isolate));
 
   const crashes = eventsOf(events, "crash");
-  for (const { exitCode } of crashes) {
-    lines.push(
-      `A test ended its process with exit code ${exitCode}, so some tests have no result.`,
-    );
-  }
-
   const isParallel = mostWorkers(events) > 1;
   const hasAsked = eventsOf(events, "fork").length > 0 || hasForkFailed(events);
   if (isParallel && crashes.length === 0 && !hasAsked) {
     lines.push("No worker used a service that we could fork.");
   }
   if (run.hasFailed) lines.push(...listWaits(events, run));
-  lines.push(...listWarnings(events, run), ...listReuseLines(events, run.isGlobalSetup));
+  lines.push(...listReuseLines(events, run.isGlobalSetup));
   // Even one worker stops at another place than a runner that had all files in one process.
   if (run.hasFailed && mostWorkers(events) > 0 && eventsOf(events, "bail").length > 0) {
     lines.push(
@@ -223,6 +154,10 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
     );
   }
   if (isParallel && run.hasFailed) lines.push(...listDifferences(events, run));
+  if (!run.hasFailed && hasObjection(events, run.isolate)) {
+    const remedy = run.serialCommand ? ` Run serially: ${run.serialCommand}` : "";
+    lines.push(`The run fails, since a serial run may have another result.${remedy}`);
+  }
   return lines;
 }
 

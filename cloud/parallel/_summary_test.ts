@@ -1,11 +1,12 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import type { RunEvent, Use } from "./preload/run_folder.ts";
-import { type Circumstances, lacksIsolation, summarize } from "./_summary.ts";
+import { hasObjection } from "./_objections.ts";
+import { type Circumstances, summarize } from "./_summary.ts";
 
 const TWO_WORKERS: RunEvent[] = [
   { type: "runner", name: "Jest 29" },
   { type: "worker", running: 1 },
-  { type: "worker", running: 2 },
+  { type: "worker", running: 2, runner: 7 },
   { type: "fork" },
 ];
 const LAST_LINE = "groundwork: 2 workers, 1 fork, 1.2 s";
@@ -21,7 +22,10 @@ function usesOf(...uses: Use[]): RunEvent[] {
 }
 
 Deno.test("a parallel run that passes ends with one line", () => {
-  assertEquals(textOf([...TWO_WORKERS, { type: "listener", port: 3000 }]), LAST_LINE);
+  assertEquals(
+    textOf([...TWO_WORKERS, { type: "portWait", port: 3000, durationMs: 50 }]),
+    LAST_LINE,
+  );
 });
 
 Deno.test("a runner that stays serial is named, with what keeps it so", () => {
@@ -35,18 +39,48 @@ Deno.test("a runner that stays serial is named, with what keeps it so", () => {
   assertNotMatch(textOf([runner], FAILED), /serial/);
 });
 
-Deno.test("a reader of an original is named in a run that passes, but a clean-up is not", () => {
+Deno.test("a reader of an original fails a run that passes, but a clean-up does not", () => {
   for (const uses of [usesOf("read"), usesOf("list"), usesOf("clean", "read")]) {
-    assertStringIncludes(textOf([...TWO_WORKERS, ...uses]), "audit.js used the original db");
+    assertMatch(
+      textOf([...TWO_WORKERS, ...uses], { serialCommand: "run -- npm test" }),
+      /audit.js used the original db.* Move that into the tests.*\n.*fails.*: run -- npm test/,
+    );
+    assertEquals(hasObjection([...TWO_WORKERS, ...uses], "worker"), true);
   }
   assertEquals(textOf([...TWO_WORKERS, ...usesOf("list", "clean")]), LAST_LINE);
+  assertEquals(hasObjection([...TWO_WORKERS, ...usesOf("list", "clean")], "worker"), false);
 });
 
-Deno.test("a declared order is named once a test has written or failed", () => {
-  const events: RunEvent[] = [...TWO_WORKERS, { type: "order", setting: "Mocha's --sort" }];
-  assertEquals(textOf(events), LAST_LINE);
-  assertStringIncludes(textOf([...events, { type: "write" }]), "--sort orders the files");
-  assertStringIncludes(textOf(events, FAILED), "--sort orders the files");
+Deno.test("a client whose requests are hidden fails the run, which says that it cannot tell", () => {
+  const events = [...TWO_WORKERS, ...usesOf("hidden")];
+  assertMatch(textOf(events), /audit.js may have read the original db.* cannot tell.* TLS/);
+  assertEquals(hasObjection(events, "worker"), true);
+});
+
+Deno.test("a refusal, a crash and unknown workers each fail a run that passes", () => {
+  const runs: RunEvent[][] = [
+    [...TWO_WORKERS, { type: "refusal", reason: "Refused a client" }],
+    [...TWO_WORKERS, { type: "crash", exitCode: 3 }],
+    [TWO_WORKERS[0]!, { type: "stranger" }, { type: "stranger" }],
+  ];
+  for (const events of runs) {
+    assertEquals(hasObjection(events, "worker"), true);
+    assertStringIncludes(textOf(events), "The run fails, since a serial run may have another");
+  }
+});
+
+Deno.test("a declared order fails the run if its own runner had two workers", () => {
+  const ordered = (runner: number): RunEvent[] => [
+    ...TWO_WORKERS,
+    { type: "order", setting: "AVA's sortTestFiles", runner },
+  ];
+  assertMatch(textOf(ordered(7)), /sortTestFiles orders the files.* Leave out --parallel/);
+  assertEquals([7, 8].map((runner) => hasObjection(ordered(runner), "worker")), [true, false]);
+});
+
+Deno.test("a wait for a fixed port is named, with the ways to avoid it", () => {
+  const events: RunEvent[] = [...TWO_WORKERS, { type: "portWait", port: 3000, durationMs: 6_000 }];
+  assertMatch(textOf(events, FAILED), /6\.0 s for their turn at port 3000.* --parallel=1/);
 });
 
 Deno.test("a failure names a mocked file system, the guide, and the cores only if they were busy", () => {
@@ -61,7 +95,7 @@ Deno.test("an interrupted run gets no advice", () => {
 });
 
 Deno.test("`--isolate file` is refused under a runner that we do not know", () => {
-  assertEquals([lacksIsolation([], "file"), lacksIsolation(TWO_WORKERS, "file")], [true, false]);
+  assertEquals([hasObjection([], "file"), hasObjection(TWO_WORKERS, "file")], [true, false]);
   assertStringIncludes(textOf([], { isolate: "file" }), "Cannot give each test file its own forks");
 });
 

@@ -8,7 +8,7 @@ import { folderWith } from "../testing/_test_folder.ts";
 const ENTRY = fromFileUrl(new URL("../groundwork.ts", import.meta.url));
 const IMPORT_MAP = fromFileUrl(new URL("../../import_map.json", import.meta.url));
 
-const KIT = `
+export const KIT = `
 const assert = require("node:assert");
 const fs = require("node:fs");
 const http = require("node:http");
@@ -57,16 +57,17 @@ exports.get = (port) => new Promise((resolve, reject) => {
 });
 
 exports.check = async (name) => {
+  await exports.redis("SET owner " + name);
+  await exports.meet("written", name);
+  const seen = [await exports.redis("GET owner"), await exports.redis("GET seed")];
+  await exports.meet("read", name);
+  assert.deepStrictEqual(seen, [name, "migrated"]);
+
+  // The workers take turns at this port.
   const port = Number(process.env.FIXED_PORT);
   const server = http.createServer((_request, response) => response.end(name));
-  await exports.redis("SET owner " + name);
-  await new Promise((resolve) => server.on("error", resolve).listen(port, "127.0.0.1", resolve));
+  await require("node:events").once(server.listen(port, "127.0.0.1"), "listening");
   try {
-    await exports.meet("written", name);
-    const seen = [await exports.redis("GET owner"), await exports.redis("GET seed")];
-    await exports.meet("read", name);
-    assert.deepStrictEqual(seen, [name, "migrated"]);
-    assert.strictEqual(server.address().port, port);
     assert.strictEqual(await exports.get(port), name);
   } finally {
     server.close();
@@ -87,7 +88,7 @@ export function twoFiles(extension: string, textOf: (name: string) => string) {
 }
 
 /** Whether this line appears depends on the machine's speed. `_summary_test.ts` checks it. */
-const WAIT_FOR_FORK = /^groundwork: \d+ workers? waited up to .*\n/gm;
+const WAIT_FOR_FORK = /^groundwork: (?:\d+ workers?|Tests) waited up to .*\n/gm;
 /** This one depends on the machine's own servers. */
 const TAKEN_PORT = /^groundwork: Port (?:5432|6379) belongs to .*\n/gm;
 

@@ -1,17 +1,6 @@
 import { readdirSync } from "node:fs";
+import { isAlive } from "./preload/is_alive.ts";
 import type { RunFolder, WorkerState } from "./preload/run_folder.ts";
-
-const { process } = globalThis;
-
-/** Tells whether the process runs whose ID a name begins with. A killed one leaves its files. */
-export function isAlive(name: string): boolean {
-  try {
-    process.kill(parseInt(name), 0);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 /** Returns the ID of the process of a worker's runner. */
 export function runnerOf(worker: string): string {

@@ -92,6 +92,7 @@ test("a file's children, workers and fixed ports are its own", async () => {
 
       Deno.test("${name}", async () => {
         await redis(${PORT}, "SET who ${name}");
+        await meet("written");
         await using server = Deno.serve({ hostname, port: ${web} }, (request) => {
           if (request.url.endsWith("/old")) return Response.redirect(new URL("/host", request.url));
           return new Response(request.url.endsWith("/host") ? request.headers.get("host") : "${name}");
@@ -99,7 +100,6 @@ test("a file's children, workers and fixed ports are its own", async () => {
         using listener = Deno.listen({ hostname, port: ${raw} });
         const greeter = net.createServer((socket) => socket.end("${name}")).listen(${node}, hostname);
         await once(greeter, "listening");
-        await meet("listening");
 
         same([server.addr.port, listener.addr.port, greeter.address().port], [${web}, ${raw}, ${node}]);
         const second = await Promise.try(() => Deno.listen({ hostname, port: ${raw} })).catch((e) => e);
@@ -118,13 +118,11 @@ test("a file's children, workers and fixed ports are its own", async () => {
         const worker = new Worker(import.meta.resolve("./worker.js"), { type: "module" });
         same((await once(worker, "message"))[0].data, ["${name}", "${name}"]);
         worker.terminate();
-        await meet("done");
         greeter.close();
       });`),
   };
 
-  // Without Deno's own flag, a suite with children and fixed ports runs one file at a time.
-  const args = ["redis", "--parallel=2", "--", "deno", "test", "-A", "--parallel"];
+  const args = ["redis", "--parallel=2", "--", "deno", "test", "-A"];
   const { code, output } = await runDenoProject({ args, files });
   assertEquals(code, 0, output);
 });

@@ -4,7 +4,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { runDenoProject, withKit } from "./_test_deno_project.ts";
+import { runDenoProject, startMeetingPoint, withKit } from "./_test_deno_project.ts";
 
 /** Runs `deno test` under `run --parallel`, and checks that it passes. */
 async function runPassing(files, flags = ["-A"]) {
@@ -135,41 +135,79 @@ for (const [name, get] of Object.entries(UNSEEN_CLIENTS)) {
   });
 }
 
-/** A test file that works in a folder of its own, and waits there for `other` if that runs beside it. */
-const movingTo = (name, other) =>
-  withKit(`import { enter } from "@/folders.js";
+/** A test file that works in a folder of its own, once the other file runs beside it. */
+const movingTo = (name, meeting) =>
+  withKit(`import { chdir } from "node:process";
+  ${meeting.code}
   Deno.test("stays in its folder", async () => {
     const root = Deno.cwd();
-    const { existsSync } = process.getBuiltinModule("node:fs");
-    enter("${name}");
-    Deno.writeTextFileSync(new URL("${name}.ready", import.meta.url), "");
-    const isParallel = Deno.env.get("DENO_JOBS") !== "1";
-    while (isParallel && !existsSync(new URL("${other}.ready", import.meta.url))) {
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
-
-    same(Deno.readTextFileSync("name.txt"), "${name}");
+    await meet("started");
+    chdir("${name}");
     same(await redis(Number(new URL(Deno.env.get("REDIS_URL")).port), "INCR files"), ":1");
-    enter(root);
+    same(Deno.readTextFileSync("name.txt"), "${name}");
+    chdir(root);
   });`);
 
-ifAllowed.test("files that change the working folder run one at a time", async () => {
+ifAllowed.test("files that change the working folder take turns", async () => {
+  await using meeting = startMeetingPoint();
   const { errors } = await runPassing({
-    "deno.json": JSON.stringify({ imports: { "@/": "./lib/" } }),
-    "lib/folders.js": "export const enter = (path) => process.chdir(path);",
     "a/name.txt": "a",
     "b/name.txt": "b",
-    "a_test.js": movingTo("a", "b"),
-    "b_test.js": movingTo("b", "a"),
+    "a_test.js": movingTo("a", meeting),
+    "b_test.js": movingTo("b", meeting),
   });
-  assertEquals(errors.match(/deno test runs one file at a time: \S+|also moves|never had two/g), [
-    "deno test runs one file at a time: lib/folders.js",
-  ]);
+  assertMatch(errors, /2 files ran alone, since all files share the working folder/);
 });
 
-ifAllowed.test("a change of the working folder that we could not foresee gets a warning", async () => {
-  const { output } = await runPassing({
-    "a_test.js": 'Deno.test("moves", () => Deno["ch" + "dir"]("."));',
-  });
-  assertMatch(output, /chdir\(\) also moves .* leave out --parallel/);
+/** Runs a statement in each of two files, once both have begun. */
+async function runBeside(statements, files = {}) {
+  await using meeting = startMeetingPoint();
+  const tests = statements.map((statement, index) => [
+    `${index}_test.js`,
+    withKit(`import { loadEnvFile } from "node:process";
+      ${meeting.code}
+      Deno.test("runs", async () => { await meet("started"); ${statement} });`),
+  ]);
+  const args = ["redis", "--parallel=2", "--", "deno", "test", "-A", "--unstable-kv"];
+  return await runDenoProject({ args, files: { ...files, ...Object.fromEntries(tests) } });
+}
+
+ifAllowed.test("a change of the process that stays fails the run, unless every file makes it", async () => {
+  const common = 'process.env.TZ = "Asia/Tokyo";';
+  const { code, output } = await runBeside([
+    `${common} loadEnvFile(); Deno.chdir("/"); Deno.umask(0o27);`,
+    common,
+  ], { ".env": "FROM_FILE=1" });
+
+  assertEquals(code, 1, output);
+  assertMatch(output, /ok \| 2 passed/);
+  assertEquals(
+    output.match(/(?<=^groundwork: A test file changed ).*(?= for .*--parallel=1)/gm),
+    ["the working folder", "the umask", "FROM_FILE"],
+  );
+});
+
+ifAllowed.test("files take turns at `localStorage` and at the default database of Deno KV", async () => {
+  const { code, output } = await runBeside([
+    "localStorage.clear();",
+    "(await Deno.openKv()).close();",
+  ]);
+  assertEquals(code, 0, output);
+  assertMatch(output, /2 files ran alone, since all files share (?=.*localStorage)(?=.*Deno KV)/);
+});
+
+ifAllowed.test("two files that each need the other's closed port both go on", async () => {
+  const ports = [freePort(), freePort()];
+  const use = (port) => `Deno.listen({ hostname: "127.0.0.1", port: ${port} }).close();`;
+  const { code, output } = await runBeside(
+    [ports, ports.toReversed()].map(([first, second]) =>
+      `${use(first)} await meet("closed"); ${use(second)}`
+    ),
+  );
+  assertEquals(code, 0, output);
+});
+
+ifAllowed.test("files that may not use the network run one at a time", async () => {
+  const { errors } = await runPassing({ "a_test.js": 'Deno.test("a", () => {});' }, ["-R"]);
+  assertMatch(errors, /runs one file at a time: .* may not use the network[^]*--allow-net=127/);
 });

@@ -17,12 +17,12 @@ const SERIES = [
   { name: "projects with reused workers", reuses: true, seedsByRunner: { vitest: 1 } },
 ];
 
-/** The line that must name a project's trait, and whether a red run may then be green. */
+/** The line that must name a project's trait. */
 const CAUSES = {
-  crash: { line: /^groundwork: A test ended its process/m },
-  bail: { line: /^groundwork: The runner stops after a failure/m },
-  order: { line: /^groundwork: .* orders the files/m, mayTurnGreen: true },
-  audit: { line: /^groundwork: audit\.cjs used the original redis/m, mayTurnGreen: true },
+  crash: /^groundwork: A test ended its process/m,
+  bail: /^groundwork: The runner stops after a failure/m,
+  order: /^groundwork: Cannot give each test file its own forks: .*(?:orders the files|--sort)/m,
+  audit: /^groundwork: audit\.cjs used the original redis/m,
 };
 
 const installations = new Installations();
@@ -68,11 +68,11 @@ async function compare(project, modules, options) {
   ].join(", ");
   if (equal(actual, expected)) return `agrees (${size})`;
 
-  const named = [...project.traits].filter((trait) => CAUSES[trait].line.test(parallel.output));
+  const named = [...project.traits].filter((trait) => CAUSES[trait].test(parallel.output));
   if (named.length === 0) assertEquals(actual, expected, story);
 
   const hasTurnedGreen = expected.code !== 0 && actual.code === 0;
-  assert(!hasTurnedGreen || named.some((trait) => CAUSES[trait].mayTurnGreen), story);
+  assert(!hasTurnedGreen, story);
   return `names ${named.join(" and ")} (${size})`;
 }
 

@@ -47,7 +47,7 @@ ifAllowed.test(
 );
 
 ifAllowed.test(
-  "a second runner starts from the original again, which has none of the tests' data",
+  "a second runner fails the run, since the original has none of the tests' data",
   {
     ignore,
   },
@@ -59,7 +59,7 @@ ifAllowed.test(
     };
     const script = `${TEST}; ${TEST}; node after.cjs`;
     const { code, output } = await runProject({ options: "--parallel=2 redis", script, files });
-    assertEquals(code, 0, output);
+    assertEquals(code, 1, output);
     assertStringIncludes(output, "exists :0");
     assertStringIncludes(output, "A later test runner used the original redis");
   },
@@ -106,7 +106,9 @@ ifAllowed.test(
     const script = `docker compose up -d; export REDIS_URL=redis://$(docker compose port cache 6379)
     node seed.cjs; ${TEST}; docker compose exec -T cache redis-cli EXISTS owner seed; docker compose down`;
     const { code, output } = await runProject({ options: "--parallel=2 --docker", script, files });
-    assertEquals(code, 0, output);
+    // The tests pass, but a refusal and a reader of the original each fail the run.
+    assertEquals(code, 1, output);
+    assertMatch(output, /pass 2$/m);
     assertMatch(output, /^1$/m);
     assertStringIncludes(output, "docker exec used the original cache");
     assertMatch(output, /2 workers, 2 forks/);
@@ -197,10 +199,11 @@ ifAllowed.test("workers are known by a path with dots in it", { ignore }, async 
 });
 
 ifAllowed.test(
-  "workers of an unknown kind do not share a service in silence",
+  "workers of an unknown kind fail the run",
   { ignore },
   async () => {
-    const { output } = await runPoolOf("../custom_pool/worker.js");
+    const { code, output } = await runPoolOf("../custom_pool/worker.js");
+    assertEquals(code, 1, output);
     assertMatch(output, /They had no forks and shared the services/);
     assertNotMatch(output, /ran serially/);
   },

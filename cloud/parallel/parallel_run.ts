@@ -12,7 +12,8 @@ import { readUnfinished } from "./preload/progress.ts";
 import { PARTS, type RunEvent, RunFolder, type RunSettings } from "./preload/run_folder.ts";
 import { announceUnforked, findUnforked } from "./preload/unforked.ts";
 import { PIPES_VARIABLE } from "./preload/variables.ts";
-import { type Ending, lacksIsolation, summarize } from "./_summary.ts";
+import { hasObjection } from "./_objections.ts";
+import { type Ending, summarize } from "./_summary.ts";
 
 /** Returns the time of all cores since the machine has started. */
 function readCoreTimes(): { idleMs: number; totalMs: number } {
@@ -45,7 +46,7 @@ export interface DenoNeeds {
   readonly hasTests: boolean;
   /** Whether each test file gets forks. */
   readonly hasForks: boolean;
-  /** Whether its files must run one at a time, since one of them changes the working folder. */
+  /** Whether its files must run one at a time, since they cannot ask for their turns. */
   readonly isSerial?: boolean;
   /** Why some of its test files do not run at the same time on forks. */
   readonly obstacle?: string | undefined;
@@ -61,6 +62,7 @@ export class ParallelRun implements Disposable {
   readonly #firstCoreTimes = readCoreTimes();
   readonly #guard: Disposable;
   #tuning: Disposable | undefined;
+  #relay: DenoRelay | undefined;
 
   constructor(options: ParallelOptions) {
     const { workers = availableParallelism(), isolate = "worker", reuseWorkers = false } = options;
@@ -106,6 +108,7 @@ export class ParallelRun implements Disposable {
     const relay = hasForks && canListen ? await DenoRelay.start(folder, workers) : undefined;
     const isParallel = hasForks && workers > 1;
     this.preload.tellDeno({ detoursCopy, relay: relay?.address, isParallel });
+    this.#relay = relay;
     return relay;
   }
 
@@ -121,7 +124,9 @@ export class ParallelRun implements Disposable {
   /** Returns what its processes have recorded, once the command has ended. */
   events(): RunEvent[] {
     const folder = new RunFolder(this.settings.folder);
-    return [...folder.events(), ...readUnfinished(folder)];
+    const reasons = this.#relay?.listRefusals() ?? [];
+    const refusals = reasons.map((reason): RunEvent => ({ type: "refusal", reason }));
+    return [...folder.events(), ...refusals, ...readUnfinished(folder)];
   }
 
   /** Returns the last lines of the run. */
@@ -135,9 +140,9 @@ export class ParallelRun implements Disposable {
     });
   }
 
-  /** Returns the exit code of the run, which fails if its files were to be isolated and were not. */
+  /** Returns the exit code of the run, which also fails if a serial run might have. */
   exitCodeAfter(commandCode: number): number {
-    return commandCode || Number(lacksIsolation(this.events(), this.settings.isolate));
+    return commandCode || Number(hasObjection(this.events(), this.settings.isolate));
   }
 
   [Symbol.dispose](): void {

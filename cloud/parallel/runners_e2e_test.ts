@@ -61,7 +61,7 @@ async function checkChanges(modules, runner, major, options = "--parallel=2 redi
         kit.meet("used", "sweep").then(() => kit.redis("DEL seed")).then(() => kit.meet("swept", "sweep"));`,
     },
   });
-  assertEquals(code, 0, output);
+  assertEquals(code, 1, output);
   assertEquals(
     output.match(/(?<=^groundwork: ).*(?= the original)/gm),
     ["sweep.cjs changed"],

@@ -116,14 +116,15 @@ test("a log after the end of a file fails Jest, as in a serial run (soak)", asyn
   assertMatch(output, /Tests: +2 passed/);
 });
 
-test("a check in Jest's globalTeardown is named, although all tests pass (soak)", async () => {
+test("a check in Jest's globalTeardown fails the run, although all tests pass (soak)", async () => {
   const files = {
     ...twoFiles("js", (name) => `${KIT} test("leaks", () => kit.redis("SET ${name} 1"));`),
     "teardown.js": `module.exports = async () => {
       if (await require("./kit.cjs").redis("DBSIZE") !== ":0") throw new Error("Rows leaked");
     };`,
   };
-  const { output } = await runJest("-i", files, { globalTeardown: "./teardown.js" });
+  const { code, output } = await runJest("-i", files, { globalTeardown: "./teardown.js" });
+  assertEquals(code, 1, output);
   assertStringIncludes(output, "groundwork: Jest's own process used the original redis");
 });
 
@@ -166,7 +167,7 @@ test("--isolate file is refused if a project of Vitest keeps its files in one wo
   assertStringIncludes(output, "groundwork: Cannot give each test file its own forks: Vitest");
 });
 
-test("the groupOrder of Vitest's projects is named", async () => {
+test("the groupOrder of Vitest's projects keeps its files on one fork", async () => {
   const projects = ["seed", "[ab]"].map((files, index) => ({
     test: {
       name: `group${index}`,
@@ -181,8 +182,8 @@ test("the groupOrder of Vitest's projects is named", async () => {
     ...twoFiles("mjs", () => vitestFile('expect(await kit.redis("GET table")).toBe("1");')),
   };
   const { code, output } = await runVitest(4, "", files, { projects });
-  assertEquals(code, 1, output);
-  assertStringIncludes(output, "groundwork: Vitest's sequence.groupOrder orders the files");
+  assertEquals(code, 0, output);
+  assertStringIncludes(output, "serially: Vitest's sequence.groupOrder orders the files");
 });
 
 const MOCHA = "mocha --timeout 0";
@@ -296,7 +297,7 @@ function nodeTests(body) {
     require("node:test")(name, async () => { ${body} });`);
 }
 
-test("the programs that use the original after a test has written are named, but no clean-up", async () => {
+test("the programs that use the original after a test has written fail the run, but no clean-up", async () => {
   const files = {
     ...nodeTests('await kit.redis("INCR drafts"); await kit.meet("polled", "tests");'),
     "audit.cjs": 'require("./kit.cjs").redis("GET drafts");',
@@ -319,7 +320,7 @@ test("the programs that use the original after a test has written are named, but
     until [ -e ready.P ] && [ -e ready.S ]; do sleep 0.1; done
     node poller.cjs & ${NODE_TEST}; node audit.cjs; node clean.cjs; kill $idle $subscriber; wait`;
   const { code, output } = await run(script, files);
-  assertEquals(code, 0, output);
+  assertEquals(code, 1, output);
   assertEquals(output.match(/(?<=^groundwork: ).*(?= the original redis)/gm), [
     "subscriber.cjs waited for messages from",
     "poller.cjs used",
@@ -327,7 +328,7 @@ test("the programs that use the original after a test has written are named, but
   ], output);
 });
 
-test("a check after tests that have only read gets no warning", async () => {
+test("a check after tests that have only read does not fail the run", async () => {
   const files = nodeTests('await kit.redis("GET seed");');
   const { output } = await run(`node seed.cjs; ${NODE_TEST} >/dev/null; node seed.cjs`, files);
   assertMatch(output, /^groundwork: 2 workers, 2 forks, [\d.]+ s\n$/);
@@ -341,27 +342,27 @@ const COUNT_ON_OWN_SERVER = `
   await require("node:events").once(server.stdout, "data");
   const count = await kit.get(port);`;
 
-test("a search for a free port sees the server of another worker", async () => {
+test("two workers that have found the same free port do not share the program there", async () => {
   const files = nodeTests(`
-    if (name === "b") await kit.meet("listening", name);
     const port = await require("portfinder").getPortPromise({ port: ${freePort()}, host: "127.0.0.1" });
+    await kit.meet("found", name);
     ${COUNT_ON_OWN_SERVER}
-    if (name === "a") await kit.meet("listening", name);
-    await kit.meet("counted", name).finally(() => server.kill());
+    server.kill();
     assert.equal(count, "1");`);
   const { code, output } = await run(NODE_TEST, files);
   assertEquals(code, 0, output);
 });
 
-test("two workers that have found the same free port are named", async () => {
-  const files = nodeTests(`
-    const port = await require("portfinder").getPortPromise({ port: ${freePort()}, host: "127.0.0.1" });
-    await kit.meet("found", name);
-    ${COUNT_ON_OWN_SERVER}
-    await kit.meet("counted", name).finally(() => server.kill());`);
-  const { code, output } = await run(NODE_TEST, files);
-  assertEquals(code, 0, output);
-  assertMatch(output, /groundwork: Several workers chose port \d+/);
+test("the wait for a fixed port does not count against a timeout of Mocha", async () => {
+  // The copy that gets the port keeps it for longer than the other one's hook may take.
+  const files = {
+    "test/a.js": `const server = require("node:http").createServer();
+      before(function (done) { this.timeout(1500); server.listen(process.env.FIXED_PORT, done); });
+      after(() => { server.close(); });
+      it("a", () => new Promise((resolve) => setTimeout(resolve, 2500)));`,
+  };
+  const { code, output } = await run(MOCHA, files);
+  assertEquals([code, titlesOf(output)], [0, "a"], output);
 });
 
 for (const start of ["node --env-file=.env.test", "dotenv -e .env.test -- node"]) {

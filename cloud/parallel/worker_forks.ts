@@ -5,9 +5,10 @@ import type { Host } from "../host/host.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
 import { tellRun } from "../drivers/refusals.ts";
 import type { OriginalVersions } from "./_original_versions.ts";
+import { isAlive } from "./preload/is_alive.ts";
 import type { RunFolder } from "./preload/run_folder.ts";
 import { SpareForks } from "./_spare_forks.ts";
-import { isAlive, type Workers } from "./_workers.ts";
+import type { Workers } from "./_workers.ts";
 
 /** Nearly every suite that declares these uses them. Other servers get spare forks once they have had a client. */
 const EXPECTED_KINDS = ["postgres", "redis"];

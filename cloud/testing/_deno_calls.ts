@@ -145,15 +145,27 @@ export function listsHostsInSet(call: DenoCall): boolean {
 }
 
 /** Returns the addresses to which a call may connect, or `undefined` unless it has such a list. */
-export function listAllowedHosts({ subcommand, flags, folder }: DenoCall): string[] | undefined {
-  if (flags.some((flag) => /^(?:--allow-(?:all|net)|-[A-Z]*[AN][A-Z]*)$/.test(flag))) {
-    return undefined;
-  }
+export function listAllowedHosts(call: DenoCall): string[] | undefined {
+  const permission = netPermissionOf(call);
+  return Array.isArray(permission) ? permission : undefined;
+}
+
+/** Tells whether a call may connect to any port of this machine. */
+export function mayReachLoopback(call: DenoCall): boolean {
+  if (call.flags.includes("--deny-net")) return false;
+  const permission = netPermissionOf(call);
+  if (!Array.isArray(permission)) return permission;
+  return permission.includes("127.0.0.1") || permission.includes("localhost");
+}
+
+/** Returns the addresses to which a call may connect, `true` for all, or `false` for none. */
+function netPermissionOf({ subcommand, flags, folder }: DenoCall): string[] | boolean {
+  if (flags.some((flag) => /^(?:--allow-(?:all|net)|-[A-Z]*[AN][A-Z]*)$/.test(flag))) return true;
 
   const lists = flags.flatMap((flag) => /^(?:--allow-net|-N)=(.*)/.exec(flag)?.[1] ?? []);
   if (lists.length > 0) return lists.flatMap((list) => list.split(","));
 
   const set = flags.map((flag) => /^(?:-P|--permission-set)(?:=(?<name>.*))?$/.exec(flag))
     .find((match) => match !== null);
-  return set && readNetPermission(folder, set.groups!["name"], subcommand);
+  return set ? readNetPermission(folder, set.groups!["name"], subcommand) : false;
 }

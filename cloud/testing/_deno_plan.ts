@@ -9,11 +9,11 @@ import {
   findEarlyFlag,
   listAllowedHosts,
   listsHostsInSet,
+  mayReachLoopback,
   needsDashes,
   readDenoCalls,
   type Reading,
 } from "./_deno_calls.ts";
-import { findSharedState } from "./_deno_shared_state.ts";
 
 const { process } = globalThis;
 
@@ -85,26 +85,6 @@ function canPreload(call: DenoCall): Promise<boolean> {
   return loadsPreload(program!, searchPathOf(call), words);
 }
 
-/** Returns a plan that runs one file at a time, if the files of some call would disturb each other. */
-async function planSerially(
-  child: readonly string[],
-  calls: readonly DenoCall[],
-): Promise<DenoPlan | undefined> {
-  for (const call of calls) {
-    const obstacle = await findSharedState(call, searchPathOf(call));
-    if (obstacle === undefined) continue;
-
-    return {
-      child,
-      hasTests: true,
-      hasForks: true,
-      isSerial: true,
-      obstacle,
-      advice: [`To run them together anyway, give deno test its own ${PARALLEL}.`],
-    };
-  }
-}
-
 /**
  * @param isolatesFiles Whether `--isolate file` asks for forks, even for files that run one at a time.
  * @throws {Error} If it does, and they cannot have any.
@@ -148,8 +128,19 @@ export async function planDeno(args: RunArguments, isolatesFiles: boolean): Prom
     call.script !== undefined && !reading.receivers.includes(call)
   );
   const liftable = lacking.filter((call) => !serial.includes(call));
-  const serialPlan = await planSerially(child, liftable);
-  if (serialPlan !== undefined) return serialPlan;
+  const offline = liftable.filter((call) => !mayReachLoopback(call));
+  if (offline.length > 0) {
+    return {
+      child,
+      hasTests: true,
+      hasForks: true,
+      isSerial: true,
+      obstacle: `${placeOf(offline[0]!)} may not use the network, over which its files take turns`,
+      advice: offline.some(listsHostsInSet)
+        ? [`Add ${EXTEND_SET}.`]
+        : adviseFlag(ALLOW_LOOPBACK, offline, reading, args),
+    };
+  }
 
   const lifted = liftable.length > 0 ? withFlag(child, reading, PARALLEL) : child;
   if (serial.length === 0) return { child: lifted, hasTests: true, hasForks: true, advice: [] };

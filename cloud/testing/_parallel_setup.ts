@@ -4,7 +4,8 @@ import { threadUrl } from "../../_internal/thread_url.ts";
 import type { ContainerSpec } from "../host/container_spec.ts";
 import { type ParallelOptions, ParallelRun } from "../parallel/parallel_run.ts";
 import { currentRun } from "../parallel/preload/current_run.ts";
-import type { RunSettings } from "../parallel/preload/run_folder.ts";
+import { RunFolder, type RunSettings } from "../parallel/preload/run_folder.ts";
+import { keepOrder } from "../parallel/preload/vitest_order.ts";
 import type { Settings } from "../stack/definition.ts";
 import { resolveSettings } from "../stack/resolve_settings.ts";
 import { Channel } from "../stack/thread/channel.ts";
@@ -49,7 +50,10 @@ export function joinRun(options: ParallelOptions): RunSettings {
 }
 
 /** Vitest has read its options by now, but starts no worker before the set-up ends. Jest's are frozen. */
-export function liftConfiguration(runner: unknown, { workers, isolate }: RunSettings): void {
+export function liftConfiguration(
+  runner: unknown,
+  { folder, workers, isolate }: RunSettings,
+): void {
   const { config, vitest } = runner as RunnerArgument | undefined ?? {};
   const isolation = isolate === "file" && { isolate: true, vmMemoryLimit: TINY_MEMORY_LIMIT };
 
@@ -67,6 +71,7 @@ export function liftConfiguration(runner: unknown, { workers, isolate }: RunSett
       poolOptions[pool] = { ...poolOptions[pool], memoryLimit: TINY_MEMORY_LIMIT };
     }
   }
+  keepOrder(runner, { files: new RunFolder(folder), isolate });
 }
 
 function portable({ key, definition, options, server, installation }: Wanted): PortableWanted {

@@ -1,6 +1,8 @@
 import { recordCrash, replaceOwnOptions, type Runner } from "./runner.ts";
+import { wrapMethod } from "./wrappers.ts";
 
 const WORKER_SCRIPT = /[\\/]ava[\\/]lib[\\/]worker[\\/]base\.js$/;
+const ORDER_SETTING = "sortTestFiles";
 
 export const AVA: Runner = {
   name: "AVA",
@@ -14,5 +16,14 @@ export const AVA: Runner = {
   lift({ files, workers }) {
     if (globalThis.process.argv.includes("--fail-fast")) files.record({ type: "bail" });
     replaceOwnOptions({ valued: /^(?:-c\d*|--concurrency)$/ }, [`--concurrency=${workers}`]);
+
+    // AVA reads its configuration after its options, too late for us to leave it one worker.
+    wrapMethod(Array.prototype, "sort", (sort) =>
+      function (...args) {
+        const isOrder = (args[0] as { name?: string } | undefined)?.name === ORDER_SETTING;
+        const runner = globalThis.process.pid;
+        if (isOrder) files.record({ type: "order", setting: `AVA's ${ORDER_SETTING}`, runner });
+        return sort.apply(this, args);
+      });
   },
 };

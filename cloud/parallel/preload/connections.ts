@@ -1,4 +1,4 @@
-/** Leads a process's connections to the run's services, and a worker's to its own listeners. */
+/** Leads a process's connections to the run's services, and keeps a worker's from other workers' fixed ports. */
 import { Buffer } from "node:buffer";
 import { Socket } from "node:net";
 import { basename } from "node:path";
@@ -12,6 +12,7 @@ import {
   withTarget,
 } from "./connect_arguments.ts";
 import { currentDetours } from "./current_detours.ts";
+import { FixedPorts } from "./fixed_ports.ts";
 import { areFilesMocked } from "./real_files.ts";
 import { Requests } from "./requests.ts";
 import type { Answer, Route, RunFolder, ServicePort } from "./run_folder.ts";
@@ -26,6 +27,12 @@ function isLikeWorker(): boolean {
   const runner = Number(process.env[RUNNER_VARIABLE]);
   if (!isMainThread) return runner === process.pid;
   return runner === process.ppid && process.send !== undefined;
+}
+
+/** Returns the error of a connection to a port where nothing listens. */
+function refusalAt(port: number): Error {
+  const facts = { code: "ECONNREFUSED", syscall: "connect", address: LOOPBACK, port };
+  return Object.assign(new Error(`connect ECONNREFUSED ${LOOPBACK}:${port}`), facts);
 }
 
 /** Calls a function before a socket first sends something that may change data. */
@@ -130,8 +137,9 @@ export class Connections {
     }
     if (this.#worker === undefined) return undefined;
 
-    const ownPort = this.#folder.read<number>("listeners", `${this.#worker}.${port}`);
-    if (ownPort !== undefined) return { ...target, port: ownPort };
+    if (this.#folder.read("listeners", `${this.#worker}.${port}`) !== undefined) return undefined;
+    // In a serial run, another file's server would not be there.
+    if (new FixedPorts(this.#folder).isForeign(port, this.#worker)) return refusalAt(port);
     socket.once("connect", () => this.#followOutside(socket, port, this.#worker!));
     return undefined;
   }

@@ -11,7 +11,7 @@ export interface CurrentRun {
   readonly settings?: RunSettings;
   /** In a worker, returns where a published port leads. */
   findFork(port: number): Answer | undefined;
-  /** Tells whether this worker has asked to listen on a port, and may have got another. */
+  /** Tells whether this worker listens on a port. */
   hasListener?(port: number): boolean;
   /** In a runner that has not started its workers yet, turns on `reuseWorkers`, except for some files. */
   reuseWorkers?(fresh?: readonly string[]): void;

@@ -15,7 +15,7 @@ import { findPackage, findRunner, type FoundRunner, type Package } from "./find_
 import { JEST } from "./jest/jest.ts";
 import { beforeMessage, prepareJestWorker } from "./jest/worker.ts";
 import { reportLastingEffects } from "./lasting_effects.ts";
-import { separateListeners } from "./listeners.ts";
+import { freePortsOfThreads, Listeners } from "./listeners.ts";
 import { MOCHA } from "./mocha/mocha.ts";
 import { runAsCopy } from "./mocha/copy.ts";
 import { createRewrapper, restoreVariables, type WrapperSettings } from "./node_wrapper.ts";
@@ -154,6 +154,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     },
   };
   announceRun(run);
+  freePortsOfThreads(files);
 
   if (worker === undefined) {
     const unforked = own && findUnforked([String(own.name), ...process.argv.slice(2)]);
@@ -169,10 +170,11 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
     return;
   }
 
-  separateListeners(files, worker);
+  const listeners = new Listeners(files, worker);
+  listeners.install();
   followChildren({ ...heritageOf(preload), worker, slots: undefined });
   prepareForksEarly(files, worker);
-  if (found?.runner === MOCHA) runAsCopy(found.root, worker, settings, files);
+  if (found?.runner === MOCHA) runAsCopy(found.root, worker, settings, files, listeners);
   if (isMainThread && VITEST.isWorker(process.argv[1] ?? "")) {
     const isKept = KEPT_VARIABLE in process.env;
     followFiles(files, connections);
@@ -180,6 +182,7 @@ function joinRun(settings: RunSettings, preload: PreloadSettings, own: Package |
   }
   if (JEST.isWorker(process.argv[1] ?? "")) {
     prepareJestWorker(files, worker);
+    beforeMessage("call", () => listeners.forgetClosed());
     if (isMainThread) measureJestStartUp(files, connections);
     if (settings.isolate === "file") renewForksForJest(worker, files, connections);
   }

@@ -1,6 +1,6 @@
 /**
- * Tells from the bytes that a client sends what it does with a server's data. The result only chooses
- * warnings, so whatever is not understood counts as a write.
+ * Tells from the bytes that a client sends what it does with a server's data. Whatever is not understood
+ * counts as a write, or as hidden.
  */
 import { Buffer } from "node:buffer";
 import type { Use } from "./run_folder.ts";
@@ -125,7 +125,7 @@ function amqp(bytes: Buffer): Message | undefined {
 function tls(bytes: Buffer): Message | undefined {
   if (bytes.length < TLS.headBytes) return undefined;
   const size = bytes.readUInt16BE(3);
-  return { length: TLS.headBytes + size, uses: size > TLS.maxIdleBytes ? ["write"] : [] };
+  return { length: TLS.headBytes + size, uses: size > TLS.maxIdleBytes ? ["hidden"] : [] };
 }
 
 /** A client waits for each response, so a request begins with the bytes of one read. */
@@ -143,7 +143,7 @@ function http(bytes: Buffer): Message {
 
 /** The client of Kafka or gRPC may get data at any time. */
 function unknown(bytes: Buffer): Message {
-  return { length: bytes.length, uses: ["wait", "write"] };
+  return { length: bytes.length, uses: ["hidden"] };
 }
 
 function protocolOf(first: Buffer): Protocol {

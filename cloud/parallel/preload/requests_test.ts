@@ -63,7 +63,7 @@ Deno.test("`Requests` follows a connection however its bytes are split", () => {
     ["AMQP\0\0\x09\x01", method(20, 10) + method(50, 30) + method(10, 50), "clean"],
     ["AMQP\0\0\x09\x01", method(60, 20), "wait"],
     ["\x16\x03\x01\0\x01\x01", `\x17\x03\x03\0\x13${"x".repeat(0x13)}`, ""],
-    ["\x16\x03\x01\0\x01\x01", `\x17\x03\x03\0\x40${"x".repeat(0x40)}`, "write"],
+    ["\x16\x03\x01\0\x01\x01", `\x17\x03\x03\0\x40${"x".repeat(0x40)}`, "hidden"],
   ];
   for (const [index, [first, rest, uses]] of cases.entries()) {
     for (const pieceBytes of [rest.length > 1_000 ? 1_000 : 1, Infinity]) {
@@ -81,7 +81,7 @@ Deno.test("`Requests` reads the methods of HTTP, and assumes the most of other p
   assertEquals(usesOf("GET /bucket?list-type=2 HTTP/1.1\r\n\r\n"), "list");
   assertEquals(usesOf("POST /bucket?delete HTTP/1.1\r\n\r\n", "<Delete/>"), "clean");
   assertEquals(usesOf("POST /index/_search HTTP/1.1\r\n\r\n"), "write");
-  assertEquals(usesOf("\0\0\0\x11\0\x12\0\x02\0\0\0\0\0\x07kafkajs"), "wait,write");
-  assertEquals(usesOf("$oops\r\n"), "wait,write");
-  assertEquals(usesOf("*1\r\n$oops\r\n"), "wait,write");
+  assertEquals(usesOf("\0\0\0\x11\0\x12\0\x02\0\0\0\0\0\x07kafkajs"), "hidden");
+  assertEquals(usesOf("$oops\r\n"), "hidden");
+  assertEquals(usesOf("*1\r\n$oops\r\n"), "hidden");
 });

@@ -6,9 +6,9 @@
  * - `events`: a line of JSON for each {@linkcode RunEvent}.
  * - `services/PORT`: a {@linkcode ServicePort}, while a container publishes that port.
  * - `workers/WORKER`: a {@linkcode WorkerState}, while that worker runs.
- * - `listeners/WORKER.PORT`: the port that a worker has bound in place of that one.
+ * - `listeners/WORKER.PORT`: exists while that worker listens there.
  * - `listeners/fork.PORT`: exists while a fork listens there.
- * - `listeners/probe.PORT`: exists while a worker finds out whether that port is free.
+ * - `ports/PORT_WORKER_THREAD`: exists while that thread has the turn at a fixed port, or with 0, waits for one.
  * - `clients/PORT`: the name of the program that uses an original from that local port.
  * - `calling/PID.THREAD`: exists while a worker is connected to a server outside of it.
  * - `desks/DESK`: the ID of a host's process, while that host answers questions.
@@ -21,6 +21,7 @@
 import { join } from "node:path";
 import {
   appendFileSync,
+  readdirSync,
   readFileSync,
   renameSync,
   unlinkSync,
@@ -31,6 +32,7 @@ export const PARTS = [
   "services",
   "workers",
   "listeners",
+  "ports",
   "clients",
   "calling",
   "desks",
@@ -91,6 +93,8 @@ export type Use =
   | "wait"
   /** It changes data without reading any. */
   | "clean"
+  /** It may do anything, in a protocol that we do not read. */
+  | "hidden"
   /** It may both read and change data. */
   | "write";
 
@@ -109,8 +113,6 @@ export interface Route {
   readonly descriptor?: unknown;
   /** Whether the host must be asked again before a write. */
   readonly awaitsWrite?: boolean;
-  /** Whether it leads to a listener of the worker itself, which has the host that the test chose. */
-  readonly isListener?: boolean;
 }
 
 /** A route, or the reason for a refusal. */
@@ -140,7 +142,7 @@ export type RunEvent =
     readonly canReuse?: boolean;
   }
   | { readonly type: "serial"; readonly reason: string }
-  | { readonly type: "worker"; readonly running: number }
+  | { readonly type: "worker"; readonly running: number; readonly runner?: number }
   | { readonly type: "stranger" }
   /** A worker has begun to use a fork. */
   | { readonly type: "fork" }
@@ -173,13 +175,16 @@ export type RunEvent =
     readonly client: string;
     readonly use: Use;
   }
-  | { readonly type: "order"; readonly setting: string }
+  /** The runner with this process ID must not have two workers at once. */
+  | { readonly type: "order"; readonly setting: string; readonly runner: number }
   | { readonly type: "bail" }
   | { readonly type: "crash"; readonly exitCode: number }
   | { readonly type: "lateError"; readonly runner: number }
   | { readonly type: "outside"; readonly port: number; readonly worker: string }
-  | { readonly type: "listener"; readonly port: number }
-  | { readonly type: "busyPort"; readonly port: number }
+  /** A worker has waited for its turn at a fixed port. */
+  | { readonly type: "portWait"; readonly port: number; readonly durationMs: number }
+  /** A test file of Deno has run alone, because of this state of its process. */
+  | { readonly type: "alone"; readonly reason: string }
   | { readonly type: "globals"; readonly names: readonly string[] }
   /** A worker that could have been reused has spent this time on loading Vitest and packages. */
   | { readonly type: "loading"; readonly durationMs: number }
@@ -242,6 +247,13 @@ export class RunFolder {
 
   pathOf(part: Part, name: string | number = ""): string {
     return join(this.path, part, String(name));
+  }
+
+  /** Returns the names of a part's files. */
+  list(part: Part): string[] {
+    let names: string[] = [];
+    unlessEnded(() => names = readdirSync(this.pathOf(part)));
+    return names;
   }
 
   /** Returns the value of a file, or `undefined` if there is none. */

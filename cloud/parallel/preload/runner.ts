@@ -62,7 +62,10 @@ export function recordStartUp(files: RunFolder): void {
 }
 
 /** Records why the runner stays serial, and ends it if each file was to have forks of its own. */
-export function staySerial({ files, isolate }: Lifting, reason: string): void {
+export function staySerial(
+  { files, isolate }: Pick<Lifting, "files" | "isolate">,
+  reason: string,
+): void {
   if (isolate === "file") refuse(files, `Cannot give each test file its own forks: ${reason}`);
   files.record({ type: "serial", reason });
 }

@@ -55,7 +55,7 @@ export class Slots {
     if (isolate === "file" && !runner.keepsWorkers) this.#generation++;
     const state: WorkerState = { sinceMs: this.#sinceMs, generation: String(this.#generation) };
     files.write("workers", worker, state);
-    files.record({ type: "worker", running: this.#taken.size });
+    files.record({ type: "worker", running: this.#taken.size, runner: process.pid });
 
     let isReleased = false;
     const release = (): void => {

@@ -9,6 +9,7 @@ import {
   replaceOwnOptions,
   type Runner,
 } from "./runner.ts";
+import { watchOrder } from "./vitest_order.ts";
 
 const { process } = globalThis;
 
@@ -81,7 +82,7 @@ function readConfiguration(root: string): string {
   return texts.join("\n").replace(COMMENT_LINES, "");
 }
 
-/** Workers are not told the order of the files, so only the configuration's text shows it. */
+/** Our options have replaced `singleFork`, so only the configuration's text shows it. It only chooses a hint. */
 function noteProject(
   { root, name, bail }: Required<Work>["config"],
   { files, major }: Lifting,
@@ -91,14 +92,8 @@ function noteProject(
   seenProjects.add(key);
 
   if (bail) files.record({ type: "bail" });
-  const text = readConfiguration(root);
-  if (major < FLAT_OPTIONS_MAJOR && SINGLE_FORK_SETTING.test(text)) {
+  if (major < FLAT_OPTIONS_MAJOR && SINGLE_FORK_SETTING.test(readConfiguration(root))) {
     files.record({ type: "singleFork" });
-  }
-
-  const settings = seenProjects.size > 1 ? ["sequencer", "groupOrder"] : ["sequencer"];
-  for (const setting of settings.filter((setting) => new RegExp(`\\b${setting}\\b`).test(text))) {
-    files.record({ type: "order", setting: `Vitest's sequence.${setting}` });
   }
 }
 
@@ -156,6 +151,7 @@ export const VITEST: Runner = {
       ]);
     }
     if (isolate === "file") replaceOwnOptions(REUSE, isolatingOptions(major));
+    watchOrder(lifting);
 
     // Tinypool sends the files through ports of its own.
     const { postMessage } = MessagePort.prototype;

@@ -7,6 +7,8 @@ import { parseEnv } from "node:util";
 import { isPermitted } from "../permissions.ts";
 import { NATIVE_VARIABLE } from "../variables.ts";
 import { wrapMethod } from "../wrappers.ts";
+import { settingOfVariable } from "./line.ts";
+import type { SharedState } from "./shared_state.ts";
 
 /** The variables that a test file has set, or with `null`, deleted. */
 export type Changes = Readonly<Record<string, string | null>>;
@@ -52,10 +54,22 @@ export class Environment {
   readonly #shared = { ...Deno.env };
   /** The variables of the process at the last deletion, for a test that may not list them. */
   #snapshot: Record<string, string> | undefined;
+  readonly #state: SharedState | undefined;
+  /** Whether the file has several threads, which see each other's changes only through the process. */
+  #hasThreads: boolean;
 
-  /** Replaces the methods of `Deno.env`. A `Worker` begins with the changes of its parent. */
-  constructor(inherited: Changes = {}) {
-    this.#changes = new Map(Object.entries(inherited));
+  /**
+   * Replaces the methods of `Deno.env`.
+   *
+   * @param state Absent in a file that may not connect to the run.
+   * @param inherited In a `Worker`, the changes of its parent that the process lacks.
+   */
+  constructor(state: SharedState | undefined, inherited?: Changes) {
+    this.#state = state;
+    this.#hasThreads = inherited !== undefined && state !== undefined;
+    this.#changes = new Map(Object.entries(inherited ?? {}));
+    if (inherited === undefined) this.#watchProcess();
+
     Object.assign(Deno.env, {
       get: (name: string) => this.#get(textOf(name)),
       has: (name: string) => this.#get(textOf(name)) !== undefined,
@@ -81,6 +95,15 @@ export class Environment {
     return [...this.#changes.keys()].filter((name) => this.#changes.get(name) === null);
   }
 
+  /** Moves this file's variables into the process, before it starts a `Worker`. */
+  share(): void {
+    if (this.#state === undefined || this.#hasThreads) return;
+    this.#hasThreads = true;
+    for (const [name, value] of this.#changes) {
+      if (isAccepted(name, value ?? "")) this.#changeProcess(name, value);
+    }
+  }
+
   /** Returns the options with which Deno gives a child this file's variables. */
   passOn(options: ChildOptions): ChildOptions {
     if (options.clearEnv) return options;
@@ -90,6 +113,34 @@ export class Environment {
     const clearEnv = inherited !== undefined;
     const variables = this.#applyTo({ ...inherited });
     return { ...options, clearEnv, env: { ...variables, ...options.env } };
+  }
+
+  /** Looks at the variables of the process once this file has ended. */
+  #watchProcess(): void {
+    if (!isPermitted({ name: "env" })) return;
+    const first = this.#shared.toObject();
+
+    globalThis.addEventListener("unload", () => {
+      // A test may have revoked the permission.
+      const last = isPermitted({ name: "env" }) ? this.#shared.toObject() : first;
+      const names = Object.keys({ ...first, ...last }).filter((name) => last[name] !== first[name]);
+      // We cannot replace the export `loadEnvFile` of `node:process`, which writes to the process.
+      this.#state?.reportVariables(names);
+
+      // These were there only for this file's threads.
+      for (const name of this.#hasThreads ? names : []) {
+        if (!READ_NATIVELY.test(name)) this.#changeProcess(name, first[name] ?? null);
+      }
+    });
+  }
+
+  /** Sets a variable of the process, or with `null`, deletes it. */
+  #changeProcess(name: string, value: string | null): void {
+    const read = () => this.#shared.get(name) ?? null;
+    const write = () => value === null ? this.#shared.delete(name) : this.#shared.set(name, value);
+    if (this.#state === undefined || !isAccepted(name, value ?? "")) write();
+    else this.#state.change(settingOfVariable(name), () => JSON.stringify(read()), write);
+    this.#changes.delete(keyOf(name));
   }
 
   #listShared(): Record<string, string> | undefined {
@@ -104,22 +155,28 @@ export class Environment {
   }
 
   #set(name: string, value: string): void {
-    if (!isAccepted(name, value) || READ_NATIVELY.test(name)) this.#shared.set(name, value);
-    this.#changes.set(keyOf(name), value);
+    if (this.#isShared(name, value)) this.#changeProcess(name, value);
+    else this.#changes.set(keyOf(name), value);
   }
 
   #delete(name: string): void {
     // Without the permission to list all variables, `passOn()` could not keep this one from a child.
-    const isShared = !isAccepted(name, "") || READ_NATIVELY.test(name) ||
-      !isPermitted({ name: "env" });
-    if (isShared) this.#shared.delete(name);
+    const isShared = this.#isShared(name, "") ||
+      (this.#shared.has(name) && !isPermitted({ name: "env" }));
 
-    if (this.#shared.has(name)) {
+    if (isShared) {
+      this.#changeProcess(name, null);
+    } else if (this.#shared.has(name)) {
       this.#changes.set(keyOf(name), null);
       this.#snapshot = this.#listShared();
     } else {
       this.#changes.delete(keyOf(name));
     }
+  }
+
+  /** Tells whether a change must go to the process. */
+  #isShared(name: string, value: string): boolean {
+    return this.#hasThreads || !isAccepted(name, value) || READ_NATIVELY.test(name);
   }
 
   #applyTo(variables: Record<string, string>): Record<string, string> {

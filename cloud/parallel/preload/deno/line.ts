@@ -25,16 +25,33 @@ export type RelayRequest =
   /** Without `worker`, a test file begins. */
   | { readonly type: "join"; readonly token: string; readonly worker?: string | undefined }
   | { readonly type: "route"; readonly port: number }
-  /** Asks which port to bind in place of a fixed one. */
+  /** Asks for the turn to begin a test file. */
+  | { readonly type: "start" }
+  /** Asks for the turn at a fixed port. */
   | { readonly type: "listen"; readonly port: number }
-  /** Says which port is bound in place of a fixed one, or without `bound`, that it is closed. */
-  | { readonly type: "bind"; readonly port: number; readonly bound?: number };
+  /** Asks to be the only file that runs. */
+  | { readonly type: "alone"; readonly reason: string }
+  | { readonly type: "change" } & SettingChange
+  /** Names the variables of the process that have changed while the file ran. */
+  | { readonly type: "variables"; readonly names: readonly string[] };
+
+/** A change of something that all files of the process share, such as its working folder. */
+export interface SettingChange {
+  readonly setting: string;
+  readonly before: string;
+  readonly after: string;
+}
+
+export function settingOfVariable(name: string): string {
+  return `the variable ${name}`;
+}
 
 /** A line of JSON from the relay. It is empty once the run has ended. */
 export interface RelayReply {
   readonly worker?: string;
   readonly answer?: Answer | undefined;
-  readonly port?: number;
+  /** Whether it is not the caller's turn yet. The relay has waited a moment, so it may ask again at once. */
+  readonly mustWait?: boolean;
 }
 
 /** The state that the two threads share. */
@@ -143,6 +160,7 @@ export class Line {
     const line = new Line(relay, hostname, worker);
     // Sanitizers overlook a thread that is older than the first test.
     if (isTestFile()) line.#join();
+    if (worker === undefined) line.waitFor({ type: "start" });
     return line;
   }
 
@@ -162,6 +180,13 @@ export class Line {
       throw new Error("Cannot reach groundwork run: it does not answer");
     }
     return JSON.parse(new TextDecoder().decode(bytes.slice(0, length[0])));
+  }
+
+  /** Blocks this thread until it is its turn, and returns the relay's answer. */
+  waitFor(request: RelayRequest): RelayReply {
+    let reply = this.ask(request);
+    while (reply.mustWait) reply = this.ask(request);
+    return reply;
   }
 
   #join(): void {

@@ -11,12 +11,12 @@ import { followChildren } from "./children.ts";
 import { Clients, type ClientScripts } from "./clients.ts";
 import { type Changes, Environment } from "./environment.ts";
 import { isTestFile, Line, type RelayAddress } from "./line.ts";
-import { separateListeners } from "./listeners.ts";
+import { takeTurnsAtPorts } from "./listeners.ts";
 import { Router } from "./router.ts";
 import { redirectConnections } from "./connections.ts";
 import { redirectRequests } from "./requests.ts";
 import { followWorkers } from "./workers.ts";
-import { warnOfChdir } from "./working_folder.ts";
+import { followSharedState } from "./shared_state.ts";
 
 /** The tasks of the preload under Deno. */
 export interface DenoSettings {
@@ -30,7 +30,7 @@ export interface DenoSettings {
   readonly relay?: RelayAddress | undefined;
   /** The clients that replace installed ones. */
   readonly clients?: ClientScripts | undefined;
-  /** Whether test files may run at the same time, so that each needs its own variables and ports. */
+  /** Whether test files may run at the same time, so that each needs its own variables, and takes turns. */
   readonly isParallel?: boolean;
   /** In a `Worker`, the worker of the run to which its parent belongs. */
   readonly worker?: string | undefined;
@@ -47,11 +47,8 @@ function joinRun({ relay, worker, isParallel = false }: DenoSettings): Line | un
   const line = Line.open(relay, inherited);
   if (line === undefined) return undefined;
 
-  const listeners = separateListeners(line, isParallel);
-  announceRun({
-    findFork: (port) => listeners.routeTo(port) ?? line.ask({ type: "route", port }).answer,
-    hasListener: (port) => listeners.routeTo(port) !== undefined,
-  });
+  if (isParallel) takeTurnsAtPorts(line);
+  announceRun({ findFork: (port) => line.waitFor({ type: "route", port }).answer });
   return line;
 }
 
@@ -63,7 +60,8 @@ export function install(settings: DenoSettings, source: string): void {
 
   const isFirst = currentDetours() === undefined;
   const table = addDetours(detours, detoursCopy);
-  const worker = joinRun(settings)?.worker;
+  const line = joinRun(settings);
+  const worker = line?.worker;
   if (isFirst) {
     const router = new Router(table);
     redirectSockets(router);
@@ -72,8 +70,8 @@ export function install(settings: DenoSettings, source: string): void {
   }
 
   const isBesideOthers = settings.isParallel && (isTestFile() || settings.variables !== undefined);
-  const environment = isBesideOthers ? new Environment(settings.variables) : undefined;
-  if (isBesideOthers) warnOfChdir();
+  const state = isBesideOthers && line ? followSharedState(line) : undefined;
+  const environment = isBesideOthers ? new Environment(state, settings.variables) : undefined;
 
   const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
   const clients = takenPorts.length > 0 && settings.clients
@@ -83,6 +81,7 @@ export function install(settings: DenoSettings, source: string): void {
   if (isNeeded) followChildren(nodeOption, worker, clients, environment);
   if (isNeeded || detours !== undefined) {
     followWorkers(() => {
+      environment?.share();
       const inherited = { ...settings, worker, variables: environment?.changes };
       return `(${source})(${JSON.stringify(inherited)});`;
     });

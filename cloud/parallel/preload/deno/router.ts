@@ -50,10 +50,7 @@ export class Router implements Redirection {
     if (answer !== undefined && "refusal" in answer) return new Error(answer.refusal);
 
     const finalPort = answer?.port ?? port!;
-    const isListener = answer?.isListener === true;
-    const host = isListener
-      ? written.host
-      : this.#chooseHost(written, finalPort, detour === undefined);
+    const host = this.#chooseHost(written, finalPort, detour === undefined);
     return { ...detour ?? target, host, port: finalPort };
   }
 

@@ -2,7 +2,7 @@
 import Module from "node:module";
 import { callingFiles } from "../calling_files.ts";
 import { isMessage } from "./worker.ts";
-import { type Lifting, replaceOwnOptions, type Runner } from "../runner.ts";
+import { type Lifting, replaceOwnOptions, type Runner, staySerial } from "../runner.ts";
 
 const { process } = globalThis;
 
@@ -63,16 +63,16 @@ function followTestRuns(prototype: TestRunner, lifting: Lifting): void {
   prototype.runTests = function (tests, ...others) {
     const { bail, forceExit, maxWorkers, testSequencer } = this._globalConfig;
     if (bail) files.record({ type: "bail" });
-    if (!DEFAULT_SEQUENCER.test(testSequencer)) {
-      files.record({ type: "order", setting: "Jest's testSequencer" });
-    }
     if (isFirst && !forceExit) failAfterLateErrors(lifting);
     isFirst = false;
 
     // Files that run in this process would share the original.
     const options = others.at(-1) as { serial: boolean };
     if (isolate === "file") options.serial = false;
-    if (options.serial && tests.length > 1 && workers > 1) {
+    if (!DEFAULT_SEQUENCER.test(testSequencer) && tests.length > 1) {
+      staySerial(lifting, "Jest's testSequencer orders the files");
+      options.serial = true;
+    } else if (options.serial && tests.length > 1 && workers > 1) {
       const reason = maxWorkers > 1
         ? "Jest chose to use no workers, as it does for a few files that were quick the last time"
         : "globalSetup() cannot override Jest's --runInBand and maxWorkers: 1";

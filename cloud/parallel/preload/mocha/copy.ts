@@ -4,11 +4,13 @@
  */
 import { createRequire } from "node:module";
 import { waitForHosts } from "../ask.ts";
+import type { Listeners } from "../listeners.ts";
 import { Origins } from "./origins.ts";
 import { describeError, States, withContents } from "./states.ts";
 import {
   COPY_VARIABLE,
   type CopyEvent,
+  hasFirstTests,
   type Item,
   type Listing,
   loadMocha,
@@ -45,6 +47,8 @@ interface Seat {
   readonly leader: number;
   readonly number: string;
   readonly maxClaims: number;
+  /** Tells whether some test files have an order, so that one copy must run them all. */
+  isOrdered(testFiles: readonly string[]): boolean;
 }
 
 class Copy {
@@ -59,6 +63,7 @@ class Copy {
   #events: CopyEvent[] = [];
   #hasOutcome = false;
   #hasForks = false;
+  #isOrdered = false;
 
   constructor(mocha: MochaClass, runner: MochaRunner, origins: Origins, seat: Seat) {
     this.#mocha = mocha;
@@ -108,9 +113,11 @@ class Copy {
   #reportItems(): void {
     const items = withContents(this.#root);
     if (items.some((item) => item["_bail"])) this.#seat.files.record({ type: "bail" });
+    const listing = this.#list();
+    this.#isOrdered = this.#seat.isOrdered(Object.keys(listing));
     this.#send({
       items: items.slice(1).map((item) => this.#states.stateOf(item)),
-      listing: this.#list(),
+      listing,
       total: this.#runner.total,
       hasMixedSuite: this.#origins.hasMixedSuite,
     });
@@ -169,7 +176,10 @@ class Copy {
     const { files, leader, maxClaims } = this.#seat;
     const count = [...this.#claims.values()].filter(Boolean).length;
     if (count >= maxClaims || existsSync(files.pathOf("mocha", stopMarkOf(leader)))) return false;
-    return files.claim("mocha", `${leader}.claim.${hashOf(file)}`);
+    if (!this.#isOrdered) {
+      return files.claim("mocha", `${leader}.claim.${hashOf(file)}`);
+    }
+    return count > 0 || files.claim("mocha", `${leader}.claim.all`);
   }
 
   #take(name: string, item: Item, thrown: unknown): void {
@@ -229,17 +239,27 @@ class Copy {
   }
 }
 
+/** Gives the running test or hook more time, unless it has no limit. */
+function extendTimeout({ currentRunnable }: MochaRunner, durationMs: number): void {
+  const timeoutMs = currentRunnable?.timeout();
+  if (timeoutMs) currentRunnable!.timeout(timeoutMs + Math.ceil(durationMs));
+}
+
 /** Makes the Mocha of this process a copy, if a leader has started it. */
 export function runAsCopy(
   root: string,
   worker: string,
   { isolate }: RunSettings,
   files: RunFolder,
+  listeners: Listeners,
 ): void {
   const number = process.env[COPY_VARIABLE];
   if (number === undefined) return;
   // A test may run a Mocha of its own.
   delete process.env[COPY_VARIABLE];
+
+  // A copy is never idle: it frees its ports by ending, once no file is left.
+  listeners.maxWaitMs = Infinity;
 
   const mocha = loadMocha(root);
   const origins = new Origins(root);
@@ -266,8 +286,10 @@ export function runAsCopy(
     Object.assign(this.options, { enableGlobalSetup: false, enableGlobalTeardown: false });
 
     // Mocha gives the runner to its reporter before the run starts.
+    const isOrdered = (testFiles: readonly string[]) => hasFirstTests(this, testFiles);
     this._reporter = function (runner: MochaRunner) {
-      new Copy(mocha, runner, origins, seat).takeOver();
+      listeners.afterWait = (durationMs) => extendTimeout(runner, durationMs);
+      new Copy(mocha, runner, origins, { ...seat, isOrdered }).takeOver();
     };
     return run.apply(this, args);
   };

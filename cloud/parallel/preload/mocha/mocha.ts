@@ -4,12 +4,12 @@
  * events to the user's reporter.
  */
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
 import { Copies, type Progress } from "./copies.ts";
 import { Ledger } from "./ledger.ts";
 import { Counterparts, reviveError } from "./states.ts";
 import {
   type CopyEvent,
+  hasFirstTests,
   type Loaded,
   loadMocha,
   type Mocha,
@@ -24,7 +24,7 @@ import { type Lifting, recordTestsEnd, type Runner, staySerial } from "../runner
 const { process } = globalThis;
 
 /** Under these options, Mocha runs as it is. */
-const KEPT_SERIAL = ["parallel", "watch", "delay", "dryRun"];
+const KEPT_SERIAL = ["parallel", "watch", "delay", "dryRun", "sort"];
 const RESULTS = ["pass", "fail", "pending"];
 
 class Leader {
@@ -85,16 +85,13 @@ class Leader {
   }
 
   #afterLoad(loaded: Loaded): void {
-    const { files, isolate } = this.#lifting;
+    const { isolate } = this.#lifting;
     const testFiles = this.#ledger.files;
     if (loaded.hasMixedSuite && (testFiles.length < 2 || isolate === "file")) {
       staySerial(this.#lifting, "Mocha has the tests of several files inside one describe()");
     }
-
-    const { sort, file: firstFiles = [] } = this.#mocha.options;
-    if (sort) files.record({ type: "order", setting: "Mocha's --sort" });
-    if ((firstFiles as string[]).some((file) => testFiles.includes(resolve(file)))) {
-      files.record({ type: "order", setting: "Mocha's --file" });
+    if (testFiles.length > 1 && hasFirstTests(this.#mocha, testFiles)) {
+      staySerial(this.#lifting, "Mocha's --file orders the files");
     }
 
     for (const state of loaded.items) this.#counterparts.update(state);
@@ -191,7 +188,7 @@ class Leader {
 
 /** Records why a Mocha that we do not lead stays serial, or cannot isolate its files. */
 function explainOwnRun({ options }: Mocha, lifting: Lifting): void {
-  const serial = ["watch", "delay"].find((name) => options[name]);
+  const serial = ["watch", "delay", "sort"].find((name) => options[name]);
   if (options["parallel"] && lifting.isolate === "file") {
     staySerial(lifting, "Mocha's own --parallel runs several files in one worker");
   } else if (!options["parallel"] && serial !== undefined) {

@@ -1,7 +1,7 @@
 /** The parts of Mocha that we use, and the messages from its copies to their leader. */
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 
 /** The members of a suite that hold its contents. */
 export const LISTS = [
@@ -38,6 +38,7 @@ export interface Suite extends Item, Record<List, Item[]> {
 export interface MochaRunner {
   suite: Suite;
   test?: Item;
+  currentRunnable?: { timeout(milliseconds?: number): number };
   total: number;
   failures: number;
   _grep: RegExp;
@@ -119,6 +120,12 @@ export type Report =
   | { readonly events: readonly CopyEvent[]; readonly isLast: boolean }
   /** Only the root's `after()` hooks are left. */
   | Outcome;
+
+/** Tells whether `--file` puts tests before those of the other files. More often it names only hooks. */
+export function hasFirstTests({ options }: Mocha, testFiles: readonly string[]): boolean {
+  const firstFiles = (options["file"] ?? []) as string[];
+  return firstFiles.some((file) => testFiles.includes(resolve(file)));
+}
 
 /** Returns the name of the file that tells a leader's copies to begin no further test file. */
 export function stopMarkOf(leader: number): string {
