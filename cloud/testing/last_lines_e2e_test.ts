@@ -55,7 +55,7 @@ test("a runner without forks is named once, before its tests", async () => {
   assertNotMatch(output, /serially|lift|1 worker/);
 });
 
-test("a program that only deletes from the original is named if tests still run", async () => {
+test("a program that only deletes from the original fails the run if tests still run", async () => {
   const files = {
     ...nodeTests(
       'await kit.redis("GET seed"); await kit.meet("read", "a"); await kit.meet("swept", "a");',
@@ -66,7 +66,7 @@ test("a program that only deletes from the original is named if tests still run"
   };
   const script = "node sweep.cjs & node --test test/a.test.js; node clean.cjs";
   const { code, output } = await runProject({ options: "--parallel=1 redis", script, files });
-  assertEquals(code, 0, output);
+  assertEquals(code, 1, output);
   assertEquals(
     output.match(/\S+(?= changed the original redis while tests ran)/g),
     ["sweep.cjs"],

@@ -75,7 +75,9 @@ for (const flags of ["", "--parallel=2", "--real", "--real --parallel=2"]) {
       modules: Deno.env.get(MODULES),
       reads: ["probed"],
     });
-    assertEquals([code, decoys.visits], [0, []], output);
+    // In parallel the script passes too, but its later runners lack the mail of the first.
+    assertEquals([code, decoys.visits], [Number(isParallel), []], output);
+    if (isParallel) assertMatch(output, /A later test runner used the original[^]*The run fails/);
 
     // The script has used the original, and each worker a fork of its own.
     const probed = Map.groupBy(texts["probed"].trim().split("\n"), (line) => line.split(" ")[0]);
