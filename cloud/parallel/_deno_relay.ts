@@ -156,11 +156,7 @@ export class DenoRelay implements AsyncDisposable {
         this.#settings.noteVariables(request.names);
         return {};
       case "route":
-        // In a serial run, another file's server would not be there.
-        if (caller.waitStartMs !== undefined || this.#turns.isForeign(request.port, worker)) {
-          return await this.#takePort(caller, request.port);
-        }
-        return { answer: await this.#route(caller, request.port) };
+        return await this.#route(caller, request.port);
     }
   }
 
@@ -182,14 +178,19 @@ export class DenoRelay implements AsyncDisposable {
     return reply;
   }
 
-  async #route({ worker, answers }: Caller, port: number): Promise<Answer | undefined> {
+  async #route(caller: Caller, port: number): Promise<RelayReply> {
+    const { worker, answers, waitStartMs } = caller;
     const service = this.#folder.read<ServicePort>("services", port);
-    if (service === undefined) return undefined;
+    if (service === undefined) {
+      // In a serial run, another file's server would not be there.
+      const needsTurn = waitStartMs !== undefined || this.#turns.isForeign(port, worker);
+      return needsTurn ? await this.#takePort(caller, port) : {};
+    }
 
     const key = `${port} ${service.startedMs}`;
     const answer = answers.get(key) ??
       await askForRoute(this.#folder, service, { worker, port, mayWrite: true });
     if (!("refusal" in answer)) answers.set(key, answer);
-    return answer;
+    return { answer };
   }
 }

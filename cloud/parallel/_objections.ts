@@ -4,7 +4,8 @@ import type { RunEvent, RunSettings, Use } from "./preload/run_folder.ts";
 
 type Change = Extract<RunEvent, { type: "change" }>;
 
-const READER_REMEDY = "Move that into the tests, or leave out --parallel.";
+const READER_REMEDY =
+  "Move that into the tests, remove it if it only cleans up, or leave out --parallel.";
 
 /** A custom pool or runner has workers of its own, which the lifted settings let run at once. */
 export function hasUnknownWorkers(events: readonly RunEvent[]): boolean {

@@ -41,7 +41,6 @@ export class OriginalReaders {
     if (this.isWritten(container, worker)) return;
     const { writers, consumers } = this.#originalOf(container);
     writers.add(runnerOf(worker));
-    this.#folder.record({ type: "write" });
     for (const [name, use] of consumers) this.#record(container, name(), use);
   }
 

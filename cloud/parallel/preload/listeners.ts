@@ -46,7 +46,7 @@ export class Listeners {
   }
 
   #followServers(): void {
-    const [folder, { worker }] = [this.#folder, this.#holder];
+    const [folder, useCounts, { worker }] = [this.#folder, this.#useCounts, this.#holder];
     const hold = (port: number) => this.#hold([port]);
     const { address: addressOf } = Server.prototype;
     const endings = new WeakMap<object, () => void>();
@@ -58,7 +58,13 @@ export class Listeners {
         bind.call(this, address, port, ...rest);
 
         const bound = (addressOf.call(this) as AddressInfo | null)?.port;
-        if (bound === undefined) return release?.();
+        if (bound === undefined) {
+          release?.();
+          // Another program has the port, and all workers may use that.
+          if (useCounts.get(Number(port)) === 0) useCounts.delete(Number(port));
+          return;
+        }
+
         folder.write("listeners", `${worker}.${bound}`, bound);
         endings.set(this as Server, () => {
           folder.remove("listeners", `${worker}.${bound}`);

@@ -168,7 +168,6 @@ export type RunEvent =
   }
   | { readonly type: "mockedFiles" }
   | { readonly type: "refusal"; readonly reason: string }
-  | { readonly type: "write" }
   | {
     readonly type: "original";
     readonly service: string;

@@ -70,7 +70,9 @@ export function install(settings: DenoSettings, source: string): void {
   }
 
   const isBesideOthers = settings.isParallel && (isTestFile() || settings.variables !== undefined);
-  const state = isBesideOthers && line ? followSharedState(line) : undefined;
+  // A `deno test` that a test has started is another process.
+  const isInRunner = isBesideOthers && readVariable(WORKER_VARIABLE) === undefined;
+  const state = isInRunner && line ? followSharedState(line) : undefined;
   const environment = isBesideOthers ? new Environment(state, settings.variables) : undefined;
 
   const takenPorts = detoursCopy.filter(({ isFree }) => !isFree).map(({ from }) => from);
