@@ -152,9 +152,6 @@ export class DenoRelay implements AsyncDisposable {
       case "change":
         this.#settings.noteChange(this.#files.get(worker) ?? caller, request);
         return {};
-      case "variables":
-        this.#settings.noteVariables(request.names);
-        return {};
       case "route":
         return await this.#route(caller, request.port);
     }

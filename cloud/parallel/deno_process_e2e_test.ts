@@ -164,7 +164,7 @@ async function runBeside(statements, files = {}) {
   await using meeting = startMeetingPoint();
   const tests = statements.map((statement, index) => [
     `${index}_test.js`,
-    withKit(`import { loadEnvFile } from "node:process";
+    withKit(`import { loadEnvFile, umask } from "node:process";
       ${meeting.code}
       Deno.test("runs", async () => { await meet("started"); ${statement} });`),
   ]);
@@ -175,15 +175,15 @@ async function runBeside(statements, files = {}) {
 ifAllowed.test("a change of the process that stays fails the run, unless every file makes it", async () => {
   const common = 'process.env.TZ = "Asia/Tokyo";';
   const { code, output } = await runBeside([
-    `${common} loadEnvFile(); Deno.chdir("/"); Deno.umask(0o27);`,
-    common,
+    `${common} loadEnvFile(); Deno.chdir("/"); umask(0o27);`,
+    `${common} same(process.env.FROM_FILE, undefined);`,
   ], { ".env": "FROM_FILE=1" });
 
   assertEquals(code, 1, output);
   assertMatch(output, /ok \| 2 passed/);
   assertEquals(
     output.match(/(?<=^groundwork: A test file changed ).*(?= for .*--parallel=1)/gm),
-    ["the working folder", "the umask", "FROM_FILE"],
+    ["the working folder", "the umask"],
   );
 });
 

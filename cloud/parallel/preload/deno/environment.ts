@@ -7,7 +7,6 @@ import { parseEnv } from "node:util";
 import { isPermitted } from "../permissions.ts";
 import { NATIVE_VARIABLE } from "../variables.ts";
 import { wrapMethod } from "../wrappers.ts";
-import { settingOfVariable } from "./line.ts";
 import type { SharedState } from "./shared_state.ts";
 
 /** The variables that a test file has set, or with `null`, deleted. */
@@ -68,7 +67,6 @@ export class Environment {
     this.#state = state;
     this.#hasThreads = inherited !== undefined && state !== undefined;
     this.#changes = new Map(Object.entries(inherited ?? {}));
-    if (inherited === undefined) this.#watchProcess();
 
     Object.assign(Deno.env, {
       get: (name: string) => this.#get(textOf(name)),
@@ -99,6 +97,7 @@ export class Environment {
   share(): void {
     if (this.#state === undefined || this.#hasThreads) return;
     this.#hasThreads = true;
+    this.#restoreAtEnd();
     for (const [name, value] of this.#changes) {
       if (isAccepted(name, value ?? "")) this.#changeProcess(name, value);
     }
@@ -115,21 +114,17 @@ export class Environment {
     return { ...options, clearEnv, env: { ...variables, ...options.env } };
   }
 
-  /** Looks at the variables of the process once this file has ended. */
-  #watchProcess(): void {
+  /** Takes out of the process what was there only for this file's threads. */
+  #restoreAtEnd(): void {
     if (!isPermitted({ name: "env" })) return;
     const first = this.#shared.toObject();
 
     globalThis.addEventListener("unload", () => {
       // A test may have revoked the permission.
       const last = isPermitted({ name: "env" }) ? this.#shared.toObject() : first;
-      const names = Object.keys({ ...first, ...last }).filter((name) => last[name] !== first[name]);
-      // We cannot replace the export `loadEnvFile` of `node:process`, which writes to the process.
-      this.#state?.reportVariables(names);
-
-      // These were there only for this file's threads.
-      for (const name of this.#hasThreads ? names : []) {
-        if (!READ_NATIVELY.test(name)) this.#changeProcess(name, first[name] ?? null);
+      for (const name of Object.keys({ ...first, ...last })) {
+        if (last[name] === first[name] || READ_NATIVELY.test(name)) continue;
+        this.#changeProcess(name, first[name] ?? null);
       }
     });
   }
@@ -139,7 +134,7 @@ export class Environment {
     const read = () => this.#shared.get(name) ?? null;
     const write = () => value === null ? this.#shared.delete(name) : this.#shared.set(name, value);
     if (this.#state === undefined || !isAccepted(name, value ?? "")) write();
-    else this.#state.change(settingOfVariable(name), () => JSON.stringify(read()), write);
+    else this.#state.change(`the variable ${name}`, () => JSON.stringify(read()), write);
     this.#changes.delete(keyOf(name));
   }
 

@@ -31,19 +31,13 @@ export type RelayRequest =
   | { readonly type: "listen"; readonly port: number }
   /** Asks to be the only file that runs. */
   | { readonly type: "alone"; readonly reason: string }
-  | { readonly type: "change" } & SettingChange
-  /** Names the variables of the process that have changed while the file ran. */
-  | { readonly type: "variables"; readonly names: readonly string[] };
+  | { readonly type: "change" } & SettingChange;
 
 /** A change of something that all files of the process share, such as its working folder. */
 export interface SettingChange {
   readonly setting: string;
   readonly before: string;
   readonly after: string;
-}
-
-export function settingOfVariable(name: string): string {
-  return `the variable ${name}`;
 }
 
 /** A line of JSON from the relay. It is empty once the run has ended. */

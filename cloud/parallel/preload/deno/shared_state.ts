@@ -1,6 +1,6 @@
 /** Deno runs all test files in one process. A file that uses the state of that process runs alone from then on. */
 import { Socket } from "node:dgram";
-import { syncBuiltinESMExports } from "node:module";
+import Module from "node:module";
 import { isPermitted } from "../permissions.ts";
 import { beforeCall, wrapConstructor, wrapMethod } from "../wrappers.ts";
 import type { Line } from "./line.ts";
@@ -40,11 +40,6 @@ export class SharedState {
     const result = write();
     this.#line.ask({ type: "change", setting, before, after: String(read()) });
     return result;
-  }
-
-  /** Tells the run which variables of the process differ from those at the start of this file. */
-  reportVariables(names: readonly string[]): void {
-    if (names.length > 0) this.#line.ask({ type: "variables", names });
   }
 }
 
@@ -111,10 +106,25 @@ function followResources(state: SharedState): void {
   }
 }
 
+/** The named exports of `node:process` ignore changes to `process`, so an import gets a module of ours. */
+function followNamedImports(): void {
+  const code = 'export * from "node:process"; export { default } from "node:process";' +
+    "export const { chdir, kill, loadEnvFile, umask } = globalThis.process;";
+  const url = `data:text/javascript,${encodeURIComponent(code)}`;
+
+  Module.registerHooks({
+    resolve(specifier, context, resolveNext) {
+      const isOurs = (specifier === "node:process" || specifier === "process") &&
+        context.parentURL !== url && !context.conditions.includes("require");
+      return isOurs ? { url, shortCircuit: true } : resolveNext(specifier, context);
+    },
+  });
+}
+
 export function followSharedState(line: Line): SharedState {
   const state = new SharedState(line);
   followSettings(state);
   followResources(state);
-  syncBuiltinESMExports();
+  followNamedImports();
   return state;
 }
