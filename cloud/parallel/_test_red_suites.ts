@@ -281,5 +281,6 @@ export function drawRedSuite(seed, choices = {}) {
 
   const packages = runner === "deno" ? undefined : { node: generation.node, [runner]: suite.major };
   const options = [`--parallel=${random.pick([2, 2, 3])}`];
-  return { name: `${fault}, ${runner} ${suite.major ?? ""}`, files, command, packages, options };
+  const name = `${fault}, ${runner} ${suite.major ?? ""}`.trimEnd();
+  return { name, files, command, packages, options };
 }
