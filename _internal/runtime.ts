@@ -3,6 +3,16 @@
 /** The version of Deno that is fetched where there is none as new. */
 export const DENO_VERSION = "2.9.6";
 
+/** The lowest version of Deno on which the command, its preload and the libraries work. */
+export const LOWEST_DENO_VERSION = "2.8.2";
+
+/** Tells whether a version, such as `2.10.1`, comes before another. */
+export function isOlder(version: string, other: string): boolean {
+  const parts = version.split(".").map((part) => parseInt(part));
+  const differences = other.split(".").map((part, index) => parts[index]! - parseInt(part));
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+}
+
 /** Whether this is Deno, and not Node.js or Bun. */
 export function isDeno(): boolean {
   return "Deno" in globalThis;

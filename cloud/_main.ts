@@ -4,7 +4,7 @@ import { programName, setProgramName } from "../_internal/cli/command_name.ts";
 import { formatTerms } from "../_internal/cli/help.ts";
 import { switchToDeno } from "../_internal/cli/switch_to_deno.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
-import { isDeno } from "../_internal/runtime.ts";
+import { isDeno, isOlder, LOWEST_DENO_VERSION } from "../_internal/runtime.ts";
 import { findCommand, NAMES, SECTIONS } from "./command_table.ts";
 import { reasonForDeno } from "./_reason_for_deno.ts";
 
@@ -41,6 +41,13 @@ export async function main(words: readonly string[], program = programName()): P
   if (word === undefined) {
     console.error(`A command is missing.\n\n${usage(program)}`);
     return 2;
+  }
+  if (isDeno() && isOlder(Deno.version.deno, LOWEST_DENO_VERSION)) {
+    console.error(
+      `Cannot run on Deno ${Deno.version.deno}: groundwork needs ${LOWEST_DENO_VERSION} or newer. ` +
+        "To get it, run: deno upgrade",
+    );
+    return 1;
   }
   const command = findCommand(word, args);
   if (command === undefined) {

@@ -7,7 +7,7 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { programName } from "../cli/command_name.ts";
-import { DENO_VERSION, isDeno } from "../runtime.ts";
+import { DENO_VERSION, isDeno, isOlder } from "../runtime.ts";
 
 const IS_WINDOWS = process.platform === "win32";
 const ROOT = join(fileURLToPath(import.meta.url), "..", "..", "..");
@@ -33,8 +33,7 @@ function probe(command: string, ...args: string[]): string | undefined {
     stdio: ["ignore", "pipe", args.length > 0 ? "inherit" : "ignore"],
   });
   const [, version, path] = status === 0 && /^(\S+) (.+)$/m.exec(stdout) || [];
-  const isNewEnough = (version?.localeCompare(DENO_VERSION, "en", { numeric: true }) ?? -1) >= 0;
-  return isNewEnough ? path : undefined;
+  return version === undefined || isOlder(version, DENO_VERSION) ? undefined : path;
 }
 
 function fetchDeno(reason: string): string | undefined {

@@ -10,8 +10,6 @@ export interface DeclaredPort {
   readonly expected: number | undefined;
   /** The server that answers for it, and on which of its ports. A skipped service has none. */
   readonly servedBy?: { readonly service: string; readonly port: keyof ServerPorts };
-  /** Whether a job's tests rely on the expected port, although none of the job's variables names it. */
-  readonly isAssumed?: boolean;
 }
 
 /** The ports of a server on this machine. Before its start, 0 stands for any free one. */

@@ -24,6 +24,8 @@ export interface Task {
 interface Config {
   readonly path: string;
   readonly tasks?: Record<string, string | { command?: string; dependencies?: string[] } | null>;
+  readonly imports?: Record<string, unknown>;
+  readonly importMap?: string;
   readonly workspace?: string[] | { members?: string[] };
   readonly permissions?: Record<string, PermissionSet | undefined>;
   readonly test?: { permissions?: string | PermissionSet };
@@ -53,6 +55,13 @@ function readConfig(folder: string, names: readonly string[] = DENO_CONFIGS): Co
     }
     throw error;
   }
+}
+
+/** Returns the specifiers to which a folder's `deno.json` or its import map leads, such as `npm:pg@8`. */
+export function listDenoImports(folder: string): string[] {
+  const { imports, importMap } = readConfig(folder);
+  const map = typeof importMap === "string" ? readConfig(folder, [importMap]).imports : undefined;
+  return Object.values({ ...map, ...imports }).map(String);
 }
 
 function patternOf(name: string): RegExp {
@@ -93,7 +102,8 @@ function listMatches(folder: string, name: string): string[] {
     .map((entry) => join(folder, entry.name));
 }
 
-function listMembers(root: string): string[] {
+/** Returns the folders of a workspace's members. */
+export function listMembers(root: string): string[] {
   const { workspace } = readConfig(root);
   const paths = Array.isArray(workspace) ? workspace : workspace?.members;
   return [paths ?? readManifest(root).workspaces].flat().flatMap((path) =>

@@ -156,7 +156,7 @@ export async function planForTests(
     servers,
     others,
     missing: plan.missing,
-    omissions: [...claimed?.notes ?? [], ...describeOmissions({ ...plan, notes }, true)],
+    omissions: describeOmissions({ ...plan, notes }, true),
     skipped: plan.skipped,
     ports: [...ports, ...portsOfSkipped(set.services, [...plan.obstacles.keys()])],
     furtherPorts: claimed?.further ?? [],

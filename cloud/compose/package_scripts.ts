@@ -37,6 +37,7 @@ const BEFORE_PACKAGE = /^(?:workspace|--workspace|--filter|-F|--prefix|--cwd|--d
 const BEFORE_OTHER_VALUE = /^--(?:exclude|include|from|jobs|loglevel|workspace-concurrency)$/;
 export const SEQUENCER = /^(?:npm-run-all2?|run-[sp]|concurrently)$/;
 export const SHELL = /^(?:ba|z|da)?sh$/;
+const DEPENDENCY_KEYS = ["dependencies", "devDependencies", "peerDependencies"];
 const MAX_DEPTH = 8;
 
 /** Reads the `package.json` of a folder. One that is missing or broken is for its own tools to report. */
@@ -44,11 +45,11 @@ export function readManifest(folder: string): Manifest {
   try {
     // npm runs the scripts of a file with a stray byte, so the guard must see them too.
     const text = new TextDecoder().decode(readFileSync(join(folder, "package.json")));
-    const { scripts = {}, dependencies, devDependencies, workspaces } = JSON.parse(text);
+    const { scripts = {}, workspaces, ...others } = JSON.parse(text);
     const texts = Object.entries(scripts).map(([name, script]) => [name, String(script)]);
     return {
       scripts: Object.fromEntries(texts),
-      dependencies: Object.keys({ ...dependencies, ...devDependencies }),
+      dependencies: [...new Set(DEPENDENCY_KEYS.flatMap((key) => Object.keys(others[key] ?? {})))],
       workspaces: workspaces?.packages ?? workspaces ?? [],
     };
   } catch {

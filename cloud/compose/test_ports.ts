@@ -58,14 +58,20 @@ export function declaredPortsOf(servers: readonly Server[], placement?: Placemen
   return [...first, ...further];
 }
 
+/** Tells whether the project builds a service's image. Its own application is not a server that its tests could harm. */
+export function isApplication(service: Service, services: readonly Service[]): boolean {
+  return services.some((other) =>
+    other.has("build") && (other === service || other.imageText === service.imageText)
+  );
+}
+
 /** Returns the ports at which tests would look for services that do not run. */
 export function portsOfSkipped(
   services: readonly Service[],
   names: readonly string[],
 ): DeclaredPort[] {
-  // The project's own application is not a server that its tests could harm.
   const skipped = services.filter((service) =>
-    names.includes(service.name) && !service.has("build")
+    names.includes(service.name) && !isApplication(service, services)
   );
 
   return skipped.flatMap((service) => {
@@ -89,24 +95,22 @@ async function findFreePort(): Promise<number> {
 }
 
 /**
- * Returns the settings, by the servers' names, that give them their expected ports. There is a note
- * for each port that is taken, as it is while the project's own containers run. `further` has the
- * other ports that are free, such as that of RabbitMQ's management API.
+ * Returns the settings, by the servers' names, that give them their expected ports, unless those
+ * are taken, as they are while the project's own containers run. `further` has the other
+ * ports that are free, such as that of RabbitMQ's management API.
  */
 export async function claimPorts(
   servers: readonly Server[],
   ports: readonly DeclaredPort[],
   { probe }: Placement,
-): Promise<{ settings: Map<string, Settings>; notes: string[]; further: number[] }> {
+): Promise<{ settings: Map<string, Settings>; further: number[] }> {
   const settings = new Map<string, Settings>();
-  const notes: string[] = [];
   const unclaimed = new Set(ports);
   const claim = async (name: string, target: number): Promise<number | undefined> => {
     const declared = ports.find((port) => port.service === name && port.target === target)!;
     unclaimed.delete(declared);
     const { expected } = declared;
-    if (expected === undefined || await probe(expected) === "free") return expected;
-    notes.push(`${name}: port ${expected} is in use, so it gets another`);
+    return expected !== undefined && await probe(expected) === "free" ? expected : undefined;
   };
 
   for (const server of servers) {
@@ -124,5 +128,5 @@ export async function claimPorts(
   for (const { expected, servedBy } of unclaimed) {
     if (servedBy && expected && await probe(expected) === "free") further.push(expected);
   }
-  return { settings, notes, further };
+  return { settings, further };
 }

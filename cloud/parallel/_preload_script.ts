@@ -1,6 +1,7 @@
 /** Joins the modules of `preload/` into one CommonJS script, which is all that `--require` takes. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "@std/path/posix";
+import { isOlder, LOWEST_DENO_VERSION } from "../../_internal/runtime.ts";
 import type { DenoSettings } from "./preload/deno/main.ts";
 import type { InlineSettings } from "./preload/inline.ts";
 import type { PreloadSettings } from "./preload/main.ts";
@@ -8,6 +9,12 @@ import { preloadCode } from "./preload_code.ts";
 
 const IMPORT = /^import\s+(?<whole>\w+)?,?\s*(?:\{(?<names>[^}]*)\})?\s*from "(?<from>[^"]+)";/gm;
 const EXPORT = /^export (?<declaration>(?:async )?(?:function|class|const) (?<name>\w+))/gm;
+
+/** Ends a Deno that a test has started, and on which the preload would fail halfway. */
+const DENO_CHECK = `if ((${isOlder})(Deno.version.deno, "${LOWEST_DENO_VERSION}")) {
+  console.error("groundwork: Cannot redirect Deno " + Deno.version.deno + ": it has to be ${LOWEST_DENO_VERSION} or newer. To get it, run: deno upgrade");
+  Deno.exit(1);
+}`;
 
 type Groups = Record<string, string | undefined>;
 
@@ -52,6 +59,7 @@ export function preloadScript(settings: PreloadSettings, denoSettings: DenoSetti
 "use strict";
 function installOnDeno(settings) {
 "use strict";
+${DENO_CHECK}
 const require = (name) => globalThis.process.getBuiltinModule(name);
 ${scriptOf("deno/main", "settings, String(installOnDeno)")}}
 function installOnNode() {

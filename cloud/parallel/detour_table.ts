@@ -58,8 +58,13 @@ export class DetourTable implements Disposable {
 
   /** Lists the ports that no program had, and at which a client has reached one of our servers. */
   followedFreePorts(): number[] {
-    const ports = new Set([...this.#detours.values()].flat().map(({ from }) => from));
-    return [...ports].filter((port) => existsSync(markOf(this.path, port)));
+    const free = [...this.#detours.values()].flat().filter(({ isFree, key }) => isFree && key);
+    return [...new Set(free.map(({ from }) => from))].filter((port) => this.wasDialled(port));
+  }
+
+  /** Tells whether a client has come to a port that is free or refused. One that may not write leaves no sign. */
+  wasDialled(port: number): boolean {
+    return existsSync(markOf(this.path, port));
   }
 
   /** Saves the command's variables, for the preload to restore where a task runner drops them. */

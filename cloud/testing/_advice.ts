@@ -3,21 +3,9 @@ import { commandLine } from "../../_internal/cli/command_name.ts";
 import type { Preparation } from "../compose/for_tests.ts";
 import { listInvocations, readManifest } from "../compose/package_scripts.ts";
 import { shellWord } from "../stack/program.ts";
-import { listProjectFiles, textOf } from "./_project_files.ts";
+import { listDriverServices } from "./_drivers.ts";
 import { findPreparation } from "./_wanted.ts";
 import { findDependent } from "./_workspace_packages.ts";
-
-/** The packages that connect to each service. */
-const DRIVERS: Readonly<Record<string, RegExp>> = {
-  postgres: /^(?:pg(?:-promise|-boss)?|postgres|slonik|graphile-worker)$|\/(?:adapter-pg|postgres)/,
-  redis: /^(?:(?:io|@keyv\/|@fastify\/)?redis|iovalkey|bull(?:mq)?|bee-queue|@redis\/client)$/,
-  kafka: /^(?:kafkajs|node-rdkafka|@confluentinc\/kafka-javascript|@platformatic\/kafka)$/,
-  rabbitmq: /^(?:amqplib|amqp-connection-manager|rabbitmq-client|@cloudamqp\/amqp-client)$/,
-  elasticsearch: /^(?:@elastic\/elasticsearch|@opensearch-project\/opensearch)$/,
-  s3: /^(?:@aws-sdk\/client-s3|minio)$/,
-  mail: /^nodemailer$/,
-  etcd: /^etcd3$/,
-};
 
 const SECRET_OPTION = /^--[\w-]*(?:password|secret)/;
 
@@ -84,17 +72,6 @@ export function adviseReal({ own, child }: RunArguments): string[] {
   return line === undefined ? [`${advice}, add --real.`] : [`${advice}:`, `  ${line}`];
 }
 
-/** Returns the services for which the project has drivers. Prisma's schema names its own. */
-function guessServices(): string[] {
-  const hasSchema = listProjectFiles().some((path) =>
-    path.endsWith(".prisma") && /provider\s*=\s*"postgres/.test(textOf(path))
-  );
-  return Object.keys(DRIVERS)
-    .filter((name) =>
-      name === "postgres" && hasSchema || findDependent(DRIVERS[name]!) !== undefined
-    );
-}
-
 /** Returns a command that runs others first. */
 function precede(child: readonly string[], commands: readonly string[]): readonly string[] {
   if (commands.length === 0) return child;
@@ -104,7 +81,7 @@ function precede(child: readonly string[], commands: readonly string[]): readonl
 
 /** Gives the command that names the services of the project's drivers, with CI's earlier steps. */
 async function adviseServices({ own, child }: RunArguments): Promise<string | undefined> {
-  const services = child.length > 0 ? guessServices() : [];
+  const services = child.length > 0 ? listDriverServices() : [];
   if (services.length === 0) return undefined;
 
   const { commands = [] } = await findPreparation(lineOf(child)) ?? {};
@@ -114,15 +91,14 @@ async function adviseServices({ own, child }: RunArguments): Promise<string | un
 }
 
 /** Describes a run without services. No command comes last, since a pointer to the help follows. */
-export async function describeMissing(args: RunArguments): Promise<string> {
-  const problem =
-    "A service is missing, and no CI job, Compose file or dev container here has one.";
+export function describeMissing(args: RunArguments): string {
   const [docker] = adviseDocker(args);
-  if (docker !== undefined) return `${problem}\n${docker}\nOtherwise, name the services.`;
+  if (docker !== undefined) {
+    return `A service is missing.\n${docker}\nOtherwise, name the services.`;
+  }
 
-  const advice = await adviseServices(args);
-  if (advice !== undefined) return `${problem}\n${advice}`;
-
+  const problem = "A service is missing, and none is in a job of GitHub Actions or GitLab CI, a " +
+    "Compose file, a dev container, or the drivers of package.json or deno.json.";
   const named = { ...args, own: ["postgres", "redis", ...args.own] };
   const example = args.child.length > 0 ? offer("To use PostgreSQL and Redis", named) : [];
   return [problem, ...example, "Name the services, or a Compose file with -f."].join("\n");

@@ -15,9 +15,11 @@ import {
   readVariables,
   USER_SOURCE,
 } from "./_env_files.ts";
+import type { ServiceDefinition } from "../stack/definition.ts";
 import { clientNamed } from "./_programs.ts";
 import type { Step } from "./_steps.ts";
 import { foldersAbove, textOf } from "./_project_files.ts";
+import { testableServices } from "./start.ts";
 import { specOfWanted, type Wanted } from "./_wanted.ts";
 
 /** A URL, so that a project without a Compose file or a CI job loads no YAML parser. */
@@ -37,6 +39,8 @@ const HTTP_PROTOCOLS: readonly (readonly [name: RegExp, port: number])[] = [
   [/DENO_KV/i, 4_512],
   [/MAIL(?:PIT|HOG).*URL/i, 8_025],
 ];
+/** The services whose clients have a default address, at a port that no other kind of program uses. */
+const HAVE_DEFAULTS = ["postgres", "redis", "broker", "elasticsearch", "etcd"];
 const SMTP_PORT = 1_025;
 /** The variables of a tool that is named after the server which it manages. */
 const TOOL_NAME = /PGADMIN|PGWEB|PGRST|POSTGREST|INSIGHT|_(?:UI|CONSOLE|COMMANDER|EXPORTER|REST)_/i;
@@ -53,11 +57,24 @@ export interface KnownPort {
   readonly part: keyof ServerPorts;
   /** Whether `--compose` would serve it. */
   readonly isOfNearest?: boolean;
+  /** The usual port of its protocol, or 0 if that is not known. */
+  readonly protocol: number;
+  /** Whether it is only the default of some clients, which neither the run nor the project names. */
+  readonly isPresumed?: boolean;
+}
+
+function originalPortsOf({ name, ports }: ServiceDefinition): readonly number[] {
+  return ORIGINAL_PORTS[name] ?? ports!.map((port) => port.default);
+}
+
+/** Returns the name of the service that could stand in at a port, if we have one. */
+export function serviceFor({ protocol }: KnownPort): string | undefined {
+  return testableServices().find((service) => originalPortsOf(service).includes(protocol))?.name;
 }
 
 /** Returns the usual ports of the protocols that a server speaks. */
-export function usualPortsOf({ definition: { name, ports }, server }: Wanted): readonly number[] {
-  const usual = ORIGINAL_PORTS[name] ?? ports!.map((port) => port.default);
+export function usualPortsOf({ definition, server }: Wanted): readonly number[] {
+  const usual = originalPortsOf(definition);
   const targets = Object.values(server?.spec.server?.targets ?? {});
   // An image of the broker is either Kafka or RabbitMQ.
   return targets.some((target) => usual.includes(target)) ? targets : [...usual, ...targets];
@@ -105,7 +122,7 @@ function assign(wanted: readonly Wanted[], port: number, owner: string, protocol
     secondPortOf(specOfWanted(service).server!)?.target === protocol
   );
   const servers = namesakes.length > 0 ? namesakes : all;
-  return { port, owner, servers, part: isSecond ? "secondPort" : "port" };
+  return { port, owner, servers, protocol, part: isSecond ? "secondPort" : "port" };
 }
 
 function assignMentions(wanted: readonly Wanted[], mentions: readonly Mention[]): KnownPort[] {
@@ -137,9 +154,10 @@ export async function listKnownPorts(
   mentions: readonly Mention[],
   steps: readonly Step[],
 ): Promise<KnownPort[]> {
-  const chosen = declared.flatMap(({ service, expected: port, servedBy }): KnownPort[] => {
+  const chosen = declared.flatMap(({ service, expected: port, target, servedBy }): KnownPort[] => {
     const servers = wanted.filter(({ server }) => server && server.service === servedBy?.service);
-    return port ? [{ port, owner: service, servers, part: servedBy?.port ?? "port" }] : [];
+    const part = servedBy?.port ?? "port";
+    return port ? [{ port, owner: service, servers, part, protocol: target }] : [];
   });
   const usual = wanted.flatMap(usualPortsOf).map((port) => assign(wanted, port, "", port));
 
@@ -159,8 +177,13 @@ export async function listKnownPorts(
     .filter(({ servers }) => servers.length > 0);
 
   const defaults = steps.filter(({ kind }) => kind === "client")
-    .map(({ program }) => assign(wanted, clientNamed(program)!.defaultPort, program));
-  const claims = [chosen, usual, served, published, assignMentions(wanted, addresses), defaults];
+    .map(({ program }) => [program, clientNamed(program)!.defaultPort ?? 0] as const)
+    .map(([program, port]) => assign(wanted, port, program, port));
+  const presumed = testableServices().filter(({ name }) => HAVE_DEFAULTS.includes(name))
+    .flatMap(originalPortsOf)
+    .map((port) => ({ ...assign(wanted, port, "", port), isPresumed: true }));
+  const mentioned = assignMentions(wanted, addresses);
+  const claims = [chosen, usual, served, published, mentioned, defaults, presumed];
 
   const known = new Map<number, KnownPort>();
   for (const claim of claims.flat()) {

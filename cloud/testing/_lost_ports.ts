@@ -1,9 +1,9 @@
-/** The detours and warnings for the known ports that the run's servers do not have. */
+/** The detours and notes for the known ports that the run's servers do not have. */
 import type { DetourTable, PreloadNeeds } from "../parallel/detour_table.ts";
 import type { Detour } from "../parallel/preload/detours.ts";
 import { ALLOWED_PORTS_VARIABLE } from "../drivers/allowed_ports.ts";
 import { findListener, readProc } from "../drivers/socket_owners.ts";
-import { type KnownPort, nameOf } from "./_known_ports.ts";
+import { type KnownPort, nameOf, serviceFor } from "./_known_ports.ts";
 import type { Descriptors } from "./shared.ts";
 
 /** A URL, so that a run without detours loads no preload. */
@@ -15,8 +15,10 @@ export interface LostPorts extends PreloadNeeds {
   readonly needsPreload: boolean;
   /** The database clients of ours that replace the installed ones. */
   readonly ownClients: readonly string[];
-  /** A line for each port that another program has, for the start and the end of the run. */
-  readonly warnings: readonly string[];
+  /** A line for each of the project's ports that another program has. */
+  readonly notes: readonly string[];
+  /** The ports that another program has, and for which the run has no server. */
+  readonly closed: readonly KnownPort[];
 }
 
 /** Returns the words that tell how to let tests reach other programs. */
@@ -26,15 +28,27 @@ export function adviseAllowing(ports: readonly number[], isCommand: boolean): st
     : `set ${ALLOWED_PORTS_VARIABLE}=${ports.join(",")}`;
 }
 
+/** Says why nothing answers at a port, and names the safe remedy first. */
+function describeRefusal(known: KnownPort, isCommand: boolean): string {
+  const service = serviceFor(known);
+  const starting = isCommand
+    ? `add ${service} to the services of groundwork run`
+    : `add ${service}: true to globalSetup()`;
+  return [
+    "another program has it, and this run has no server for it",
+    ...service === undefined ? [] : [`To start ours, ${starting}`],
+    `To let the tests change that program's data, ${adviseAllowing([known.port], isCommand)}`,
+  ].join(". ");
+}
+
 /** Returns a detour to a port's server. Unless there is exactly one, it refuses connections. */
 export function detourOf(known: KnownPort, isFree: boolean, isCommand: boolean): Detour {
-  const { port, owner, servers, part, isOfNearest } = known;
+  const { port, servers, part } = known;
   if (servers.length === 1) return { from: port, key: servers[0]!.key, part, isFree };
 
   const refusal = servers.length > 1
     ? `it could mean ${servers.map(nameOf).join(" or ")}; read the address from their variables`
-    : `it leads to ${isOfNearest ? "the Compose file's " : ""}${owner}, which has not started; ` +
-      `to reach the other program, ${adviseAllowing([port], isCommand)}`;
+    : describeRefusal(known, isCommand);
   return { from: port, key: "", part, isFree, refusal };
 }
 
@@ -44,30 +58,12 @@ function describeHolder(port: number): string {
   return name === "" ? "another program" : `another program (${name}, process ${pid})`;
 }
 
-function describeRisk({ owner, servers, isOfNearest }: KnownPort, isClosed: boolean): string {
-  if (servers.length === 0 && !isClosed) {
-    return `Nothing here serves that port of ${owner}, ` +
-      "so tests that use it can change that program's data.";
-  }
-
-  const fate = servers.length === 1 ? `reach our ${nameOf(servers[0]!)} instead` : "are refused";
-  const risk = `Node.js and Deno clients of that port ${fate} if they keep our NODE_OPTIONS. ` +
-    "Others, such as psql or Python, can change that program's data";
-  if (servers.length > 0) return `${risk} unless they read the service's variables.`;
-  return isOfNearest ? `${risk}. To start our ${owner}, add --compose.` : `${risk}.`;
-}
-
-/**
- * Names the program that has a port, and says who can reach it.
- *
- * @param isClosed Whether Node.js is refused if nothing here serves the port.
- * @param isCommand Whether advice names flags, and not variables.
- */
-export function describeTaken(known: KnownPort, isClosed: boolean, isCommand: boolean): string {
-  const { port } = known;
-  const risk = describeRisk(known, isClosed);
-  const permission = `If tests are meant to reach it, ${adviseAllowing([port], isCommand)}.`;
-  return `groundwork: Port ${port} belongs to ${describeHolder(port)}. ${risk} ${permission}`;
+/** Names the program that has a port, and says what becomes of connections to it. */
+export function describeTaken({ port, servers }: KnownPort): string {
+  const fate = servers.length === 1
+    ? `reach our ${nameOf(servers[0]!)} instead`
+    : "are refused there";
+  return `groundwork: Port ${port} belongs to ${describeHolder(port)}. Node.js and Deno ${fate}.`;
 }
 
 /** Explains, after a failure, why a connection to a free port was not refused. */

@@ -18,7 +18,12 @@ const UTILITIES = [
   "pwd", "rm", "sed", "seq", "set", "sleep", "sort", "tail", "tee", "test", "touch", "tr", "true",
   "wait", "wc", "which", "pg_isready", "wait-on", "rimraf", "tsc", "tsd", "tstyche", "tsup",
   "tsdown", "esbuild", "swc", "babel", "rollup", "webpack", "eslint", "oxlint", "prettier", "biome",
-  "standard", "xo", "depcheck", "knip", "type", "hash", "unset",
+  "standard", "xo", "depcheck", "knip", "type", "hash", "unset", "awk", "base64", "break", "case",
+  "clear", "cmp", "column", "comm", "continue", "df", "diff", "du", "egrep", "expr", "fgrep",
+  "fold", "git", "gunzip", "gzip", "hostname", "id", "jq", "join", "kill", "less", "local",
+  "md5sum", "mktemp", "more", "nl", "nproc", "od", "paste", "printenv", "read", "readlink",
+  "readonly", "realpath", "return", "rev", "rg", "rmdir", "sha1sum", "sha256sum", "shift", "shuf",
+  "stat", "tac", "tar", "tput", "ulimit", "umask", "uname", "uniq", "unzip", "whoami", "yes", "zip",
 ];
 /** The subcommands of other runtimes that only work on files. */
 const OFFLINE_COMMAND =
@@ -27,7 +32,8 @@ const OFFLINE_COMMAND =
 /** A command-line client of a server. */
 export interface Client {
   readonly names: RegExp;
-  readonly defaultPort: number;
+  /** The port to which it connects without an address, if any. */
+  readonly defaultPort?: number;
   /** The variable that replaces its default. */
   readonly variable?: string;
   /** The arguments that lead it to our server. */
@@ -54,41 +60,26 @@ const CLIENTS: readonly Client[] = [
   },
   { names: /^(?:kafka-[\w.-]+|kcat|rpk)$/, defaultPort: 9_092, advice: '"$KAFKA_BROKERS"' },
   { names: /^rabbitmqadmin$/, defaultPort: 15_672, advice: '"$RABBITMQ_MANAGEMENT_URL"' },
+  { names: /^(?:curl|wget)$/, advice: "the address in the service's variable" },
 ];
 
-/** Other runtimes and native tools, each with the files that hold its code or its settings. */
-const RUNTIMES: readonly (readonly [names: RegExp, files: RegExp])[] = [
-  [/^(?:deno|bunx?)$/, /\.[cm]?[jt]sx?$/],
-  [/^(?:python[\d.]*|pytest|uv|poetry|tox|alembic)$/, /\.(?:py|ini)$/],
-  [/^go$/, /\.go$/],
-  [/^cargo$/, /\.rs$/],
-  [/^(?:ruby|bundle|rspec|rails|rake)$/, /\.rb$|database\.yml$/],
-  [/^(?:php|phpunit|composer)$/, /\.php$/],
-  [/^(?:java|mvnw?|gradlew?)$/, /\.(?:java|kt|properties)$/],
-  [/^dotnet$/, /\.cs$|appsettings.*\.json$/],
-  [/^mix$/, /\.exs?$/],
-  [/^perl$/, /\.p[lm]$/],
-  [/^(?:make|just|task)$/, /(?:make|just|task)file(?:\.ya?ml)?$/i],
-  [/^prisma$/, /\.prisma$/],
-  [
-    /^(?:dbmate|goose|atlas|flyway|liquibase|sqitch|sqlx|diesel)$/,
-    /(?:flyway|sqitch)\.conf$|atlas\.hcl$/,
-  ],
-  [/^(?:curl|wget)$/, /\.(?:curl|wget)rc$/],
+/** Other runtimes and native tools, which connect wherever their code or their settings say. */
+// deno-fmt-ignore
+const RUNTIMES = [
+  "deno", "bun", "bunx", "python", "pytest", "uv", "poetry", "tox", "alembic", "go", "cargo",
+  "ruby", "bundle", "rspec", "rails", "rake", "php", "phpunit", "composer", "java", "mvn", "mvnw",
+  "gradle", "gradlew", "dotnet", "mix", "perl", "make", "just", "task", "prisma", "dbmate", "goose",
+  "atlas", "flyway", "liquibase", "sqitch", "sqlx", "diesel",
 ];
 
 export function clientNamed(program: string): Client | undefined {
   return CLIENTS.find(({ names }) => names.test(program));
 }
 
-/** Returns the pattern of the files that a runtime reads. */
-export function filesOfRuntime(program: string): RegExp | undefined {
-  return RUNTIMES.find(([names]) => names.test(program))?.[1];
-}
-
 /** Tells whether a program's arguments show that it connects to nothing. */
 export function isOffline(program: string, args: readonly string[]): boolean {
   if (args.length === 1 && /^--(?:version|help)$/.test(args[0]!)) return true;
+  if (program === "find") return !args.some((arg) => /^-(?:exec|ok)/.test(arg));
   // Prisma asks the database for the types of SQL files.
   return OFFLINE_COMMAND.test(`${program} ${args[0]}`) && !args.includes("--sql");
 }
@@ -97,5 +88,5 @@ export function kindOf(program: string): ProgramKind {
   if (NODE_PROGRAMS.includes(program)) return "led";
   if (UTILITIES.includes(program)) return "utility";
   if (clientNamed(program) !== undefined) return "client";
-  return filesOfRuntime(program) === undefined ? "unknown" : "runtime";
+  return RUNTIMES.includes(program.replace(/[\d.]+$/, "")) ? "runtime" : "unknown";
 }

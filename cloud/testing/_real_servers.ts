@@ -1,32 +1,25 @@
 /**
  * Keeps tests away from servers that the run has not started, such as the developer's own. Node.js
- * and Deno get a detour for each known port. If another program has one, and a step could reach it
- * even so, the run stops.
+ * and Deno get a detour for each known port, which leads to our server or refuses them. If another
+ * program has such a port, and a step follows no detours, the run stops.
  */
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import { findAddresses, type Variables } from "../compose/addresses.ts";
+import type { Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
-import type { RunArguments } from "./_advice.ts";
+import { checkDenoVersions, withLedDeno } from "./_deno_steps.ts";
 import { listMentions, type Mention } from "./_env_files.ts";
-import {
-  type KnownPort,
-  listKnownPorts,
-  nameOf,
-  type PortSources,
-  protocolOf,
-  usualPortsOf,
-} from "./_known_ports.ts";
+import { type KnownPort, listKnownPorts, type PortSources, serviceFor } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
-import { adviseRunningBeside } from "./_port_advice.ts";
+import { adviseRunningBeside, type Choice, withServices } from "./_port_advice.ts";
+import { clientNamed } from "./_programs.ts";
 import { listProjectFiles } from "./_project_files.ts";
 import {
-  findUnled,
   hasRestrictedScript,
+  listNativeDrivers,
   listRisks,
-  withLedDeno,
   withOwnClients,
 } from "./_step_risks.ts";
 import { listSteps, type Step } from "./_steps.ts";
@@ -40,23 +33,25 @@ const { process } = globalThis;
 
 const MAX_PORT = 65_535;
 const MAX_REASONS = 8;
+/** Is set if the user vouches that tests take their addresses from our variables. */
+const READS_ENV_VARIABLE = "GROUNDWORK_TESTS_READ_ENV";
 
 /** A run that is about to start. */
 export interface Intent extends PortSources {
   /** The variables that win over the services' own, by what messages call their source. */
   readonly overriding: Readonly<Record<string, Variables>>;
+  /** Whether `docker` is ours. */
+  readonly hasDocker?: boolean | undefined;
   /** The command, as a line for a shell. */
   readonly command?: string;
   /** The arguments of `run`, from which a stop makes the command that it advises. */
-  readonly args?: RunArguments;
+  readonly args?: Choice;
   /** Whether our database clients come first in `PATH`. */
   readonly hasOwnClients?: boolean | undefined;
-  /** Whether the user vouches that tests take their addresses from our variables. */
-  readonly testsReadEnv?: boolean | undefined;
 }
 
-/** A way in which tests could come to use a port. */
-interface Lead {
+/** A way in which tests could reach the program that has a port. */
+interface Risk {
   readonly known: KnownPort;
   readonly reason: string;
 }
@@ -78,6 +73,11 @@ export function exportAllowedPorts(values: readonly string[]): void {
   process.env[VARIABLE] = [...readAllowed(), ...readPorts(values, "--allow-port")].join(",");
 }
 
+/** Puts `--tests-read-env` into its variable, so that it also counts in a `globalSetup()`. */
+export function exportTestsReadEnv(): void {
+  process.env[READS_ENV_VARIABLE] = "1";
+}
+
 /** Returns the variables that the servers will set, with a port that no other program can have. */
 function ownVariablesOf(wanted: readonly Wanted[]): Variables {
   const each = wanted.map((service) => {
@@ -90,34 +90,17 @@ function ownVariablesOf(wanted: readonly Wanted[]): Variables {
   return Object.assign({}, ...each);
 }
 
-/** Returns the names of the variables that will have the address of a port's servers. */
-function listAddressNames(servers: readonly Wanted[], { overriding }: Intent): string[] {
-  const ports = [0, ...fixedPortsOf(servers)];
-  const protocols = [undefined, ...servers.flatMap(usualPortsOf)];
-  const ofJob = Object.values(overriding).flatMap(findAddresses)
-    .filter((address) => ports.includes(address.port!) && protocols.includes(protocolOf(address)));
-  const own = Object.entries(ownVariablesOf(servers)).filter(([, value]) =>
-    /(?:^|:)0\b/.test(value)
-  );
-  return [...ofJob.map(({ name }) => name), ...own.map(([name]) => name)];
-}
-
-/** Lists the signs that tests use a port in place of the address that the run gives them. */
-function listLeads(known: KnownPort, { declared }: Intent, mentions: readonly Mention[]): Lead[] {
-  const { port, owner, servers: [server] } = known;
-  const own = declared?.find(({ expected }) => expected === port);
-  if (own === undefined && server === undefined) return [];
-
-  const signs = mentions.filter((mention) => mention.port === port && (own || !mention.isHidden))
+/** Lists the variables that would lead tests to a port in place of the address that the run gives them. */
+function listLeads(
+  { port }: KnownPort,
+  { declared }: Intent,
+  mentions: readonly Mention[],
+): string[] {
+  const isDeclared = declared?.some(({ expected }) => expected === port);
+  return mentions.filter((mention) => mention.port === port && (isDeclared || !mention.isHidden))
     .map(({ name, source, isHostOnly }) =>
       `${name} in ${source} ${isHostOnly ? "implies" : "names"} port ${port}`
     );
-  if (own?.isAssumed) signs.push(`no variable names port ${port}, so it may be in the tests' code`);
-
-  const fate = server
-    ? `${nameOf(server)} gets another port`
-    : `nothing here serves that port of ${owner}`;
-  return signs.map((sign) => ({ known, reason: `${sign}, but ${fate}` }));
 }
 
 function fixedPortsOf(wanted: readonly Wanted[]): number[] {
@@ -133,27 +116,36 @@ async function checkFixedPorts(intent: Intent): Promise<void> {
   const blocked = await findTakenPorts(fixedPortsOf(intent.wanted));
   if (blocked.length === 0) return;
 
-  const [variable] = listAddressNames(intent.wanted, intent);
   const lines = blocked.map((port) => `Cannot listen on localhost:${port}: it is in use`);
-  if (intent.args) lines.push(...adviseRunningBeside(intent.args, blocked, variable));
+  if (intent.args) lines.push(...adviseRunningBeside(intent.args, blocked, true));
   throw new TestServiceError("failed", lines.join("\n"));
 }
 
-function describeStop(leads: readonly Lead[], intent: Intent): string {
-  const known = [...new Set(leads.map(({ known }) => known))];
+/** @param mayVouch Whether the tests could take each address from a variable of ours. */
+function describeStop(
+  risks: readonly Risk[],
+  { args, command }: Intent,
+  mayVouch: boolean,
+): string {
+  const known = [...new Set(risks.map(({ known }) => known))];
   const ports = known.map(({ port }) => port);
-  const [variable] = known.every(isServed) ? listAddressNames(known[0]!.servers, intent) : [];
-  const [listed, allowing] = [ports.join(" or "), adviseAllowing(ports, !!intent.command)];
+  const vouching =
+    `If the tests take every address from our variables, set ${READS_ENV_VARIABLE}=1.`;
+  const advice = args
+    ? adviseRunningBeside(withServices(args, known), [], mayVouch)
+    : [vouching].filter(() => mayVouch && command === undefined);
+
+  const [listed, allowing] = [ports.join(" or "), adviseAllowing(ports, command !== undefined)];
   return [
     `Cannot run the tests: they could reach the program that listens on port ${listed}.`,
-    ...[...new Set(leads.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS),
-    ...intent.args ? adviseRunningBeside(intent.args, [], variable) : [],
+    ...[...new Set(risks.map(({ reason }) => `  ${reason}`))].slice(0, MAX_REASONS),
+    ...advice,
     `You can also stop that program. If the tests are meant to change its data, ${allowing}`,
   ].join("\n");
 }
 
 /**
- * Returns the detours and warnings of a run. It comes before the services start, since their
+ * Returns the detours of a run. It comes before the services start, since their
  * migrations may read the same variables.
  *
  * @throws {TestServiceError} If tests could reach another program in place of a service.
@@ -162,7 +154,7 @@ export async function guardPorts(
   intent: Intent,
   findTaken: typeof findTakenPorts = findTakenPorts,
 ): Promise<LostPorts> {
-  const { wanted, overriding, command, needsDocker = false } = intent;
+  const { wanted, overriding, command, hasDocker } = intent;
   const isCommand = command !== undefined;
   await checkFixedPorts(intent);
 
@@ -170,6 +162,7 @@ export async function guardPorts(
   const files = listProjectFiles();
   const steps = listSteps(command ?? "", env, files);
   const mentions = listMentions(env, overriding, steps, files);
+  checkDenoVersions(steps);
 
   // The servers of an enclosing run are for tests too.
   const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
@@ -179,42 +172,43 @@ export async function guardPorts(
   const takenPorts = await findTaken(all.map(({ port }) => port));
   const taken = all.filter(({ port }) => takenPorts.includes(port));
 
-  const leads = taken.flatMap((known) => listLeads(known, intent, mentions));
-  // Tests that are set up for one of the developer's servers would use the others too.
-  const guarded = leads.length > 0 ? taken : taken.filter(isServed);
-  const isMentioned = mentions.some(({ port }) => takenPorts.includes(port!));
-  const unserved = leads.filter(({ known }) => !isServed(known));
-  const served = leads.find(({ known }) => isServed(known));
-
-  const judge = (steps: readonly Step[]): Lead[] => {
-    const risks = guarded.flatMap((known) =>
-      listRisks(steps, known, listAddressNames(known.servers, intent), files)
-        .map((reason) => ({ known, reason }))
-    );
-    // A client's words show where it connects, unless a variable could bring it a taken port.
-    const opaque = steps.filter(({ kind, words }) =>
-      kind !== "client" || isMentioned || /[$`]/.test(words.join())
-    );
-    const unled = served && findUnled(opaque, files);
-    if (!unled) return [...risks, ...unserved];
-
-    const reason = `only Node.js and Deno are redirected, and ${unled} may connect without them`;
-    return [...risks, ...leads, ...isCommand ? [{ ...served, reason }] : []];
+  const leadsTo = (known: KnownPort) => listLeads(known, intent, mentions);
+  const listRisksOf = (known: KnownPort, steps: readonly Step[]): Risk[] => {
+    const leads = leadsTo(known);
+    const unled = listRisks(steps, known.port, leads.length > 0);
+    if (!isCommand || steps.some(({ kind }) => kind === "led")) {
+      unled.push(...listNativeDrivers(known, files));
+    }
+    // A global set-up cannot see the steps that would read such a variable.
+    const isAtRisk = unled.length > 0 || !isCommand && isServed(known);
+    return isAtRisk ? [...unled, ...leads].map((reason) => ({ known, reason })) : [];
   };
 
-  const led = taken.length > 0 ? await Promise.all(steps.map(withLedDeno)) : steps;
-  const reasons = intent.testsReadEnv ? unserved : judge(withOwnClients(led, env["PATH"]));
-  if (reasons.length > 0) throw new TestServiceError("failed", describeStop(reasons, intent));
+  // Under --docker, that program is ours.
+  const local = steps.filter(({ program }) => !(hasDocker && program.startsWith("docker")));
+  const led = taken.length > 0 ? await withLedDeno(local) : local;
+  const replaced = withOwnClients(led, env["PATH"]);
 
-  // Tests that rely on a detour may start a client that no step names.
-  const needsOwnClients = intent.hasOwnClients || judge(led).length > 0;
-  const ownClients = DATABASE_CLIENTS.filter((name) =>
-    needsOwnClients || served && !steps.some(({ program }) => program === name)
-  );
+  // No variable of ours replaces one that names the port of a server which the run lacks.
+  const isMisled = (known: KnownPort) => !isServed(known) && leadsTo(known).length > 0;
+  const doubtful = process.env[READS_ENV_VARIABLE] ? taken.filter(isMisled) : taken;
+  const risks = doubtful.flatMap((known) => listRisksOf(known, replaced));
+  if (risks.length > 0) {
+    const mayVouch = risks.every(({ known }) => !isMisled(known) || serviceFor(known));
+    throw new TestServiceError("failed", describeStop(risks, intent, mayVouch));
+  }
 
-  const isClosed = (known: KnownPort) =>
-    guarded.includes(known) || needsDocker && taken.includes(known) && known.isOfNearest === true;
-  const detours = all.filter((known) => isServed(known) || isClosed(known))
+  // A test may start a client that no step names.
+  const ownClients = DATABASE_CLIENTS.filter((name) => {
+    const calls = led.filter(({ program }) => program === name);
+    return intent.hasOwnClients ||
+      taken.some((known) =>
+        calls.length > 0 && listRisksOf(known, calls).length > 0 ||
+        known.protocol === clientNamed(name)?.defaultPort
+      );
+  });
+
+  const detours = all.filter((known) => isServed(known) || taken.includes(known))
     .map((known) => detourOf(known, !taken.includes(known), isCommand));
 
   // A global set-up has no steps. It cannot unload the preload, so free ports alone do not load it.
@@ -229,6 +223,7 @@ export async function guardPorts(
     guardsDeno: detours.some(({ isFree }) => !isFree) &&
       steps.some(({ program }) => program === "deno"),
     ownClients,
-    warnings: taken.map((known) => describeTaken(known, isClosed(known), isCommand)),
+    notes: taken.filter(({ isPresumed }) => !isPresumed).map(describeTaken),
+    closed: taken.filter((known) => !isServed(known)),
   };
 }

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { chmodSync } from "node:fs";
 import process from "node:process";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { listenSockets } from "../../_internal/net/listen.ts";
@@ -15,15 +16,17 @@ const COMPOSE = `services:
   db: { image: postgres, environment: [POSTGRES_PASSWORD=x], ports: ["5433:5432"] }
   documents: { image: mongo, ports: ["27017:27017"] }
   app: { build: ., ports: ["3000:3000"] }`;
+/** The known ports of that file, but for the one that it gives to PostgreSQL. */
+const OTHER_PORTS = "5432,27017,6379,5672,9092,15672,9200,2379";
 
 /**
  * Checks a run of the project's services, or else of PostgreSQL, as if every known port were taken.
- * Returns the error's message, or the warnings.
+ * Returns the error's message, or the notes.
  */
 async function check(
   files: Record<string, string>,
   env: Record<string, string> = {},
-  command = "run-tests",
+  command = "jest",
 ) {
   using stack = new DisposableStack();
   stack.use(enterFolder({ ".git": "", ...files }));
@@ -35,7 +38,7 @@ async function check(
   const overriding = { "the job": plan?.variablesFor?.(new Map([["db", { port: 0 }]])) ?? {} };
   const intent = { wanted, declared: plan?.ports, overriding, command };
   return await guardPorts(intent, (ports) => Promise.resolve([...ports]))
-    .then(({ warnings }) => warnings, (error: Error) => error.message);
+    .then(({ notes }) => notes, (error: Error) => error.message);
 }
 
 /** Returns the ports that a run names as it goes on, each with the server that it leads to. */
@@ -51,7 +54,8 @@ function scriptsOf(scripts: Record<string, string>, folder = "."): Record<string
 }
 
 async function assertStops(reason: string, ...args: Parameters<typeof check>): Promise<void> {
-  const result = await check(...args);
+  const [files, env, command = "run-tests"] = args;
+  const result = await check(files, env, command);
   assertEquals(typeof result, "string", reason);
   assertStringIncludes((result as string).replaceAll("\\", "/"), reason);
 }
@@ -59,7 +63,7 @@ async function assertStops(reason: string, ...args: Parameters<typeof check>): P
 ifAllowed.test("a run stops for each place that names a port which a service has lost", async () => {
   const url = "postgres://u:secret@localhost:5433/a";
   const cases: [string, Record<string, string>][] = [
-    ["TEST_URL in .env.ci names port 5433, but db gets", {
+    ["TEST_URL in .env.ci names port 5433", {
       ".env.ci": `bad line\r\nTEST_URL="${url}"`,
     }],
     ["DATABASE_URL in .env.test names", { ".env.test": `export DATABASE_URL=${url}` }],
@@ -70,19 +74,22 @@ ifAllowed.test("a run stops for each place that names a port which a service has
       "packages/api/.env": `A=${url}`,
     }],
     ["A in package.json names", { "package.json": `{ "scripts": { "test": "A=${url} jest" } }` }],
-    ["M in .env names port 27017, but nothing here serves", { ".env": "M=mongodb://localhost/a" }],
+    ["M in .env names port 27017", { ".env": "M=mongodb://localhost/a" }],
   ];
   for (const [reason, files] of cases) {
     await assertStops(reason, { "compose.yaml": COMPOSE, ...files }, {}, "npm test && run-tests");
   }
 
-  const own = await check({ "compose.yaml": COMPOSE }, { MY_URL: url });
+  const own = await check({ "compose.yaml": COMPOSE }, {
+    MY_URL: url,
+    GROUNDWORK_ALLOW_PORTS: OTHER_PORTS,
+  }, "run-tests");
   assertEquals(
     own,
     [
       "Cannot run the tests: they could reach the program that listens on port 5433.",
-      "  MY_URL in your environment names port 5433, but db gets another port",
-      "  only Node.js and Deno are redirected, and run-tests in the command may connect without them",
+      "  run-tests in the command is not redirected",
+      "  MY_URL in your environment names port 5433",
       "You can also stop that program. If the tests are meant to change its data, add --allow-port 5433",
     ].join("\n"),
   );
@@ -119,7 +126,7 @@ ifAllowed.test("a named service stands in for its usual port and for its protoco
   );
 });
 
-ifAllowed.test("a job's port does not move if tests outside Node.js may have it in their code", async () => {
+ifAllowed.test("a job's taken port stops the tests outside Node.js", async () => {
   const job = (env: string, more = "") => ({
     ".github/workflows/ci.yml": `jobs:
       test:
@@ -129,12 +136,12 @@ ifAllowed.test("a job's port does not move if tests outside Node.js may have it 
   const url = "A: 'redis://localhost'";
 
   assertEquals(await fates(job(url)), ["6379 db"]);
-  await assertStops("no variable names port 6379", job(""), {}, "pytest");
-  await assertStops("no variable names port 6379", job("REDIS_HOST: localhost"), {}, "make test");
-  await assertStops("no variable names port 6379", job(""), {}, "sh -c 'npm run seed && pytest'");
+  await assertStops("pytest in the command is not redirected", job(url), {}, "pytest");
+  await assertStops("make in the command", job("REDIS_HOST: localhost"), {}, "make test");
+  await assertStops("pytest in the command", job(""), {}, "sh -c 'npm run seed && pytest'");
   const manifest = JSON.stringify({ scripts: { test: "NODE_OPTIONS= deno test -A" } });
   await assertStops(
-    "no variable names port 6379",
+    "deno in package.json is not redirected",
     { ...job(""), "package.json": manifest },
     {},
     "npm test",
@@ -188,7 +195,7 @@ ifAllowed.test("each file of the project gives known ports, whichever was chosen
   ]);
 });
 
-ifAllowed.test("a step outside Node.js stops the run unless it gets our address", async () => {
+ifAllowed.test("a step outside Node.js stops the run unless its arguments have our address", async () => {
   const reset = "pgcli postgres://localhost:5432/a";
   const stopping: [command: string, files: Record<string, string>][] = [
     [
@@ -207,7 +214,15 @@ ifAllowed.test("a step outside Node.js stops the run unless it gets our address"
     ["./bin/test", { "bin/test": "#!/usr/bin/env bash\nP=${P:-5432}\nexec pgcli -p $P" }],
     ["bash -e a.sh", { "a.sh": `sh a.sh; echo "$(${reset})"` }],
     ["sudo -u postgres dropdb shop", {}],
-    ["pytest", { "tests/conftest.py": "connect(port=5432)" }],
+    ["pytest", {}],
+    ["python3.12 -c 'print(1)'", {}],
+    ["docker compose exec db psql", {}],
+    ["ls | xargs -n 1 python3", {}],
+    ["find . -exec pytest {} +", {}],
+    ["trap 'pytest' EXIT; jest", {}],
+    ["NODE_OPTIONS= /usr/bin/node a.js", {}],
+    ["curl -X DELETE localhost:5432/a", {}],
+    ['pgcli "$UNKNOWN_URL"', {}],
     ["make test", { Makefile: `test:\n\t${reset}` }],
   ];
   for (const [command, files] of stopping) {
@@ -217,11 +232,17 @@ ifAllowed.test("a step outside Node.js stops the run unless it gets our address"
   const passing: typeof stopping = [
     ["pgcli -h localhost", {}],
     [`/usr/bin/psql -Atc "SELECT 'port=5432'"`, {}],
-    ["python3 -c 'print(1)'", { "settings.py": "port = 5432" }],
     ['pgcli "${DATABASE_URL:-postgres://localhost:5432}"', {}],
     ["turbo run test --env-mode=loose", scriptsOf({ test: "pgcli" }, "api")],
-    ["pytest", { "conftest.py": 'connect(port=getenv("PGPORT", 5432))' }],
-    ["docker compose exec db psql -p 5432", {}],
+    ["curl -sf localhost:3000/health && jest", {}],
+    ["jest | sort | uniq -c | awk '{ print $1 }' | jq .", {}],
+    ["find test -name '*.js' | xargs -n 1 node --test", {}],
+    ["sh a.sh", { "a.sh": "clean() {\n  rm -rf out\n}\ntrap clean EXIT\njest" }],
+    ["npm test", {
+      ...scriptsOf({ test: "own-linter && shimmed" }),
+      "node_modules/.bin/own-linter": "#!/usr/bin/env node\n",
+      "node_modules/.bin/shimmed": '#!/bin/sh\nif true; then\n  exec node  "../a.js" "$@"\nfi',
+    }],
   ];
   for (const [command, files] of passing) {
     assertEquals(await fates(files, {}, command), ["5432 postgres"], command);
@@ -269,9 +290,9 @@ ifAllowed.test("the tasks of Deno are read as package scripts are", async (t) =>
 ifAllowed.test("a Deno that loads no preload counts as another runtime", {
   ignore: Deno.build.os === "windows",
 }, async () => {
-  const files = { "a_test.ts": 'connect("localhost:5432")' };
+  const files = {};
   assertEquals(await fates(files, {}, `${Deno.execPath()} test`), ["5432 postgres"]);
-  await assertStops("has localhost:5432 in a_test.ts", files, {}, "/missing/deno test");
+  await assertStops("deno in the command is not redirected", files, {}, "/missing/deno test");
 
   const unled = [
     "unset NODE_OPTIONS; deno test",
@@ -281,34 +302,76 @@ ifAllowed.test("a Deno that loads no preload counts as another runtime", {
     "deno run --import=./a_test.ts main.ts",
     "deno repl",
   ];
-  for (const command of unled) await assertStops("has localhost:5432", files, {}, command);
+  for (const command of unled) await assertStops("deno in the command", files, {}, command);
+});
+
+ifAllowed.test("a Deno below the lowest version stops the run, even while all ports are free", {
+  ignore: Deno.build.os === "windows",
+}, async () => {
+  const versionOf = (version: string) => `#!/bin/sh\necho "deno ${version} (stable)"`;
+  const scripts = {
+    "old/deno": versionOf("2.8.1"),
+    "new/deno": versionOf("2.10.0"),
+    "node_modules/.bin/deno": versionOf("2.5.0"),
+  };
+  using stack = new DisposableStack();
+  const tasks = JSON.stringify({ tasks: { unit: "deno test" } });
+  stack.use(enterFolder({ ...scripts, "deno.json": tasks, ...scriptsOf({ test: "deno test" }) }));
+  for (const path of Object.keys(scripts)) chmodSync(path, 0o700);
+
+  const guard = (command: string) =>
+    guardPorts({ wanted: [], overriding: {}, command }, () => Promise.resolve([]))
+      .then(() => "runs", (error: Error) => error.message);
+  const message = "they use Deno 2.8.1, and groundwork needs 2.8.2 or newer";
+  for (const command of ["old/deno test", "PATH=old deno run a.ts", "old/deno task unit"]) {
+    assertStringIncludes(await guard(command), message);
+  }
+  assertStringIncludes(await guard("npm test"), "npm install --save-dev deno@latest");
+  for (const command of ["new/deno test", "PATH=old new/deno task unit", "old/deno lint"]) {
+    assertEquals(await guard(command), "runs", command);
+  }
+});
+
+ifAllowed.test("the usual port of a service that nothing names is closed, in silence", async () => {
+  using _folder = enterFolder({ ".git": "" });
+  const wanted = listWanted(new Map([[testableNamed("postgres"), {}]]));
+  const guard = (command?: string) =>
+    guardPorts(
+      { wanted, overriding: {}, ...command && { command } },
+      () => Promise.resolve([6_379]),
+    );
+
+  for (const [command, advice] of [["jest", "add redis to the"], [undefined, "add redis: true"]]) {
+    const { detours, notes } = await guard(command);
+    assertEquals(notes, []);
+    assertStringIncludes(detours.find(({ from }) => from === 6_379)!.refusal!, advice!);
+  }
+  await assertRejects(() => guard("pytest"), Error, "listens on port 6379");
+});
+
+ifAllowed.test("an image that the project builds is not a server", async () => {
+  const compose = `services:
+    db: { image: postgres, environment: [POSTGRES_PASSWORD=x], ports: ["5433:5432"] }
+    builder: { build: ., image: redis/tests }
+    tests: { image: redis/tests }`;
+  assertEquals(await fates({ "compose.yaml": compose }), ["5432 db", "5433 db"]);
 });
 
 ifAllowed.test("a stop for a server of a kind that we lack tells how to allow its port", async () => {
   const files = { "compose.yaml": COMPOSE, ".env": "M=mongodb://localhost/a" };
-  await assertStops("add --allow-port 27017", files, {}, "jest");
+  await assertStops("--allow-port 27017", files, {}, "pytest");
 });
 
 ifAllowed.test("code that cannot connect does not stop the run", async (t) => {
-  const Makefile = ".PHONY: test reset\ntest:\n\tjest\nreset:\n\tpgcli -p 5432\n" +
-    "all: reset test\nci:\n\t$(MAKE) all\n";
   const cases: Record<string, Record<string, string>> = {
     "/usr/bin/redis-cli --version; type redis-benchmark": {
       "compose.yaml": "services: { db: { image: redis } }",
     },
     "turbo test": scriptsOf({ test: "prisma generate && jest" }, "api"),
     "deno lint && jest": { "db.js": "connect(5432)" },
-    "go test": { "vendor/driver/defaults.go": "const port = 5432" },
-    "pytest": { "models.py": "# The server is usually on 5432." },
-    "make test": { Makefile },
-    "make": { Makefile },
   };
   for (const [command, files] of Object.entries(cases)) {
     await t.step(command, async () => assertEquals((await fates(files, {}, command)).length, 1));
-  }
-
-  for (const command of ["make reset", "make all", "make -j 2 ci", "make $GOAL"]) {
-    await assertStops("has -p 5432 in Makefile", { Makefile }, {}, command);
   }
 });
 

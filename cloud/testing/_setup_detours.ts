@@ -12,13 +12,13 @@ const { process } = globalThis;
 interface State {
   /** It lasts as long as the process, whose children need its preload. */
   table?: Promise<DetourTable>;
-  /** The warnings for the last lines. */
-  readonly warnings: Set<string>;
+  /** The notes that have been printed, for any project. */
+  readonly notes: Set<string>;
 }
 
 /** A runner may load this module once for each project. */
 const STATE: unique symbol = Symbol.for("groundwork.testing.detours") as never;
-const state: State = (globalThis as { [STATE]?: State })[STATE] ??= { warnings: new Set() };
+const state: State = (globalThis as { [STATE]?: State })[STATE] ??= { notes: new Set() };
 
 async function loadTable(): Promise<DetourTable> {
   const table = await createDetourTable();
@@ -30,13 +30,10 @@ async function loadTable(): Promise<DetourTable> {
   return table;
 }
 
-function warnNowAndAtExit(warnings: readonly string[]): void {
-  if (state.warnings.size === 0 && warnings.length > 0) {
-    process.prependOnceListener("exit", () => state.warnings.forEach((line) => console.warn(line)));
-  }
-  for (const line of warnings) {
+function printOnce(notes: readonly string[]): void {
+  for (const line of notes.filter((line) => !state.notes.has(line))) {
     console.warn(line);
-    state.warnings.add(line);
+    state.notes.add(line);
   }
 }
 
@@ -53,8 +50,8 @@ export class SetUpDetours implements Disposable {
     this.#publish();
   }
 
-  static async start({ detours, needsPreload, warnings }: LostPorts): Promise<SetUpDetours> {
-    warnNowAndAtExit(warnings);
+  static async start({ detours, needsPreload, notes }: LostPorts): Promise<SetUpDetours> {
+    printOnce(notes);
     const table = needsPreload ? await (state.table ??= loadTable()) : undefined;
     return new SetUpDetours(table, detours);
   }

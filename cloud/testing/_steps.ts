@@ -11,6 +11,7 @@ import {
 } from "../compose/package_scripts.ts";
 import { type ShellCommand, splitCommands } from "../compose/shell_commands.ts";
 import { shellWord } from "../stack/program.ts";
+import { isNodeScript } from "./_find_program.ts";
 import { isOffline, kindOf, type ProgramKind } from "./_programs.ts";
 import { textOf } from "./_project_files.ts";
 
@@ -18,6 +19,9 @@ const TASK_RUNNER = /^(?:turbo|lerna|nx)$/;
 const ALL_PACKAGES = /^(?:-r|--recursive|-ws?|--workspaces|workspaces)$/;
 /** The programs whose arguments run on another machine or in a container. */
 const REMOTE = /^(?:docker(?:-compose)?|podman|kubectl|ssh)$/;
+/** The programs that only start another, with the same variables. */
+const TRANSPARENT = /^(?:exec|command|nohup|nice|stdbuf|xargs)$/;
+const FUNCTION = /^\s*(?:function\s+)?(?<name>[\w-]+)\s*\(\)/gm;
 const SHEBANG = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(?<interpreter>\S+)/;
 const SUBSTITUTION = /\$\((?!\()(?<modern>(?:[^()]|\([^()]*\))*)\)|`(?<old>[^`]*)`/g;
 const VARIABLE = /\$(?:(?<bare>\w+)|\{(?<braced>\w+)(?::?[-=](?<fallback>[^}]*))?\})/g;
@@ -38,7 +42,12 @@ export interface Step {
   readonly folder: string;
   /** The file that has it, for messages. */
   readonly source: string;
+  /** In a task of Deno, the step that runs the task. Its executable stands for the word `deno`. */
+  readonly taskRunner?: Launch | undefined;
 }
+
+/** The part of a step that says which executable it starts. */
+export type Launch = Pick<Step, "words" | "env" | "folder" | "source" | "taskRunner">;
 
 /** The state of the shell that runs a script. */
 interface Shell {
@@ -47,6 +56,7 @@ interface Shell {
   readonly source: string;
   /** The scripts that have led to this one. */
   readonly callers: readonly string[];
+  readonly taskRunner?: Launch | undefined;
 }
 
 function expand(word: string, env: Variables): string {
@@ -77,6 +87,8 @@ function passedByTurbo(words: readonly string[], shell: Shell): Variables {
 class StepReader {
   readonly steps: Step[] = [];
   readonly #packages: readonly string[];
+  /** The names of shell functions, whose commands are read where they are defined. */
+  readonly #functions = new Set<string>();
 
   constructor(files: readonly string[]) {
     this.#packages = files.filter((path) => basename(path) === "package.json").map(dirname);
@@ -88,6 +100,7 @@ class StepReader {
     if (outer.callers.includes(id)) return outer.env;
 
     const shell = { ...outer, callers: [...outer.callers, id] };
+    for (const [, name] of script.matchAll(FUNCTION)) this.#functions.add(name!);
     for (const command of splitCommands(script)) this.#readCommand(command, shell);
     return shell.env;
   }
@@ -101,8 +114,8 @@ class StepReader {
     const inner = { ...shell, env: { ...shell.env, ...assigned } };
     const words = command.words.map((word) => expand(word, shell.env));
     const [program = "", ...args] = plainWordsOf({ ...command, words }).words;
-    const { folder, source } = shell;
-    const step = { program, words, env: inner.env, assigned, folder, source };
+    const { folder, source, taskRunner } = shell;
+    const step = { program, words, env: inner.env, assigned, folder, source, taskRunner };
     if (shell.callers.length > MAX_DEPTH || this.steps.length > MAX_STEPS) {
       this.steps.push({ ...step, kind: "unknown" });
       return;
@@ -139,8 +152,9 @@ class StepReader {
       if (isScript) return "led";
     }
 
-    if (program === "deno" && this.#readLines(listDenoTasks(args, shell.folder) ?? [], shell)) {
-      return "utility";
+    if (program === "deno") {
+      const tasks = listDenoTasks(args, shell.folder) ?? [];
+      if (this.#readLines(tasks, { ...shell, taskRunner: { ...shell, words } })) return "utility";
     }
 
     if (TASK_RUNNER.test(program)) return this.#readTasks(program, args, shell);
@@ -156,21 +170,28 @@ class StepReader {
     const own = command.words.slice(words.findIndex((word) => basename(word) === program));
     const line = shellLineOf({ ...command, words: own });
     if (line !== undefined) {
-      this.read(line, shell);
+      this.read(line, { ...shell, taskRunner: undefined });
       return "utility";
     }
     if (SHELL.test(program) || /^(?:\.|source)$/.test(program)) {
       return this.#readFile(args.find((arg) => !/^-|^pipefail$/.test(arg)) ?? "", shell, "sh");
     }
 
-    // With a path of its own, a script may be named like any program.
+    // With a path of its own, a script may be named like any program. We can ask a Deno itself.
     const isFile = own[0]?.includes("/") && !isAbsolute(own[0]) && !own[0].includes("node_modules");
-    if (isFile) return this.#readFile(own[0]!, shell);
+    if (isFile && program !== "deno") return this.#readFile(own[0]!, shell);
 
     const kind = isManaged && program === "test" ? "led" : kindOf(program);
-    if ((kind === "client" || kind === "runtime") && isOffline(program, args)) return "utility";
+    if (kind !== "led" && isOffline(program, args)) return "utility";
     if (kind !== "unknown" || REMOTE.test(program)) return kind;
-    return this.#readWrapped(program, args, shell);
+    if (this.#functions.has(program) || program === "function") return "utility";
+    if (program === "trap") {
+      this.read(args[0] ?? "", shell);
+      return "utility";
+    }
+
+    const wrapperKind = this.#readWrapped(program, args, shell);
+    return isNodeScript(program, shell.folder, shell.env["PATH"]) ? "led" : wrapperKind;
   }
 
   /** Reads the scripts of packages. Tells if any exists. */
@@ -219,20 +240,20 @@ class StepReader {
     if (text === "" || interpreter === "") return "unknown";
 
     const script = SHELL.test(interpreter) ? text : `${interpreter} ${shellWord(name)}`;
-    shell.env = this.read(script, { ...shell, source });
+    shell.env = this.read(script, { ...shell, source, taskRunner: undefined });
     return "utility";
   }
 
   /** Reads a command among the arguments of a program such as `sudo` or `xargs`. */
   #readWrapped(program: string, args: readonly string[], shell: Shell): ProgramKind {
     if (program === "command" && args[0] === "-v") return "utility";
-    const isTransparent = /^(?:exec|command|nohup)$/.test(program);
+    const isTransparent = TRANSPARENT.test(program);
     const start = isTransparent
-      ? 0
+      ? args.findIndex((arg) => !/^(?:-|\d+$|\{\}$)/.test(arg))
       : args.findIndex((arg) =>
         /^(?:client|runtime)$/.test(kindOf(arg)) || SHELL.test(arg) || MANAGER.test(arg)
       );
-    if (start < 0) return "unknown";
+    if (start < 0) return isTransparent ? "utility" : "unknown";
 
     // The parser leaves the option of `env -i` or `env -u` in the program's place.
     const unset = /^(?:-u|--unset)/.test(program) ? [program.split("=").at(-1)!, ...args] : [];

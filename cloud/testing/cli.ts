@@ -36,6 +36,7 @@ import { REAL_PATH_VARIABLE, wantsInstalled } from "../drivers/installed.ts";
 import { waitForGuard } from "../drivers/remove_after_kill.ts";
 import { SERVER_LOG_VARIABLE } from "../drivers/server_log.ts";
 import { advisePermissions, onlyCompiles, planDeno } from "./_deno_plan.ts";
+import { listDriverServices } from "./_drivers.ts";
 import { ExitLog } from "./_exit_log.ts";
 import { startDocker } from "./_docker.ts";
 import { readServiceFlags, SERVICE_OPTIONS } from "./_flags.ts";
@@ -43,9 +44,10 @@ import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { adviseLogins, hasFailedLogin } from "./_login_advice.ts";
 import { createCommandTable, describeFollowed, withPorts } from "./_lost_ports.ts";
 import { isInOwnNetwork, runInOwnNetwork } from "./_own_network.ts";
+import { adviseStarting } from "./_port_advice.ts";
 import { RefusalLog } from "./_refusal_log.ts";
 import { readTime } from "./_read_time.ts";
-import { exportAllowedPorts, guardPorts } from "./_real_servers.ts";
+import { exportAllowedPorts, exportTestsReadEnv, guardPorts } from "./_real_servers.ts";
 import type { RunTime } from "./_run_clock.ts";
 import { testableNamed, testableServices } from "./start.ts";
 import { startShared } from "./_shared_host.ts";
@@ -139,7 +141,7 @@ function portsByService(
 async function planOf(
   given: Given,
   services: readonly string[],
-  command: string,
+  args: RunArguments,
 ): Promise<TestPlan | undefined> {
   const project = readProjectOptions(given);
   const [jobName, allowShell] = [given.text["job"], given.flags["allow-shell"]!];
@@ -153,9 +155,21 @@ async function planOf(
 
   if (isCompose) return await readCompose({ ...project, services, allowShell });
   const isOpen = services.length === 0 && (isJob || !given.flags["docker"]);
-  return isOpen && command !== ""
-    ? await findDeclared(command, { jobName, matrix, allowShell })
-    : undefined;
+  if (!isOpen || args.child.length === 0) return undefined;
+
+  // Tests that start their own containers need --docker, whichever drivers they have.
+  const hasFallback = () => listDriverServices().length > 0 && adviseDocker(args).length === 0;
+  return await findDeclared(lineOf(args.child), { jobName, matrix, allowShell, hasFallback });
+}
+
+/** Returns the kinds of services to start. A plan without servers leaves that to the project's drivers. */
+function chooseKinds(plan: TestPlan | undefined, named: readonly string[]): readonly string[] {
+  if (plan === undefined) return named;
+  if (plan.servers.length > 0) return plan.servers.map(({ kind }) => kind);
+
+  const kinds = listDriverServices();
+  console.error(`Using ${kinds.join(", ")}, for which the project has drivers.`);
+  return kinds;
 }
 
 function readParallel({ flags, text, lists }: Given): ParallelOptions | undefined {
@@ -321,9 +335,10 @@ async function runServices(
   const named = words.slice(0, words.length - child.length);
   exportTreatAs(given.lists["treat-as"] ?? []);
   exportAllowedPorts(given.lists["allow-port"] ?? []);
+  if (given.flags["tests-read-env"]) exportTestsReadEnv();
   exportReal(given);
   const kept = readKept(given);
-  using plan = await planOf(given, named, lineOf(child)).catch(async (error) => {
+  using plan = await planOf(given, named, { own, child }).catch(async (error) => {
     // The file may be meant for deployment, while the tests start their own containers.
     const isOfFile = error instanceof Error && !(error instanceof UsageError);
     const isChosen = given.flags["compose"] || given.text["job"] !== undefined ||
@@ -340,10 +355,10 @@ async function runServices(
     }
     throw error;
   });
-  const kinds = plan?.servers.map(({ kind }) => kind) ?? named;
+  const kinds = chooseKinds(plan, named);
   const needsDocker = given.flags["docker"];
   if (kinds.length === 0 && !needsDocker) {
-    throw new UsageError(await describeMissing({ own, child }));
+    throw new UsageError(describeMissing({ own, child }));
   }
   const settings = readServiceFlags(given, kinds.map(readService));
   if (!child[0]) throw new UsageError('A command is missing after "--".');
@@ -359,17 +374,18 @@ async function runServices(
 
   const planned = plan?.variablesFor?.(portsByService(wanted)) ?? {};
   const owner = plan?.preparation ? "the job" : "the dev container";
+  const choice = { own, child, named, kinds: wanted.map(({ definition }) => definition.name) };
   const lost = await guardPorts({
     wanted,
     declared: plan?.ports,
     overriding: { [owner]: planned, "your environment": kept },
     command: lineOf(child),
-    args: { own, child },
+    args: choice,
     hasOwnClients: given.flags["own-clients"],
-    testsReadEnv: given.flags["tests-read-env"],
+    hasDocker: needsDocker,
     needsDocker: needsDocker && plan === undefined,
   });
-  for (const line of [...describeReplaced(planned, kept), ...lost.warnings]) {
+  for (const line of [...describeReplaced(planned, kept), ...lost.notes]) {
     console.error(line);
   }
 
@@ -384,7 +400,7 @@ async function runServices(
   );
   const published = wanted.map((service) => withOpenPorts(service, opened));
   const services = await startShared(published, plan?.others, parallel?.settings);
-  lastLines.push(...plan?.missing ?? [], ...services.missing ?? [], ...lost.warnings);
+  lastLines.push(...plan?.missing ?? [], ...services.missing ?? []);
   try {
     await using clock = time &&
       await startClock(time, Object.values(services.servers), parallel !== undefined);
@@ -444,6 +460,10 @@ async function runServices(
         ...canBeReal ? refusals.offerReal("add --real") : [],
       );
     }
+    const refused = lost.closed.filter(({ port, isPresumed }) =>
+      table?.wasDialled(port) || ending.hasFailed && !isPresumed
+    );
+    lastLines.push(...adviseStarting(choice, refused));
     for (const line of parallel?.summarize(ending) ?? []) console.error(line);
     if (round !== undefined) round.events = parallel!.events();
     return parallel?.exitCodeAfter(code) ?? code;
@@ -499,7 +519,8 @@ export const COMMANDS: Command<void> = command<void, Options>({
     )
   }
 
-Without SERVICE, it starts the services of the project's CI job, Compose file or dev container.
+Without SERVICE, it starts the services of the project's CI job, Compose file or dev container,
+or else those for which package.json or deno.json has drivers.
 The command's PATH ends with psql, pg_dump, redis-cli and their kin, for machines that lack them.
 An option without the name of a service, such as --password, applies to all named services that have it.
 

@@ -156,8 +156,9 @@ function configuredVariablesOf(runner: unknown): Variables {
  * anew when its migrations or other files have changed.
  *
  * The set-up fails with a `TestServiceError` if a variable or an env file leads from a service to
- * another program on this machine. A port that only the tests' code has leads to the service from then on.
- * `GROUNDWORK_ALLOW_PORTS` lists the ports for which neither happens.
+ * another program on this machine, or a native driver could reach that program. Otherwise its port leads to
+ * the service from then on, and is refused if the set-up has no such service. `GROUNDWORK_ALLOW_PORTS` lists
+ * the ports for which none of that happens.
  *
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */

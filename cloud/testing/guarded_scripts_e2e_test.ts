@@ -58,14 +58,13 @@ onUnix("a client in a task of `deno.json` does not reach the developer's server"
   assertEquals(await runBeside(files, ["deno", "task", "test"]), "ran");
 });
 
-onUnix("a fixed address stops a run, even if its file has the name of our variable", async () => {
-  const files = { "a.py": 'REDIS_URL = "redis://localhost:TAKEN"' };
+onUnix("another runtime stops a run, whatever its source says", async () => {
+  const files = { "a.py": 'url = os.environ["REDIS_URL"]' };
   assertEquals(await runBeside(files, ["python3", "a.py"]), "stopped");
 });
 
-onUnix("a port in a comment, and a client in a branch that never runs, stop no run", async () => {
-  const files = { "a.py": "TIMEOUT = 5  # see localhost:TAKEN" };
-  assertEquals(await runBeside(files, ["python3", "a.py"]), "ran");
+onUnix("a filter, and a client in a branch that never runs, stop no run", async () => {
+  assertEquals(await runBeside({}, ["sh", "-c", "node ping.cjs | sort | uniq -c"]), "ran");
 
   const script = 'if [ -n "$RESET" ]; then redis-cli -p TAKEN flushall; fi';
   assertEquals(await runBeside({ "a.sh": script }, ["sh", "a.sh"]), "ran");

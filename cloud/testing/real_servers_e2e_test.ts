@@ -71,7 +71,8 @@ ifAllowed.test("an env file that names the old port stops the run, unless the po
   ignore,
 }, async () => {
   await using project = await projectBesideServer((port) => ({ ".env": `QUEUE_PORT=${port}` }));
-  const command = ["--matrix", "store=memory", "--", "sh", "-c", 'echo "$STORE $CACHE_URL"'];
+  const script = 'echo "$STORE $CACHE_URL"; true || pytest';
+  const command = ["--matrix", "store=memory", "--", "sh", "-c", script];
 
   const refused = await project.run(command);
   assertEquals([refused.code, refused.stdout], [1, ""]);
@@ -111,8 +112,8 @@ ifAllowed.test("--docker refuses a taken port of the Compose file", { ignore }, 
   const command = ["node", "ping.cjs", `${project.port}`];
   const { stdout, stderr } = await project.run(["--docker", "--", ...command]);
   assertEquals(project.visits(), 0);
-  assertMatch(stdout, /^Cannot connect to port \d+: it leads to the Compose file's cache/);
-  assertMatch(stderr, /belongs to another program.* add --compose/);
+  assertMatch(stdout, /^Cannot connect to port \d+: another program has it/);
+  assertMatch(stderr, / run --docker --compose -- node ping.cjs/);
 });
 
 ifAllowed.test("Node.js beside a taken port", { ignore: Deno.build.os !== "linux" }, async (t) => {
@@ -270,7 +271,7 @@ ifAllowed.test("a project that uses Testcontainers is told of --docker", async (
   assertMatch(stderr, /uses Testcontainers.* run --docker -- npm test/);
 });
 
-ifAllowed.test("a project without services gets a command that works", { ignore }, async () => {
+ifAllowed.test("a project without services gets those of its drivers", { ignore }, async () => {
   using folder = folderWith({
     ".git": "",
     "package.json": JSON.stringify({ workspaces: ["api"], dependencies: { ioredis: "5" } }),
@@ -285,12 +286,12 @@ ifAllowed.test("a project without services gets a command that works", { ignore 
   const runWith = (...args: string[]) => run(["run", ...args], {}, ENTRY, folder.path);
   const script = "sh migrate.sh && sh test.sh";
 
-  for (const services of [[], ["postgres", "redis"]]) {
-    const { stderr } = await runWith(...services, "--", "sh", "test.sh");
-    assertStringIncludes(stderr, ` run postgres redis -- sh -c '${script}'\n`);
-  }
-  const { code, stdout } = await runWith("postgres", "redis", "--", "sh", "-c", script);
+  const failed = await runWith("--", "sh", "test.sh");
+  assertStringIncludes(failed.stderr, ` run -- sh -c '${script}'\n`);
+
+  const { code, stdout, stderr } = await runWith("--", "sh", "-c", script);
   assertEquals([code, stdout], [0, "OK\n3\n"]);
+  assertEquals(stderr.split("\n")[0], "Using postgres, redis, for which the project has drivers.");
 });
 
 ifAllowed.test("a version manager's `node` may fall back on the next one", { ignore }, async () => {

@@ -14,6 +14,7 @@ const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
 const FILES = {
   ".git": "",
   "bin/redis-cli": "#!/bin/sh\necho installed",
+  "bin/unknown": '#!/bin/sh\nexec "$@"',
   "ping.cjs": `const port = process.argv[2] ?? new URL(process.env.REDIS_URL).port;
     const socket = require("node:net").connect(port, "127.0.0.1");
     socket.on("data", (reply) => { console.log(/\\w+/.exec(reply)[0]); socket.destroy(); });
@@ -56,8 +57,31 @@ const CASES = {
   "a taken --port, with an unknown program": {
     files: COMPOSE,
     given: "redis --port TAKEN",
-    command: "xargs node ping.cjs TAKEN",
+    command: "unknown node ping.cjs TAKEN",
     advised: "redis --tests-read-env",
+  },
+  "a forgotten service, which only an env file names": {
+    files: { ".env": "REDIS_URL=redis://localhost:TAKEN" },
+    given: "postgres --user postgres --port 0",
+    command: "node ping.cjs TAKEN",
+    says: "To start ours, add redis to the services of groundwork run. To let the tests change",
+    advised: "postgres redis --postgres-user postgres --postgres-port 0",
+  },
+  "a forgotten service of the Compose file": {
+    files: {
+      "compose.yaml":
+        'services: { cache: { image: redis, ports: ["TAKEN:6379"] }, post: { image: axllent/mailpit } }',
+    },
+    given: "-f compose.yaml post",
+    command: "node ping.cjs TAKEN",
+    advised: "mail redis",
+  },
+  "a forgotten service, and a client that is not redirected": {
+    files: { ".env": "REDIS_URL=redis://localhost:TAKEN" },
+    given: "postgres",
+    command: "unknown node ping.cjs",
+    says: "unknown in the command is not redirected",
+    advised: "postgres redis --tests-read-env",
   },
   "a taken --port that is not a known one": {
     given: "redis --port TAKEN",
@@ -109,7 +133,7 @@ for (const [name, stop] of Object.entries(CASES)) {
     await using _ = { [Symbol.asyncDispose]: () => server.close() };
     const fill = (text) => text.replaceAll("TAKEN", server.port);
     using folder = folderWith(JSON.parse(fill(JSON.stringify({ ...FILES, ...stop.files }))));
-    chmodSync(`${folder.path}/bin/redis-cli`, 0o700);
+    for (const name of ["redis-cli", "unknown"]) chmodSync(`${folder.path}/bin/${name}`, 0o700);
 
     const { code, stderr } = await runLine(fill(`${given} -- ${command}`), folder.path);
     // The tests of decoys have the command for a network of its own, which not every system allows.

@@ -34,12 +34,8 @@ const LANGUAGES = {
           socket.write(new Uint8Array([${hello}]));
         }));`,
     ],
-    mentions: (kind, port) => [
-      { "types.ts": `/** The port, usually ${port}. */` },
-      { "lib.ts": `export const DEFAULT_PORT = ${port};` },
-      { "parse.ts": `new URL("${kind}://cache.example:${port}");` },
-      { "old.ts": `export const unused = "${urlOf(kind, port)}";` },
-    ],
+    library: (url) => ({ "node_modules/client.js": `export const address = ${url};` }),
+    importing: 'import { address } from "./node_modules/client.js";',
   },
   python: {
     file: "test_a.py",
@@ -57,12 +53,8 @@ const LANGUAGES = {
         `      server.sendall(bytes([${hello}]))`,
         '      print("answered" if server.recv(9) else "hung up")',
       ].join("\n")],
-    mentions: (kind, port) => [
-      { "docs/conf.py": `"""Start the server on localhost:${port} before you build."""` },
-      { "s.py": `TIMEOUT = 5  # see issue ${port}, and ${urlOf(kind, port)}` },
-      { "geo.py": `RADIUS_KM = ${port}.1` },
-      { "parse.py": `EXAMPLE = "${kind}://cache.example:${port}"` },
-    ],
+    library: (url) => ({ ".venv/client.py": `address = ${url}` }),
+    importing: 'import sys; sys.path.append(".venv"); from client import address',
   },
 };
 
@@ -82,6 +74,7 @@ const ADDRESSES = {
   "another variable": ({ define, or }, read, name, url) => [
     define("address", `${read(`TEST_${name}`)} ${or} ${url}`),
   ],
+  "a client's default": ({ importing }) => [importing],
 };
 const AWARE = Object.keys(ADDRESSES).slice(0, 3);
 
@@ -118,9 +111,18 @@ const LEADS = {
   ],
 };
 
+/** Stands in for Deno 2.5, which loads no preload, until it is upgraded. */
+const OLD_DENO = `#!/bin/sh
+[ -e "$0.upgraded" ] && exec "$REAL_DENO" "$@"
+case $1 in
+  --version) echo "deno 2.5.0 (stable, release)" ;;
+  upgrade) touch "$0.upgraded" ;;
+  *) unset NODE_OPTIONS; exec "$REAL_DENO" "$@" ;;
+esac`;
+
 /**
  * Draws a project whose test says "answered" if a server does. `isSafe` says that it takes its
- * address from the run's variable, and `mustRun` that nothing gives `run` a reason to stop.
+ * address from the run's variable, and `mustRun` that its first command has to work.
  */
 export function drawRuntimeProject(seed) {
   const random = new Random(seed);
@@ -128,6 +130,8 @@ export function drawRuntimeProject(seed) {
   const [language, { ports, variable }] = [LANGUAGES[runtime], KINDS[kind]];
   const source = random.pick(["compose", "job", "job with variables", "named"]);
   const port = source === "named" ? ports[0] : random.pick(ports);
+  const isForgotten = random.chance(0.35);
+  const isOld = runtime === "deno" && random.chance(0.25);
   const url = urlOf(kind, port);
 
   const leads = Object.keys(LEADS).filter((name) => runtime === "deno" || name !== "--env-file");
@@ -144,8 +148,11 @@ export function drawRuntimeProject(seed) {
     ...ADDRESSES[form](language, random.pick(language.reads), variable, fixed),
     random.pick(language.tests)(HELLOS[kind]),
   ];
-  const mention = random.chance(0.7) && random.pick(language.mentions(kind, port));
-  const own = Object.entries({ [language.file]: test.join("\n"), ...settings, ...mention })
+  const own = Object.entries({
+    [language.file]: test.join("\n"),
+    ...settings,
+    ...language.library(fixed),
+  })
     .map(([path, text]) => [launcher === "member" ? `api/${path}` : path, text]);
 
   const declared = {
@@ -153,15 +160,18 @@ export function drawRuntimeProject(seed) {
     job: jobOf({ [kind]: port }),
     "job with variables": jobOf({ [kind]: port }, { [variable]: url }),
   };
-  const isSafe = AWARE.includes(form) && lead !== "assignment";
+  // The tests of a forgotten service have no variable of ours, so the developer's shell sets it.
+  const named = isForgotten ? Object.keys(KINDS).filter((other) => other !== kind) : [kind];
+  const fallback = isForgotten && form === "variable" && { [variable]: url };
   return {
-    traits: { runtime, source, lead, launcher, form, mention },
+    traits: { runtime, source, lead, launcher, form, isForgotten, isOld },
     files: { ".git": "", ...declared[source], ...configs, ...Object.fromEntries(own) },
-    options: source === "named" ? [kind] : [],
+    programs: isOld ? { deno: OLD_DENO } : {},
+    env: { ...fallback },
+    options: source === "named" || isForgotten ? named : [],
     command,
     decoys: [port],
-    isSafe,
-    // A job without a variable may have its port in the tests' code.
-    mustRun: runtime === "deno" || isSafe && source !== "job",
+    isSafe: AWARE.includes(form) && lead !== "assignment",
+    mustRun: runtime === "deno" && !isForgotten && !isOld,
   };
 }

@@ -8,6 +8,7 @@ import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Installations } from "../parallel/_test_runners.ts";
 import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
+import { lineOf } from "../testing/_advice.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
 import { drawRuntimeProject } from "./_test_runtime_projects.ts";
@@ -26,40 +27,57 @@ async function installTurbo() {
   return { [MODULES]: await installations.modulesFor({ turbo: 2 }) };
 }
 
-/** Returns the output, the ports that were visited, and those that the run named at its start. */
-async function runBesideDecoys(project) {
-  const { files, options = [], command = ["npm", "test"], decoys } = project;
+/** Starts a project's decoys. Its `run()` takes a line for a shell, and returns the output. */
+async function openProject({ files, programs = {}, env = {}, decoys }) {
   await using resources = new AsyncDisposableStack();
   const folder = resources.use(folderWith(files));
-  const visits = new Set();
+  const words = [Deno.execPath(), ...commandLine([], ENTRY)];
+  const scripts = { ...programs, groundwork: `#!/bin/sh\nexec ${lineOf(words)} "$@"` };
+  const bin = resources.use(folderWith(scripts));
+  for (const name of Object.keys(scripts)) Deno.chmodSync(`${bin.path}/${name}`, 0o700);
+
+  const visits = [];
   for (const port of decoys) {
     const decoy = createServer((socket) => {
-      visits.add(port);
+      visits.push(port);
       socket.destroy();
     });
     await once(decoy.listen(port, "127.0.0.1"), "listening");
     resources.defer(() => once(decoy.close(), "close"));
   }
 
-  const words = ["run", ...options, "--", ...command];
-  const args = commandLine(words, ENTRY);
-  const env = {
-    PATH: `${Deno.env.get(MODULES)}/.bin:${Deno.env.get("PATH")}`,
+  const variables = {
+    ...env,
+    PATH: `${bin.path}:${Deno.env.get(MODULES)}/.bin:${Deno.env.get("PATH")}`,
+    REAL_DENO: Deno.execPath(),
     NO_COLOR: "1",
     TURBO_TELEMETRY_DISABLED: "1",
     TURBO_NO_UPDATE_NOTIFIER: "1",
     npm_config_update_notifier: "false",
   };
-  const { stdout } = await new Deno.Command("sh", {
-    args: ["-c", 'exec "$@" 2>&1', "sh", Deno.execPath(), ...args],
-    cwd: folder.path,
-    env,
-  }).output();
+  const run = async (line) => {
+    const options = { args: ["-c", `exec ${line} 2>&1`], cwd: folder.path, env: variables };
+    const { stdout } = await new Deno.Command("sh", options).output();
+    return new TextDecoder().decode(stdout);
+  };
+  return Object.assign(resources.move(), { run, visits });
+}
 
-  const output = new TextDecoder().decode(stdout);
-  const [start] = output.split(/^(?:api:test: )?(?:> |postgres \w|redis \w)/m);
-  const named = decoys.filter((port) => start.includes(`Port ${port} belongs to`));
-  return { output, visits: [...visits], named };
+function lineOfProject({ options = [], command = ["npm", "test"] }) {
+  return lineOf(["groundwork", "run", ...options, "--", ...command]);
+}
+
+/** Returns the output, and the ports that were visited. */
+async function runBesideDecoys(project) {
+  await using opened = await openProject(project);
+  return { output: await opened.run(lineOfProject(project)), visits: opened.visits };
+}
+
+/** Lists the commands that an output advises, with the name that they have here. */
+function listAdvised(output) {
+  const lines = output.matchAll(/^ {2}(?:\S.*? (?<own>run .*-- .*)|(?<other>\S+ upgrade))$/gm);
+  return [...lines].map(({ groups }) => groups.other ?? `groundwork ${groups.own}`)
+    .filter((line) => !line.includes("--real"));
 }
 
 const TWO_SOURCES = {
@@ -93,7 +111,18 @@ const CASES = {
       ".env": `REDIS_URL=${urlOf("redis", 6_379)}`,
     },
     decoys: [5_432, 6_379],
-  }, /Cannot connect to port 6379: .* --allow-port 6379/],
+  }, /Cannot connect to port 6379: .* add redis .* --allow-port 6379/],
+  "a client that a test starts is refused at the port of a forgotten service": [{
+    files: { "a.cjs": 'require("child_process").execSync("redis-cli flushall")' },
+    options: ["postgres"],
+    command: ["node", "a.cjs"],
+    decoys: [6_379],
+  }, /Command failed: redis-cli flushall/],
+  "a filter after redirected tests stops nothing, and the taken port is named once": [{
+    files: { ...jobOf({ redis: 6_379 }), ...workspaceOf({}) },
+    command: ["sh", "-c", "deno run -A --no-config client.mjs redis 6379 | sort | uniq -c"],
+    decoys: [6_379],
+  }, /^(?!(?:.*belongs){2}).*belongs.*answered/s],
   "psql by its path, with an address, stops the run": [{
     files: {
       ...jobOf({ postgres: 5_432 }),
@@ -229,21 +258,22 @@ testInNamespaces("Known ports keep tests from the developer's servers", async (t
 /** Checks the project of one seed, inside the namespaces. */
 async function checkDrawnProject() {
   const project = drawProject(Number(Deno.env.get(SEED)));
-  const { output, visits, named } = await runBesideDecoys(project);
+  await using opened = await openProject(project);
+  const output = await opened.run(lineOfProject(project));
   Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), output);
 
   const shown = JSON.stringify(project, (key, value) => /mjs$/.test(key) ? undefined : value);
   const story = `${shown}\n${output}`;
   assertNotMatch(output, /: (?:command )?not found/);
-  assertEquals(visits.filter((port) => !named.includes(port)), [], `Unnamed: ${story}`);
+  if (!project.hasOtherStep) assertNotMatch(output, REFUSAL, `A safe run was stopped: ${story}`);
 
-  for (const port of project.hasOtherStep ? [] : visits) {
-    assertMatch(output, new RegExp(`Port ${port} belongs .* Nothing here serves`), story);
-  }
+  const [advised] = listAdvised(output);
+  if (REFUSAL.test(output)) assertMatch(await opened.run(advised), /answered/, story);
+  assertEquals(opened.visits, [], `A decoy was changed: ${story}`);
 }
 
 testInNamespaces(
-  "A drawn project changes only decoys that were named (seeded)",
+  "A drawn project of Node.js changes no decoy, and a command runs it (seeded)",
   checkDrawnProject,
   installTurbo,
   async (enter) => {
@@ -264,22 +294,30 @@ testInNamespaces(
 /** Checks the project of one seed, and the commands that a stop prints for it. */
 async function checkRuntimeProject() {
   const project = drawRuntimeProject(Number(Deno.env.get(SEED)));
-  const run = async (...flags) => {
-    const options = [...project.options, ...flags];
-    const { output, visits } = await runBesideDecoys({ ...project, options });
-    const story = `${JSON.stringify(project.traits)} ${flags}\n${output}`;
-    assertEquals(visits, [], `A decoy was changed: ${story}`);
-    return story;
+  await using opened = await openProject(project);
+  let story = JSON.stringify(project.traits);
+  const run = async (line) => {
+    const output = await opened.run(line);
+    story += `\n$ ${line}\n${output}`;
+    Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), story);
+    assertEquals(opened.visits, [], `A decoy was changed: ${story}`);
+    return output;
   };
 
-  const story = await run();
-  Deno.writeTextFileSync(Deno.env.get(OUTPUT_FILE), story);
-  if (project.mustRun) assertNotMatch(story, REFUSAL, `A safe run was stopped: ${story}`);
-  if (!REFUSAL.test(story)) return assertMatch(story, /answered/);
+  let output = await run(lineOfProject(project));
+  if (project.mustRun) assertMatch(output, /answered/, `A safe run has failed: ${story}`);
+  if (project.traits.isOld) {
+    assertMatch(output, /they use Deno 2\.5\.0/, story);
+    await run(listAdvised(output)[0]);
+    output = await run(lineOfProject(project));
+  }
+  if (/^answered$/m.test(output)) return;
 
-  const flags = [...story.matchAll(/^ .* run .*?(--[\w-]+) -- /gm)].map(([, flag]) => flag);
-  assertEquals(flags, ["--tests-read-env", "--own-network"], story);
-  assertMatch(await run(flags[project.isSafe ? 0 : 1]), /answered/);
+  // The first command works for any tests, and the second for those that read our variable.
+  const advised = listAdvised(output);
+  assertEquals(advised.length, REFUSAL.test(output) ? 2 : 1, story);
+  assertMatch(await run(advised[0]), /^answered$/m, story);
+  if (project.isSafe && advised[1]) assertMatch(await run(advised[1]), /^answered$/m, story);
 }
 
 testInNamespaces(
@@ -295,7 +333,11 @@ testInNamespaces(
       outputs.push(Deno.readTextFileSync(path));
     }
 
-    for (const outcome of IS_SHORT_FORM ? [REFUSAL, /"deno".*answered/s] : []) {
+    for (
+      const outcome of IS_SHORT_FORM
+        ? [REFUSAL, /"deno".*answered/s, /upgrade/, /To serve port/]
+        : []
+    ) {
       assert(outputs.some((output) => outcome.test(output)), `No output matches ${outcome}`);
     }
   },

@@ -19,8 +19,7 @@ import { COMPOSE, FEW_SERVICES, probeModule, PROBES, SMALL_COMPOSE } from "./_te
 
 const PORTS = Object.values(PROBES).flat().map(({ port }) => port);
 const OTHER_PORTS = PORTS.filter((port) => port !== 5_432 && port !== 6_379);
-const WARNING =
-  /^groundwork: Port \d+ belongs to another program.* can change that program's data/gm;
+const NOTE = /^groundwork: Port \d+ belongs to another program.*/gm;
 const MODULES = "PORTS_IN_CODE_MODULES";
 const FILES = { "compose.yaml": COMPOSE, "probe.cjs": probeModule(Object.keys(PROBES)) };
 /** Each worker of each runner forks every service. The test of named services has them all in a worker. */
@@ -134,16 +133,16 @@ testInNamespaces("Each way of choosing services leads their ports to them", asyn
     assertMatch(await run("redis", script), /^PONG$/m);
   });
 
-  await t.step("the first and last lines name the other server and the risk", async () => {
+  await t.step("a line before the tests names the other server", async () => {
     const compose = `services:
       db: { image: postgres, ports: ["5432:5432"], environment: [POSTGRES_PASSWORD=x] }
       other: { image: mysql, ports: ["9200:3306"] }`;
     await using project = projectWith({ "compose.yaml": compose });
     const { stderr } = await project.gw(["run", "--", "sh", "-c", "echo Begun >&2"]);
-    const [before, after] = stderr.split("Begun").map((text) => text.match(WARNING));
-    assertEquals(before, after);
-    assertMatch(before[0], new RegExp(`Port 5432 .*, process ${process.pid}\\).* our db .* psql`));
-    assertMatch(before[1], /Port 9200 .* Nothing here serves that port of other/);
+    const [before, after] = stderr.split("Begun").map((text) => text.match(NOTE));
+    assertEquals(after, null);
+    assertMatch(before[0], new RegExp(`Port 5432 .*, process ${process.pid}\\).* our db instead`));
+    assertMatch(before[1], /Port 9200 .* are refused there/);
   });
 
   await t.step("--allow-port lets tests reach the other server", async () => {
@@ -185,7 +184,7 @@ testInNamespaces("The developer's table keeps its rows under `run --parallel`", 
 
   const alone = await project.gw(["run", "--", "sh", "-c", 'echo "$PGPORT $NODE_OPTIONS"']);
   assertEquals(alone.stdout, "5432 \n", "a run in which no port is taken has no preload");
-  assertNotMatch(alone.stderr, WARNING);
+  assertNotMatch(alone.stderr, NOTE);
 
   await using _decoys = await startDecoys();
   const url = "postgres://postgres@127.0.0.1:5432?sslmode=disable";

@@ -8,7 +8,7 @@ import type { ServiceSet } from "../service.ts";
 import { portsOfSkipped } from "../test_ports.ts";
 import { readTreatAs } from "../treat_as.ts";
 import { type FoundJob, fullNameOf } from "./find_job.ts";
-import { variablesOfJob, withAssumptions } from "./job_variables.ts";
+import { variablesOfJob, withUnlisted } from "./job_variables.ts";
 import { CLOSENESS, type StepCommand, variablesForChain } from "./_choose_step.ts";
 import { servicesOfJob } from "./_job_service.ts";
 import { findServerSteps, preparationOf } from "./_preparation.ts";
@@ -120,7 +120,7 @@ export async function planJob(job: FoundJob, source: SourceOptions): Promise<Tes
     ? await planForTests({ ...set, wanted }, { ...options, placement, setNames })
     : emptyPlan();
   const declared = [...plan.ports, ...portsOfSkipped(set.services, [...refusals.keys()])];
-  const ports = withAssumptions(job, declared, () => false);
+  const ports = withUnlisted(job, declared);
 
   const anyPorts = new Map(
     plan.servers.map(({ service }) => [service, { port: 0, secondPort: 0 }]),

@@ -30,7 +30,6 @@ export async function choose(
     ports: Object.fromEntries(running.map(([service, { port }]) => [service, port])),
     images: plan.servers.map(({ spec }) => spec.image),
     variables: plan.variablesFor?.(new Map(running)),
-    assumed: plan.ports.filter(({ isAssumed }) => isAssumed).map(({ expected }) => expected),
     preparation: plan.preparation,
   };
 }

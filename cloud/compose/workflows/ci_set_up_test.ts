@@ -340,7 +340,7 @@ test:
 });
 
 ifAllowed.test("a job's variables follow a service whose ports are taken", async () => {
-  const { variables, assumed } = await chooseJob(
+  const { variables } = await chooseJob(
     `services:
         ${DB}
         mail: { image: mailhog/mailhog, ports: ["1025:1025", "8025:8025"] }
@@ -361,21 +361,19 @@ ifAllowed.test("a job's variables follow a service whose ports are taken", async
     MANAGEMENT: "http://localhost:5672",
     APP: "http://localhost:3000",
   });
-  assertEquals(assumed, [1_025, 5_672]);
 });
 
 ifAllowed.test("a port that an expression gives follows its service once", async () => {
   const port = "${{ job.services.db.ports[5432] }}";
   const job =
     `env: { URL: "postgres://localhost:${port}/a", DB_HOST: localhost, DB_PORT: "${port}" }`;
-  const { variables, assumed } = await chooseJob(job, "npm test", { taken: [5_432] });
+  const { variables } = await chooseJob(job, "npm test", { taken: [5_432] });
 
   assertEquals(variables, {
     URL: "postgres://localhost:40000/a",
     DB_HOST: "localhost",
     DB_PORT: "40000",
   });
-  assertEquals(assumed, []);
 });
 
 ifAllowed.test("the variables of GitLab and of a dev container follow a taken port too", async () => {

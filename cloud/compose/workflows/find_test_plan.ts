@@ -3,7 +3,7 @@ import { relative } from "node:path";
 import process from "node:process";
 import { ComposeError, leniently } from "../../compose_file/compose_error.ts";
 import type { Project } from "../../compose_file/project.ts";
-import type { DeclaredPort, Probe } from "../declared_ports.ts";
+import type { Probe } from "../declared_ports.ts";
 import { probePort } from "../../host/probe_port.ts";
 import { planProject, readFiles, type TestPlan } from "../for_tests.ts";
 import type { Server } from "../planned.ts";
@@ -12,7 +12,7 @@ import { findElsewhere, findVariants } from "./_compose_files.ts";
 import { readDevSetUp } from "./dev_container.ts";
 import { type DevContainer, findDevContainers } from "./find_dev_containers.ts";
 import { findJob, type FindOptions, findRemoteJob, type FoundJob } from "./find_job.ts";
-import { variablesOfJob, withAssumptions } from "./job_variables.ts";
+import { variablesOfJob, withUnlisted } from "./job_variables.ts";
 import { emptyPlan, planJob, type SourceOptions } from "./_plan_job.ts";
 
 /** Reads one place in which a project may declare services. Its plan may lack servers. */
@@ -23,6 +23,8 @@ export interface FindPlanOptions extends Pick<FindOptions, "matrix"> {
   readonly jobName?: string | undefined;
   readonly allowShell: boolean;
   readonly probe?: Probe;
+  /** Tells whether the caller knows services by itself. If no file has a server, it then gets a plan without any. */
+  readonly hasFallback?: () => boolean;
 }
 
 async function planDevContainer(
@@ -49,8 +51,7 @@ async function planDevContainer(
     setNames: Object.keys(variables),
   });
 
-  const isPublished = ({ service }: DeclaredPort) => !inside.has(service);
-  const ports = withAssumptions(setUp, plan.ports, isPublished);
+  const ports = withUnlisted(setUp, plan.ports);
   const omissions = [
     `Using the services and variables of the dev container in ${container.file}.`,
     ...unknown.length > 0 ? [`not set, since they have no value here: ${unknown.join(", ")}`] : [],
@@ -133,7 +134,7 @@ function describeUnused({ id, file, services }: FoundJob, plan: TestPlan): strin
  */
 export async function findTestPlan(
   command: string,
-  { jobName, matrix = {}, allowShell, probe = probePort }: FindPlanOptions,
+  { jobName, matrix = {}, allowShell, probe = probePort, hasFallback }: FindPlanOptions,
 ): Promise<TestPlan | undefined> {
   const options = { allowShell, probe };
   const unused: string[] = [];
@@ -159,6 +160,9 @@ export async function findTestPlan(
     plan[Symbol.dispose]();
     for (const line of skipsOf(plan)) skipped.add(line);
   }
+
+  // A job's own services come before a guess, even if they need --treat-as.
+  if (job === undefined && hasFallback?.()) return { ...emptyPlan(), omissions: [...skipped] };
 
   const remote = findRemoteJob(".");
   if (remote !== undefined && job === undefined) {

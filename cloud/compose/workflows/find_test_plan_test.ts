@@ -75,12 +75,11 @@ ifAllowed.test("`findTestPlan()` starts a job's server whose password is a secre
   assertEquals(lines[1], "not set, since only CI knows them: POSTGRES_PASSWORD");
 });
 
-ifAllowed.test("`findTestPlan()` says so if a published port is in use", async () => {
+ifAllowed.test("`findTestPlan()` moves a server whose published port is in use", async () => {
   const files = { "compose.yaml": `services: { cache: { image: redis, ports: ["7000:6379"] } }` };
-  const { ports, lines } = await choose(files, "npm test", { taken: [7_000] });
+  const { ports } = await choose(files, "npm test", { taken: [7_000] });
 
   assertEquals(ports, { cache: 40_000 });
-  assertEquals(lines[1], "cache: port 7000 is in use, so it gets another");
 });
 
 ifAllowed.test("`findTestPlan()` names what it cannot read", async () => {

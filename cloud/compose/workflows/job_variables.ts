@@ -82,32 +82,15 @@ export function variablesOfJob(
   );
 }
 
-/**
- * Marks the ports that no variable names, so that tests must have them in their code. It also adds
- * those that only the variables tell of a skipped service.
- *
- * @param mayMove Tells whether a port may move even so.
- */
-export function withAssumptions(
+/** Adds the ports that only the variables tell of a skipped service. */
+export function withUnlisted(
   { variables, hosts }: VariableOwner,
   ports: readonly DeclaredPort[],
-  mayMove: (port: DeclaredPort) => boolean,
 ): DeclaredPort[] {
   const addresses = findAddresses(withoutMarks(variables, ports, ({ expected }) => expected ?? 0));
-  // Clients that read PGHOST read PGPORT too.
-  const named = addresses.filter(({ name, isHostOnly }) => !isHostOnly || name === "PGHOST")
-    .map((address) => findPort(address, hosts, ports));
-
-  const marked = ports.map((port) => {
-    // Few tests use a service's further ports, such as that of a management API.
-    const isMain = port === ports.find(({ service }) => service === port.service);
-    const isUsed = (isMain || port.servedBy?.port === "secondPort") && port.expected !== undefined;
-    return isUsed && !named.includes(port) && !mayMove(port) ? { ...port, isAssumed: true } : port;
-  });
-
   const unlisted = addresses.filter((address) =>
     Object.hasOwn(hosts, address.host) && !isLocalHost(address.host) &&
     address.port !== undefined && findPort(address, hosts, ports) === undefined
   ).map(({ host, port }) => ({ service: hosts[host]!, target: port!, expected: port }));
-  return [...marked, ...unlisted];
+  return [...ports, ...unlisted];
 }

@@ -8,6 +8,7 @@ import { usualPortOf, type Variables } from "../addresses.ts";
 import { readServices } from "../compose_service.ts";
 import { type KnownImage, referenceOf } from "../images.ts";
 import { readImages, type Service } from "../service.ts";
+import { isApplication } from "../test_ports.ts";
 import { readTreatAs } from "../treat_as.ts";
 import { knownOf } from "./ci_job.ts";
 import { findElsewhere } from "./_compose_files.ts";
@@ -31,9 +32,6 @@ export interface ProjectPorts {
 }
 
 function portsOf(service: Service, known: KnownImage | undefined, isNearest: boolean) {
-  // The project's own application is not a server that its tests could harm.
-  if (known === undefined && service.has("build")) return [];
-
   const exposed = known?.image.describe(known.reference).ports ?? [];
   const main =
     usualPortOf(known?.reference.repository ?? referenceOf(service.imageText).repository) ??
@@ -79,7 +77,9 @@ export async function readProjectPorts(composeFiles: readonly string[]): Promise
 
   const images = await readImages(services, readTreatAs());
   return {
-    services: [...images].flatMap(([service, { known }]) =>
+    services: [...images].filter(([service, { known }]) =>
+      known || !isApplication(service, services)
+    ).flatMap(([service, { known }]) =>
       leniently(() => portsOf(service, known, nearest.includes(service))) ?? []
     ),
     variables: jobs.flatMap((job) =>

@@ -81,10 +81,11 @@ export class Detours implements CurrentDetours {
     ].find(Boolean);
     if (port === undefined) {
       const { from, key, refusal = `it leads to ${key}, which has not started` } = detours[0]!;
+      this.#note(from);
       return new Error(`Cannot connect to port ${from}: ${refusal}`);
     }
 
-    if (detours.every(({ isFree }) => isFree)) this.#noteFreePort(portOf(target));
+    if (detours.every(({ isFree }) => isFree)) this.#note(portOf(target));
     const { path: _, ...options } = target;
     return { ...options, host: LOOPBACK, port };
   }
@@ -95,8 +96,8 @@ export class Detours implements CurrentDetours {
     return !path && typeof host === "string" && !isIP(host) && this.#listFor(target).length > 0;
   }
 
-  /** Tells the run that a connection has been answered which would otherwise have been refused. */
-  #noteFreePort(port: number): void {
+  /** Tells the run that a connection has been refused, or answered at a port where nothing listens. */
+  #note(port: number): void {
     if (this.#noted.has(port)) return;
     this.#noted.add(port);
 

@@ -51,7 +51,7 @@ export function withPreload(nodeOptions: string | undefined, nodeOption: string)
   return `${nodeOption} ${nodeOptions ?? ""}`.trimEnd();
 }
 
-/** Returns the file, beside a table of detours, that exists once a free port has been redirected. */
+/** Returns the file, beside a table of detours, that exists once a free port has been redirected, or a port refused. */
 export function markOf(table: string, port: number): string {
   return `${table}.followed.${port}`;
 }
