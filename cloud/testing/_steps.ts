@@ -22,6 +22,8 @@ const REMOTE = /^(?:docker(?:-compose)?|podman|kubectl|ssh)$/;
 /** The programs that only start another, with the same variables. */
 const TRANSPARENT = /^(?:exec|command|nohup|nice|stdbuf|xargs)$/;
 const FUNCTION = /^\s*(?:function\s+)?(?<name>[\w-]+)\s*\(\)/gm;
+/** The pattern before a branch of `case`, which is not a command. */
+const CASE_PATTERN = /(?<=^|;;|\bin)[ \t]*[^\s()$`]+(?:\s*\|\s*[^\s()]+)*\)/gm;
 const SHEBANG = /^#!\s*(?:\S*\/env\s+(?:-S\s+)?)?(?<interpreter>\S+)/;
 const SUBSTITUTION = /\$\((?!\()(?<modern>(?:[^()]|\([^()]*\))*)\)|`(?<old>[^`]*)`/g;
 const VARIABLE = /\$(?:(?<bare>\w+)|\{(?<braced>\w+)(?::?[-=](?<fallback>[^}]*))?\})/g;
@@ -70,6 +72,21 @@ function without(env: Variables, names: readonly string[]): Variables {
   return Object.fromEntries(Object.entries(env).filter(([name]) => !names.includes(name)));
 }
 
+/** Sets the words of `export NAME` and of `env "NAME=a b"` apart, which name no program. */
+function withoutSettings(command: ShellCommand): ShellCommand {
+  const { text, words, assignments } = command;
+  if (/^export\s/.test(text)) return { ...command, words: [] };
+
+  const end = words.findIndex((word) => !/^[\w.-]+=/.test(word) || word.startsWith("-"));
+  const settings = words.slice(0, Math.max(0, end));
+  const quoted = settings.map((word) => word.split(/=(.*)/s, 2) as [string, string]);
+  return {
+    ...command,
+    words: words.slice(settings.length),
+    assignments: [...assignments, ...quoted],
+  };
+}
+
 function pathIn({ folder }: Shell, path: string): string {
   return isAbsolute(path) ? path : join(folder, path);
 }
@@ -101,7 +118,8 @@ class StepReader {
 
     const shell = { ...outer, callers: [...outer.callers, id] };
     for (const [, name] of script.matchAll(FUNCTION)) this.#functions.add(name!);
-    for (const command of splitCommands(script)) this.#readCommand(command, shell);
+    const text = /\besac\b/.test(script) ? script.replace(CASE_PATTERN, "\n") : script;
+    for (const command of splitCommands(text)) this.#readCommand(withoutSettings(command), shell);
     return shell.env;
   }
 

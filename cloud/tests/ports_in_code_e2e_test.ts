@@ -130,7 +130,7 @@ testInNamespaces("Each way of choosing services leads their ports to them", asyn
   await t.step("a program that has lost its variables, and our own clients", async () => {
     const ask = 'require("./probe.cjs").ask({ port: 6379 }, 6379)';
     const script = `env -i PATH="$PATH" node -e '${ask}'; "\${PATH##*:}/redis-cli" PING`;
-    assertMatch(await run("redis", script), /^PONG$/m);
+    assertMatch(await run("redis --tests-read-env", script), /^PONG$/m);
   });
 
   await t.step("a line before the tests names the other server", async () => {
