@@ -75,7 +75,7 @@ async function runBesideDecoys(project) {
 
 /** Lists the commands that an output advises, with the name that they have here. */
 function listAdvised(output) {
-  const lines = output.matchAll(/^ {2}(?:\S.*? (?<own>run .*-- .*)|(?<other>\S+ upgrade))$/gm);
+  const lines = output.matchAll(/^ {2}(?:\S.*? (?<own>run .*-- .*)|(?<other>.+ upgrade))$/gm);
   return [...lines].map(({ groups }) => groups.other ?? `groundwork ${groups.own}`)
     .filter((line) => !line.includes("--real"));
 }
