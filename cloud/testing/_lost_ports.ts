@@ -19,6 +19,8 @@ export interface LostPorts extends PreloadNeeds {
   readonly notes: readonly string[];
   /** The ports that another program has, and for which the run has no server. */
   readonly closed: readonly KnownPort[];
+  /** The variables for a run or a set-up that the command starts. */
+  readonly env: Readonly<Record<string, string>>;
 }
 
 /** Returns the words that tell how to let tests reach other programs. */

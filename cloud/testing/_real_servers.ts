@@ -35,6 +35,8 @@ const MAX_PORT = 65_535;
 const MAX_REASONS = 8;
 /** Is set if the user vouches that tests take their addresses from our variables. */
 const READS_ENV_VARIABLE = "GROUNDWORK_TESTS_READ_ENV";
+/** Has the known ports that were free when an enclosing run began. A server there is the tests' own. */
+const FREE_PORTS_VARIABLE = "GROUNDWORK_FREE_PORTS";
 
 /** A run that is about to start. */
 export interface Intent extends PortSources {
@@ -129,11 +131,10 @@ function describeStop(
 ): string {
   const known = [...new Set(risks.map(({ known }) => known))];
   const ports = known.map(({ port }) => port);
-  const vouching =
-    `If the tests take every address from our variables, set ${READS_ENV_VARIABLE}=1.`;
-  const advice = args
-    ? adviseRunningBeside(withServices(args, known), [], mayVouch)
-    : [vouching].filter(() => mayVouch && command === undefined);
+  const advice = args ? adviseRunningBeside(withServices(args, known), [], mayVouch) : [];
+  if (command === undefined && mayVouch) {
+    advice.push(`If the tests take every address from our variables, set ${READS_ENV_VARIABLE}=1.`);
+  }
 
   const [listed, allowing] = [ports.join(" or "), adviseAllowing(ports, command !== undefined)];
   return [
@@ -145,8 +146,8 @@ function describeStop(
 }
 
 /**
- * Returns the detours of a run. It comes before the services start, since their
- * migrations may read the same variables.
+ * Returns the detours of a run. It comes before the services start, since their migrations may
+ * read the same variables.
  *
  * @throws {TestServiceError} If tests could reach another program in place of a service.
  */
@@ -168,7 +169,10 @@ export async function guardPorts(
   const shared = Object.values(readShared()).flatMap(({ port, secondPort }) => [port, secondPort]);
   const harmless = new Set([0, ...fixedPortsOf(wanted), ...shared, ...readAllowed()]);
   const known = await listKnownPorts(intent, files, mentions, steps);
-  const all = known.filter(({ port }) => !harmless.has(port));
+  const wereFree = process.env[FREE_PORTS_VARIABLE]?.split(",").map(Number) ?? [];
+  const all = known.filter((known) =>
+    !harmless.has(known.port) && (isServed(known) || !wereFree.includes(known.port))
+  );
   const takenPorts = await findTaken(all.map(({ port }) => port));
   const taken = all.filter(({ port }) => takenPorts.includes(port));
 
@@ -211,6 +215,10 @@ export async function guardPorts(
   const detours = all.filter((known) => isServed(known) || taken.includes(known))
     .map((known) => detourOf(known, !taken.includes(known), isCommand));
 
+  const free = known.map(({ port }) => port).filter((port) =>
+    port > 0 && !takenPorts.includes(port)
+  );
+
   // A global set-up has no steps. It cannot unload the preload, so free ports alone do not load it.
   const mayStartNode = steps.some(({ kind }) => kind !== "utility" && kind !== "client");
   const isRestricted = hasRestrictedScript(steps, files);
@@ -224,6 +232,7 @@ export async function guardPorts(
       steps.some(({ program }) => program === "deno"),
     ownClients,
     notes: taken.filter(({ isPresumed }) => !isPresumed).map(describeTaken),
+    env: { [FREE_PORTS_VARIABLE]: free.join(",") },
     closed: taken.filter((known) => !isServed(known)),
   };
 }

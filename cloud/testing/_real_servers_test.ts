@@ -350,6 +350,11 @@ ifAllowed.test("the usual port of a service that nothing names is closed, in sil
     assertStringIncludes(detours.find(({ from }) => from === 6_379)!.refusal!, advice!);
   }
   await assertRejects(() => guard("pytest"), Error, "listens on port 6379");
+
+  // A server that has started during an enclosing run belongs to the tests.
+  const outer = await guardPorts({ wanted, overriding: {} }, () => Promise.resolve([]));
+  using _variables = { [Symbol.dispose]: override(process.env, outer.env) };
+  assertEquals((await guard("pytest")).closed, []);
 });
 
 ifAllowed.test("an image that the project builds is not a server", async () => {

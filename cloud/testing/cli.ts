@@ -425,7 +425,12 @@ async function runServices(
       docker?.folder,
       lost.ownClients,
     );
-    const env = { ...variables, ...clients.env, ...clock && { GROUNDWORK_CLOCK_URL: clock.url } };
+    const env = {
+      ...variables,
+      ...lost.env,
+      ...clients.env,
+      ...clock && { GROUNDWORK_CLOCK_URL: clock.url },
+    };
     const preload = (parallel ?? table)?.preload;
     preload?.tellDeno({ clients: clients.scripts });
     const wholeEnv = { ...globalThis.process.env, ...env };
