@@ -237,7 +237,9 @@ ifAllowed.test(
         "test.cjs": `require("child_process").execSync("sh test.sh ${port}", { stdio: "inherit" })`,
       }));
       for (const command of [["sh", "test.sh", `${project.port}`], ["node", "test.cjs"]]) {
-        const { stdout, stderr } = await project.run(["redis", "--", ...command]);
+        // Only the shell knows which program the script starts.
+        const args = ["redis", "--tests-read-env", "--", ...command];
+        const { stdout, stderr } = await project.run(args);
         assertEquals([stdout, project.visits()], ["+PONG\n+PONG\nfalse\n", 0], stderr);
       }
     });
