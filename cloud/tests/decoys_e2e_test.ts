@@ -8,7 +8,7 @@ import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { Installations } from "../parallel/_test_runners.ts";
 import { testInNamespaces } from "../installed/_test_namespaces.ts";
 import { commandLine } from "../stack/_test_cli.ts";
-import { lineOf } from "../testing/_advice.ts";
+import { shellWord } from "../stack/program.ts";
 import { folderWith } from "../testing/_test_folder.ts";
 import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy_projects.ts";
 import { drawRuntimeProject } from "./_test_runtime_projects.ts";
@@ -22,6 +22,8 @@ const REFUSAL = /^.*Cannot run the tests: they could reach/m;
 
 const installations = new Installations();
 globalThis.addEventListener("unload", () => installations[Symbol.dispose]());
+
+const lineOf = (words) => words.map(shellWord).join(" ");
 
 async function installTurbo() {
   return { [MODULES]: await installations.modulesFor({ turbo: 2 }) };
