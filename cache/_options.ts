@@ -29,16 +29,18 @@ export const ENTRY_RULES: OptionRules<LoadOptions> = {
   waitUntil: "function",
 };
 
-/** Checks the options of one entry. Valid numbers skip the general check, which would add a fifth to `set()`. */
+/** Checks the options of one entry. Plainly valid ones skip the general check, which would add a fifth to `set()`. */
 export function checkEntryOptions(owner: string, options: LoadOptions): LoadOptions {
-  return hasOnlyValidNumbers(options)
+  return isPlainlyValid(options)
     ? options
     : checkOptions(owner, options, ENTRY_RULES, CACHE_POLICY);
 }
 
-function hasOnlyValidNumbers(options: LoadOptions): boolean {
+function isPlainlyValid(options: LoadOptions): boolean {
   if (options?.constructor !== Object) return false;
   for (const name in options) {
+    if (name === "signal" && options.signal instanceof AbortSignal) continue;
+    if (name === "waitUntil" && typeof options.waitUntil === "function") continue;
     if (name !== "ttlMs" && name !== "sizeBytes") return false;
     const value = options[name];
     if (typeof value !== "number" || !(value >= 0)) return false;

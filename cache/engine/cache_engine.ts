@@ -123,11 +123,7 @@ export class CacheEngine<K, V> {
       else if (slot === undefined && typeof key !== "object") this.#absent = key;
       return undefined;
     }
-    this.#hits++;
-    if (this.#recency !== undefined) this.#recency.moveToHead(slot);
-    else this.#policy.hit(slot, this.#weight(slot));
-    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!, this.#clock());
-    return this.#values[slot];
+    return this.#hit(slot);
   }
 
   peek(key: K): V | undefined {
@@ -143,8 +139,7 @@ export class CacheEngine<K, V> {
   set(key: K, value: V, options?: SetOptions): boolean {
     if (options != null) options = checkEntryOptions("set()", options);
     if (this.#flights.size > 0) this.#flights.forget(key);
-    if (options === undefined && this.#storePlainly(key, value)) return true;
-    const stored = this.#store(key, value, options);
+    const stored = this.#keep(key, value, options);
     this.#notify();
     return stored;
   }
@@ -195,32 +190,28 @@ export class CacheEngine<K, V> {
    * With `isChecked`, the options are read when the load has ended. So the loader can set `ttlMs`, which
    * may then be negative for a value that is stale already.
    */
-  async getOrLoad(
+  getOrLoad(
     key: K,
     loader: Loader<K, V>,
     options: LoadOptions = NO_OPTIONS,
     isChecked = options === NO_OPTIONS,
   ): Promise<V> {
-    if (!isChecked) options = checkEntryOptions("getOrLoad()", options);
-    options.signal?.throwIfAborted();
-    const slot = this.#index.get(key);
-    if (slot === undefined) return await this.#loadMissing(key, loader, options);
-    const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = this.#options;
-    const leftMs = this.#freshUntil(slot) - this.#clock();
-    if (leftMs > 0) {
-      const value = this.get(key) as V;
-      return leftMs <= refreshAheadMs ? this.#refresh(key, value, loader, options) : value;
-    }
-    const stale = this.#values[slot] as V;
-    if (-leftMs < staleWhileRevalidateMs) {
-      this.#misses++;
-      return this.#refresh(key, stale, loader, options);
-    }
+    // An `async` method would allocate its frame for each hit.
     try {
-      return await this.#loadMissing(key, loader, options);
+      if (!isChecked) options = checkEntryOptions("getOrLoad()", options);
+      options.signal?.throwIfAborted();
+      const slot = this.#index.get(key);
+      const leftMs = slot === undefined ? -Infinity : this.#freshUntil(slot) - this.#clock();
+      if (slot === undefined || leftMs <= 0) {
+        const stale = slot === undefined ? undefined : this.#values[slot];
+        return this.#miss(key, loader, options, stale as V, -leftMs);
+      }
+
+      const value = this.#hit(slot);
+      const isDue = leftMs <= (this.#options.refreshAheadMs ?? 0);
+      return Promise.resolve(isDue ? this.#refresh(key, value, loader, options) : value);
     } catch (error) {
-      if (options.signal?.aborted || -leftMs >= staleIfErrorMs) throw error;
-      return stale;
+      return Promise.reject(error);
     }
   }
 
@@ -260,6 +251,15 @@ export class CacheEngine<K, V> {
     };
   }
 
+  /** Counts a use of a fresh entry, and returns its value. */
+  #hit(slot: number): V {
+    this.#hits++;
+    if (this.#recency !== undefined) this.#recency.moveToHead(slot);
+    else this.#policy.hit(slot, this.#weight(slot));
+    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!, this.#clock());
+    return this.#values[slot] as V;
+  }
+
   #clock(): number {
     return this.#wheel === undefined ? 0 : this.#now();
   }
@@ -293,6 +293,12 @@ export class CacheEngine<K, V> {
       throw new RangeError(`An entry's size must be a finite number of at least 0: ${size}`);
     }
     return size;
+  }
+
+  /** Stores a value, and returns whether it was kept. */
+  #keep(key: K, value: V, options: SetOptions | undefined): boolean {
+    const isPlain = options?.ttlMs === undefined && options?.sizeBytes === undefined;
+    return (isPlain && this.#storePlainly(key, value)) || this.#store(key, value, options);
   }
 
   #store(key: K, value: V, options: SetOptions | undefined): boolean {
@@ -420,8 +426,9 @@ export class CacheEngine<K, V> {
   #notify(): void {
     const events = this.#events;
     if (events === undefined) return;
-    for (let event = events.shift(); event !== undefined; event = events.shift()) {
-      this.#options.onEvict!(...event);
+    while (events.length > 0) {
+      const event = events.shift()!;
+      this.#options.onEvict!(event[0], event[1], event[2]);
     }
   }
 
@@ -450,10 +457,25 @@ export class CacheEngine<K, V> {
     }
   }
 
-  #loadMissing(key: K, loader: Loader<K, V>, options: LoadOptions): Promise<V> {
+  /** Answers for a key without a fresh entry. `staleMs` is the time since expiry, or `Infinity` for no entry. */
+  async #miss(
+    key: K,
+    loader: Loader<K, V>,
+    options: LoadOptions,
+    stale: V,
+    staleMs: number,
+  ): Promise<V> {
+    const { staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = this.#options;
     this.#misses++;
-    this.#policy.miss?.(key);
-    return this.#flights.run(key, this.#loadOf(key, loader, options), options.signal);
+    if (staleMs < staleWhileRevalidateMs) return this.#refresh(key, stale, loader, options);
+
+    try {
+      this.#policy.miss?.(key);
+      return await this.#flights.run(key, this.#loadOf(key, loader, options), options.signal);
+    } catch (error) {
+      if (options.signal?.aborted || staleMs >= staleIfErrorMs) throw error;
+      return stale;
+    }
   }
 
   /** Returns `current`, and loads in the background; a failure leaves the entry as it is and is counted. */
@@ -481,14 +503,14 @@ export class CacheEngine<K, V> {
   #loadOf(key: K, loader: Loader<K, V>, options: LoadOptions): (flight: Flight) => Promise<V> {
     return async (flight) => {
       const startMs = this.#now();
+      let tookMs: number | undefined;
       try {
         const slot = this.#index.get(key);
         const previous = slot === undefined ? undefined : this.#values[slot];
         const value = await loader(key, flight.signal, previous);
-        if (!flight.forgotten) {
-          this.#longestLoadMs = Math.max(this.#longestLoadMs, this.#now() - startMs);
-        }
-        const isStored = !flight.forgotten && this.#store(key, value, options);
+        tookMs = this.#now() - startMs;
+        if (!flight.forgotten) this.#longestLoadMs = Math.max(this.#longestLoadMs, tookMs);
+        const isStored = !flight.forgotten && this.#keep(key, value, options);
         this.#notify();
         if (!isStored) this.#giveUp(key, value, flight.forgotten ? "deleted" : "capacity");
         return value;
@@ -497,7 +519,7 @@ export class CacheEngine<K, V> {
         throw error;
       } finally {
         this.#loads++;
-        this.#loadTimeMs += this.#now() - startMs;
+        this.#loadTimeMs += tookMs ?? this.#now() - startMs;
       }
     };
   }

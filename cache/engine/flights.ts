@@ -37,9 +37,11 @@ class PendingFlight<V> implements Flight {
 
 /** The result for a caller that joined a load. It is spared an error of the starter's making. */
 function joined<V>(result: Promise<V>, retry: () => Promise<V>): Promise<V> {
-  const own = result.catch((error) => isCallerError(error) ? retry() : Promise.reject(error));
-  // As for the starter, a failure that the caller ignores is not an unhandled rejection.
-  own.catch(() => {});
+  const own: Promise<V> = result.catch((error) => {
+    // As for the starter, a failure that the caller ignores is not an unhandled rejection.
+    own.catch(() => {});
+    return isCallerError(error) ? retry() : Promise.reject(error);
+  });
   return own;
 }
 
@@ -121,16 +123,7 @@ export class Flights<K, V> {
     flight.patienceMs = Math.max(patienceMs, 2 * (overdue?.patienceMs ?? 0));
     this.#flights.set(key, flight);
 
-    const loading = (async () => {
-      try {
-        return await load(flight);
-      } finally {
-        if (this.#flights.get(key) === flight) this.#flights.delete(key);
-      }
-    })();
-    loading.then(flight.outcome.resolve, flight.outcome.reject);
-    // Where all callers have aborted nobody is left to see a failure.
-    flight.result.catch(() => {});
+    this.#fly(key, flight, load);
     flight.work = watchRequestWork(flight.result);
 
     if (overdue !== undefined) {
@@ -142,6 +135,19 @@ export class Flights<K, V> {
       }
     }
     return flight;
+  }
+
+  /** Runs a load to its end, and settles the flight with its outcome. */
+  async #fly(key: K, flight: PendingFlight<V>, load: Load<V>): Promise<void> {
+    try {
+      flight.outcome.resolve(await load(flight));
+    } catch (error) {
+      // Where all callers have aborted nobody is left to see a failure.
+      flight.result.catch(() => {});
+      flight.outcome.reject(error);
+    } finally {
+      if (this.#flights.get(key) === flight) this.#flights.delete(key);
+    }
   }
 
   /** Waits for a call that may end with another request of workerd, and repeats it if it does. */
