@@ -21,6 +21,26 @@ function fillTables(): void {
   isFilled = true;
 }
 
+/** From this length on, a `DataView` that reads whole words saves more than it costs to make. */
+const LONG_BYTES = 1024;
+
+/** What four bytes add to the CRC, if `table` is the start of the table of the last one. */
+function ofWord(word: number, table: number): number {
+  return TABLES[table + 768 + (word & 255)]! ^ TABLES[table + 512 + (word >>> 8 & 255)]! ^
+    TABLES[table + 256 + (word >>> 16 & 255)]! ^ TABLES[table + (word >>> 24)]!;
+}
+
+/** Continues a CRC over a multiple of sixteen bytes. */
+function overWords(words: DataView, from: number): number {
+  let crc = from;
+  for (let at = 0, end = words.byteLength; at < end; at += 16) {
+    crc = ofWord(crc ^ words.getInt32(at, true), 3072) ^
+      ofWord(words.getInt32(at + 4, true), 2048) ^
+      ofWord(words.getInt32(at + 8, true), 1024) ^ ofWord(words.getInt32(at + 12, true), 0);
+  }
+  return crc;
+}
+
 /** The CRC-32C of a range, continuing from `seed`, the CRC of what came before it. */
 export function crc32c(
   d: Uint8Array,
@@ -33,7 +53,12 @@ export function crc32c(
   let crc = ~seed;
   let i = start;
   const end = start + length;
-  for (const whole = start + (length & ~15); i < whole; i += 16) {
+  const whole = start + (length & ~15);
+  if (length >= LONG_BYTES && end <= d.length) {
+    crc = overWords(new DataView(d.buffer, d.byteOffset + start, whole - start), crc);
+    i = whole;
+  }
+  for (; i < whole; i += 16) {
     crc = t[3840 + ((crc ^ d[i]!) & 255)]! ^ t[3584 + ((crc >>> 8 ^ d[i + 1]!) & 255)]! ^
       t[3328 + ((crc >>> 16 ^ d[i + 2]!) & 255)]! ^ t[3072 + (crc >>> 24 ^ d[i + 3]!)]! ^
       t[2816 + d[i + 4]!]! ^ t[2560 + d[i + 5]!]! ^ t[2304 + d[i + 6]!]! ^

@@ -13,3 +13,12 @@ Deno.test("`crc32c()` continues from the CRC of what came before", () => {
   assertEquals(crc32c(bytes, 6, bytes.length - 6, head), crc32c(bytes, 0, bytes.length));
   assertEquals(maskCrc(0), 0xa282ead8);
 });
+
+Deno.test("`crc32c()` of a long range is that of its short parts", () => {
+  const bytes = Uint8Array.from({ length: 5_000 }, (_, i) => i * i >> 3).subarray(3);
+  for (const length of [1023, 1024, 1025, 1039, 4_990]) {
+    let expected = 7;
+    for (let at = 0; at < length; at++) expected = crc32c(bytes, 5 + at, 1, expected);
+    assertEquals(crc32c(bytes, 5, length, 7), expected, `length ${length}`);
+  }
+});
