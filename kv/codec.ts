@@ -124,11 +124,18 @@ const TUPLE_BIGINT = 0x50;
 const TUPLE_FALSE = 0x60;
 const TUPLE_TRUE = 0x61;
 const MAX_TUPLE_DEPTH = 64;
-/** An object without members in V8's form. */
-const EMPTY_OBJECT = Buffer.from([0x6f, 0x7b, 0]);
+/** V8 writes an object as `o`, its members, `{` and their number. */
+const OBJECT_BEGIN = 0x6f;
+const OBJECT_END = 0x7b;
 
+/** Whether V8's form may hold an object without members. Deno's `Buffer.includes()` is slower. */
 function hasEmptyObject(bytes: Uint8Array): boolean {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(EMPTY_OBJECT);
+  for (let at = 1; at < bytes.length; at++) {
+    if (bytes[at] === OBJECT_END && bytes[at - 1] === OBJECT_BEGIN && bytes[at + 1] === 0) {
+      return true;
+    }
+  }
+  return false;
 }
 
 /** The longest bigint. */

@@ -40,6 +40,7 @@ const MAX_STRIDE = 61;
 const lastSeen = new Uint16Array(1 << MAX_SLOT_BITS);
 /** Longer literals are copied by `set()`, whose call costs as much as a loop over this many bytes. */
 const LOOP_BYTES = 256;
+const SHORT_BYTES = 16;
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -60,6 +61,17 @@ function copyWords(
   let i = 0;
   for (; i + 4 <= length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
   for (; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
+}
+
+/**
+ * Copies {@linkcode SHORT_BYTES} bytes as `copyWords()` would. Most elements are shorter, and the
+ * next one overwrites the surplus: that costs less than a loop whose end cannot be predicted.
+ */
+function copyShort(source: DataView, from: number, target: DataView, to: number): void {
+  target.setInt32(to, source.getInt32(from, true), true);
+  target.setInt32(to + 4, source.getInt32(from + 4, true), true);
+  target.setInt32(to + 8, source.getInt32(from + 8, true), true);
+  target.setInt32(to + 12, source.getInt32(from + 12, true), true);
 }
 
 /** The most bytes that {@linkcode snappyCompress} writes for `length` bytes of input. */
@@ -199,7 +211,9 @@ export function snappyDecompress(
       }
       n++;
       if (n > end - i || n > size - at) return undefined;
-      if (n <= LOOP_BYTES) {
+      if (n <= SHORT_BYTES && i + SHORT_BYTES <= end && at + SHORT_BYTES <= size) {
+        copyShort(source, i, target, at);
+      } else if (n <= LOOP_BYTES) {
         copyWords(source, i, n, target, at);
       } else {
         output.set(input.subarray(i, i + n), at);
@@ -227,8 +241,10 @@ export function snappyDecompress(
     }
     if (offset === 0 || offset > at || n > size - at) return undefined;
     // Forward: the source may overlap what is being written.
-    if (offset >= 4) copyWords(target, at - offset, n, target, at);
-    else for (let k = 0; k < n; k++) output[at + k] = output[at - offset + k]!;
+    if (offset < 4) { for (let k = 0; k < n; k++) output[at + k] = output[at - offset + k]!; }
+    else if (n <= SHORT_BYTES && at + SHORT_BYTES <= size) {
+      copyShort(target, at - offset, target, at);
+    } else copyWords(target, at - offset, n, target, at);
     at += n;
   }
   return at === size ? output : undefined;

@@ -315,6 +315,7 @@ export class CompactionJob {
       live ? top.value : EMPTY,
       top.valueStart,
       live ? top.valueLength : 0,
+      top.origin,
     );
   }
 

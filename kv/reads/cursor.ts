@@ -5,6 +5,7 @@
  * objects of several classes have it, and a `subarray` about 100 ns.
  */
 import { compareRanges, EMPTY } from "../_bytes.ts";
+import type { StoredBlock } from "../tables/block.ts";
 
 /** A position. The fields count while `valid`, and until the next move. */
 export abstract class Cursor {
@@ -18,6 +19,8 @@ export abstract class Cursor {
   value: Uint8Array = EMPTY;
   valueStart = 0;
   valueLength = 0;
+  /** The large block that the value is in, as its table has it, unless it came from the cache. */
+  origin: StoredBlock | undefined;
 
   abstract first(): void;
   abstract last(): void;

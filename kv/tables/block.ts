@@ -25,6 +25,14 @@ import { readSequence, TRAILER_BYTES } from "./internal_key.ts";
 /** Thrown by block code; the table adds its file and offset. */
 export class BlockDamage extends Error {}
 
+/** A block that was read from a table, so that another table can take it over. */
+export interface StoredBlock {
+  /** The entries and restarts. */
+  readonly contents: Uint8Array;
+  /** The bytes in the file, with the trailer, whose checksum was right. */
+  readonly stored: Uint8Array;
+}
+
 /** Builds a block. */
 export class BlockBuilder {
   out: Uint8Array<ArrayBuffer> = new Uint8Array(8192);
@@ -142,6 +150,13 @@ export class Block {
     this.restartCount = bytes.length < 4 ? 0 : readFixed32(bytes, bytes.length - 4);
     this.end = bytes.length - 4 - this.restartCount * 4;
     if (this.restartCount === 0 || this.end < 0) throw new BlockDamage("a block has no restarts");
+  }
+
+  /** Whether the first entry claims a value of at least this size. */
+  startsWithValueOf(sizeBytes: number): boolean {
+    // The first entry shares nothing, so the length of its key is at the second byte.
+    readVarint(this.bytes, 1, this.end);
+    return varintEnd >= 0 && readVarint(this.bytes, varintEnd, this.end) >= sizeBytes;
   }
 }
 

@@ -8,9 +8,10 @@
  *     footer  := metaindex handle, index handle, zeros up to 40 bytes, magic number(8 bytes)
  */
 import { concat } from "@std/bytes";
+import { Buffer } from "node:buffer";
 import zlib from "node:zlib";
 import { runtimeHas } from "../../_internal/runtime_has.ts";
-import { BlockBuilder } from "./block.ts";
+import { BlockBuilder, type StoredBlock } from "./block.ts";
 import { bloomHash, FILTER_NAME, FilterBuilder } from "./bloom.ts";
 import { ByteWriter, commonPrefix, compareRanges, EMPTY } from "../_bytes.ts";
 import { crc32c, maskCrc } from "../../_internal/bytes/crc32c.ts";
@@ -37,6 +38,9 @@ export function requireZstd(): void {
   throw new DatabaseOptionsError("This runtime has no zstd: it needs Deno or Node.js 22.15");
 }
 
+/** A value of this size that fills a block gets the block to itself, which compactions then copy. */
+export const LARGE_VALUE_BYTES = 4096;
+
 /** Blocks are collected up to this size before the file gets them. */
 const WRITE_BYTES = 65536;
 /** The first byte of a block's trailer. */
@@ -61,6 +65,23 @@ function appendCompressed(out: ByteWriter, block: Uint8Array, compression: Compr
   if (compressed.length > maxBytes) return false;
   out.append(compressed);
   return true;
+}
+
+/** The stored bytes of a block, if it has exactly these contents. */
+function storedFormOf(
+  contents: Uint8Array,
+  origin: StoredBlock | undefined,
+): Uint8Array | undefined {
+  const isSame = origin?.contents.length === contents.length &&
+    Buffer.compare(origin.contents, contents) === 0;
+  return isSame ? origin.stored : undefined;
+}
+
+function hasCompression(
+  stored: Uint8Array | undefined,
+  compression: Compression,
+): stored is Uint8Array {
+  return stored?.at(-BLOCK_TRAILER_BYTES) === COMPRESSION_CODES[compression];
 }
 
 /** Completes a block and returns a view of its bytes. */
@@ -96,6 +117,8 @@ export class TableBuilder {
   readonly #unwritten = new ByteWriter(2 * WRITE_BYTES);
   /** Where in the table the next block starts. */
   #offset = 0;
+  /** The block that the latest entry was read from. */
+  #origin: StoredBlock | undefined;
 
   constructor(file: StorageFile, compression: Compression, blockBytes = 4096) {
     this.#file = file;
@@ -113,7 +136,7 @@ export class TableBuilder {
     return this.#lastKey.copy();
   }
 
-  /** Adds a version. Versions of one key come together, from new to old. */
+  /** Adds a version. Versions of one key come together, from new to old. `origin` is the block that it was read from. */
   add(
     key: Uint8Array,
     keyStart: number,
@@ -123,11 +146,13 @@ export class TableBuilder {
     value: Uint8Array,
     valueStart: number,
     valueLength: number,
+    origin?: StoredBlock,
   ): void {
     // A full block stays open until here, where the keys on both sides of its end are known.
     const lastKey = this.#lastKey;
+    const isLarge = valueLength >= LARGE_VALUE_BYTES && valueLength >= this.#blockBytes;
     if (lastKey.length === 0) this.smallest = internalKey(key, keyStart, keyLength, sequence, live);
-    else if (this.#data.sizeBytes >= this.#blockBytes) {
+    else if (isLarge || this.#data.sizeBytes >= this.#blockBytes) {
       const next = key.subarray(keyStart, keyStart + keyLength);
       this.#closeDataBlock(indexKeyBetween(lastKey.view(), next));
     }
@@ -140,6 +165,7 @@ export class TableBuilder {
 
     this.#data.add(lastKey.bytes, lastKey.length, value, valueStart, valueLength);
     this.#filter.add(this.#offset, bloomHash(key, keyStart, keyLength));
+    this.#origin = origin;
   }
 
   /** Writes what is left and makes the file durable; gives its size. */
@@ -164,26 +190,44 @@ export class TableBuilder {
   }
 
   #closeDataBlock(indexKey: Uint8Array): void {
-    const handle = this.#appendBlock(contentsOf(this.#data), this.#compression);
+    const contents = contentsOf(this.#data);
+    const handle = this.#appendBlock(
+      contents,
+      this.#compression,
+      storedFormOf(contents, this.#origin),
+    );
     this.#index.add(indexKey, indexKey.length, handle, 0, handle.length);
     this.#data.reset();
     if (this.#unwritten.length >= WRITE_BYTES) this.#writeOut();
   }
 
-  /** Adds a block and its trailer to the table, and returns its handle. */
-  #appendBlock(block: Uint8Array, compression: Compression): Uint8Array {
+  /** Adds a block and its trailer to the table, and returns its handle. `stored` is the same block in another table. */
+  #appendBlock(block: Uint8Array, compression: Compression, stored?: Uint8Array): Uint8Array {
+    if (hasCompression(stored, compression)) return this.#appendStored(stored);
+
     const out = this.#unwritten;
     const start = out.length;
     const isCompressed = appendCompressed(out, block, compression);
+    if (!isCompressed && hasCompression(stored, "none")) return this.#appendStored(stored);
     if (!isCompressed) out.append(block);
-
-    const handle = new ByteWriter(32);
-    handle.varint(this.#offset);
-    handle.varint(out.length - start);
 
     out.byte(COMPRESSION_CODES[isCompressed ? compression : "none"]);
     out.fixed32(maskCrc(crc32c(out.bytes, start, out.length - start)));
-    this.#offset += out.length - start;
+    return this.#place(out.length - start);
+  }
+
+  /** Adds a block of another table with its trailer, and returns its handle. */
+  #appendStored(stored: Uint8Array): Uint8Array {
+    this.#unwritten.append(stored);
+    return this.#place(stored.length);
+  }
+
+  /** Returns the handle of the block that was just appended. Its size includes the trailer. */
+  #place(sizeBytes: number): Uint8Array {
+    const handle = new ByteWriter(32);
+    handle.varint(this.#offset);
+    handle.varint(sizeBytes - BLOCK_TRAILER_BYTES);
+    this.#offset += sizeBytes;
     return handle.copy();
   }
 

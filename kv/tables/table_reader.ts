@@ -20,6 +20,7 @@ import { snappyDecompress } from "../snappy.ts";
 import {
   BLOCK_TRAILER_BYTES,
   FOOTER_BYTES,
+  LARGE_VALUE_BYTES,
   MAGIC,
   MAX_ZSTD_BLOCK,
   requireZstd,
@@ -163,6 +164,11 @@ export class TableReader implements BlockOwner, CachedTable {
 
   /** A block's bytes from the file, checked and uncompressed. */
   raw(offset: number, size: number): Uint8Array {
+    return this.unpack(this.readStored(offset, size), offset);
+  }
+
+  /** A block and its trailer as the file has them, checked. The next read may overwrite the bytes. */
+  readStored(offset: number, size: number): Uint8Array {
     // A new array costs more than reading into an old one: compressed blocks need it only for a moment.
     const length = size + BLOCK_TRAILER_BYTES;
     const bytes = length <= scratch.length ? scratch.subarray(0, length) : new Uint8Array(length);
@@ -172,8 +178,16 @@ export class TableReader implements BlockOwner, CachedTable {
     if (maskCrc(crc32c(bytes, 0, size + 1)) !== readFixed32(bytes, size + 1)) {
       throw this.damage(offset, "the checksum of a block is wrong");
     }
+    return bytes;
+  }
+
+  /** The contents of a block that {@linkcode readStored} has just given. */
+  unpack(bytes: Uint8Array, offset: number): Uint8Array {
+    const size = bytes.length - BLOCK_TRAILER_BYTES;
     const type = bytes[size]!;
-    if (type === 0) return bytes.slice(0, size);
+    if (type === 0) {
+      return bytes.length > scratch.length ? bytes.subarray(0, size) : bytes.slice(0, size);
+    }
     let plain: Uint8Array | undefined;
     if (type === 1) plain = snappyDecompress(bytes, 0, size);
     else if (type === 2) {
@@ -304,10 +318,24 @@ class TableCursor extends Cursor {
     this.number = number;
     const { reader } = this;
     if (number < 0 || number >= reader.count) return this.valid = false;
-    this.inner.set(
-      this.fill ? reader.block(number) : reader.blocks[number] ?? reader.load(number, undefined),
-    );
+    this.inner.set(this.fill ? reader.block(number) : this.readPastCache(number));
     return true;
+  }
+
+  /** Gives a block without adding it to the cache, and sets `origin`. */
+  readPastCache(number: number): Block {
+    const { reader } = this;
+    this.origin = undefined;
+    const cached = reader.blocks[number];
+    if (cached !== undefined) return cached;
+
+    const offset = reader.offsets[number]!;
+    const stored = reader.readStored(offset, reader.sizes[number]!);
+    const block = new Block(reader.unpack(stored, offset));
+    if (block.startsWithValueOf(LARGE_VALUE_BYTES)) {
+      this.origin = { contents: block.bytes, stored: stored.slice() };
+    }
+    return block;
   }
 
   /** Takes over the position of the block. */
@@ -421,6 +449,7 @@ class TableCursor extends Cursor {
     this.closed = true;
     this.valid = false;
     this.key = EMPTY;
+    this.origin = undefined;
     this.inner.release();
     this.reader.release();
   }
