@@ -170,15 +170,21 @@ for (let i = 0; i < 16; i++) {
   HEX_DIGITS["0123456789ABCDEF".charCodeAt(i)] = i;
 }
 
+/** The byte that two hexadecimal digits stand for, or a negative number for other characters. */
+function hexByteAt(text: string, at: number): number {
+  const high = HEX_DIGITS[text.charCodeAt(at)] ?? -1;
+  const low = HEX_DIGITS[text.charCodeAt(at + 1)] ?? -1;
+  return (high << 4) | low;
+}
+
 /** Fills `out` from hexadecimal text of exactly twice its length; false when it is not that. */
 export function hexInto(text: string, out: Uint8Array): boolean {
   if (text.length !== out.length * 2) return false;
   let bad = 0;
   for (let i = 0; i < out.length; i++) {
-    const high = HEX_DIGITS[text.charCodeAt(2 * i)] ?? -1;
-    const low = HEX_DIGITS[text.charCodeAt(2 * i + 1)] ?? -1;
-    bad |= high | low;
-    out[i] = (high << 4) | low;
+    const byte = hexByteAt(text, 2 * i);
+    bad |= byte;
+    out[i] = byte;
   }
   return bad >= 0;
 }
@@ -218,7 +224,13 @@ export class ByteWriter extends BaseWriter {
   }
 
   hex(text: string): void {
-    this.append(fromHex(text));
+    this.reserve(text.length >> 1);
+    const { bytes } = this;
+    for (let i = 0; i + 1 < text.length; i += 2) {
+      const byte = hexByteAt(text, i);
+      if (byte < 0) return;
+      bytes[this.length++] = byte;
+    }
   }
 }
 

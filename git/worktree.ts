@@ -31,9 +31,9 @@ import type { Repository } from "./repository.ts";
 import { ensureSafePath } from "./worktree/safe_path.ts";
 import { type SparseFilter, sparseFilterOf } from "./worktree/sparse_checkout.ts";
 import {
-  flattenTree,
   readWorktreeFile,
   submoduleHead,
+  treesToSwitch,
   WorktreeComparer,
   worktreeMode,
   writeIndexTree,
@@ -316,6 +316,10 @@ function sameFile(a: Omit<TreeFile, "path"> | undefined, b: typeof a): boolean {
   return a?.mode === b?.mode && a?.id === b?.id;
 }
 
+function discardsIndex({ force = false, discardIndex }: SwitchOptions): boolean {
+  return force !== false || discardIndex === true;
+}
+
 function forceOf({ force, overwriteIgnored, discardAssumed }: SwitchOptions): Force {
   const base: Force = force === true ? FORCE.hard : force ? FORCE.tracked : FORCE.checkout;
   const sparesIgnored = overwriteIgnored === false && force !== true;
@@ -334,9 +338,14 @@ function planSwitch(
 ): WorktreePlan {
   const { repository } = gate;
   const { force = false, updateWorktree: update = true, submodules } = options;
-  const discards = force !== false || options.discardIndex === true;
-  const before = flattenTree(repository, discards ? undefined : from);
-  const after = flattenTree(repository, to);
+  const discards = discardsIndex(options);
+  const { before, after, entries, settled } = treesToSwitch(
+    repository,
+    index,
+    discards ? undefined : from,
+    to,
+  );
+  for (const { path, mode } of settled) ensureSafePath(path, mode);
   for (const [path, { mode }] of after) ensureSafePath(path, mode);
   const comparer = new WorktreeComparer(repository, index);
   const guard = (path: ByteString, mode: number) => update && gate.losesUntracked(path, mode);
@@ -351,7 +360,7 @@ function planSwitch(
   const plan: WorktreePlan = { write: [], remove: [], keep: [] };
   const paths = new Set<ByteString>([...before.keys(), ...after.keys()]);
   const current = new Map<ByteString, IndexEntry>();
-  for (const entry of index.entries) {
+  for (const entry of entries) {
     paths.add(entry.path);
     if (entry.stage === 0) current.set(entry.path, entry);
   }
@@ -416,7 +425,29 @@ function planSwitch(
   for (const { path, mode } of update ? plan.write : []) {
     if (!isGitlinkMode(mode)) gate.spareCurrentFolder(path);
   }
-  return plan;
+  return { ...plan, keep: settled.concat(plan.keep) };
+}
+
+/** Replaces the entries of an index, which still knows the trees of the folders that stay the same. */
+function replaceEntries(index: GitIndex, entries: IndexEntry[]): void {
+  const { cacheTree, entries: previous } = index;
+  index.replaceAll(entries);
+  index.cacheTree = cacheTree;
+
+  // Both lists are sorted, and an entry that was kept is the same object in both.
+  let at = 0;
+  for (const entry of index.entries) {
+    for (
+      ;
+      at < previous.length && previous[at] !== entry && previous[at]!.path <= entry.path;
+      at++
+    ) {
+      index.invalidate(previous[at]!.path);
+    }
+    if (previous[at] === entry) at++;
+    else index.invalidate(entry.path);
+  }
+  for (const { path } of previous.slice(at)) index.invalidate(path);
 }
 
 /**
@@ -478,7 +509,8 @@ export function switchTree(
     options.progress?.(done + 1, writes.length);
   }
   for (const { path, mode, id } of writes) if (isGitlinkMode(mode)) submodules?.move(path, id);
-  index.replaceAll(keep);
+  if (discardsIndex(options)) index.replaceAll(keep);
+  else replaceEntries(index, keep);
   index.resolveUndo.clear();
   if (wanted !== undefined) applySparsity(repository, index, wanted);
 }

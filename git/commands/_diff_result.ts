@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ByteWriter } from "../_bytes.ts";
 import { lstat, readFileIfAny } from "../_files.ts";
 import { formatCombined } from "../diff/combined_diff.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
@@ -16,7 +17,11 @@ export function diffResult(
   pairs: DiffPair[],
   rawFull: boolean,
 ): number {
-  if (!diff.quiet) cli.out(diff.show(cli, pairs, rawFull));
+  if (!diff.quiet) {
+    const out = new ByteWriter();
+    diff.write(cli, out, pairs, rawFull);
+    cli.out(out.view());
+  }
   const differs = diff.exitCode && diff.differs(cli, pairs);
   return (differs ? 1 : 0) | (diff.check && diff.problems ? 2 : 0);
 }

@@ -43,6 +43,7 @@ interface Span {
 }
 
 const MAX_HEADING_BYTES = 80;
+const SPACE = 32;
 /** Well-formed UTF-8 (RFC 3629, section 4) at the start of a text. */
 const UTF8_PREFIX =
   /^(?:[^\x80-\xff]|[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})*/;
@@ -166,6 +167,8 @@ export function headingsAbove(
 
   return (line) => {
     for (let i = line - 1; i >= searched; i--) {
+      // Most lines are indented, and need not become strings to be refused.
+      if (heading === defaultHeading && lines.data[lines.starts[i]!]! <= SPACE) continue;
       const found = heading(lines.text(i));
       if (found === undefined) continue;
       const text = trimSpaceEnd(found.slice(0, MAX_HEADING_BYTES));

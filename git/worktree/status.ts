@@ -494,6 +494,50 @@ function withoutEqualTrees(
   return [files, index.entries.filter((_, at) => equal[at] === 0)];
 }
 
+/** The files of two trees and of the index, apart from the entries that are the same in all three. */
+export interface TreesToSwitch {
+  readonly before: ReturnType<typeof flattenTree>;
+  readonly after: ReturnType<typeof flattenTree>;
+  readonly entries: readonly IndexEntry[];
+  /** Entries that both trees have as they are. Neither map lists them, nor does `entries`. */
+  readonly settled: readonly IndexEntry[];
+}
+
+/** Lists two trees beside an index, without reading the directories that the index knows. */
+export function treesToSwitch(
+  repository: Repository,
+  index: GitIndex,
+  from: ObjectId | undefined,
+  to: ObjectId | undefined,
+): TreesToSwitch {
+  if (from === undefined || to === undefined) {
+    const [before, after] = [flattenTree(repository, from), flattenTree(repository, to)];
+    return { before, after, entries: index.entries, settled: [] };
+  }
+
+  const [before, unsureOfBefore] = withoutEqualTrees(repository, from, index);
+  const [after, unsureOfAfter] = withoutEqualTrees(repository, to, index);
+  const entries: IndexEntry[] = [];
+  const settled: IndexEntry[] = [];
+  let [nextBefore, nextAfter] = [0, 0];
+  for (const entry of index.entries) {
+    const { path, mode, id } = entry;
+    const isInBefore = unsureOfBefore[nextBefore] !== entry;
+    const isInAfter = unsureOfAfter[nextAfter] !== entry;
+    if (isInBefore && isInAfter) {
+      settled.push(entry);
+      continue;
+    }
+
+    entries.push(entry);
+    if (isInBefore) before.set(path, { mode, id });
+    else nextBefore++;
+    if (isInAfter) after.set(path, { mode, id });
+    else nextAfter++;
+  }
+  return { before, after, entries, settled };
+}
+
 /** The versions that a commit would take from entries. Conflicts and announced files have none. */
 function stagedVersions(repository: Repository, entries: readonly IndexEntry[]): DiffFile[] {
   return entries.map((entry) =>
