@@ -128,6 +128,5 @@ ifAllowed.test("`SELECT *` follows rollbacks, and the changes of another connect
   await db.run(sql`ATTACH ${otherPath} AS other`);
   assertEquals(await inTransaction("other.items"), ["id", "price"]);
   await attached.script("ALTER TABLE items ADD c");
-  await inTransaction("other.items");
   assertEquals(await inTransaction("other.items"), ["id", "price", "c"]);
 });

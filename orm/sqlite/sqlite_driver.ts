@@ -380,6 +380,12 @@ export class SqliteDriver implements Driver {
   #refresh(): void {
     this.#refreshStatement ??= this.#database.prepare("SELECT 1 FROM sqlite_master LIMIT 1");
     this.#refreshStatement.get();
+    if (!this.#mayHaveAttached) return;
+
+    for (const { name } of this.#database.prepare("PRAGMA database_list").all()) {
+      const schema = `"${String(name).replaceAll('"', '""')}"`;
+      this.#database.prepare(`SELECT 1 FROM ${schema}.sqlite_master LIMIT 1`).get();
+    }
   }
 
   /** Goes up with each change of the schema, by whomever. */

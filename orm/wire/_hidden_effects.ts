@@ -1,6 +1,6 @@
 /**
  * Learns from a database's catalog which reads have an effect that their texts do not show: those
- * of views, policies and operators. Functions that are declared stable or immutable are trusted,
+ * of views, policies, aggregates, domains and operators. Functions that are declared stable or immutable are trusted,
  * since PostgreSQL itself calls them as often as it likes.
  */
 import type { BasicConnection } from "./basic_connection.ts";
@@ -14,18 +14,26 @@ const NAMED = `SELECT ${firstWordOf("relname")}, oid FROM pg_class ` +
   "WHERE relkind IN ('v', 'f') OR relrowsecurity OR relhassubclass AND relkind IN ('r', 'p') " +
   // A function may overload a built-in one, or be called like a column.
   `UNION ALL SELECT ${firstWordOf("proname")}, oid FROM pg_proc ` +
-  `WHERE ${IS_OWN} AND provolatile = 'v' AND pronargs > 0 ` +
+  `WHERE ${IS_OWN} AND (provolatile = 'v' AND pronargs > 0 OR prokind = 'a') ` +
+  `UNION ALL SELECT ${firstWordOf("typname")}, oid FROM pg_type ` +
+  `WHERE ${IS_OWN} AND typtype = 'd' ` +
   `UNION ALL SELECT '', oid FROM pg_proc WHERE prolang <> ${LANGUAGE_C} AND oid = ANY(ARRAY(` +
   `SELECT oprcode::oid FROM pg_operator WHERE ${IS_OWN} UNION ALL ` +
   `SELECT castfunc FROM pg_cast WHERE ${IS_OWN}))`;
 
-/** What reading the relation `id` runs. Unlike its SQL, the parsed form is read without a lock. */
+/** What using the object `id` runs. Unlike its SQL, the parsed form is read without a lock. */
 const TREES = "SELECT ev_action::text FROM pg_rewrite WHERE ev_class = id AND ev_type = '1' " +
   "UNION ALL SELECT polqual::text FROM pg_policy WHERE polrelid = id AND polcmd IN ('r', '*') " +
-  "UNION ALL SELECT ':relid ' || inhrelid FROM pg_inherits WHERE inhparent = id";
+  "UNION ALL SELECT ':relid ' || inhrelid FROM pg_inherits WHERE inhparent = id " +
+  "UNION ALL SELECT conbin::text FROM pg_constraint WHERE contypid = id " +
+  "UNION ALL SELECT ':resulttype ' || typbasetype FROM pg_type WHERE oid = id AND typtype = 'd' " +
+  // An aggregate always counts as immutable, whatever its functions are.
+  "UNION ALL SELECT ':funcid ' || refobjid FROM pg_depend WHERE classid = 'pg_proc'::regclass " +
+  "AND objid = id AND refclassid = classid";
 
-/** The relations and functions in a tree. A lock on rows matches without an OID. */
-const REFERENCE = "':(?:relid|funcid|opfuncid) ([0-9]+)|:hasForUpdate true'";
+/** The relations, functions and types in a tree. A lock on rows matches without an OID. */
+const REFERENCE =
+  "':(?:relid|funcid|opfuncid|aggfnoid|winfnoid|resulttype) ([0-9]+)|:hasForUpdate true'";
 
 /** A built-in view with a volatile function. A server that misses it only imitates the trees. */
 const VOLATILE_VIEW = "pg_locks";

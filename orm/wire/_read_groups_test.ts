@@ -289,6 +289,21 @@ groupTest("a view with an effect is not grouped, and runs once for each call", a
   assertEquals(await rig.groupsOf(3, a), [1, 1, 1]);
 });
 
+postgresTest("a pool notices at once that it has replaced a view", async () => {
+  await using rig = await Rig.start(await cluster.createDatabase());
+  const read = rig.reader("SELECT n FROM v");
+  await rig.pool.script("CREATE VIEW v AS SELECT 1::bigint AS n");
+  await rig.warmUp(read);
+  assertEquals(await rig.groupsOf(3, read), [1, 2]);
+
+  // Until the commit, the catalog shows the old view to other connections.
+  await rig.holder.script("BEGIN; CREATE OR REPLACE VIEW v AS TABLE counted");
+  await rig.warmUp(rig.reader(READ_A));
+  await rig.holder.script("COMMIT");
+  await rig.warmUp(read);
+  assertEquals(await rig.groupsOf(3, read), [1, 1, 1]);
+});
+
 postgresTest("the catalog tells which reads have hidden effects, without a lock", async () => {
   const url = await cluster.createDatabase();
   await using connection = await PostgresConnection.connect(url);
@@ -306,14 +321,23 @@ postgresTest("the catalog tells which reads have hidden effects, without a lock"
     CREATE POLICY q ON owned USING (n IN (TABLE b));
     CREATE POLICY q ON b USING (n IN (SELECT n FROM owned));
     ALTER TABLE audited ENABLE ROW LEVEL SECURITY; ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
+    CREATE FUNCTION step(bigint, int) RETURNS bigint LANGUAGE sql AS 'SELECT nextval(''calls'')';
+    CREATE AGGREGATE tally(int) (SFUNC = step, STYPE = bigint);
+    CREATE VIEW tallied AS SELECT tally(n) FROM a;
+    CREATE VIEW running AS SELECT tally(n) OVER () FROM a;
+    CREATE VIEW summed AS SELECT sum(n) FROM a;
+    CREATE DOMAIN watched AS int CHECK (audit(VALUE)); CREATE DOMAIN derived AS watched;
+    CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+    CREATE VIEW converted AS SELECT n::derived FROM a;
     CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w;
     CREATE TABLE parted (n int) PARTITION BY LIST (n);
     CREATE FOREIGN TABLE remote PARTITION OF parted DEFAULT SERVER s`);
   const hasEffect = async (text) => (await findHiddenEffects(connection, wordsOf(text))).size > 0;
 
   await holder.script("BEGIN; LOCK a, b, audited, owned, plain, counted");
-  const harmless = ["a", "plain", "naps", "owned"];
+  const harmless = ["a", "plain", "naps", "owned", "summed", "a WHERE n::positive = 1"];
   const harmful = ["COUNTED", 'public."Outer ☃"', "locking", "advisory", "audited", "remote"];
+  harmful.push("tallied", "running", "converted", "a WHERE n::watched = 1");
   for (const from of [...harmless, ...harmful, "parted", "lower(1)", "a WHERE a.label = 1"]) {
     assertEquals(await hasEffect(`SELECT * FROM ${from}`), !harmless.includes(from), from);
   }

@@ -124,7 +124,8 @@ const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN
   "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
 
 /** Tags of commands after which a statement may mean something else. */
-const CHANGES_SCHEMA = /^(?:ALTER|DROP|CREATE (?:FUNCTION|EXTENSION))\b/;
+const CHANGES_SCHEMA =
+  /^(?:ALTER|DROP|CREATE (?:FUNCTION|EXTENSION|VIEW|RULE|POLICY|AGGREGATE|OPERATOR|CAST|FOREIGN))\b/;
 /** Tags of commands that may leave something in the session. */
 const TOUCHES = /^(?:SET|RESET|LISTEN|LOAD|PREPARE|DECLARE|CREATE TABLE|SELECT INTO|DISCARD)\b/;
 
@@ -220,6 +221,8 @@ export class BasicConnection implements AsyncDisposable {
   #keepsStatements: boolean;
   /** Whether a command of the running operation has completed. */
   #hasCompleted = false;
+  /** Whether the open transaction has changed a schema, which others see only once it has ended. */
+  #isSchemaPending = false;
   #closing: Promise<void> | undefined;
   #lost: unknown;
   #lastReads: Timer | undefined;
@@ -1066,6 +1069,10 @@ export class BasicConnection implements AsyncDisposable {
       case ANSWER.readyForQuery: {
         if (end - start !== 1) malformed("ReadyForQuery has a wrong length");
         this.#status = String.fromCharCode(bytes[start]!);
+        if (this.#isSchemaPending && this.#status === "I") {
+          this.#isSchemaPending = false;
+          noteSchemaChange();
+        }
         if (operation === undefined) malformed("an answer has no question");
         this.#underWay.popFront();
         this.#finish(operation);
@@ -1150,7 +1157,10 @@ export class BasicConnection implements AsyncDisposable {
     if (first === 0x49 || (first === 0x44 && second === 0x45 && bytes[start + 2] === 0x4c)) return;
     const tag = bytes.latin1Slice(start, end - 1);
     if (tag === "DEALLOCATE ALL" || tag === "DISCARD ALL") this.#statements.clear();
-    if (CHANGES_SCHEMA.test(tag)) noteSchemaChange();
+    if (CHANGES_SCHEMA.test(tag)) {
+      this.#isSchemaPending = true;
+      noteSchemaChange();
+    }
     if (TOUCHES.test(tag)) this.#touched = true;
   }
 
