@@ -36,3 +36,12 @@ testBothWays("Values do not share a default", () => {
 testBothWays("`new JsonSchema()` treats a default as an annotation", () => {
   assertEquals(check(new JsonSchema(PAGE), {}), { value: {} });
 });
+
+testBothWays("A default does not replace a member that is not enumerable", () => {
+  const source = { type: "object", properties: { role: { type: "string", default: "guest" } } };
+  const hiding = (value) => Object.defineProperty({}, "role", { value });
+  for (const schema of [JsonSchema.typed(source), JsonSchema.strict(source)]) {
+    assertEquals(schema.parse(hiding("admin")).role, "admin");
+    assertEquals(schema["~standard"].validate(hiding(5)).issues.length, 1);
+  }
+});

@@ -220,8 +220,11 @@ export class Checker {
         }
       }
       ${
-      members.map(({ local, isRequired }) => isRequired ? `if (${local} === void 0) return;` : "")
-        .join("\n")
+      members.map(({ key, local, isRequired }) => {
+        // The loop has missed a member that is not enumerable.
+        const isHidden = `${key} in value && hasOwnProperty.call(value, ${key})`;
+        return `if (${local} === void 0 && ${isRequired || isHidden}) return;`;
+      }).join("\n")
     }
       if (!isChanged${
       defaults.map(({ local }) => ` && ${local} !== void 0`).join("")
