@@ -81,7 +81,7 @@ ifAllowed.test("`server` reads tokens and alerts from files, and `agent --once` 
   const server = start([
     ...["serve", "--port", "0", "--password-file", file("token", "\ufeffadmin\r\n")],
     ...["--agent-tokens", file("agents", "web-01: 0123\n"), "--alerts", file("alerts", alerts)],
-    ...["--retain", "debug-*=1d", "--when-full", "refuse", "--max-line-bytes", "1k"],
+    ...["--retain", "debug-*=1d", "--max-line-bytes", "1k"],
   ]);
   await until(() => server.printed.out);
   const GROUNDWORK_LOGS_URL = `127.0.0.1:${/:(\d+)/.exec(server.printed.out)![1]}`;
@@ -106,7 +106,7 @@ ifAllowed.test("wrong arguments exit with 2 before anything is started", async (
     serch: 'Did you mean "search"?',
     "agent": "Give --config",
     "agent --config a --name b": "--name belongs in that file",
-    "serve --when-full wait": "drop_oldest or refuse",
+    "serve --when-full refuse": "--when-full",
     "serve --tls-cert a": "go together",
     "search --from soon": "is not a time",
     "search --from today --to yesterday": "must be before",

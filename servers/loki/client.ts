@@ -29,6 +29,7 @@ import {
   type ContextOptions,
   type ErrorBody,
   type FacetOptions,
+  HEADERS,
   type HistogramOptions,
   type LogCounts,
   type LogDeletion,
@@ -174,7 +175,7 @@ export class LogClient implements AsyncDisposable {
   }
 
   async #request(path: string, init: HttpClientRequestInit): Promise<HttpClientResponse> {
-    const headers = { ...this.#headers, ...init.body && { "content-type": "application/json" } };
+    const headers = { ...this.#headers, ...init.headers, ...init.body && { "content-type": "application/json" } };
     const response = await this.#http.request(this.#url + path, { ...init, headers });
     if (response.status < 300) return response;
     const text = await response.text(),
@@ -253,6 +254,8 @@ export class LogClient implements AsyncDisposable {
       .map(({ timeMs, line, metadata }) => [`${Math.max(0, timeMs)}000000`, line, metadata ?? {}]);
     await this.#text(PUSH_PATH, {
       method: "POST",
+      // With an ID, the server does not take equal lines for a repeated request.
+      headers: { [HEADERS.batch]: crypto.randomUUID() },
       body: JSON.stringify({ streams: [{ stream: labels, values }] }),
     });
   }

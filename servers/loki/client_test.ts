@@ -4,7 +4,7 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { serve } from "../../web/server/mod.ts";
 import { NOW, texts } from "./_test_helpers.ts";
 import { main } from "./cli.ts";
-import { LogClient, LogsError } from "./mod.ts";
+import { LogClient, LogsError, LogServer } from "./mod.ts";
 
 /** A server that notes each request, and gives the prepared responses in turn or by path. */
 function setUp() {
@@ -184,4 +184,11 @@ ifAllowed.test("`status` notes only the figures that need attention", async () =
     "Damaged chunks: 3",
     "",
   ]);
+});
+
+ifAllowed.test("`LogClient.write()` keeps equal lines with equal times", async () => {
+  await using server = await LogServer.start({ port: 0 });
+  await using logs = await LogClient.connect(server.url);
+  await logs.write({ source: "a" }, ["again", "again"]);
+  assertEquals((await logs.count()).lines, 2);
 });

@@ -77,12 +77,14 @@ export class LogStore implements AsyncDisposable {
     if (path !== undefined) checkValue(OWNER, "path", path, "string");
     if (path === "") throw new TypeError(`Cannot use ${OWNER}: the path is empty`);
     options = checkOptions(OWNER, options, LOG_STORE_RULES);
-    const { fileSystem } = options;
+    const { fileSystem, retentionBytes } = options;
     const settings = {
       limits: checkLimits(OWNER, DEFAULT_LOG_STORE_LIMITS, options.limits),
       codec: options.compression ?? defaultCodec(),
-      retentionBytes: options.retentionBytes ?? (path === undefined ? IN_MEMORY_BYTES : Infinity),
-      dropsOldest: options.whenFull !== "refuse",
+      retentionBytes: retentionBytes ?? Infinity,
+      capacityBytes: path === undefined && retentionBytes === undefined
+        ? IN_MEMORY_BYTES
+        : Infinity,
       clock: options.clock ?? systemClock,
       log: safeLog(options.log ?? consoleLog()),
       repair: options.repair ?? false,
@@ -114,6 +116,7 @@ export class LogStore implements AsyncDisposable {
       runs: [{ labels: toLabelList(labels), entries }],
       agent: "",
       id: "",
+      refusesFuture: true,
     });
     if (receipt.refusals.length > 0) throw refusalError(receipt.refusals, entries.length);
   }

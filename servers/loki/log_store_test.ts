@@ -398,15 +398,12 @@ Deno.test("`LogStore` expires lines by age and by source, and frees their space"
   assertEquals([logs.stats().lines, logs.stats().storageBytes], [0, 0]);
 });
 
-Deno.test("`LogStore` keeps both times of a line whose clock is far off", async () => {
+Deno.test("`LogStore` keeps both times of a line from 1970, and refuses one from the future", async () => {
   await using logs = await openStore();
-  await logs.write({ source: "a" }, [{ line: "reset", time: 5_000 }, {
-    line: "ahead",
-    time: "2031-01-01",
-  }]);
+  const lines = [{ line: "reset", time: 5_000 }, { line: "ahead", time: "2031-01-01" }];
+  await assertRejects(() => logs.write({ source: "a" }, lines), LogsError, "timestamp too new");
   assertEquals((await found(logs)).map(({ timeMs, fields }) => [timeMs, fields]), [
     [NOW, { original_time: "1970-01-01T00:00:05.000Z" }],
-    [NOW, { original_time: "2031-01-01T00:00:00.000Z" }],
   ]);
 });
 

@@ -28,14 +28,14 @@ export interface LogStoreLimits {
    */
   maxSourceBytesPerSecond: number;
   /**
-   * How far in the future a line's time may be. Beyond that, it is stored under its time of
-   * arrival.
+   * How far in the future a line's time may be. A later line is refused. From the agent, syslog or
+   * Elasticsearch's API, it is stored under its time of arrival, with the field `original_time`.
    *
    * @default {600000}
    */
   maxFutureMs: number;
   /**
-   * The same limit for a line whose time is in the past, as from a clock that was reset to 1970.
+   * The age beyond which a line is stored in that way, as from a clock that was reset to 1970.
    *
    * @default {630720000000}
    */
@@ -92,10 +92,11 @@ export interface LogStoreOptions {
   retentionMs?: number | undefined;
   /** Other ages for some sources, such as `{ "debug-*": 3_600_000 }`. The first match counts. */
   retentionMsBySource?: Readonly<Record<string, number>> | undefined;
-  /** The size that the files may have. Default: no limit on disk, 256 MiB in memory. */
+  /**
+   * The size beyond which the oldest lines are deleted. Without it, new lines are refused when the
+   * disk is full, or when a store in memory has 256 MiB.
+   */
   retentionBytes?: number | undefined;
-  /** The response to a full disk or to `retentionBytes`. Default: `"drop_oldest"`. */
-  whenFull?: "drop_oldest" | "refuse" | undefined;
   /** The codec of new chunks. Default: `"zstd"`, or `"deflate"` on a runtime without it. */
   compression?: "zstd" | "deflate" | undefined;
   /**
@@ -119,7 +120,6 @@ export const LOG_STORE_RULES: OptionRules<LogStoreOptions> = {
   retentionMs: "positive",
   retentionMsBySource: "object",
   retentionBytes: "positive",
-  whenFull: oneOf("drop_oldest", "refuse"),
   compression: oneOf("zstd", "deflate"),
   discoverLabels: "boolean",
   repair: "boolean",

@@ -11,6 +11,18 @@ const MAX_REQUESTS = 100;
 /** All entries of one interval, or of one slow write. */
 const MAX_ENTRIES = 10_000;
 const MAX_VALUE_LENGTH = 1024;
+const JOB = "groundwork";
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const KEPT_DAYS = 15;
+/** In a larger store the stack's log gives up a day each hour, so that it leaves room for the databases. */
+const LARGE_STORE_BYTES = 2 ** 30;
+
+/** The limits that the user has set for all lines. Each replaces the shipper's own. */
+interface Retention {
+  readonly hasAge: boolean;
+  readonly hasSize: boolean;
+}
 
 function toLine({ time, service: _, message, stack, ...details }: LogEntry): NewLogLine {
   const metadata = Object.entries(details).map(([name, value]) => [
@@ -33,8 +45,12 @@ export class StackShipper implements AsyncDisposable {
   #leftOut = 0;
   #timer: Timer | undefined;
   #writing: Promise<void> = Promise.resolve();
+  readonly #retention: Retention;
+  #keptDays = KEPT_DAYS;
+  #pruneAtMs = -Infinity;
 
-  constructor(context: ServiceContext, store: LogStore) {
+  constructor(context: Pick<ServiceContext, "followLog">, store: LogStore, retention: Retention) {
+    this.#retention = retention;
     this.#store = store;
     this.#subscription = context.followLog?.((entry) => this.#add(entry));
   }
@@ -68,9 +84,24 @@ export class StackShipper implements AsyncDisposable {
     await Promise.all([...services].map((source) => {
       const own = entries.filter(({ service }) => service === source);
       // Logging the failure would make another entry to store.
-      return this.#store.write({ source, job: "groundwork" }, own.map(toLine)).catch(() => {
+      return this.#store.write({ source, job: JOB }, own.map(toLine)).catch(() => {
         this.#leftOut += own.length;
       });
     }));
+    // A deletion that fails is tried again in an hour.
+    await this.#prune().catch(() => {});
+  }
+
+  /** Deletes the old lines of the stack's own log, at most once an hour. */
+  async #prune(): Promise<void> {
+    const { hasAge, hasSize } = this.#retention;
+    if (hasAge || systemClock.monotonic() < this.#pruneAtMs) return;
+    this.#pruneAtMs = systemClock.monotonic() + HOUR_MS;
+
+    const old = { query: `{job="${JOB}"}`, to: systemClock.now() - this.#keptDays * DAY_MS };
+    if ((await this.#store.count(old)).lines > 0) await this.#store.delete(old);
+
+    const isLarge = !hasSize && this.#store.stats().storageBytes > LARGE_STORE_BYTES;
+    this.#keptDays = isLarge ? Math.max(1, this.#keptDays - 1) : KEPT_DAYS;
   }
 }

@@ -50,10 +50,9 @@ export const LOKI = {
     const command = `${curl} '${url}/logs/v1/search?format=text'`;
     return [{ label: "Logs", url, command, hint: "agents, Grafana, Loki's clients" }];
   },
-  // The folder does not say which retention it is used with.
   backup: {
     entries: /^(?:FORMAT|lost|\d{8,}\.(?:seg|wal)|(?:silences|notifications)\.json(?:\.damaged)?)$/,
-    settings: { retentionDays: Infinity, retentionBytes: Infinity, shipStack: false },
+    settings: { shipStack: false },
   },
   testing: {
     driver: () => new URL("./driver.ts", import.meta.url),

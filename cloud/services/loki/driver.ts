@@ -30,17 +30,9 @@ export interface LogsServiceOptions {
   alertmanager?: string;
   /** Alertmanagers that get all alerts. The stack's Prometheus can be one. */
   alertmanagerUrls?: readonly string[];
-  /**
-   * How many days lines are kept; `Infinity` keeps them all.
-   *
-   * @default {15}
-   */
+  /** How many days lines are kept. Without it, only the stack's own log is deleted, after 15 days. */
   retentionDays?: number;
-  /**
-   * The size beyond which the oldest lines go, so that logs leave room for the databases.
-   *
-   * @default {1073741824}
-   */
+  /** The size beyond which the oldest lines go. Without it, new lines are refused on a full disk. */
   retentionBytes?: number;
   /**
    * Whether the stack's own log is stored.
@@ -56,8 +48,6 @@ interface Store extends HttpStore<LogLine[]> {
 
 type Context = DriverContext<LogsServiceOptions, LogLine[]>;
 
-const DEFAULT_RETENTION_DAYS = 15;
-const DEFAULT_RETENTION_BYTES = 2 ** 30;
 const DAY_MS = 86_400_000;
 const PROBE = "/ready";
 /** A line for each batch would outnumber the lines of a quiet agent. */
@@ -103,17 +93,12 @@ async function openStore(context: Context, config: LokiConfig): Promise<LogStore
   const { settings: { retentionDays, retentionBytes }, folder, data = [], clock, log } = context;
   const retentionMs = retentionDays === undefined ? config.retentionMs : retentionDays * DAY_MS;
   if (folder !== undefined) {
-    return await LogStore.open(folder, {
-      retentionMs: retentionMs ?? DEFAULT_RETENTION_DAYS * DAY_MS,
-      retentionBytes: retentionBytes ?? DEFAULT_RETENTION_BYTES,
-      limits: config.limits,
-      log,
-    });
+    return await LogStore.open(folder, { retentionMs, retentionBytes, limits: config.limits, log });
   }
 
   // A copy must not count as a flood.
   const limits = { ...config.limits, maxSourceBytesPerSecond: Infinity };
-  const store = await LogStore.open(undefined, { clock, limits, retentionMs, log });
+  const store = await LogStore.open(undefined, { clock, limits, retentionMs, retentionBytes, log });
   for (const { labels, line, timeMs, fields = {} } of data) {
     await store.write(labels, [{ line, time: timeMs, metadata: fields }]);
   }
@@ -126,7 +111,13 @@ async function open(context: Context, url: string): Promise<Store> {
   const config = configOf(context);
   await using resources = new AsyncDisposableStack();
   const store = resources.use(await openStore(context, config));
-  const shipper = stack && shipStack ? resources.use(new StackShipper(stack, store)) : undefined;
+  const retention = {
+    hasAge: (settings.retentionDays ?? config.retentionMs) !== undefined,
+    hasSize: settings.retentionBytes !== undefined,
+  };
+  const shipper = stack && shipStack
+    ? resources.use(new StackShipper(stack, store, retention))
+    : undefined;
   const alerting = { alerts, alertmanager, alertmanagerUrls };
   const options = { admin: true, upgrade: upgradeWebSocket, limits: config.httpLimits };
   const handler = resources.use(createHandler(store, { ...options, ...alerting }));

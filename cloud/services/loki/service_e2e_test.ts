@@ -49,3 +49,29 @@ ifAllowed.test("the logs service stores the stack's log, asks for its password, 
   assertStringIncludes(events, '"type":"live"');
   assertEquals(complaints, []);
 });
+
+ifAllowed.test("a stack deletes only its own old log, and none of it within a longer retention", async () => {
+  const cases = [[{}, ["pushed"]], [{ retentionDays: 90 }, ["own", "pushed"]]] as const;
+  for (const [settings, expected] of cases) {
+    using folder = temporaryFolder();
+    const service = logsService({ port: 0, ...settings });
+    const start = async () => {
+      const stack = new Stack([service], { dataDir: folder.path, password: "pw", log() {} });
+      await stack.start();
+      return stack;
+    };
+    const connect = () => LogClient.connect(service.endpoints[0]!.url, { token: "pw" });
+    {
+      await using _stack = await start();
+      await using logs = await connect();
+      await logs.write({ source: "redis", job: "groundwork" }, [{ line: "own", time: "21d ago" }]);
+      await logs.write({ source: "redis" }, [{ line: "pushed", time: "20d ago" }]);
+    }
+    await (await start())[Symbol.asyncDispose]();
+
+    await using _stack = await start();
+    await using logs = await connect();
+    const events = (await Array.fromAsync(logs.search({ source: "redis" }))).flat();
+    assertEquals(events.map((event) => event.type === "line" && event.line), [...expected]);
+  }
+});

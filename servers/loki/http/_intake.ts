@@ -125,9 +125,13 @@ export class Intake {
   readonly #agent: string;
   readonly #runs = new Map<string, Run>();
   readonly #maxLines: number;
+  readonly #isForLoki: boolean;
   #lines = 0;
+  #hasUntimedLines = false;
 
-  constructor(exchange: Exchange) {
+  /** With `isForLoki`, the request has come by an API that Loki has too, whose rules then hold. */
+  constructor(exchange: Exchange, { isForLoki = false }: { isForLoki?: boolean } = {}) {
+    this.#isForLoki = isForLoki;
     const { call, agents, tokenName, info, store, limits } = this.#exchange = exchange;
     const address = info && "hostname" in info.remoteAddr ? info.remoteAddr.hostname : "";
     this.#agent = agents.visit(call, tokenName, address);
@@ -166,8 +170,10 @@ export class Intake {
     return settings.clock.now() - retentionMs * GUESS_RETENTION_SHARE;
   }
 
-  entry({ timeMs, nanos }: Position, line: string, metadata?: Pairs): Entry {
+  entry(position: Position, line: string, metadata?: Pairs): Entry {
     this.count();
+    const { timeMs, nanos } = position;
+    if (position === this.now) this.#hasUntimedLines = true;
     const pairs = metadata?.flatMap(([name, value]) =>
       value === "" ? [] : [toLabelName(name), value]
     );
@@ -181,7 +187,15 @@ export class Intake {
     if (!/^[ -~]{0,128}$/.test(id)) {
       throw malformed("the batch's ID must be up to 128 ASCII characters");
     }
-    const receipt = await store.append({ runs: [...this.#runs.values()], agent, id });
+    const receipt = await store.append({
+      runs: [...this.#runs.values()],
+      agent,
+      id,
+      // The agent cannot ask anyone to correct a time, so a refusal would lose the line.
+      refusesFuture: this.#isForLoki && call.header(HEADERS.agent) === "",
+      // A batch's ID tells a repeated request from lines that are only equal.
+      dropsRepeats: this.#isForLoki && id === "" && !this.#hasUntimedLines,
+    });
     agents.count(agent, receipt.lines);
     return receipt;
   }

@@ -290,3 +290,31 @@ ifAllowed.test("An internal error is logged and counted, and its message stays o
   ]);
   assertMatch(await it.send("/metrics"), /^loki_panic_total 1$/m);
 });
+
+const pushOf = (...values) => JSON.stringify({ streams: [{ stream: { job: "a" }, values }] });
+
+Deno.test("a repeated push is stored once, at the same time and after a flush", async () => {
+  await using api = await setUp();
+  const push = (body, headers) => api.send(PUSH_PATH, body, headers);
+  const body = pushOf([NS, "a"], [NS, "b"], [NS, "a"], [NS, "a", { id: "1" }], [
+    `${NOW}000001`,
+    "a",
+  ]);
+
+  assertEquals(await Promise.all([push(body), push(body)]), ["204", "204"]);
+  assertEquals([await push(body), api.logs.stats().lines], ["204", 4]);
+  await api.logs.flush();
+  assertEquals([await push(body), api.logs.stats().lines], ["204", 4]);
+  await push(pushOf([NS, "b"], [NS, "c"]));
+  assertEquals(api.logs.stats().lines, 5);
+
+  await push(pushOf([NS, "c"], [NS, "c"]), { [HEADERS.batch]: "1" });
+  assertEquals(api.logs.stats().lines, 7, "a batch with an ID keeps its equal lines");
+});
+
+Deno.test("a pushed line that is an hour ahead gets a 400, and the others are stored", async () => {
+  await using api = await setUp();
+  const body = pushOf([NS, "now"], [`${NOW + 3_600_000}000000`, "ahead"]);
+  assertMatch(await api.send(PUSH_PATH, body), /^400 .*timestamp too new/s);
+  assertEquals((await api.stored()).map(([line]) => line), ["now"]);
+});

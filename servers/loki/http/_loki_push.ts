@@ -132,7 +132,7 @@ function readProtobuf(bytes: Uint8Array, intake: Intake): void {
 
 export const push: Endpoint = async (exchange) => {
   const { call, limits } = exchange,
-    intake = new Intake(exchange),
+    intake = new Intake(exchange, { isForLoki: true }),
     type = call.header("content-type");
   if (/^snappy$/i.test(call.header("content-encoding"))) {
     readProtobuf(await call.snappyBody(), intake);

@@ -25,7 +25,7 @@ function timeOf(value: unknown) {
 }
 
 export const pushOtlp: Endpoint = async (exchange) => {
-  const { call, limits } = exchange, intake = new Intake(exchange);
+  const { call, limits } = exchange, intake = new Intake(exchange, { isForLoki: true });
   const resources = await otlp.readResources(call, "resourceLogs", textOf);
   let metadataBytes = 0;
   for (const { resource, scopeLogs } of resources) {

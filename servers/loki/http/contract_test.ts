@@ -44,7 +44,7 @@ serverContract({
     writeAll(connection, new TextEncoder().encode(request.repeat(600))).catch(() => {});
     return { [Symbol.asyncDispose]: () => Promise.resolve(connection.close()) };
   },
-  startOnFolder: (dataDir) => LogServer.start({ port: 0, dataDir, whenFull: "refuse", log() {} }),
+  startOnFolder: (dataDir) => LogServer.start({ port: 0, dataDir, log() {} }),
   async echoJson({ url }, json) {
     const members = [...json.matchAll(/"(\w+)":([^,}]+)/g)], nowNs = `${Date.now()}000001`;
     // OpenTelemetry's numbers are 64-bit integers or doubles, so a decimal's zeros need a string.
@@ -107,7 +107,7 @@ storeContract({
   fixtures: { folder: new URL("../testdata/folders/server/", import.meta.url), format: 1 },
   async open(dataDir, log) {
     const limits = { maxSourceBytesPerSecond: Infinity };
-    const server = await LogServer.start({ port: 0, dataDir, whenFull: "refuse", log, limits });
+    const server = await LogServer.start({ port: 0, dataDir, log, limits });
     const { store, url } = server;
     const statusOf = async (path: string) => {
       const response = await fetch(url + path);

@@ -30,6 +30,7 @@ export class Head {
     }
     for (const entry of entries) {
       entry.stream = stream;
+      stream.reach(entry.timeMs, entry.nanos);
       own.entries.push(entry);
       own.minMs = Math.min(own.minMs, entry.timeMs);
       own.maxMs = Math.max(own.maxMs, entry.timeMs);

@@ -25,6 +25,8 @@ export interface Refusal {
 export const SERVICE_LABELS: readonly string[] = `service_name service app application app_name name
   app_kubernetes_io_name container container_name k8s_container_name component workload job
   k8s_job_name`.split(/\s+/);
+/** The field in which {@linkcode restamp} keeps the time that a line came with. */
+export const ORIGINAL_TIME = "original_time";
 const BURST_SECONDS = 4;
 const MAX_AGENTS = 4_096;
 /** The last time that fits 63 bits of nanoseconds. */
@@ -66,7 +68,7 @@ function withService(labels: LabelList): LabelList {
 export function restamp(entry: Entry, nowMs: number): void {
   const date = new Date(entry.timeMs);
   const original = Number.isNaN(date.getTime()) ? formatNanoseconds(entry) : date.toISOString();
-  entry.metadata = encodeMetadata([...decodeMetadata(entry.metadata), "original_time", original]);
+  entry.metadata = encodeMetadata([...decodeMetadata(entry.metadata), ORIGINAL_TIME, original]);
   entry.timeMs = nowMs;
   entry.nanos = 0;
 }
@@ -82,7 +84,11 @@ export class Admission {
   ) {}
 
   /** Separates the lines that can be stored from those that cannot. */
-  sort(given: readonly Run[], addsService = false): { runs: Run[]; refusals: Refusal[] } {
+  sort(
+    given: readonly Run[],
+    addsService = false,
+    refusesFuture = false,
+  ): { runs: Run[]; refusals: Refusal[] } {
     const runs: Run[] = [], refusals: Refusal[] = [], nowMs = Math.floor(this.clock.now());
     const minMs = Math.max(0, nowMs - this.limits.maxPastMs);
     const maxMs = Math.min(MAX_TIME_MS, nowMs + this.limits.maxFutureMs);
@@ -99,6 +105,12 @@ export class Admission {
       let name: string | undefined;
       const nameOfStream = () => name ??= shown(labels);
       const entries = run.entries.filter((entry) => {
+        if (refusesFuture && entry.timeMs > maxMs) {
+          const reason = `entry for stream '${nameOfStream()}' has timestamp too new: ` +
+            new Date(entry.timeMs).toJSON();
+          refusals.push({ entries: [entry], reason });
+          return false;
+        }
         if (!(entry.timeMs >= minMs && entry.timeMs <= maxMs)) restamp(entry, nowMs);
         entry.line = entry.line.toWellFormed();
         const reason = this.#faultOf(entry, oldestMs, nameOfStream);

@@ -15,8 +15,10 @@ import { type Chunk, Segment, type SegmentFiles } from "./segment.ts";
 export interface Settings {
   readonly limits: LogStoreLimits;
   readonly codec: Codec;
+  /** The size at which the oldest lines are deleted. */
   readonly retentionBytes: number;
-  readonly dropsOldest: boolean;
+  /** The size at which new lines are refused. */
+  readonly capacityBytes: number;
   readonly repair: boolean;
   readonly discoverLabels: boolean;
   readonly clock: Clock;
@@ -26,6 +28,7 @@ export interface Settings {
 
 /** The time for which a few expired chunks may stay in a segment, to save rewriting it often. */
 const EXPIRY_GRACE_MS = 3_600_000;
+const MAX_NANOS = 999_999;
 /** The work of encoding a chunk, for `turnIfDue()`. */
 export const CHUNK_WORK = 64;
 
@@ -81,6 +84,7 @@ export class Contents {
 
   add(segment: Segment): void {
     this.segments.add(segment);
+    for (const { stream, maxMs } of segment.chunks) stream.reach(maxMs, MAX_NANOS);
     this.segmentBytes += segment.sizeBytes;
   }
 
@@ -101,9 +105,9 @@ export class Contents {
     for (const [key, stream] of this.streams) if (!live.has(stream)) this.streams.delete(key);
   }
 
-  /** Drops the segment whose newest line is the oldest, if the settings allow it and there is one. */
+  /** Drops the segment whose newest line is the oldest, if there is one. */
   evict(reason: string): boolean {
-    if (!this.settings.dropsOldest || this.segments.size === 0) return false;
+    if (this.segments.size === 0) return false;
     const oldest = [...this.segments].reduce((a, b) => b.maxMs < a.maxMs ? b : a);
     this.#remove(oldest);
     this.counts.linesEvicted += oldest.lines;
@@ -112,16 +116,13 @@ export class Contents {
     return true;
   }
 
-  /** Runs a write, and again after each eviction as long as the disk is full. */
+  /** Runs a write. A full disk deletes nothing, since another program may have filled it. */
   async withRoom<Result>(write: () => Promise<Result>): Promise<Result> {
-    while (true) {
-      try {
-        return await write();
-      } catch (error) {
-        if (!isDiskFull(error)) throw error;
-        if (this.evict("the disk is full")) continue;
-        throw new LogsError("full", "Cannot store lines: the disk is full", { cause: error });
-      }
+    try {
+      return await write();
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      throw new LogsError("full", "Cannot store lines: the disk is full", { cause: error });
     }
   }
 

@@ -17,11 +17,26 @@ export class Stream {
   readonly key: string;
   readonly source: string;
   readonly labelObject: Readonly<Record<string, string>>;
+  /** No line of the stream is later than this. */
+  #latestMs = -Infinity;
+  #latestNanos = 0;
 
   constructor(readonly labels: LabelList) {
     this.key = labelsKey(labels);
     this.source = sourceOf(labels);
     this.labelObject = Object.freeze(toLabelObject(labels));
+  }
+
+  /** Whether the stream may have a line at this time or later. */
+  hasReached(timeMs: number, nanos: number): boolean {
+    return timeMs < this.#latestMs || (timeMs === this.#latestMs && nanos <= this.#latestNanos);
+  }
+
+  /** Notes the time of a line. */
+  reach(timeMs: number, nanos: number): void {
+    if (this.hasReached(timeMs, nanos)) return;
+    this.#latestMs = timeMs;
+    this.#latestNanos = nanos;
   }
 }
 
@@ -55,6 +70,10 @@ export interface Batch {
   /** The sender and its name for the batch, by which a repetition is recognized. Both may be empty. */
   readonly agent: string;
   readonly id: string;
+  /** Whether a line beyond `maxFutureMs` is refused. Otherwise it gets its time of arrival. */
+  readonly refusesFuture?: boolean;
+  /** Whether a line is left out if its stream has it already, with the same time and metadata. */
+  readonly dropsRepeats?: boolean;
 }
 
 export const FIRST: Position = { timeMs: -Infinity, nanos: 0, sequence: 0 };

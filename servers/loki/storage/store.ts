@@ -21,6 +21,7 @@ import { type Batch, type Run, sourceOf } from "./entry.ts";
 import type { StateFile } from "../../series/internal.ts";
 import { Folder, repairAdvice } from "./_folder.ts";
 import { Head } from "./_head.ts";
+import { withoutRepeats } from "./_repeats.ts";
 import { MemorySegments, Segment } from "./segment.ts";
 import { encodeBatch, encodeCheckpoint, replay, writeRecords } from "./_wal.ts";
 
@@ -179,10 +180,15 @@ export class Store {
    * @throws {LogsError} With the code `rate_limited`, `full` or `closed`. Then nothing was stored,
    * unless it has `isOutcomeUnknown`.
    */
-  async append({ runs: given, agent, id }: Batch): Promise<Receipt> {
+  async append(batch: Batch): Promise<Receipt> {
     this.contents.checkOpen();
+    const { agent, id, refusesFuture } = batch;
     const key = `${agent}\n${id}`, earlier = this.#pending.get(key);
-    const { runs, refusals } = this.#admission.sort(given, this.settings.discoverLabels);
+    const { runs, refusals } = this.#admission.sort(
+      batch.runs,
+      this.settings.discoverLabels,
+      refusesFuture,
+    );
     if (earlier || this.#batchIds.has(agent, id)) {
       await earlier;
       this.#counts.duplicateBatches++;
@@ -193,7 +199,7 @@ export class Store {
       const added = this.#newStreams(runs);
       this.#admission.charge(runs);
       this.#countPending(added, 1);
-      const done = this.#enqueue({ runs, agent, id });
+      const done = this.#enqueue({ ...batch, runs });
       if (id !== "") this.#pending.set(key, done);
       try {
         await done;
@@ -294,7 +300,7 @@ export class Store {
   }
 
   async #makeRoom(): Promise<void> {
-    const { contents } = this, { limits, retentionBytes } = this.settings;
+    const { contents } = this, { limits, retentionBytes, capacityBytes } = this.settings;
     // Evictions take whole segments, so a small store needs small ones.
     if (
       contents.head.memoryBytes >=
@@ -305,15 +311,23 @@ export class Store {
     }
     if (this.#storageBytes >= retentionBytes) await this.#flushFrozen();
     while (this.#storageBytes >= retentionBytes) {
-      if (contents.evict("the store has reached retentionBytes")) continue;
-      if (this.settings.dropsOldest) return;
-      throw new LogsError("full", "Cannot store lines: the store has reached retentionBytes");
+      if (!contents.evict("the store has reached retentionBytes")) break;
     }
+
+    if (this.#storageBytes >= capacityBytes) await this.#flushFrozen();
+    if (this.#storageBytes < capacityBytes) return;
+    throw new LogsError(
+      "full",
+      "Cannot store lines: the store in memory is full; give it a folder, or set retentionBytes " +
+        "(--retention-size) to drop the oldest lines",
+    );
   }
 
-  async #commit(batches: readonly Batch[]): Promise<void> {
+  async #commit(given: readonly Batch[]): Promise<void> {
     this.#folder?.checkPresent(false);
     await this.#makeRoom();
+    const batches = withoutRepeats(this.contents, given);
+    if (batches.length === 0) return;
     const runs = batches.flatMap((batch) => batch.runs), before = this.#lastSequence;
     invariant(before >= this.contents.sequence, "no sequence number is used twice");
     for (const { entries } of runs) {

@@ -64,7 +64,7 @@ Deno.test("a failure of any call to the disk loses nothing and doubles nothing",
   const batches = IS_SOAK ? 5 : 3;
   for (let failing = 0, hasFailed = true; hasFailed; failing++) {
     const fileSystem = new MemoryFileSystem(),
-      options = { fileSystem, limits: { maxHeadBytes: 1_000 }, whenFull: "refuse" } as const;
+      options = { fileSystem, limits: { maxHeadBytes: 1_000 } } as const;
     {
       await using logs = await openStore(options, "/logs");
       const first = fileSystem.calls;
@@ -98,38 +98,29 @@ Deno.test("batches that wait together share one fsync, and so does a repetition 
   assertEquals([syncs, ...receipts.map(({ lines }) => lines)], [1, 5, 5, 5, 0]);
 });
 
-Deno.test("a full disk drops the oldest lines or refuses new ones, and the log says so", async () => {
-  for (const whenFull of ["drop_oldest", "refuse"] as const) {
+Deno.test("a full disk refuses new lines and deletes none, also with a retention", async () => {
+  for (const retention of [{}, { retentionBytes: 2 ** 30 }]) {
     const fileSystem = new MemoryFileSystem(), world = surroundings();
-    await using logs = await openStore({ ...world, fileSystem, whenFull }, "/logs");
+    await using logs = await openStore({ ...world, fileSystem, ...retention }, "/logs");
     for (const time of ["1h ago", "2h ago"]) {
       await logs.write({ source: "a" }, [{ line: time, time }]).then(() => logs.flush());
     }
-    fileSystem.fail = ({ name }) =>
-      name === "append" && logs.stats().chunks === 2 ? "short" : undefined;
-    if (whenFull === "refuse") {
-      assertEquals(
-        (await assertRejects(() => logs.write({ source: "a" }, ["new"]), LogsError)).code,
-        "full",
-      );
-      assert(logs.stats().isFull);
-      fileSystem.fail = undefined;
-    }
+
+    fileSystem.fail = ({ name }) => name === "append" ? "short" : undefined;
+    const error = await assertRejects(() => logs.write({ source: "a" }, ["new"]), LogsError);
+    assertEquals([error.code, logs.stats().isFull], ["full", true]);
+
+    fileSystem.fail = undefined;
     await logs.write({ source: "a" }, ["new"]);
-    assertEquals(await texts(logs), [...whenFull === "refuse" ? ["2h ago"] : [], "1h ago", "new"]);
-    assertEquals(world.logged.map(({ message }) => message), [
-      whenFull === "refuse" ? "refusing new lines" : "dropped the oldest lines",
-    ]);
-    assertEquals([logs.stats().isFull, logs.stats().linesEvicted], [
-      false,
-      Number(whenFull !== "refuse"),
-    ]);
+    assertEquals(await texts(logs), ["2h ago", "1h ago", "new"]);
+    assertEquals(world.logged.map(({ message }) => message), ["refusing new lines"]);
+    assertEquals([logs.stats().isFull, logs.stats().linesEvicted], [false, 0]);
   }
 });
 
 Deno.test("a deletion frees a full disk", async () => {
   const fileSystem = new MemoryFileSystem();
-  await using logs = await openStore({ fileSystem, whenFull: "refuse" }, "/logs");
+  await using logs = await openStore({ fileSystem }, "/logs");
   await logs.write({ source: "noisy" }, ["flushed"]).then(() => logs.flush());
   await Promise.all([
     logs.write({ source: "noisy" }, ["recent"]),
@@ -145,7 +136,7 @@ Deno.test("a deletion frees a full disk", async () => {
   ]]);
 });
 
-Deno.test("`retentionBytes` bounds the files, or refuses lines until some are deleted", async () => {
+Deno.test("`retentionBytes` bounds the files", async () => {
   const random = randomIntegers(1),
     noise = () => Array.from({ length: 100 }, () => random(2 ** 30).toString(36)).join("");
   const fileSystem = new MemoryFileSystem();
@@ -163,17 +154,18 @@ Deno.test("`retentionBytes` bounds the files, or refuses lines until some are de
       0,
     ) < 11_000,
   );
-  await using strict = await openStore({ retentionBytes: 10_000, whenFull: "refuse" });
-  await assertRejects(
-    async () => {
-      for (let i = 0; i < 60; i++) await strict.write({ source: "a" }, [noise()]);
-    },
-    LogsError,
-    "retentionBytes",
-  );
-  await strict.delete({ source: "*" });
-  await strict.write({ source: "a" }, ["again"]);
-  assertEquals(await texts(strict), ["again"]);
+});
+
+Deno.test("a full store in memory refuses lines until some are deleted", async () => {
+  await using logs = await openStore();
+  Object.assign(storeOf(logs).settings, { capacityBytes: 1_000 });
+  await logs.write({ source: "a" }, ["x".repeat(1_000)]);
+  await assertRejects(() => logs.write({ source: "a" }, ["more"]), LogsError, "retentionBytes");
+  assertEquals(logs.stats().lines, 1);
+
+  await logs.delete({ source: "*" });
+  await logs.write({ source: "a" }, ["again"]);
+  assertEquals(await texts(logs), ["again"]);
 });
 
 Deno.test("damage to any byte of a segment costs one chunk at most, and is reported", async () => {
