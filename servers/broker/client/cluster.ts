@@ -64,6 +64,11 @@ const UNLISTED = -1;
 /** Tells whether the same request may succeed later, or at another broker. */
 export const isTransient = (error: unknown): boolean => ruleOf(error)?.recovery === "retry";
 
+/** Tells whether a loop waits an error out, however long it lasts. A broker's full disk may be emptied. */
+export function isWorthWaiting(error: unknown): boolean {
+  return isTransient(error) || ruleOf(error)?.recovery === "retry_elsewhere";
+}
+
 /** The failures of one operation so far. */
 export interface Streak {
   /** The time of the first, on the monotonic clock. */

@@ -2,7 +2,7 @@ import { checkOptions, integer, oneOf } from "../../../_internal/options.ts";
 import { deadline, systemClock } from "../../../_internal/time.ts";
 import { EARLIEST, LATEST, READ_COMMITTED } from "../kafka/protocol/apis.ts";
 import { ERRORS, hasCode, KafkaError } from "../kafka/protocol/kafka_error.ts";
-import { type Cluster, isTransient, newStreak, type Streak } from "./cluster.ts";
+import { type Cluster, isWorthWaiting, newStreak, type Streak } from "./cluster.ts";
 import { isRebalance, Membership } from "./membership.ts";
 import {
   commitOffsets,
@@ -52,6 +52,11 @@ const FETCH_WAIT_MS = 500;
 const RETRY_MS = 100;
 
 const placeOf = ({ topic, partition }: TopicPartition): string => `${topic} ${partition}`;
+
+/** Turns a broker's failed disk into `undefined`. The request has paused between its retries already. */
+function ignoreStorageError(error: unknown): undefined {
+  if (!hasCode(error, "kafka_storage_error")) throw error;
+}
 
 /**
  * A member of a consumer group, which reads committed records only. Iterating over it commits each
@@ -197,7 +202,8 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
         continue;
       }
       if (part.error === ERRORS.offset_out_of_range) {
-        moved.set(place, await this.#startOf(position));
+        const start = await this.#startOf(position).catch(ignoreStorageError);
+        if (start !== undefined) moved.set(place, start);
         continue;
       }
       if (part.error === 0) this.#streaks.delete(place);
@@ -234,14 +240,19 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
     try {
       let until: number | undefined = undefined;
       while (!this.#closed) {
-        const positions = await this.#prepare();
+        const positions = await this.#prepare().catch(ignoreStorageError);
         until ??= systemClock.monotonic() + waitMs;
+        if (positions === undefined) {
+          if (systemClock.monotonic() >= until) break;
+          continue;
+        }
         const woken = new Promise<void>((resolve) => this.#wake = resolve);
         const records = await this.#take(positions);
         if (records.length > 0) return records;
         const failure = this.#failure;
         this.#failure = undefined;
-        const isMoving = isTransient(failure) || hasCode(failure, "unknown_topic_or_partition");
+        const isMoving = isWorthWaiting(failure) ||
+          hasCode(failure, "unknown_topic_or_partition", "unknown_topic_id");
         if (failure !== undefined && !isMoving) throw failure;
         const isHealthy = !isMoving && !this.#isRecovering && await this.#fetch(positions);
         this.#isRecovering = false;

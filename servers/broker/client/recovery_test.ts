@@ -156,26 +156,60 @@ Deno.test("a client waits for the brokers to hear of a topic that it has created
   assertEquals(await valuesOf(broker.client), ["1"]);
 });
 
-Deno.test("a single broker's failed disk ends a send and a poll after a few retries", async () => {
-  await using broker = testBroker({ rebalanceDelayMs: 0 });
+Deno.test("a single broker's failed disk ends a send after a few retries", async () => {
+  await using broker = testBroker();
   await broker.client.createTopic("t");
   using _pauses = countPauses();
-  const consumer = broker.client.consumer({ groupId: "g", topics: ["t"] });
-  const calls = {
-    Produce: () => broker.client.producer().send("t", { value: "1" }),
-    Fetch: () => consumer.poll(),
-  };
+  let attempts = 0;
+  using _send = intercept("Produce", () => {
+    attempts++;
+    return Promise.resolve(failure("kafka_storage_error"));
+  });
 
-  for (const [api, call] of Object.entries(calls)) {
-    let attempts = 0;
-    using _send = intercept(api, () => {
-      attempts++;
-      return Promise.resolve(failure("kafka_storage_error"));
-    });
-    assertEquals((await assertRejects(call, KafkaError)).code, "kafka_storage_error");
-    assertEquals(attempts <= CLIENT_LIMITS.briefRetries + 1, true, api);
+  const sent = broker.client.producer().send("t", { value: "1" });
+  assertEquals((await assertRejects(() => sent, KafkaError)).code, "kafka_storage_error");
+  assertEquals(attempts, CLIENT_LIMITS.briefRetries + 1);
+});
+
+/** The codes that the protocol guide calls retriable, but `CORRUPT_MESSAGE`, which waiting does not mend. */
+// deno-fmt-ignore
+const RETRIABLE = [
+  3, 5, 6, 7, 9, 13, 14, 15, 16, 19, 20, 41, 51, 56, 70, 71, 72, 74, 75, 78, 80, 83, 84, 88, 89,
+  100, 103, 106, 122, 123, 133,
+];
+
+Deno.test("a consumer outlasts each retriable error when its retries are used up, and no other", async () => {
+  await using broker = testBroker({ rebalanceDelayMs: 0 });
+  await broker.client.createTopic("t");
+  await broker.client.producer().send("t", { value: "1" });
+  await using consumer = broker.client.consumer({ groupId: "g", topics: ["t"] });
+  await consumer.poll();
+  using _retries = stub(Cluster.prototype, "mayRetry", () => Promise.resolve(false));
+
+  const outlasted = [];
+  for (const [name, number] of Object.entries(ERRORS)) {
+    if (number === 0 || name === "offset_out_of_range") continue;
+    let left = 1;
+    using _send = intercept("Fetch", (ask) => left-- > 0 ? Promise.resolve(failure(name)) : ask());
+    consumer.rewind();
+    if (await consumer.poll().then(() => true, () => false)) outlasted.push(number);
   }
-  await consumer.close();
+  assertEquals(outlasted, RETRIABLE);
+});
+
+Deno.test("a consumer outlasts a failed disk while it looks for its first offset", async () => {
+  await using broker = testBroker({ rebalanceDelayMs: 0 });
+  await broker.client.createTopic("t");
+  await broker.client.producer().send("t", { value: "1" });
+  using _pauses = countPauses();
+  let left = 3 * CLIENT_LIMITS.briefRetries;
+  using _send = intercept(
+    "ListOffsets",
+    (ask) => left-- > 0 ? Promise.resolve(failure("kafka_storage_error")) : ask(),
+  );
+
+  await using consumer = broker.client.consumer({ groupId: "g", topics: ["t"] });
+  assertEquals((await consumer.poll()).map(({ value }) => text(value)), ["1"]);
 });
 
 Deno.test("a rare error keeps its number for a code, and has its name in the message", async () => {

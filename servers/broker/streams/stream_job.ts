@@ -1,7 +1,7 @@
 import { checkOptions, integer } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Database } from "../../../kv/database.ts";
-import { isTransient } from "../client/cluster.ts";
+import { isWorthWaiting } from "../client/cluster.ts";
 import { isRebalance } from "../client/membership.ts";
 import { recordError } from "../client/offsets.ts";
 import type { KafkaClient } from "../client/kafka_client.ts";
@@ -138,7 +138,7 @@ export class StreamJob implements AsyncDisposable {
         } catch (error) {
           const isLost = hasCode(error, "producer_fenced", "invalid_producer_epoch") ||
             hasCode(error, "invalid_txn_state", "invalid_producer_id_mapping");
-          if (!isLost && !isRebalance(error) && !isTransient(error)) throw error;
+          if (!isLost && !isRebalance(error) && !isWorthWaiting(error)) throw error;
           this.#consumer.rewind();
           await this.#producer.close();
           this.#producer = this.#newProducer();
