@@ -11,6 +11,8 @@ export type BlobWriter = Pick<StorageFile, "append" | "syncLater" | "close">;
 export interface Blobs {
   /** A part of fewer bytes than this is better kept in the database. */
   readonly minBytes: number;
+  /** Whether something else can change the bytes, so that a reader must check them. */
+  readonly isExposed: boolean;
   create(id: string): BlobWriter;
   open(id: string): BlobReader;
   /** Does nothing if there is no such blob. */
@@ -22,6 +24,7 @@ export interface Blobs {
 export class FileBlobs implements Blobs {
   /** A file costs two syncs of its own, while small parts share that of the database's log. */
   readonly minBytes: number = 64 * 1024 + 1;
+  readonly isExposed: boolean = true;
   readonly #fileSystem: FileSystem;
   readonly #folder: string;
 
@@ -89,6 +92,7 @@ const OVERHEAD_BYTES = 1_024;
 export class MemoryBlobs implements Blobs {
   /** A fork copies the database, but shares the blobs. */
   readonly minBytes: number = 0;
+  readonly isExposed: boolean = false;
   readonly all: Map<string, Uint8Array>;
   readonly #maxBytes: number;
   #usedBytes = 0;

@@ -1,6 +1,7 @@
 /** The life of the bytes of parts: written as drafts, adopted by a record, read, and removed. */
 import { concat } from "@std/bytes";
 import { Buffer } from "node:buffer";
+import { createHash, type Hash } from "node:crypto";
 import { invariant } from "../../_internal/invariant.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { microtask } from "../../_internal/time.ts";
@@ -87,6 +88,8 @@ interface Stretch {
   readonly inline: Uint8Array | undefined;
   position: number;
   readonly end: number;
+  /** The stored digest, if the stretch is a whole file. The database has checksums of its own. */
+  readonly md5: string | undefined;
 }
 
 export class Contents {
@@ -174,7 +177,7 @@ export class Contents {
   #stretchesOf(parts: readonly Part[], start: number, end: number): Stretch[] {
     const stretches: Stretch[] = [];
     let offset = 0;
-    for (const { id, sizeBytes, isInline } of parts) {
+    for (const { id, sizeBytes, isInline, md5 } of parts) {
       const position = Math.max(start - offset, 0);
       const partEnd = Math.min(end - offset, sizeBytes);
       offset += sizeBytes;
@@ -182,7 +185,8 @@ export class Contents {
 
       const inline = isInline ? this.#db.getSync(Buffer.from(KEYS.inline(id))) : undefined;
       invariant(!isInline || inline !== undefined, "a small part is stored with its record");
-      stretches.push({ id, inline, position, end: partEnd });
+      const isChecked = this.blobs.isExposed && !isInline && partEnd - position === sizeBytes;
+      stretches.push({ id, inline, position, end: partEnd, md5: isChecked ? md5 : undefined });
     }
     return stretches;
   }
@@ -201,10 +205,12 @@ export class Contents {
     for (const { id } of stretches) this.#countReader(id, 1);
     let file: BlobReader | undefined;
     let lent: Uint8Array | undefined;
+    let hash: Hash | undefined;
 
     const endStretch = (): void => {
       file?.close();
       file = undefined;
+      hash = undefined;
       this.#countReader(stretches.pop()!.id, -1);
     };
     const read = (mayLend = false): Uint8Array | null => {
@@ -221,7 +227,14 @@ export class Contents {
       }
 
       stretch.position += length;
-      if (stretch.position === stretch.end) endStretch();
+      if (stretch.md5 !== undefined) (hash ??= createHash("md5")).update(bytes);
+      if (stretch.position < stretch.end) return bytes;
+
+      // The last bytes are held back, so that no client takes a damaged object for a complete one.
+      if (hash?.digest("hex") !== stretch.md5) {
+        throw new CorruptionError(stretch.id, 0, "the file has changed");
+      }
+      endStretch();
       return bytes;
     };
     const cancel = (): void => {

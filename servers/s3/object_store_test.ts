@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { Random } from "../../_internal/random.ts";
@@ -168,4 +168,22 @@ ifAllowed.test("a folder of format 1 opens whole, with a policy that is no longe
     assertEquals((await s3.anonymous(`GET /box/${key}`)).text, "1", key);
   }
   assertEquals(read(s3.store.db, KEYS.format), 2);
+});
+
+ifAllowed.test("an object with a changed byte is neither served nor copied", async () => {
+  for (const text of ["a".repeat(100_000), large("a")]) {
+    using folder = temporaryFolder();
+    await using s3 = await TestS3.open({}, folder.path);
+    await s3.send("PUT /box/a", text);
+    assertEquals(await s3.read("/box/a"), text);
+
+    Deno.writeTextFileSync(
+      join(folder.path, "blobs", blobsIn(folder.path)[0]!),
+      `b${text.slice(1)}`,
+    );
+    const answer = await s3.read("/box/a").catch((error) => error.message);
+    assertMatch(answer, /InternalError|the file has changed/);
+    const copy = await s3.outcome("PUT /box/b", undefined, { "x-amz-copy-source": "/box/a" });
+    assertEquals(copy, "InternalError");
+  }
 });
