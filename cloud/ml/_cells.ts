@@ -6,7 +6,21 @@ export type Decimal = "." | ",";
 /** The part that comes first in a date such as `01/02/2024`. */
 export type DateOrder = "day-first" | "month-first";
 
-const MISSING = /^(?:|na|n\/a|#n\/a|#nv|nan|null|\\n|\?|-|–|—)$/i;
+/** The words that usually mean a missing cell, in lower case. */
+export const MISSING_WORDS: readonly string[] = [
+  "na",
+  "n/a",
+  "#n/a",
+  "#nv",
+  "nan",
+  "null",
+  "\\n",
+  "?",
+  "-",
+  "–",
+  "—",
+];
+const MISSING = new Set(["", ...MISSING_WORDS]);
 const CURRENCY = /^(?:\p{Sc}|EUR|USD|GBP|CHF)\s*|\s*(?:\p{Sc}|EUR|USD|GBP|CHF)$/gu;
 const NUMBERS = {
   ".": /^(?:\d*|[1-9]\d{0,2}(?:(?:,\d\d)*,\d{3}|(?:[,\s'’]\d{3})+))(?:\.\d*)?(?:e[+-]?\d+)?$/i,
@@ -51,13 +65,15 @@ export interface Spelling {
   readonly keep?: readonly string[];
   /** The unit that may follow a number, such as `km`. */
   readonly unit?: string;
-  /** The decimal separator of a number such as `1,234`, where the table itself does not show it. */
+  /** The decimal separator, unless the table was given one. */
   readonly decimal?: "." | ",";
 }
 
 export function isMissing(cell: string, { missing, keep }: Spelling): boolean {
   const isAmong = (words?: readonly string[]) => words?.some((word) => keyOf(word) === keyOf(cell));
-  return cell.length <= 4 && MISSING.test(cell) ? !isAmong(keep) : isAmong(missing) === true;
+  return cell.length <= 4 && MISSING.has(cell.toLowerCase())
+    ? !isAmong(keep)
+    : isAmong(missing) === true;
 }
 
 /** Returns the form in which names are compared. */

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Table, TableModel } from "./mod.ts";
 
 /** Trains a model that calls a number above 100 large, on a table with decimal commas. */
@@ -9,22 +9,20 @@ async function trainOnCommas() {
   return (await TableModel.train(table, { target: "y" })).model;
 }
 
-Deno.test("a model of decimal commas reads `1,234` as 1234 in a batch with decimal points", async () => {
+Deno.test("a model of decimal commas reads `1,234` as 1.234 beside any neighbour", async () => {
   const model = await trainOnCommas();
   const batches = [
-    ...["2,345.5", "1,234,567", "999.5"].map((x) => [{ x: "1,234" }, { x }]),
+    ...["2.345,5", "1.234.567", 999.5].map((x) => [{ x: "1,234" }, { x }]),
     [{ x: "1,234", total: "2,345.5" }],
-    Table.parse("x;note\n1,234;a\n2,345.5;b"),
+    Table.parse("x;total\n1,234;2,345.5"),
+    [{ x: 1.125 }, { x: "2.345,5" }],
+    Table.parse("x,note\n1.125,a", { decimal: "." }),
   ];
-  assertEquals(batches.map((batch) => model.predict(batch)[0].value), Array(5).fill("large"));
+  assertEquals(batches.map((batch) => model.predict(batch)[0].value), Array(7).fill("small"));
 });
 
-Deno.test("a model of decimal commas reads a program's `1.125` as it is, in any batch", async () => {
+Deno.test("a model of decimal commas refuses a cell with a decimal point, and names the remedy", async () => {
   const model = await trainOnCommas();
-  const batches = [
-    ...[["1.125"], ["1.125", "1.5"], ["1.125", 2]].map((values) => values.map((x) => ({ x }))),
-    Table.parse("x,note\n1.125,a"),
-  ];
-  const values = batches.flatMap((rows) => model.predict(rows).map(({ value }) => value));
-  assertEquals(values, Array(6).fill("small"));
+  assertThrows(() => model.predict([{ x: "1,234" }, { x: "2.5" }]), Error, "Pass a number");
+  assertThrows(() => model.predict(Table.parse("x;note\n1,234;a\n2.5;b")), Error, "--decimal");
 });

@@ -33,7 +33,7 @@ export interface TableOptions {
   name?: string;
   /** The character between cells. Default: inferred. */
   delimiter?: "," | ";" | "\t" | "|";
-  /** The decimal separator. Default: inferred for each column. */
+  /** The decimal separator. Default: that of the model, or inferred for each column. */
   decimal?: "." | ",";
   /** Names of columns, by which the header is told from the titles above it. */
   expect?: readonly string[];
@@ -110,8 +110,8 @@ export class Table {
   readonly lines: readonly number[];
   readonly #rows: readonly (readonly string[])[];
   readonly #options: TableOptions;
-  /** For a table of objects: the cells that were strings, with empty ones for other values. */
-  #strings: readonly (readonly string[])[] | undefined;
+  /** For a table of objects: whether each cell was a string. A number has no spelling. */
+  #isString: readonly (readonly boolean[])[] | undefined;
 
   private constructor(columns: string[], rows: string[][], lines: number[], options: TableOptions) {
     this.name = options.name ?? "the table";
@@ -171,9 +171,9 @@ export class Table {
     const columns = [...new Set(records.flatMap(Object.keys))];
     const rows = records.map((record) => columns.map((column) => cellOf(record[column], column)));
     const lines = rows.map((_, index) => index + 1);
-    const table = new Table(columns, rows, lines, { name: "the records", decimal: "." });
-    table.#strings = rows.map((row, at) =>
-      row.map((cell, index) => typeof records[at]![columns[index]!] === "string" ? cell : "")
+    const table = new Table(columns, rows, lines, { name: "the records" });
+    table.#isString = records.map((record) =>
+      columns.map((column) => typeof record[column] === "string")
     );
     return table;
   }
@@ -204,9 +204,18 @@ export class Table {
       const value = readNumber(cell, decimal);
       if (cell === "" || Number.isFinite(Math.fround(value))) return value;
       const reason = `${describeValue(cell)} in column "${column}" is not a number like ` +
-        `1234${decimal}5. Correct it, or name it with --missing or the option "missing"`;
+        `1234${decimal}5. ${this.#remedyFor(cell, decimal)}`;
       throw tableError(this.name, reason, { line: this.lines[row]!, column });
     });
+  }
+
+  #remedyFor(cell: string, decimal: Decimal): string {
+    if (Number.isNaN(readNumber(cell, decimal === "." ? "," : "."))) {
+      return 'Correct it, or name it with --missing or the option "missing"';
+    }
+    return this.#isString === undefined
+      ? 'Correct it, or name the table\'s separator with --decimal or the option "decimal"'
+      : "Pass a number instead of a string";
   }
 
   /** Returns a function that gives the decimal separator of each row of a column. */
@@ -215,22 +224,19 @@ export class Table {
     cells: readonly string[],
     known: Decimal | undefined,
   ): (row: number) => Decimal {
-    if (this.#strings !== undefined && known === ",") {
+    if (this.#isString !== undefined) {
       const index = this.#indexOf(column);
-      const strings = this.#strings.map((row, at) => row[index] === "" ? "" : cells[at]!);
-      if (hasThousandsCommas(strings, this.#strings)) return () => ".";
-
-      const hasPoints = strings.some((cell) => cell.includes(".") && decimalOf([cell]) === ",");
-      return (row) => decimalOfValue(cells[row]!, hasPoints && strings[row] !== "");
+      const isString = this.#isString;
+      return (row) => isString[row]![index] ? known ?? "." : ".";
     }
 
-    const decimal = this.#options.decimal ?? decimalOf(cells) ??
-      this.#decimalFor(column, cells, known);
+    const decimal = this.#options.decimal ?? known ?? decimalOf(cells) ??
+      this.#decimalFor(column, cells);
     return () => decimal;
   }
 
-  /** Chooses the separator of a column that does not show it, as with 1,234: by the other columns, or as it is known. */
-  #decimalFor(column: string, cells: readonly string[], known: Decimal | undefined): Decimal {
+  /** Chooses the separator of a column that does not show it, as with 1,234, by the other columns. */
+  #decimalFor(column: string, cells: readonly string[]): Decimal {
     const row = cells.findIndex((cell) =>
       /[.,]/.test(cell) && Math.abs(readNumber(cell, ".") - readNumber(cell, ",")) > 0
     );
@@ -238,32 +244,8 @@ export class Table {
     const decimal = decimalOf(this.#rows.flat());
     if (decimal !== undefined) return decimal;
     if (this.#options.delimiter === "," && cells[row]!.includes(".")) return ".";
-    if (known !== undefined) return known;
     const reason = `"${cells[row]}" in column "${column}" may have a decimal or a thousands ` +
       'separator. Name the decimal one with --decimal, or the option "decimal"';
     throw tableError(this.name, reason, { line: this.lines[row]!, column });
   }
-}
-
-/** Whether a column has a string such as `1,234`, and its batch shows a decimal point. */
-function hasThousandsCommas(
-  column: readonly string[],
-  batch: readonly (readonly string[])[],
-): boolean {
-  const isInDoubt = (cell: string) =>
-    cell.includes(",") && Math.abs(readNumber(cell, ".") - readNumber(cell, ",")) > 0;
-  if (!column.some(isInDoubt)) return false;
-
-  return column.some((cell) => decimalOf([cell]) === ".") ||
-    (decimalOf(column) ?? decimalOf(batch.flat())) === ".";
-}
-
-/**
- * Returns the separator of an object's value, for a model that knows decimal commas. A lone point
- * stays a decimal point, since programs write numbers that way, unless the batch shows otherwise.
- */
-function decimalOfValue(cell: string, hasThousandsPoints: boolean): Decimal {
-  const isComma = hasThousandsPoints || cell.includes(",");
-  const [likely, other]: [Decimal, Decimal] = isComma ? [",", "."] : [".", ","];
-  return Number.isNaN(readNumber(cell, likely)) ? other : likely;
 }

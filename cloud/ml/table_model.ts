@@ -1,7 +1,7 @@
 /** A model that predicts one column of a table from the others. */
 import { checkOptions, oneOf } from "../../_internal/options.ts";
 import { defined } from "../../_internal/defined.ts";
-import { categoryOf, keyOf, type Spelling } from "./_cells.ts";
+import { categoryOf, keyOf, MISSING_WORDS, type Spelling } from "./_cells.ts";
 import { tableError } from "./_csv.ts";
 import {
   areNumbers,
@@ -85,6 +85,21 @@ const MAX_WEIGHTS = 200_000;
 const tableOf = (data: Table | readonly TableRecord[]): Table =>
   data instanceof Table ? data : Table.from(data);
 
+/** Refuses a word such as `NA` among the classes, which may mean North America or a missing cell. */
+function checkClassNames(table: Table, target: string, spelling: Spelling): void {
+  const named = new Set(spelling.missing?.map(keyOf));
+  const cells = table.cells(target, spelling);
+  const written = table.cells(target, { keep: MISSING_WORDS });
+  const row = written.findIndex((word, at) =>
+    word !== "" && cells[at] === "" && !named.has(keyOf(word))
+  );
+  if (row < 0) return;
+
+  const reason = `"${written[row]}" in column "${target}" may be a class or a missing cell. ` +
+    'Name it with --keep or --missing, or the option "keep" or "missing"';
+  throw tableError(table.name, reason, { line: table.lines[row]!, column: target });
+}
+
 /** Returns each row's value or class number, NaN where it is missing, and the names of the classes. */
 function readTarget(
   table: Table,
@@ -101,6 +116,7 @@ function readTarget(
     });
     if (task === "regression" || countKeys(cells).length > 2) return { targets, classes: [] };
   }
+  if (!areNumbers(cells)) checkClassNames(table, target, spelling);
   const own = cells.map(categoryOf);
   const keys = countKeys(own).map(([key]) => key).sort();
   if (keys.length < 2 || keys.length > MAX_CLASSES) {
@@ -163,7 +179,7 @@ async function learnTerms(
 
 function* warningsOf(
   table: Table,
-  { target, columns, classes }: TableModel,
+  { columns }: TableModel,
   spelling: Spelling,
   quality: readonly Measure[],
 ): Generator<string> {
@@ -172,13 +188,6 @@ function* warningsOf(
     if (word === undefined) continue;
     yield `The numbers in "${name}" are read as categories, since it also has "${word}". ` +
       'If that means a missing number, name it with --missing or the option "missing".';
-  }
-  const cells = table.cells(target, spelling);
-  const written = table.cells(target, { keep: ["NA", "N/A", "-", "?", "null", "NaN"] });
-  const skipped = countKeys(written.filter((_, row) => cells[row] === ""));
-  for (const [word, count] of classes.length > 0 ? skipped : []) {
-    if (spelling.missing?.includes(word)) continue;
-    yield `${count} rows whose target is "${word}" were skipped. If that is a class, name it with --keep or the option "keep".`;
   }
   const loss = quality.find(({ name }) => name === "log loss" || name === "RMSE")!;
   if (loss.model >= BARELY_BETTER * loss.baseline) {

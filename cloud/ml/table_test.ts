@@ -173,9 +173,20 @@ Deno.test("`missing` and `keep` change the words for a missing cell", async () =
     60,
     (i) => ({ x: i === 5 ? "none" : i, from: regions[i % 3], y: regions[i % 3] }),
   );
-  await assertFailsLater(() => learn(rows), "invalid_data", '"none"', "--missing");
-  const { report } = await learn(rows, { missing: ["None"] });
-  assert(report.warnings[0].startsWith('20 rows whose target is "NA" were skipped'));
+  await assertFailsLater(
+    () => learn(rows, { keep: ["NA"] }),
+    "invalid_data",
+    '"none"',
+    "--missing",
+  );
+  await assertFailsLater(
+    () => learn(rows, { missing: ["None"] }),
+    "invalid_data",
+    '"NA"',
+    "--keep",
+  );
+  const { report } = await learn(rows, { missing: ["None", "NA"] });
+  assertEquals([report.rows.skipped, report.warnings], [20, []]);
   const trained = await learn(rows, { missing: ["None"], keep: ["NA"] });
   assertEquals(trained.report.warnings, []);
   assertEquals(valuesOf(trained, [{ x: "none", from: "NA" }, { x: "NA", from: "EU" }]), [
@@ -232,21 +243,15 @@ Deno.test("a saved model reads one row as it read its training table", async () 
   }
 });
 
-Deno.test("a model reads a comma in an object's string as its decimal comma, unless the batch shows otherwise", async () => {
+Deno.test("a model reads an object's strings with its decimal comma, and its numbers as they are", async () => {
   const lines = Array.from({ length: 240 }, (_, i) => `${i * 10},5 km;${i > 60 ? "far" : "near"}`);
   const { model } = await train(["x;y", ...lines].join("\n"), { target: "y" });
   const predict = (...cells) => model.predict(cells.map((x) => ({ x }))).map(({ value }) => value);
 
   assertEquals(predict("1,234"), ["near"]);
-  assertEquals(predict("1.234"), ["near"]);
-  assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "near", "far"]);
-  assertEquals(predict("1.234,5", "1,234.5", "1.234.567"), ["far", "far", "far"]);
-  assertEquals(predict("2.5", "1.234"), ["near", "near"]);
-
-  assertEquals(predict("1,234", 2.5), ["near", "near"], "a number has no spelling");
-  assertEquals(predict("1,234", "2,345.5"), ["far", "far"]);
-  assertEquals(predict("1.234", 1.234, "2.345,5"), ["far", "near", "far"]);
-  assertThrows(() => predict("1,234", "2,345.5", "2,5"), Error, "is not a number like 1234.5");
+  assertEquals(predict("2,5 km", 1.234, "1.234", 2000.5), ["near", "near", "far", "far"]);
+  assertEquals(predict("1.234,5", "1.234.567"), ["far", "far"]);
+  assertThrows(() => predict("1,234", "2,345.5"), Error, "is not a number like 1234,5");
 });
 
 Deno.test("`Table.parse()` changes nothing inside a quoted cell, whatever is around it", () => {
