@@ -28,7 +28,7 @@ function script(body: string): string {
  * recorder has fetched the samples, which it does by interrupting the wait. The reason for a hold is a
  * word, or the id of the process that is about to get a signal.
  */
-export function holdAtEnd(isBench: boolean): string {
+export function holdAtEnd(): string {
   return script(`
   const signal = globalThis.${BINDING};
   delete globalThis.${BINDING};
@@ -64,7 +64,7 @@ export function holdAtEnd(isBench: boolean): string {
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, () => hold(type));
   // Inside Deno.exit() an evaluation can make Deno panic. At a natural end the recorder has left already.
   let isNaturalEnd = false;
-  addEventListener("beforeunload", () => isNaturalEnd = !${isBench});
+  addEventListener("beforeunload", () => isNaturalEnd = true);
   addEventListener("unload", () => isNaturalEnd || hold("unload"));
   holdBefore(globalThis.Worker?.prototype, "terminate");
   if (globalThis.WorkerGlobalScope) holdBefore(globalThis, "close");

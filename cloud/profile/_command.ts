@@ -7,17 +7,15 @@ import { ProfileError } from "./profile_error.ts";
 const ADDRESS = "127.0.0.1:0";
 /** The session's secret URL goes to the recorder's pipe alone, and is not listed over HTTP. */
 const UNLISTED = "--inspect-publish-uid=stderr";
-/** `deno bench` ignores the inspector's flags. */
-const OPEN_INSPECTOR = `process.getBuiltinModule("node:inspector").open(0, "127.0.0.1", true);`;
 const QUIET = /^(?:--quiet|-[A-Za-z]*q[A-Za-z]*)$/;
 const TAKES_VALUE = /^(?:-c|--(?:config|import-map|cert|location|seed|ext|preload|port|host))$/;
 
 /** Deno would load the hook of `nodeOptions` itself if it found them at its start. */
-function preload(source: string, nodeOptions: string): string {
+function preload(nodeOptions: string): string {
   const name = `{ name: "env", variable: "NODE_OPTIONS" }`;
   const passOn = `if (Deno.permissions.querySync(${name}).state === "granted")
     Deno.env.set("NODE_OPTIONS", ${JSON.stringify(nodeOptions)});`;
-  const module = LOAD_VM + passOn + source + AWAIT_BEGIN;
+  const module = LOAD_VM + passOn + AWAIT_BEGIN;
   return `--preload=data:text/javascript,${encodeURIComponent(module)}`;
 }
 
@@ -64,12 +62,18 @@ export function inspectedCommand(command: readonly string[], nodeOptions = ""): 
     const reason = "it hides the inspector's address, and Deno would wait forever";
     throw new ProfileError("run_failed", `Cannot record with --quiet: ${reason}`);
   }
-  if (verb === "bench") return [deno, verb, preload(OPEN_INSPECTOR, nodeOptions), ...others];
+  if (verb === "bench") {
+    throw new ProfileError(
+      "run_failed",
+      'Cannot record "deno bench": it cannot hide its inspector, through which any user of this ' +
+        "machine could run code. Call the function in a loop, and record that file with deno run",
+    );
+  }
   if (verb === "run" || verb === "test" || verb === "serve") {
-    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, preload("", nodeOptions), ...others];
+    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, preload(nodeOptions), ...others];
   }
   throw new ProfileError(
     "run_failed",
-    `Cannot record "deno ${verb ?? ""}": use deno run, deno serve, deno test or deno bench`,
+    `Cannot record "deno ${verb ?? ""}": use deno run, deno serve or deno test`,
   );
 }

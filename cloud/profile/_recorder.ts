@@ -21,8 +21,6 @@ export interface RecorderSettings {
   kind: RecordingKind;
   intervalMs?: number | undefined;
   stallMs?: number | undefined;
-  /** `deno bench` alone ends without waiting for its inspector. */
-  isBench?: boolean;
 }
 
 /** A process. Unless its target is `self`, it waits for {@linkcode agent.BEGIN}, and may be hooked into. */
@@ -271,7 +269,7 @@ export class Recorder {
     await Promise.all([
       inspector.post("NodeRuntime.notifyWhenWaitingForDisconnect", { enabled: true }),
       inspector.post("Runtime.addBinding", { name: agent.BINDING }),
-      inspector.evaluate(agent.holdAtEnd(isMain && settings.isBench === true)),
+      inspector.evaluate(agent.holdAtEnd()),
       thread.start(),
       inspector.evaluate(agent.BEGIN),
       inspector.post("Runtime.runIfWaitingForDebugger"),

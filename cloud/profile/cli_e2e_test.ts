@@ -97,7 +97,6 @@ const ENDINGS: [name: string, file: string, source: string, exit: unknown, threa
     0,
     "worker 1",
   ],
-  ["is a benchmark", "a_bench.ts", `${SPIN}spin(); Deno.bench("none", { ignore: true }, spin)`, 0],
 ];
 
 for (const [name, file, source, exit, thread = "main"] of ENDINGS) {
@@ -105,7 +104,7 @@ for (const [name, file, source, exit, thread = "main"] of ENDINGS) {
     using folder = temporaryFolder();
     const path = `${folder.path}/${file}`;
     Deno.writeTextFileSync(path, source);
-    const verb = /_(test|bench)/.exec(file)?.[1];
+    const verb = /_(test)/.exec(file)?.[1];
     const recording = await record(verb ? ["deno", verb, "-A", "--no-check", path] : [path]);
     const samples = recording.profile.samples.filter(({ labels }) => labels!.thread === thread);
     const { lines } = analyze({ ...recording.profile, samples });

@@ -109,7 +109,6 @@ export async function record(
   const recorder = new Recorder({
     kind,
     ...settings,
-    isBench: isDeno && args[0] === "bench",
   });
   const env = isDeno ? process.env : { ...process.env, NODE_OPTIONS: nodeOptions };
   // In a process group of its own, Ctrl-C reaches the program only after its samples are fetched.

@@ -44,3 +44,7 @@ Deno.test("Deno's --quiet is refused, and a program's own is passed on", () => {
     assertEquals(inspectedCommand(["deno", ...line.split(" ")]).at(-1), "-q");
   }
 });
+
+Deno.test("`deno bench` is not recorded, since any user could reach its inspector", () => {
+  assertThrows(() => inspectedCommand(["deno", "bench", "-A"]), ProfileError, "with deno run");
+});
