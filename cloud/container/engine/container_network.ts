@@ -8,6 +8,9 @@ import { namespacePath } from "../runtime/launch.ts";
 import { invalid, parseExtraHost, type PortBinding } from "./config.ts";
 import type { ContainerRecord } from "./record.ts";
 
+/** The sender in a container without a network. Images such as PostgreSQL's ask 127.0.0.1 for no password. */
+const OUTSIDE = "127.0.0.2";
+
 /** Reads a link, `name[:alias]`. */
 export function parseLink(link: string): [name: string, alias: string] {
   const [name = "", alias = name] = link.split(":").map((part) => part.replace(/^.*\//, ""));
@@ -130,7 +133,7 @@ export class ContainerNetwork {
     const address = this.#endpoints.find(({ IPAddress }) => IPAddress)?.IPAddress;
     return address
       ? { namespace: this.#networks.hub, address, port }
-      : { namespace: this.#namespace, address: "127.0.0.1", port };
+      : { namespace: this.#namespace, address: "127.0.0.1", port, source: OUTSIDE };
   }
 
   /** Whether something in the container accepts connections on a port. */

@@ -22,13 +22,22 @@ export interface Target {
   namespace: Fd | undefined;
   address: string;
   port: number;
+  /** The address that connections come from, if not the one that the kernel would choose. */
+  source?: string;
+}
+
+function bindSource(socket: Fd, source: string | undefined): void {
+  if (source === undefined) return;
+  check("bind", raw("bind", socket.fd, socketAddress(parseAddress(source), 0), ADDRESS_BYTES));
 }
 
 /** Returns `undefined` if nothing listens there. */
 export async function connectTo(
-  { namespace, address, port }: Target,
+  { namespace, address, port, source }: Target,
 ): Promise<AsyncFd | undefined> {
-  const socket = AsyncFd.from(socketIn(namespace, AF_INET, SOCK_STREAM));
+  using unconnected = socketIn(namespace, AF_INET, SOCK_STREAM);
+  bindSource(unconnected, source);
+  const socket = AsyncFd.from(unconnected);
   const error = Int32Array.of(
     -raw("connect", socket.fd, socketAddress(parseAddress(address), port), 16),
   );
@@ -62,8 +71,12 @@ async function relay(client: Connection, target: Target): Promise<void> {
 }
 
 /** Returns a UDP socket that is bound or connected to an address. */
-function datagramSocket(call: "bind" | "connect", { namespace, address, port }: Target): AsyncFd {
+function datagramSocket(
+  call: "bind" | "connect",
+  { namespace, address, port, source }: Target,
+): AsyncFd {
   using socket = socketIn(namespace, AF_INET, SOCK_DGRAM);
+  bindSource(socket, source);
   check(call, raw(call, socket.fd, socketAddress(parseAddress(address), port), ADDRESS_BYTES));
   return AsyncFd.from(socket);
 }
