@@ -200,6 +200,8 @@ export function readDeployment(
     }
     return flags[flag] || (flags[`no-${flag}`] ? false : undefined);
   };
+  const secretFiles = lists.secret!.map((secret) => split(secret)[1] ?? "")
+    .filter((source) => source.startsWith("@")).map((source) => source.slice(1));
   const deployment = {
     name,
     source: readSource(text),
@@ -210,6 +212,7 @@ export function readDeployment(
       ...lists.env!.map(split).map(([name, value]) => [name, value ?? inherited("env", name)]),
     ]),
     secrets: list("secret", readSecret),
+    ...secretFiles.length > 0 && { secretFiles },
     removeSecrets: list("unset-secret", String),
     health: readHealth(text),
     memoryBytes: readMemory(text.memory),

@@ -39,7 +39,8 @@ function withoutSource(sourced: SourcedDeployment): Deployment {
   if (typeof sourced !== "object" || sourced === null) {
     throw new PlatformError("invalid_argument", "Each deployment must be an object");
   }
-  const { source: _, binds: __, ...deployment } = sourced, { secrets } = deployment;
+  const { source: _, binds: __, secretFiles: ___, ...deployment } = sourced,
+    { secrets } = deployment;
   // The general check would quote the value.
   if (Array.isArray(secrets) && secrets.some((secret) => typeof secret?.value === "string")) {
     throw new PlatformError(
@@ -56,9 +57,9 @@ export async function describeFiles(files: Files): Promise<Artifact> {
   if (files.kind === "image" || files.kind === "build") {
     return { kind: "image", name, digest: UNRESOLVED, sizeBytes: 0 };
   }
-  const { kindOf, pack } = await import("./host/pack.ts");
+  const { kindOf, packFiles } = await import("./host/pack.ts");
   const hash = createHash("sha256");
-  for await (const chunk of pack(files.path, files.kind)) hash.update(chunk);
+  for await (const chunk of packFiles(files)) hash.update(chunk);
   return { kind: kindOf(files), name, digest: `sha256:${hash.digest("hex")}`, sizeBytes: 0 };
 }
 
@@ -75,10 +76,13 @@ export async function storeSources(
       checkOptions(`"binds"`, bind, BIND, { ...POLICY, required: ["path", "target"] });
     }
   }
+  const secretFiles = sourced.flatMap(({ secretFiles = [] }) =>
+    checkValue("a deployment", "secretFiles", secretFiles, "strings", POLICY)
+  );
   const stored = new Map<string, Artifact>();
   const storeOnce = async (files: Files): Promise<Artifact> => {
     const key = JSON.stringify(files);
-    if (!stored.has(key)) stored.set(key, await store(files));
+    if (!stored.has(key)) stored.set(key, await store({ ...files, secretFiles }));
     return stored.get(key)!;
   };
   for (const [index, { source, binds = [] }] of sourced.entries()) {

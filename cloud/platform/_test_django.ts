@@ -329,7 +329,7 @@ Deno.test("Django", { sanitizeOps: false, sanitizeResources: false }, async (t) 
 
   await step("the database comes back from a backup after its machine is lost", async () => {
     const backup = `${SANDBOX}/shop.backup`;
-    await first.platform("backup", backup, "--volumes");
+    await first.platform("backup", backup);
     await ask("shop.example", "later");
     const { volumes } = await status();
     const home = volumes.find(({ name }) => name === "data")!.node;

@@ -9,7 +9,10 @@ export type Driver = "process" | "container";
 /** A TCP port of an application, or a UDP port. */
 export type Target = number | `${number}/udp`;
 /** Files of a release on the caller's machine: a source, or one file or folder for a mount. */
-export type Files = Source | { kind: "mount"; path: string };
+export type Files = (Source | { kind: "mount"; path: string }) & {
+  /** The paths of files to leave out. */
+  secretFiles?: readonly string[];
+};
 export type Handler = (request: Request) => Response | Promise<Response>;
 
 /** The addresses of a node as others dial them, each `host:port`. */

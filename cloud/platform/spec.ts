@@ -232,6 +232,8 @@ export interface SourcedDeployment extends Omit<Deployment, "artifact"> {
   source?: Source;
   /** Files and folders on the caller's machine, which are added to `mounts`. */
   binds?: { path: string; target: string; readOnly?: boolean }[];
+  /** Files on the caller's machine that hold secrets. All sources and binds of the same call leave them out. */
+  secretFiles?: string[];
 }
 
 /** The defaults of {@linkcode ReleaseSettings}. */

@@ -36,8 +36,8 @@ ifAllowed.test("No empty volume takes the place of one that was deleted, or that
       settleMs: 0,
       monitorMs: 0,
     }]);
-    await saveFile(backup, await streamBackup(first.member, readNodeFile(old)!));
     fs.rmSync(`${old}/volumes/data`, { recursive: true });
+    await saveFile(backup, await streamBackup(first.member, readNodeFile(old)!));
     await first.node.api.scale("db", 0);
     await assertRejects(() => first.node.api.run("db", ["true"]), Error, "data is missing");
     assertEquals(fs.readdirSync(`${old}/volumes`), []);

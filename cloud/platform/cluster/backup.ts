@@ -1,5 +1,5 @@
 /**
- * A backup is a tar archive of these files in this order. Its version is 2 if it may have volumes, and otherwise 1.
+ * A backup is a tar archive of these files in this order. Its version is 2; version 1 has no volumes.
  *
  *     backup.json                   { format, version, keys, settings }
  *     state/<n>.json                [[key without the prefix, value in Base64], …], all of one revision
@@ -163,7 +163,6 @@ async function readState(
 export async function streamBackup(
   member: Member,
   { keys, settings, members }: NodeFile,
-  hasVolumes = false,
 ): Promise<ReadableStream<Uint8Array>> {
   const { pages, keyCount, digests, homes, isStale } = await readState(member).catch((cause) => {
     throw new PlatformError("unavailable", `Cannot read the state: ${cause.message}`, { cause });
@@ -179,7 +178,7 @@ export async function streamBackup(
     return Buffer.concat([headerOf(path, bytes.length), bytes, tarPadding(bytes.length)]);
   }
   async function* archive(): AsyncGenerator<Uint8Array> {
-    yield json("backup.json", { format: FORMAT, version: hasVolumes ? 2 : 1, keys, settings });
+    yield json("backup.json", { format: FORMAT, version: 2, keys, settings });
     for (const [number, page] of pages.entries()) yield json(`state/${number}.json`, page);
     const missing: string[] = [];
     const volumes: string[] = [];
@@ -198,7 +197,7 @@ export async function streamBackup(
         yield tarPadding(size);
         artifacts++;
       }
-      for (const [name, node] of hasVolumes ? homes : []) {
+      for (const [name, node] of homes) {
         try {
           await fetchVolume(member, node, members, name, spool);
         } catch (error) {
@@ -214,7 +213,7 @@ export async function streamBackup(
     } finally {
       fs.rmSync(spool, { force: true });
     }
-    const counts = { keys: keyCount, artifacts, ...hasVolumes && { volumes } };
+    const counts = { keys: keyCount, artifacts, volumes };
     yield json("end.json", { ...counts, missing, isStale, sha256: hash.digest("hex") });
     yield tarEnd();
   }

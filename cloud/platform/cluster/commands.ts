@@ -225,7 +225,7 @@ async function printToken({ text, flags }: Given, signal: AbortSignal): Promise<
 
 const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
-async function backup({ text, words, flags }: Given, signal: AbortSignal): Promise<void> {
+async function backup({ text, words }: Given, signal: AbortSignal): Promise<void> {
   const { readBackup, saveFile } = await import("./backup.ts");
   const path = absolutePath(words[0]!);
   if (fs.existsSync(path)) throw new PlatformError("in_use", `Cannot write ${path}: it exists`);
@@ -234,17 +234,14 @@ async function backup({ text, words, flags }: Given, signal: AbortSignal): Promi
   }
   const temporary = `${path}.${process.pid}.temp`;
   try {
-    const route = flags["volumes"] ? "backup?volumes" : "backup";
-    await using response = await callCluster(destinationOf(text), route, signal);
+    await using response = await callCluster(destinationOf(text), "backup", signal);
     await saveFile(temporary, response.body!);
-    const { keys, artifacts, volumes, missing, isStale } = (await readBackup(temporary)).summary;
+    const { keys, artifacts, volumes = [], missing, isStale } =
+      (await readBackup(temporary)).summary;
     replaceFile(temporary, path);
     syncFolder(dirname(path));
     console.log(`Saved ${counted(keys, "key")} and ${counted(artifacts, "artifact")} to ${path}.`);
-    const contents = volumes
-      ? `It has ${counted(volumes.length, "volume")}.`
-      : "The contents of volumes are not in it.";
-    console.log(`It holds the cluster's secrets. ${contents}`);
+    console.log(`It holds the cluster's secrets. It has ${counted(volumes.length, "volume")}.`);
     if (isStale) console.error("Warning: etcd has no quorum, so the last changes may be missing.");
     if (missing.length === 0) return;
     throw new PlatformError(
@@ -371,10 +368,7 @@ export function clusterCommands(start: StartNode): Record<string, Command<AbortS
       run: printToken,
     }),
     backup: withConnection({
-      summary: "Save applications, releases and keys.",
-      options: {
-        "--volumes": "Also save volumes. Each replica is paused while its own is copied.",
-      },
+      summary: "Save applications, releases, volumes and keys.",
       usage: "FILE",
       words: [1, 1],
       examples: ["cluster.backup"],

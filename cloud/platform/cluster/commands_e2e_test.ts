@@ -108,7 +108,7 @@ ifAllowed.test({
   await platform("deploy", "shop", "--data", data, secret, ...writeApplication(`${work.path}/app`));
   const ask = await replicaOf(data);
   const first = await ask();
-  assertMatch(await platform("backup", file, "--data", data), /1 artifact.*\n.*volumes are not/);
+  assertMatch(await platform("backup", file, "--data", data), /1 artifact.*\n.*It has 0 volumes/);
   assertEquals(exposedPaths(file), []);
   assertStringIncludes((await execute([...CLI, "backup", file, "--data", data])).text, "it exists");
   const changed = await execute([...CLI, "init", "--data", data, "--cpus=1"]);
@@ -255,7 +255,7 @@ ifAllowed.test({
     code: 3,
     text: "oh\n",
   });
-  assertMatch(await platform("backup", file, "--volumes", "--data", data), /It has 1 volume\./);
+  assertMatch(await platform("backup", file, "--data", data), /It has 1 volume\./);
   const restore = [...CLI, "volume", "restore", "rows", file, "--data", data];
   assertMatch((await execute(restore)).text, /rows exists/);
   await platform("stop", "--data", data);

@@ -183,9 +183,9 @@ class FolderMember implements ClusterMember {
     if (how !== "resume") await this.#announce();
     if (how === "join" && this.#server) await embedded.promoteSoon(this.#server, file);
     this.handleAdmin("GET /cluster/join-token", () => new Response(this.joinToken));
-    this.handleAdmin("GET /cluster/backup", async ({ url }) => {
+    this.handleAdmin("GET /cluster/backup", async () => {
       const { streamBackup } = await import("./backup.ts");
-      return new Response(await streamBackup(this, file, url.endsWith("?volumes")));
+      return new Response(await streamBackup(this, file));
     });
     this.handleAdmin(
       "POST /cluster/token",

@@ -137,7 +137,7 @@ ifAllowed.test("A node is served, used, saved, stopped and restored", { ignore }
 
   assertMatch(await command("backup", data, `${path}/none/file`), /its folder does not exist/);
   assertMatch(
-    await command("backup", data, `${path}/file`, "--volumes"),
+    await command("backup", data, `${path}/file`),
     /^Saved \d+ keys and 1 artifact to .*\n.*It has 1 volume\.$/,
   );
   assertMatch(await command("backup", data, `${path}/file`), /it exists/);

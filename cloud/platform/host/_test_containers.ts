@@ -227,12 +227,15 @@ services:
   front: { command: sleep 600, ${quick} }
   client: {
     command: sleep 600, networks: [back], user: app, working_dir: /www, read_only: true, tmpfs: /run/a,
-    volumes: [./www:/www, /www/cache], sysctls: [net.core.somaxconn=77], shm_size: 1m, labels: { a: b },
+    volumes: ["./www:/www:ro", /www/cache], sysctls: [net.core.somaxconn=77], shm_size: 1m, labels: { a: b },
     cap_add: [NET_ADMIN], cap_drop: [MKNOD], stdin_open: true, tty: true, ${quick} }
 networks: { back: }`,
   });
   Deno.chownSync(`${project}/www`, 1_000, 1_000);
-  await api.deploy(await readCompose(project, { env: {} }));
+  const services = await readCompose(project, { env: {} });
+  // Only a program can ask for a copy that may be written to.
+  delete services.find(({ name }) => name === "client")!.binds![0]!.readOnly;
+  await api.deploy(services);
   const run = async (app: string, script: string) => {
     const lines: string[] = [];
     await api.run(app, ["sh", "-c", script], { progress: (line) => lines.push(line.trim()) });

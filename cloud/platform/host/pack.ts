@@ -1,4 +1,5 @@
 /** Turns a folder into the archive of a release. */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../../_internal/decode_text.ts";
 import { tarEnd, type TarHeader, tarHeader, tarPadding } from "../../../_internal/tar.ts";
@@ -25,8 +26,13 @@ export function kindOf({ kind }: Local): "folder" | "rootfs" {
 
 /** Packs local files. Those of a build are its context. */
 export function packFiles(files: Local): AsyncIterable<Uint8Array> {
-  if (files.kind !== "build") return pack(files.path, files.kind);
-  return pack(files.path, "folder", files.dockerfile ?? "Dockerfile");
+  if (files.kind !== "build") return pack(files.path, files.kind, "", files.secretFiles);
+  return pack(files.path, "folder", files.dockerfile ?? "Dockerfile", files.secretFiles);
+}
+
+/** Returns the paths without their links, for the files that exist. */
+function realPathsOf(paths: readonly string[]): Set<string> {
+  return new Set(paths.filter((path) => existsSync(path)).map((path) => Deno.realPathSync(path)));
 }
 
 function ignoredIn(root: string): (path: string) => boolean | "all" {
@@ -40,7 +46,12 @@ function ignoredIn(root: string): (path: string) => boolean | "all" {
 }
 
 /** Lists the entries in a fixed order, without times. Only a mount keeps its owners. Devices, sockets and FIFOs are left out. */
-async function list(locate: Locate, kind: Kind, kept: string): Promise<TarHeader[]> {
+async function list(
+  locate: Locate,
+  kind: Kind,
+  kept: string,
+  secrets: ReadonlySet<string>,
+): Promise<TarHeader[]> {
   const root = locate("");
   const isRootfs = kind === "rootfs";
   const isMount = kind === "mount";
@@ -58,6 +69,9 @@ async function list(locate: Locate, kind: Kind, kept: string): Promise<TarHeader
     const info = Deno.lstatSync(locate(path));
     if (info.isDirectory) { for (const child of namesIn(`${path}/`)) waiting.push(child); }
     if (skip) continue;
+    // A mount of the file itself asks for it.
+    const mayBeSecret = secrets.size > 0 && info.isFile && !(isMount && path === MOUNTED);
+    if (mayBeSecret && secrets.has(Deno.realPathSync(locate(path)))) continue;
     const owner = isMount && { uid: info.uid ?? 0, gid: info.gid ?? 0 };
     const mode = (info.mode ?? 0o755) & 0o7777;
     const header = { path, sizeBytes: 0, mode, mtimeMs: 0, ...owner };
@@ -106,7 +120,7 @@ function* piecesOf(locate: Locate, headers: readonly TarHeader[]): Generator<Uin
 
 /**
  * Packs a folder as a tar archive. The same files, modes and links give the same bytes. A program's folder leaves out
- * `.git` and what its `.dockerignore` lists, except for the `dockerfile` of a build.
+ * `.git` and what its `.dockerignore` lists, except for the `dockerfile` of a build. No archive has the `secretFiles`.
  *
  * @throws {PlatformError} Before the first byte: `not_found`, `too_large`, or `invalid_argument` if it has no files.
  */
@@ -114,11 +128,17 @@ export async function* pack(
   path: string,
   kind: Kind,
   dockerfile = "",
+  secretFiles: readonly string[] = [],
 ): AsyncIterable<Uint8Array> {
   try {
     const real = kind === "mount" && Deno.realPathSync(path);
     const locate = (name: string) => real ? real + name.slice(MOUNTED.length) : join(path, name);
-    const headers = await list(locate, kind, dockerfile.replace(/^\.\//, ""));
+    const headers = await list(
+      locate,
+      kind,
+      dockerfile.replace(/^\.\//, ""),
+      realPathsOf(secretFiles),
+    );
     let joined = new Uint8Array(2 * CHUNK_BYTES), length = 0;
     for (const piece of piecesOf(locate, headers)) {
       joined.set(piece, length);

@@ -216,10 +216,12 @@ function readBind(item: Field, service: string, { options }: Project, storage: S
     say(`${source} has no files, so the volume ${name} takes its place`);
     return void storage.volumes.push({ ...place, name });
   }
-  if (!place.readOnly) {
-    say(`every start gets a fresh copy of ${source}: keep data in a named volume`);
+  if (!place.readOnly && isFolder(path)) {
+    const remedy = "add :ro, or keep the data in a named volume";
+    item.fail(`every start would reset what is written to ${source}: ${remedy}`, "unsupported");
   }
-  storage.binds.push({ ...place, path });
+  if (!place.readOnly) say(`${source} is mounted read-only: keep data in a named volume`);
+  storage.binds.push({ target, readOnly: true, path });
 }
 
 function readVolume(item: Field, service: string, project: Project, storage: Storage): void {
@@ -277,6 +279,12 @@ function readSecret(item: Field, list: Field, folder: string): Secret {
   if (value.length === 0) origin.fail(`${name} is empty`);
   const inFolder = /^\/run\/secrets\/([^/]+)$/.exec(target)?.[1];
   return inFolder === undefined ? { name: source, target, value } : { name: inFolder, value };
+}
+
+/** Returns the files of all secrets, also of those that no active service has. */
+function secretFilesOf(file: Field): string[] {
+  return file.get("secrets").entries().map((entry) => entry.get("file"))
+    .filter(({ isSet }) => isSet).map((field) => resolve(field.files.folder, field.text()));
 }
 
 /** Returns the networks by the names that Compose gives them, with the service's names in each. */
@@ -479,8 +487,10 @@ function readDeployments(path: string, options: ComposeOptions): SourcedDeployme
     for (const entry of file.get(key).entries()) attempt(() => check(entry));
   }
   const note = file.get("name").optional(text) ?? basename(path);
+  const secretFiles = attempt(() => secretFilesOf(file)) ?? [];
+  const shared = { note, project: read.name, ...secretFiles.length > 0 && { secretFiles } };
   const deployments = services.map((service) => {
-    const deployment = { ...readService(service, project), note, project: read.name };
+    const deployment = { ...readService(service, project), ...shared };
     attempt(() => checkService(service, deployment, project));
     return deployment;
   });

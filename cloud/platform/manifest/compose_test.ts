@@ -1,6 +1,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
+import { storeSources, UNRESOLVED } from "../_sources.ts";
+import { packFiles } from "../host/pack.ts";
 import { memoryFolder } from "../_test_stubs.ts";
 import { PlatformError } from "../platform_error.ts";
 import type { SourcedDeployment } from "../spec.ts";
@@ -324,13 +326,13 @@ networks: { back: , shared: { external: true }, named: { name: elsewhere } }`,
 ifAllowed.test("`readCompose()` tells files that travel from data and from the node's paths", async () => {
   using folder = memoryFolder();
   const volumes =
-    `[./a.conf:/a:ro, "${folder.path}/src:/src:z", ./data:/var/data, /srv:/srv, /scratch]`;
+    `[./a.conf:/a, "${folder.path}/src:/src:ro,z", ./data:/var/data, /srv:/srv, /scratch]`;
   writeTree(folder.path, { ...web(`volumes: ${volumes}\ntmpfs: /tmp`), "a.conf": "", "src/a": "" });
   const warnings: string[] = [];
   const [one] = await readCompose(folder.path, { env: {}, warn: (line) => warnings.push(line) });
   assertEquals(one!.binds, [
     { path: join(folder.path, "a.conf"), target: "/a", readOnly: true },
-    { path: join(folder.path, "src"), target: "/src" },
+    { path: join(folder.path, "src"), target: "/src", readOnly: true },
   ]);
   assertEquals(one!.volumes, [{ name: "web-var-data", target: "/var/data" }]);
   assertEquals(one!.mounts, [
@@ -338,7 +340,7 @@ ifAllowed.test("`readCompose()` tells files that travel from data and from the n
     { target: "/scratch" },
     { target: "/tmp", inMemory: true },
   ]);
-  assertEquals(warnings.map((line) => /\[(\d)\]/.exec(line)![1]), ["1", "2", "3"]);
+  assertEquals(warnings.map((line) => /\[(\d)\]/.exec(line)![1]), ["0", "2", "3"]);
 });
 
 ifAllowed.test("`readCompose()` follows profiles, `extends`, `include` and further files", async () => {
@@ -387,4 +389,32 @@ build: { dockerfile: ./ops/Dockerfile, args: [A=1] }`,
 deploy: { restart_policy: { condition: none } }
 x-platform: { health: /, health_host: a.example }`);
   assertEquals([other.restart, other.health], ["no", { path: "/", host: "a.example" }]);
+});
+
+ifAllowed.test("no release or mount has the file of a secret, whichever service has that", async () => {
+  using folder = memoryFolder();
+  writeTree(folder.path, {
+    "main.sh": "the program",
+    "conf/site": "the site",
+    "conf/key": "hunter2",
+    "unused": "hunter3",
+    "compose.yaml": `services:
+  web: { command: sh main.sh, x-platform: { dir: . }, volumes: ["./conf:/conf:ro"] }
+  db: { command: sh main.sh, x-platform: { dir: . }, secrets: [key] }
+secrets: { key: { file: conf/key }, unused: { file: ./unused } }`,
+  });
+
+  const packed: string[][] = [];
+  await storeSources(await readCompose(folder.path, { env: {} }), async (files) => {
+    assert(files.kind !== "image");
+    const archive = await new Response(ReadableStream.from(packFiles(files))).text();
+    packed.push(archive.match(/hunter\d|the program|the site/g)!);
+    return { kind: "folder", name: "", digest: UNRESOLVED, sizeBytes: 0 };
+  });
+  assertEquals(packed, [["the site", "the program"], ["the site"]]);
+});
+
+ifAllowed.test("`readCompose()` refuses a writable mount that each start would reset", async () => {
+  const tree = { ...web("volumes: [./uploads:/uploads]"), "uploads/.gitkeep": "" };
+  assertStringIncludes(await mistakeOf(tree), "add :ro, or keep the data in a named volume");
 });
