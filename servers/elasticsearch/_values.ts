@@ -11,6 +11,7 @@ const INTEGER_BOUNDS: Partial<Record<FieldType, readonly [number, number]>> = {
   short: [-(2 ** 15), 2 ** 15 - 1],
   byte: [-(2 ** 7), 2 ** 7 - 1],
 };
+const HALF_OVERFLOW = 65_520;
 const DECIMAL = /^\s*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?\s*$/;
 const BOOLEANS = new Map<unknown, number>([[true, 1], ["true", 1], [false, 0], ["false", 0], [
   "",
@@ -45,7 +46,24 @@ export function toNumber(field: FieldInfo, given: unknown, dates?: DateOptions):
     return parse(value, dates);
   }
   const number = typeof value === "number" ? value : DECIMAL.test(value) ? Number(value) : NaN;
-  return field.type === "float" ? Math.fround(number) : number;
+  if (field.type !== "float") return number;
+  return field.definition.half ? toHalf(Math.fround(number)) : Math.fround(number);
+}
+
+/** Rounds to IEEE 754's binary16, ties to even. Node.js 22 has no `Math.f16round()`. */
+function toHalf(number: number): number {
+  const size = Math.abs(number);
+  if (size >= HALF_OVERFLOW) return number * Infinity;
+  const step = 2 ** (Math.max(Math.floor(Math.log2(size)), -14) - 10);
+  // Beside a number whose last bit is worth one step, the addition itself rounds.
+  const shift = step * 2 ** 52;
+  return Math.sign(number) * (size + shift - shift);
+}
+
+/** Rounds a number as a field with a `scalingFactor` does. */
+export function toScaled({ definition: { scalingFactor } }: FieldInfo, number: number): number {
+  if (scalingFactor === undefined) return number;
+  return Math.round(number * scalingFactor) / scalingFactor + 0;
 }
 
 /**
@@ -84,7 +102,7 @@ export function toIndexed(field: FieldInfo, value: unknown): string | Long | und
   if (!Number.isFinite(number)) return undefined;
   if (type === "date" || type === "boolean") return number;
   if (!coerce && typeof value === "string") return undefined;
-  if (!isInteger(type)) return number;
+  if (!isInteger(type)) return toScaled(field, number);
   const whole = toExact(field, value, Math.trunc(number) + 0);
   const [least, most] = INTEGER_BOUNDS[type] ?? longBounds(unsigned);
   const fits = whole >= least && whole <= most;

@@ -79,6 +79,10 @@ export interface Field {
   nullValue?: FieldValue;
   /** For `long`: take 0 to 2^64 - 1, in place of -2^63 to 2^63 - 1. Default false. */
   unsigned?: boolean;
+  /** For `double`: index each value as the nearest multiple of 1 / `scalingFactor`. */
+  scalingFactor?: number;
+  /** For `float`: round each value to 16 bits. Default false. */
+  half?: boolean;
   /** For `alias`: the full name of the field that it stands for. */
   path?: string;
   /** For `range`: the type of its bounds. */

@@ -40,6 +40,7 @@ export interface Entry {
   dynamicField: ReadMappings["dynamicField"];
   source: ReadMappings["source"];
   isRouted: boolean;
+  requiresRouting: boolean;
 }
 
 /** The part of an entry that a search reads. */
@@ -151,8 +152,8 @@ export class Catalog {
     for (const name of Object.keys(limits) as (keyof SearchLimits)[]) {
       limits[name] = tuning.limits[name] ?? this.#options.limits[name];
     }
-    const { dynamicField, source, isRouted } = readMappings(root, settings);
-    return { tuning, limits, dynamicField, source, isRouted };
+    const { dynamicField, source, isRouted, requiresRouting } = readMappings(root, settings);
+    return { tuning, limits, dynamicField, source, isRouted, requiresRouting };
   }
 
   /** Loads the analyzers of dynamic templates, which a write cannot wait for. */

@@ -2,7 +2,7 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Call, Context, Endpoint, Reply } from "./_call.ts";
 import { type Cause, Failure, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
-import { routingMissing } from "./fields/routing.ts";
+import { routingMissing, shardOf } from "./fields/routing.ts";
 import { singleIndex } from "./_names.ts";
 import { own, readAll, type Reader } from "./_reader.ts";
 import { ResponseBody } from "./_response_body.ts";
@@ -66,23 +66,24 @@ export const updateDocument: Endpoint = async (call, context) => {
 export const deleteDocument: Endpoint = (call, context) =>
   writeOne(itemOf(call, false), call, context);
 
-/** @param isUnrouted Whether a client has asked without a routing, which the index may require. */
+/** @param asked A client's request, whose routing must lead to the document's shard. */
 export async function find(
   name: string,
   id: string,
   filter: SourceFilter,
   context: Context,
-  isUnrouted = false,
+  asked?: { routing: string | undefined },
 ) {
   const { cluster, catalog } = context, index = singleIndex(catalog, name, false);
   if (index === undefined) throw noSuchIndex(name);
-  if (
-    isUnrouted && catalog.entry(index).isRouted &&
-    !own(catalog.info(index).aliases, name)?.index_routing
-  ) {
-    throw routingMissing(index, id);
-  }
-  const stored = await cluster.call(cluster.ownerOf(id), "get", { index, id });
+  const { aliases, settings } = catalog.info(index);
+  const routing = asked?.routing || own(aliases, name)?.index_routing;
+  if (asked && !routing && catalog.entry(index).requiresRouting) throw routingMissing(index, id);
+
+  const found = await cluster.call(cluster.ownerOf(id), "get", { index, id });
+  const isElsewhere = asked && found?.routing !== undefined &&
+    shardOf(found.routing, settings) !== shardOf(routing || id, settings);
+  const stored = isElsewhere ? null : found;
   const source = stored?.text && filterSource(stored.text, filter);
   const versions = stored &&
     {
@@ -107,7 +108,9 @@ export async function find(
 }
 
 async function findOne({ path, parameters }: Call, filter: SourceFilter, context: Context) {
-  const found = await find(path.index!, path.id!, filter, context, !parameters.string("routing"));
+  const found = await find(path.index!, path.id!, filter, context, {
+    routing: parameters.string("routing"),
+  });
   const version = parameters.integer("version") ?? found.version;
   if (!found.isFound || version === found.version) return found;
   const reason =
@@ -136,11 +139,11 @@ export const multiGet: Endpoint = async (call, context) => {
     readAll("docs", doc, (reader) => {
       const index = reader.string("_index") ?? call.path.index, id = reader.string("_id");
       if (call.dialect.hasTypes) reader.ignore("_type");
-      const isUnrouted = !(reader.string("routing") ?? call.parameters.string("routing"));
+      const routing = reader.string("routing") ?? call.parameters.string("routing");
       if (index === undefined || id === undefined) {
         throw invalidRequest(`${id === undefined ? "id" : "index"} is missing for doc ${at}`);
       }
-      return { index, id, isUnrouted, filter: readSourceFilter(reader.any("_source")) ?? shared };
+      return { index, id, routing, filter: readSourceFilter(reader.any("_source")) ?? shared };
     })
   );
   if (wanted.length === 0) throw invalidRequest("no documents to get");
@@ -149,8 +152,8 @@ export const multiGet: Endpoint = async (call, context) => {
   const step = context.cluster.nodes.length > 1 ? 64 : 1;
   for (let start = 0; start < wanted.length; start += step) {
     const some = await Promise.all(
-      wanted.slice(start, start + step).map(({ index, id, filter, isUnrouted }) =>
-        find(index, id, filter, context, isUnrouted).then(({ json }) => json, (error) => {
+      wanted.slice(start, start + step).map(({ index, id, filter, routing }) =>
+        find(index, id, filter, context, { routing }).then(({ json }) => json, (error) => {
           const { status, error: cause } = toFailure(error);
           if (status === 429) throw error;
           return JSON.stringify({

@@ -16,7 +16,7 @@ import type {
 } from "../schema.ts";
 import { remarkOn } from "./_classes.ts";
 import { readCompletionSettings } from "./fields/completion.ts";
-import { ROUTING } from "./fields/routing.ts";
+import { ROUTING, shardCount } from "./fields/routing.ts";
 import { readRuntimeFields, RUNTIME_SECTIONS } from "./fields/runtime.ts";
 import { readDenseVector, readKnnVector } from "./fields/vector_mappings.ts";
 import { dictionary, isObject, type Json, own, plainValue, readAll, Reader } from "./_reader.ts";
@@ -162,7 +162,6 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
   if (kind.startsWith("rank_feature")) reader.boolean("positive_score_impact");
   const composite = readComposite(reader, kind, settings);
   if (composite) return composite;
-  if (kind === "scaled_float") reader.number("scaling_factor");
   if (type === "keyword") reader.ignore("index_options");
   if (type === "keyword") reader.choice("norms", "false");
   const hasTerms = type === "text" || type === "keyword";
@@ -176,6 +175,8 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
       ? reader.integer("max_shingle_size", 2) ?? 3
       : undefined,
     nanos: kind === "date_nanos" || undefined,
+    scalingFactor: kind === "scaled_float" ? reader.number("scaling_factor") : undefined,
+    half: kind === "half_float" || undefined,
     unsigned: kind === "unsigned_long" || undefined,
     format: type === "date" ? reader.string("format") : undefined,
     similarity: hasTerms ? readSimilarity(reader, settings) : undefined,
@@ -257,8 +258,9 @@ export interface ReadMappings {
   dynamicField(path: string, usual: Field, value: unknown): Field;
   /** The part of each document that responses show. */
   source: SourceFilter;
-  /** Whether `_routing` is required. */
+  /** Whether documents keep their routing. */
   isRouted: boolean;
+  requiresRouting: boolean;
 }
 
 const STRING: Field = {
@@ -310,7 +312,9 @@ export function readMappings(json: Json, settings: Settings): ReadMappings {
     reader.object("_meta");
     reader.object("_data_stream_timestamp");
     for (const section of RUNTIME_SECTIONS) readRuntimeFields(reader.object(section) ?? {});
-    const isRouted = reader.inner(ROUTING, (routing) => routing.boolean("required")) ?? false;
+    const requiresRouting = reader.inner(ROUTING, (routing) => routing.boolean("required")) ??
+      false;
+    const isRouted = requiresRouting || shardCount(settings) > 1;
     const source = reader.inner("_source", (one) => readSource(one, isRouted)) ??
       readSource(new Reader("_source", {}), isRouted);
     const declared = readFields(reader.object("properties"), settings);
@@ -336,6 +340,7 @@ export function readMappings(json: Json, settings: Settings): ReadMappings {
       dynamicField,
       source,
       isRouted,
+      requiresRouting,
     };
   }, ERROR);
 }

@@ -12,6 +12,7 @@ import { readHasChild, readHasParent, readParentId } from "./fields/join.ts";
 import { readKnn } from "./fields/knn.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
 import { readRankFeature } from "./fields/rank_feature.ts";
+import { mappingOfField } from "./_mappings.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import { readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 import {
@@ -42,11 +43,27 @@ const REGEXP_FLAGS = {
 /** Far above any score that a match gets. */
 const PINNED_SCORE = 1e30;
 
+/** Refuses a query on a field for which Elasticsearch keeps neither terms nor a column. */
+function checkSearchable(query: Query, { mapping }: QueryContext): Query {
+  if (!("field" in query) || typeof query.field !== "string" || query.type === "exists") {
+    return query;
+  }
+  const definition = mapping.field(query.field)?.definition;
+  if (definition?.meta === undefined) return query;
+
+  const { index, doc_values } = mappingOfField(definition);
+  if (`${index}` !== "false" || `${doc_values}` !== "false") return query;
+  const reason =
+    `failed to create query: Cannot search on field [${query.field}] since it is not ` +
+    "indexed nor has doc values.";
+  throw new Failure(400, "query_shard_exception", reason);
+}
+
 /** Reads the members that every query may have, around those of its kind. */
 function withCommon(reader: Reader, context: QueryContext, read: () => Query): Query {
   const boost = reader.number("boost") ?? 1, name = reader.string("_name");
   if (boost < 0) throw reader.error("does not allow a negative [boost]");
-  const query = boosted(decideIndex(read(), context), boost);
+  const query = boosted(decideIndex(checkSearchable(read(), context), context), boost);
   if (name !== undefined) context.named.set(name, query);
   reader.finish();
   return query;

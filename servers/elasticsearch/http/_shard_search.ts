@@ -289,7 +289,8 @@ export class ShardSearch {
     let length = 0;
     const visit = (hit: ShardHit) => {
       addExtras?.(hit);
-      if (this.#entry.isRouted) hit.extra = { _routing: routingIn(hit.text!), ...hit.extra };
+      const _routing = this.#entry.isRouted ? routingIn(hit.text!) : undefined;
+      if (_routing !== undefined) hit.extra = { _routing, ...hit.extra };
       if (innerHits.length === 0) this.#filter(hit);
       length += hit.text?.length ?? 0;
       return length < maxLength;

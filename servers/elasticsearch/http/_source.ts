@@ -1,6 +1,7 @@
 /** Patterns with `*`, and the parts of documents and responses that they select. */
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { fitsPattern } from "../_mapping.ts";
+import { mayHaveRouting, ROUTING } from "./fields/routing.ts";
 import { dictionary, isObject, type Json, readAll } from "./_reader.ts";
 
 /** The whole document, none of it, or some of its fields. */
@@ -52,7 +53,8 @@ function prune(value: unknown, keys: string[], isInside: boolean, verdict: Verdi
 export function filterSource(text: string, filter: SourceFilter): string | undefined {
   if (typeof filter === "boolean") return filter ? text : undefined;
   const { includes, excludes } = filter;
-  if (includes.length + excludes.length === 0) return text;
+  const hasEffect = (name: string) => name !== ROUTING || mayHaveRouting(text);
+  if (includes.length === 0 && !excludes.some(hasEffect)) return text;
   // A key with dots lies inside the objects that its parts name.
   const covers = (patterns: string[], path: string) =>
     patterns.some((pattern) => fitsPattern(pattern, path) || path.startsWith(`${pattern}.`));

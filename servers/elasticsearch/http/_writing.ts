@@ -8,7 +8,7 @@ import type { Context } from "./_call.ts";
 import { autoCreate } from "./_creation.ts";
 import type { Dialect } from "./_dialect.ts";
 import { Failure, illegal, invalidRequest, toFailure, unsupported } from "./_failure.ts";
-import { routingMissing, withRouting } from "./fields/routing.ts";
+import { ROUTING, routingMissing, withRouting } from "./fields/routing.ts";
 import { lookUp } from "./_lookups.ts";
 import { singleIndex } from "./_names.ts";
 import { type Json, own, parseObject, readAll, type Reader } from "./_reader.ts";
@@ -162,8 +162,11 @@ function checkStreamWrite({ index, write }: Item, name: string, { catalog }: Con
 }
 
 function addRouting({ index, write, routing }: Item, { catalog }: Context): void {
-  if (!catalog.entry(index).isRouted) return;
-  if (!routing) throw routingMissing(index, write.id);
+  const entry = catalog.entry(index);
+  if (!routing && entry.requiresRouting) throw routingMissing(index, write.id);
+  if (!routing || (routing === write.id && !entry.requiresRouting)) return;
+  // A stored index may lack the field, and a strict one would then refuse the document.
+  if (entry.index.schema().fields?.[ROUTING] === undefined) return;
   if (write.text !== undefined) write.text = withRouting(write.text, routing);
   if (write.update) write.update.routing = routing;
 }
@@ -194,7 +197,7 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
       }
       if (!item.outcome && hasPipeline(item, context)) await runPipelines(item, context);
       if (!item.outcome) checkStreamWrite(item, name, context);
-      if (!item.outcome && "_routing" in catalog.info(item.index).root) {
+      if (!item.outcome && catalog.entry(item.index).isRouted) {
         item.routing ||= own(catalog.info(item.index).aliases, name)?.index_routing;
         addRouting(item, context);
       }

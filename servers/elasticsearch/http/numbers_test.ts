@@ -194,3 +194,23 @@ Deno.test("a whole number with a fraction of zeros still serves as a setting, a 
     2,
   ]);
 });
+
+// These follow Elasticsearch's reference, and were not recorded.
+Deno.test("`scaled_float` and `half_float` are rounded in sums and terms", async () => {
+  await using api = await open();
+  const properties = {
+    s: { type: "scaled_float", scaling_factor: 100 },
+    h: { type: "half_float" },
+  };
+  await api.ok("PUT /a", { mappings: { properties } });
+  await api.ok("PUT /a/_doc/1?refresh", { s: 1.004, h: 0.1 });
+
+  const aggs = { s: { sum: { field: "s" } }, h: { sum: { field: "h" } } };
+  const { aggregations, hits } = await api.ok("POST /a/_search", { aggs });
+  assertEquals([aggregations.s.value, aggregations.h.value], [1, 0.0999755859375]);
+  assertEquals(hits.hits[0]._source, { s: 1.004, h: 0.1 });
+  for (const term of ['{"s":1.004}', '{"s":1}', '{"h":0.1}']) {
+    assertEquals(await found(api, "a", `{"term":${term}}`), "1", term);
+  }
+  assertEquals(await found(api, "a", '{"range":{"s":{"gt":1}}}'), "");
+});

@@ -343,3 +343,35 @@ Deno.test("an index that requires routing does not show it in its mapping or its
   });
   assertEquals(await api.ok("GET /b/_source/1"), { n: 1 });
 });
+
+Deno.test("a get in another shard does not find a document that has a routing", async () => {
+  await using api = await open();
+  await api.ok("PUT /a", { settings: { number_of_shards: 8 }, mappings: { dynamic: "strict" } });
+  await api.ok("PUT /a/_doc/1?routing=hello&refresh", {});
+
+  const { _routing, _source } = await api.ok("GET /a/_doc/1?routing=hello");
+  assertEquals([_routing, _source], ["hello", {}]);
+  assertEquals((await api.send("GET /a/_doc/1?routing=hell")).status, 404);
+  const { docs } = await api.ok("POST /a/_mget?routing=hell", { ids: ["1"] });
+  assertEquals(docs[0].found, false);
+  assertEquals((await api.ok("GET /a/_mapping")).a.mappings, { dynamic: "strict" });
+});
+
+Deno.test("a field without an index and without doc values cannot be searched", async () => {
+  await using api = await open();
+  const column = { type: "keyword", index: false };
+  await api.ok("PUT /a", {
+    mappings: { properties: { column, none: { ...column, doc_values: false } } },
+  });
+  await api.ok("PUT /a/_doc/1?refresh", { column: "x", none: "x" });
+
+  for (
+    const [kind, value] of [["term", "x"], ["terms", ["x"]], ["match", "x"], ["range", {
+      gte: "x",
+    }]]
+  ) {
+    assertEquals(await api.ids("a", { query: { [kind]: { column: value } } }), "1", kind);
+    const { status } = await api.send("POST /a/_search", { query: { [kind]: { none: value } } });
+    assertEquals(status, 400, kind);
+  }
+});

@@ -3,7 +3,15 @@ import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { describeJson } from "../_exact_json.ts";
 import { beside, compareLongs, integersAround, isRounded, type Long } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
-import { type DateOptions, ipTerm, isNumeric, toExact, toNumber, toTerm } from "../_values.ts";
+import {
+  type DateOptions,
+  ipTerm,
+  isNumeric,
+  toExact,
+  toNumber,
+  toScaled,
+  toTerm,
+} from "../_values.ts";
 import { NANOS } from "../fields/encodings.ts";
 import { toNanos } from "../fields/nanos.ts";
 import { intervalOf, termInterval } from "../fields/ranges.ts";
@@ -54,6 +62,13 @@ function boundsOf(field: MappedField, value: unknown, dates?: DateOptions): [Lon
   if (field.type !== "long" || !isRounded(number)) return [number, number];
   const [floor, ceiling] = integersAround(String(value));
   return [ceiling, floor];
+}
+
+/** Like `boundsOf()` for a value to match, which is rounded as the field's values are. */
+function equalsOf(field: MappedField, value: unknown): [Long, Long] {
+  if (field.definition.scalingFactor === undefined) return boundsOf(field, value);
+  const number = toScaled(field, numberOf(field, value));
+  return [number, number];
 }
 
 /** Reads a bound or a value of a field with terms. */
@@ -171,7 +186,7 @@ export function valuePlan(context: QueryContext, target: Target, value: QueryVal
   if (field.type === "date" || field.type === "range") {
     return rangePlan(context, target, { gte: value, lte: value });
   }
-  if (field.kind === "numbers") return numbersPlan(context, target, boundsOf(field, value));
+  if (field.kind === "numbers") return numbersPlan(context, target, equalsOf(field, value));
   if (field.type !== "ip") {
     if (isComputed(field)) return valuesPlan(context, target, [value]);
     return termPlan(context, target, [context.term(field.name, termOf(field, value))]);
@@ -198,7 +213,7 @@ export function valuesPlan(
     return constant(anyOf(plans), boost, `${field.name}:one of ${values.length} values`);
   }
   if (field.kind === "numbers") {
-    const numbers = values.map((value) => boundsOf(field, value))
+    const numbers = values.map((value) => equalsOf(field, value))
       .filter(([least, most]) => least === most).map(([number]) => number).sort(compareLongs);
     if (numbers.length === 0) return NOTHING;
     return numbersPlan(context, target, [numbers[0]!, numbers.at(-1)!], new Set(numbers));
