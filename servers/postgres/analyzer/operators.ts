@@ -169,6 +169,14 @@ export function applyOperator(
   position?: number,
 ): Of<Expr, "call"> {
   const found = findOperator(scope, operator, operands.map(({ type }) => type), position);
+  // A stored definition keeps the meaning that it was accepted with.
+  if (!scope.stored && found.args.includes(t.anyenum) && operands.some(({ type }) => type.base)) {
+    const signature = operands.map(({ type }) => type.sqlName).join(` ${operator} `);
+    throw new SqlError("42883", `operator does not exist: ${signature}`, {
+      position,
+      hint: "Cast the domain's value to its enum.",
+    });
+  }
   const { args: typed, resolve } = instantiate(scope, found.args, operands);
   const isOrdering = !found.routine &&
     (found.definition ? ORDERING_FUNCTIONS.test(found.name) : ORDERING.has(found.name));

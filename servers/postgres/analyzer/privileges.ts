@@ -52,10 +52,35 @@ export function requireExecute(
   routine: Routine | SystemPrivileges,
   description?: string | false,
 ): void {
+  analysis.executed.push([routine, description]);
   if (backend.names.rights.has(routine, "execute")) return;
-  analysis.denial ??= description
+  analysis.denial ??= executeDenial(routine, description);
+}
+
+function executeDenial(
+  routine: Routine | SystemPrivileges,
+  description?: string | false,
+): SqlError {
+  return description
     ? insufficientPrivilege(`permission denied for ${description}`)
     : permissionDenied(routine);
+}
+
+/**
+ * Returns a check that the current role may call the functions that a scope has met so far. It is for
+ * the expressions of a table or a domain, which are compiled once for all roles.
+ */
+export function executeGuard({ analysis, backend }: Scope): () => void {
+  const executed = [...analysis.executed];
+  let allowed: object | undefined;
+  return () => {
+    if (executed.length === 0) return;
+    const { rights } = backend.names;
+    if (rights === allowed) return;
+    const denied = executed.find(([routine]) => !rights.has(routine, "execute"));
+    if (denied) throw executeDenial(...denied);
+    allowed = rights;
+  };
 }
 
 /** The scope of a view's query, which reads relations with the rights of the view's owner. */

@@ -1,6 +1,7 @@
 // The statements in functions and procedures of the language SQL.
 import type { CatalogContext } from "../catalog/context.ts";
 import { inputsOf, type Routine, versionOf } from "../catalog/objects.ts";
+import { withStandardStrings } from "../syntax/lexer.ts";
 import type { Of, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { parseStatements, parseStoredBody } from "../syntax/statements.ts";
@@ -30,7 +31,7 @@ export function routineParameters(
 export function bodyStatements(backend: CatalogContext, { body, boundBody }: Routine): Statement[] {
   return boundBody
     ? parseStoredBody(body, versionOf(boundBody))
-    : parseStatements(body, backend.version);
+    : parseStatements(withStandardStrings(body, backend), backend.version);
 }
 
 /** Analyzes the statements of BEGIN ATOMIC or RETURN. */

@@ -1,7 +1,9 @@
 import {
   type CatalogObject,
   FIRST_USER_OID,
+  type Routine,
   type StoredSql,
+  type SystemPrivileges,
   type Table,
   versionOf,
 } from "../catalog/objects.ts";
@@ -68,6 +70,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   writes: string | undefined;
   /** The first error that only a run reports, such as a privilege that the statement lacks. */
   denial: SqlError | undefined;
+  /** The functions that need EXECUTE, each with its name in an error if that is not the usual one. */
+  readonly executed: [Routine | SystemPrivileges, string | false | undefined][] = [];
   /** An error that PostgreSQL finds when it applies policies, which is after all of the analysis. */
   refusal: SqlError | undefined;
   /** Whether the SQL is only checked or printed, so that no policy or rule applies to it. */

@@ -1,5 +1,6 @@
 // Finds collations. Columns and types refer to one by a key that never changes: the name of a built-in collation, or
 // `#` and the OID of a user's. One from before format 11 has its first name as its key, since names were unique then.
+import { UNICODE_FAST } from "../types/casing.ts";
 import { SqlError } from "../sql_error.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { collated } from "../types/collation.ts";
@@ -36,12 +37,13 @@ const FIXED_NAMES = ["default", "C", "POSIX", "ucs_basic"];
 const LATER_COLLATIONS: ReadonlyMap<string, Locale & { since: number }> = new Map([
   ["unicode", { since: 16, provider: "icu", locale: "und" }],
   ["pg_c_utf8", { since: 17, provider: "libc", locale: "C.UTF-8" }],
-  ["pg_unicode_fast", { since: 18, provider: "libc", locale: "C.UTF-8" }],
+  ["pg_unicode_fast", { since: 18, provider: "libc", locale: "C.UTF-8", ctype: UNICODE_FAST }],
 ]);
 
 /** The provider `builtin` of version 17 orders by code point, as the C library's C.UTF-8 does. */
 export function builtinProviderLocale(locale: string | undefined): Locale {
-  if (/^(?:C|C\.UTF-?8|PG_UNICODE_FAST)$/.test(locale ?? "")) {
+  if (locale === UNICODE_FAST) return { provider: "libc", locale: "C.UTF-8", ctype: locale };
+  if (/^(?:C|C\.UTF-?8)$/.test(locale ?? "")) {
     return { provider: "libc", locale: locale === "C" ? locale : "C.UTF-8" };
   }
   throw new SqlError("42809", `invalid locale name "${locale}" for builtin provider`);

@@ -17,7 +17,7 @@ function tlsValue(name: string, value: string | undefined): string {
   return isOn(value ?? "on", name) ? "on" : "off";
 }
 
-/** Stores a setting for the sessions that start after `pg_reload_conf()`. */
+/** Stores a setting that takes effect at `pg_reload_conf()`. */
 export function alterSystem(backend: CommandContext, clause: SettingClause): void {
   const { cluster } = backend.database;
   const { name = "", value } = clause;

@@ -59,7 +59,9 @@ export function* declareCursor(
     compiled,
   );
   backend.cursors.open(name, cursor);
-  if (hold || !compiled.isStreamable) yield* cursor.readUpTo(Infinity);
+  // Other workers must find the rows that it has not fetched. It never waits, so it needs no rerun.
+  const skipsLocked = query.locking?.every(({ wait }) => wait === "skip locked") === true;
+  if (hold || !(compiled.isStreamable || skipsLocked)) yield* cursor.readUpTo(Infinity);
 }
 
 type Fetch = Of<Statement, "fetch">;

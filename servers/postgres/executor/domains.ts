@@ -1,4 +1,5 @@
 import { coerce } from "../analyzer/coercion.ts";
+import { executeGuard } from "../analyzer/privileges.ts";
 import { domainEntry, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { byName } from "../catalog/catalog.ts";
 import type { Domain } from "../catalog/objects.ts";
@@ -26,8 +27,10 @@ export function domainCheck(
       slots,
       checks.map(({ expr }) => coerce(scope, storedExpr(scope, expr, () => [entry]), t.bool)),
     );
+    const guardExecute = executeGuard(scope);
     const { notNull, typmod } = domain.value;
     return (value: t.Value) => {
+      guardExecute();
       if (value === null && notNull) {
         throw new SqlError("23502", `domain ${type.sqlName} does not allow null values`, {
           schema: backend.catalog.get(domain.schema).name,

@@ -312,10 +312,10 @@ export class ForeignKeyGuard {
     old = convertRow(this.backend, old, home, this.#parent);
     values &&= convertRow(this.backend, values, home, this.#parent);
     const key = this.#index.keyOf(old)!;
-    if (key.includes(null) || (values && this.#index.sameKey(key, this.#index.keyOf(values)))) {
+    const action = values ? this.key.onUpdate : this.key.onDelete;
+    if (key.includes(null) || (values && this.#keepsKey(key, this.#index.keyOf(values)!, action))) {
       return;
     }
-    const action = values ? this.key.onUpdate : this.key.onDelete;
     if (!values && this.#joinsDeleted(effects, home, key)) return;
     effects.after(
       () => this.#enforce(effects, action, home, old, values),
@@ -323,6 +323,16 @@ export class ForeignKeyGuard {
       this.key.target,
       home.oid,
     );
+  }
+
+  /** An action also follows a change to an equal value that is written differently, as from 1.0 to 1.00. */
+  #keepsKey(old: Row, key: Row, action: string): boolean {
+    if (!this.#index.sameKey(old, key)) return false;
+    return action === "no action" ||
+      this.#index.keys.every(({ type }, i) =>
+        old[i] === key[i] ||
+        type.format(old[i]!, this.backend) === type.format(key[i]!, this.backend)
+      );
   }
 
   /** The indexes that may have a key. It includes that of the partitions, and so tells which one has it. */

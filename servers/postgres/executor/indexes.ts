@@ -1,5 +1,6 @@
 import { detach } from "../../../_internal/detach.ts";
 import { tableEntry } from "../analyzer/columns.ts";
+import { executeGuard } from "../analyzer/privileges.ts";
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { storedSqlOf } from "../catalog/dependencies.ts";
@@ -135,6 +136,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   readonly #ranked: number;
   /** The order by the first n keys. */
   readonly #orders: ((a: Row, b: Row) => number)[];
+  /** Throws unless the current role may call the functions of its expressions. */
+  readonly guardExecute: () => void;
   readonly #hash: (key: Row) => unknown;
 
   constructor(readonly backend: ExecutorContext, readonly index: Index) {
@@ -143,6 +146,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     this.#table = backend.catalog.get(index.parent);
     const { slots } = tableEntry(scope, this.#table);
     ({ keys: this.keys, where: this.where } = indexExprs(scope, index, this.#table, slots));
+    this.guardExecute = executeGuard(scope);
     this.mayFail = classesOfIndex(backend.catalog, index).length > 0 ||
       this.keys.some(({ type }) => lacksOrder(type));
     const [read, test] = [

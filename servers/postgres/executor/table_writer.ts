@@ -1,5 +1,6 @@
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
+import { executeGuard } from "../analyzer/privileges.ts";
 import { rootScope, rowCondition, rowExpr } from "../analyzer/stored.ts";
 import { byName } from "../catalog/catalog.ts";
 import { storedSqlOf } from "../catalog/dependencies.ts";
@@ -55,6 +56,8 @@ export class TableWriter {
   /** Fills in the generated columns. */
   readonly generate: (values: Row) => Row;
   readonly #heap: TreeHandle<Tuple>;
+  readonly #guardChecks: () => void;
+  readonly #guardGenerated: () => void;
   readonly #hasGenerated: boolean;
   /** The indexes of the columns that are NOT NULL. */
   readonly #required: number[];
@@ -82,6 +85,7 @@ export class TableWriter {
       slots,
       checks.map(({ expr }) => rowCondition(scope, expr, table, slots)),
     );
+    this.#guardChecks = executeGuard(scope);
     const compute = rowFunction(
       scope,
       slots,
@@ -94,6 +98,7 @@ export class TableWriter {
       ),
     );
     this.generate = (values) => withGenerated(table, values, compute(values));
+    this.#guardGenerated = executeGuard(scope);
     this.#hasGenerated = table.columns.some(({ generated }) => generated);
     this.#required = table.columns.flatMap(({ notNull }, i) => notNull ? i : []);
     this.#heap = heapOf(table.oid);
@@ -116,6 +121,8 @@ export class TableWriter {
       : values;
     if (!given) return undefined;
 
+    this.#guardGenerated();
+    for (const index of this.indexes) index.guardExecute();
     const row = this.generate(given);
     if (admit) yield* admit(row);
     this.#checkConstraints(row);
@@ -279,6 +286,7 @@ export class TableWriter {
   }
 
   #checkConstraints(values: Row): void {
+    this.#guardChecks();
     const { name } = this.table;
     const column = this.#nullColumn(values);
     if (column) {

@@ -204,7 +204,10 @@ function defineFormatting(library: Library): void {
 
 function defineCases(library: Library): void {
   library.generic("lower(text) -> text", (site) => casingOf(site).lower);
-  library.since(18).generic("casefold(text) -> text", (site) => casingOf(site).lower);
+  library.since(18).generic("casefold(text) -> text", (site) => {
+    const { fold, lower } = casingOf(site);
+    return fold ?? lower;
+  });
   library.generic("upper(text) -> text", (site) => casingOf(site).upper);
   library.generic("initcap(text) -> text", (site) => {
     const { isAscii, lower, upper } = casingOf(site);

@@ -8,6 +8,7 @@ import { EVENT_TRIGGER_VARIABLES, triggerVariables } from "../executor/triggers.
 import { placeWithin, SqlError } from "../sql_error.ts";
 import { sessionOf } from "../state/running_session.ts";
 import type { Task } from "../state/wait.ts";
+import { withStandardStrings } from "../syntax/lexer.ts";
 import { inputCollation } from "../types/collation.ts";
 import * as t from "../types/mod.ts";
 import type { Program } from "./ast.ts";
@@ -49,7 +50,7 @@ function predefinedVariables(
   return [...all, { variable: { name: "found", label, type: t.bool, typmod: -1 }, initial: false }];
 }
 
-function sharedProgram({ database, version }: PlpgsqlContext, { body }: Routine): Program {
+function sharedProgram({ database, version }: PlpgsqlContext, body: string): Program {
   const { programs } = database.plans;
   const known = programs.get(body)?.use() as Program | undefined;
   if (known) return known;
@@ -73,10 +74,11 @@ function readProgram(backend: PlpgsqlContext, routine: Routine, isNew = false): 
   }
   variables.push({ name: "found", type: t.bool, typmod: -1 });
 
+  const body = withStandardStrings(routine.body, backend);
   // A new routine may never be called, and the body of DO runs once.
   const program = isNew || routine.oid === 0
-    ? parseProgram(routine.body, backend.version, backend.setting("check_function_bodies") === "on")
-    : sharedProgram(backend, routine);
+    ? parseProgram(body, backend.version, backend.setting("check_function_bodies") === "on")
+    : sharedProgram(backend, body);
   try {
     checkProgram(
       backend,

@@ -4,6 +4,7 @@ import { noteCutNames, Prepared } from "../executor/prepared.ts";
 import type { Result } from "../executor/result.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
+import { withStandardStrings } from "../syntax/lexer.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
@@ -57,6 +58,7 @@ function checkAllowed(statement: Statement, isDynamic: boolean): void {
  * types.
  */
 function prepareAll(backend: PlpgsqlContext, text: string, params: Typed[]): Prepared[] {
+  text = withStandardStrings(text, backend);
   // A parameter of EXECUTE has the default collation.
   const types = params.map(([, type]) => type.collation ? backend.catalog.type(type.oid) : type);
   const isShared = !backend.routine?.transitions?.size &&

@@ -147,6 +147,8 @@ export class Backend implements SystemContext {
   #knownRefusal: SqlError | undefined;
   #idleTimer: Timer | undefined;
   #transactionTimer: Timer | undefined;
+  /** The cluster's settings as this session last read them. A reload replaces the map. */
+  #clusterSettings: object | undefined;
 
   constructor(
     readonly database: Database,
@@ -158,10 +160,15 @@ export class Backend implements SystemContext {
     this.clock = database.config.clock;
     this.#knownRefusal = database.disk?.folder.refusal;
     this.startMicros = this.statementMicros = nowMicros(this.clock);
-    const system = [...database.cluster.settings, ...database.config.settings];
-    this.settings = new Settings(settings, this, system);
+    this.settings = new Settings(settings, this, this.#readSystemSettings());
     this.pid = database.next.pid++;
     database.backends.set(this.pid, this);
+  }
+
+  #readSystemSettings(): [string, string][] {
+    const { cluster, config } = this.database;
+    this.#clusterSettings = cluster.settings;
+    return [...cluster.settings, ...config.settings];
   }
 
   /** The current transaction, which starts on first use. */
@@ -430,6 +437,10 @@ export class Backend implements SystemContext {
   execute<T>(task: Task<T>): T | Promise<T> {
     if (this.scheduler.ended) throw this.scheduler.ended;
     if (!this.#transaction) this.#knownRefusal = this.database.disk?.folder.refusal;
+    // Not within a block, whose rollback would bring the old values back.
+    if (this.#clusterSettings !== this.database.cluster.settings && !this.inBlock) {
+      this.settings.reload(this.#readSystemSettings());
+    }
     this.#startStatement();
     let step;
     try {

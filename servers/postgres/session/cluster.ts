@@ -45,7 +45,7 @@ export class Cluster {
   identifier = Math.floor(Math.random() * 2 ** 53);
   /** The values of ALTER SYSTEM. */
   storedSettings: ReadonlyMap<string, string> = new Map();
-  /** The stored settings as of the last reload, which new sessions start with. */
+  /** The stored settings as of the last reload. */
   settings = this.storedSettings;
   /** The caller's data and functions, by the names that the catalog has for them. */
   sources = new Map<string, OpenObjects>();

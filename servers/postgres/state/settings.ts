@@ -447,6 +447,8 @@ export class Settings {
   /** The libraries that the session's statements have used. A rollback unloads none. */
   readonly libraries = new Set<string>();
   #initial = NONE;
+  /** The values from the server, below those of the role and the client. */
+  #system = NONE;
   #isStarting = true;
   #isConstructed = false;
   #signature: { source: Values; text: string } | undefined;
@@ -457,6 +459,7 @@ export class Settings {
   /** A role among the `requested` settings is assumed at login. */
   constructor(requested: Entries, readonly backend: StateContext, system: Entries = []) {
     for (const [name, value] of system) if (!TLS_SETTING.test(name)) this.set(name, value, false);
+    this.#system = this.state.session;
     this.#requested = Array.from(requested, ([name, value]) => [name.toLowerCase(), value]);
     for (const [name, value] of this.#requested) {
       if (!ROLE_KEYS.includes(name)) this.set(name, value, false);
@@ -495,6 +498,27 @@ export class Settings {
     this.#isStarting = false;
     for (const [name, value] of this.#requested) this.set(name, value, false);
     this.#initial = this.state.session;
+  }
+
+  /** Takes the server's new values, except where the role, the client or SET has chosen another. */
+  reload(system: Entries): void {
+    const next = new Settings([], this.backend, system).#system;
+    const names = new Set([...this.#system.keys(), ...next.keys()]);
+    const followed = [...names].filter((name) =>
+      this.#initial.get(name) === this.#system.get(name)
+    );
+    const updated = (old: Values): Values => {
+      const values = new Map(old);
+      for (const name of followed.filter((name) => old.get(name) === this.#system.get(name))) {
+        if (next.has(name)) values.set(name, next.get(name)!);
+        else values.delete(name);
+      }
+      return values;
+    };
+
+    this.state = { session: updated(this.state.session), current: updated(this.state.current) };
+    this.#initial = updated(this.#initial);
+    this.#system = next;
   }
 
   /** Starts with the roles and values that another session has now, except those of its transaction. */

@@ -266,6 +266,15 @@ export function tokenize(source: string, version = LATEST_VERSION): Token[] {
   return tokens;
 }
 
+/** Returns the SQL of a routine as the session's `standard_conforming_strings` reads it. */
+export function withStandardStrings(
+  source: string,
+  session: { setting(name: string): string },
+): string {
+  const isPlain = !source.includes("\\") || session.setting("standard_conforming_strings") === "on";
+  return isPlain ? source : markEscapeStrings(source, () => {});
+}
+
 /**
  * Marks as `E'…'` each plain string that has a backslash, which is how `standard_conforming_strings = off`
  * reads it. `found` gets the position of each, and the character after its first backslash.

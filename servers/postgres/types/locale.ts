@@ -58,6 +58,7 @@ const RARE_LANGUAGES = new Set(
   os pcm pms prg raj rn rof rwk sah saq sat sbp sc scn se seh ses sg shi shn smn syr szl teo tok
   twq tyv tzm vai vec vmw vun wae xnr xog yav yrl za zgh`.split(/\s+/),
 );
+const LAST_CYRILLIC = 0x52f;
 /** glibc looks at these only where all else is equal. */
 const LIBC_IGNORED = /[^\p{L}\p{M}\p{N}\p{Sc}]+/gu;
 
@@ -169,6 +170,20 @@ function icuFolding(settings: IcuSettings): (text: string) => string {
   };
 }
 
+/** Whether a language tells a letter from its folded form where the root order does not, as Swedish does å from a. */
+function hasOwnLetters(
+  compare: Order["compare"],
+  compareAsRoot: Order["compare"],
+  fold: (text: string) => string,
+): boolean {
+  for (let code = "A".charCodeAt(0); code <= LAST_CYRILLIC; code++) {
+    const letter = String.fromCharCode(code);
+    const folded = fold(letter);
+    if (compare(letter, folded) !== 0 && compareAsRoot(letter, folded) === 0) return true;
+  }
+  return false;
+}
+
 function icuOrder(locale: string, isLenient: boolean): Comparison {
   const [language = "", extension = ""] = locale.split(/@|-u-/);
   const settings = parseIcuSettings(extension);
@@ -182,6 +197,9 @@ function icuOrder(locale: string, isLenient: boolean): Comparison {
   if (!isLenient) return { compare: totalOrder };
 
   const fold = icuFolding(settings);
+  if (hasOwnLetters(compare, new Intl.Collator("en", options).compare, fold)) {
+    throw unsupported(`a nondeterministic collation with the letters of "${locale}"`);
+  }
   return { compare: (a, b) => totalOrder(fold(a), fold(b)), fold };
 }
 

@@ -125,13 +125,24 @@ function formatXml(text: string): string {
   return result === declared.body ? result.replace(/^\n/, "") : result;
 }
 
+function hasRepeatedAttribute(root: XmlNode): boolean {
+  for (const waiting = [root]; waiting.length > 0;) {
+    const { attributes, children } = waiting.pop()!;
+    if (new Set(attributes.map(({ name }) => name)).size < attributes.length) return true;
+    for (const child of children) if (child.kind === "element") waiting.push(child);
+  }
+  return false;
+}
+
 const plain = stringType(identity("xml", [142, 143], "U", -1), (text) => {
-  if (parseXml(text)) return text;
+  const root = parseXml(text);
+  if (root && !hasRepeatedAttribute(root)) return text;
   throw new SqlError("2200N", "invalid XML content");
 });
 
 export const xml: Type<string> = {
   ...plain,
+  parse: (input, context) => context.readsStored ? input : plain.parse(input, context),
   format: (text, context) => context.readsStored ? text : formatXml(text),
   send: (text, context) => plain.send!(formatXml(text), context),
 };
