@@ -159,6 +159,11 @@ function actionStep(outer: Scope, change: Change, rule: Rule, stored: StoredSql)
   const relation = analyze(
     isPerRow ? filter(input, qualification(outer, change, rule)) : SINGLE_ROW,
   );
+  if (!("table" in action) && relation.columns.some(({ expr }) => expr.type.name !== "void")) {
+    throw new SqlError("0A000", "a rule's SELECT that returns values is not supported", {
+      hint: "Call a function that returns void, or use a trigger.",
+    });
+  }
   return {
     ...returning ? change.returning(relation) : relation,
     kind: rule.instead ? action.kind : undefined,

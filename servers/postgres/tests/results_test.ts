@@ -45,7 +45,7 @@ Deno.test("a constraint, an index, a generated column and a domain need EXECUTE"
 Deno.test("a cursor with SKIP LOCKED leaves the rows that it has not fetched to others", async () => {
   await using engine = await Engine.open();
   await engine.query("CREATE TABLE jobs AS SELECT generate_series(1, 3) n");
-  await using worker = await engine.connect();
+  await using worker = engine.session();
   const take = "SELECT n FROM jobs ORDER BY n FOR UPDATE SKIP LOCKED";
 
   await check(worker, [["BEGIN"], [`DECLARE c CURSOR FOR ${take}`], ["FETCH 1 FROM c", "1"]]);
@@ -125,5 +125,17 @@ Deno.test("`casefold()` has Unicode's full folding under `pg_unicode_fast`", asy
   await check(engine, [
     ["SELECT casefold('Straße ΟΔΟΣ' COLLATE pg_unicode_fast)", "strasse οδοσ"],
     ["SELECT casefold('Straße' COLLATE pg_c_utf8)", "straße"],
+  ]);
+});
+
+Deno.test("a rule whose SELECT has values for the client is refused when it applies", async () => {
+  await using engine = await Engine.open();
+  await check(engine, [
+    ["CREATE TABLE t (n int); CREATE RULE quiet AS ON INSERT TO t DO ALSO SELECT pg_notify('c', '')"],
+    ["INSERT INTO t VALUES (1)"],
+    ["CREATE RULE loud AS ON INSERT TO t DO ALSO SELECT 42"],
+    // PostgreSQL sends the row.
+    ["INSERT INTO t VALUES (2)", "0A000"],
+    ["TABLE t", "1"],
   ]);
 });
