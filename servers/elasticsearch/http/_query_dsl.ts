@@ -45,18 +45,17 @@ const PINNED_SCORE = 1e30;
 
 /** Refuses a query on a field for which Elasticsearch keeps neither terms nor a column. */
 function checkSearchable(query: Query, { mapping }: QueryContext): Query {
-  if (!("field" in query) || typeof query.field !== "string" || query.type === "exists") {
-    return query;
-  }
-  const definition = mapping.field(query.field)?.definition;
-  if (definition?.meta === undefined) return query;
+  const { field, fields = [] } = query as { field?: unknown; fields?: unknown };
+  for (const name of query.type === "exists" ? [] : [field, fields].flat()) {
+    const definition = typeof name === "string" && mapping.field(name.split("^")[0]!)?.definition;
+    if (!definition || definition.meta === undefined) continue;
 
-  const { index, doc_values } = mappingOfField(definition);
-  if (`${index}` !== "false" || `${doc_values}` !== "false") return query;
-  const reason =
-    `failed to create query: Cannot search on field [${query.field}] since it is not ` +
-    "indexed nor has doc values.";
-  throw new Failure(400, "query_shard_exception", reason);
+    const { index, doc_values } = mappingOfField(definition);
+    if (`${index}` !== "false" || `${doc_values}` !== "false") continue;
+    const reason = `Cannot search on field [${name}] since it is not indexed nor has doc values.`;
+    throw new Failure(400, "query_shard_exception", `failed to create query: ${reason}`);
+  }
+  return query;
 }
 
 /** Reads the members that every query may have, around those of its kind. */
@@ -331,7 +330,7 @@ export function translateQuery(json: unknown, context: QueryContext): Query {
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);
-  if (isField) return decideIndex(translate(reader, context), context);
+  if (isField) return decideIndex(checkSearchable(translate(reader, context), context), context);
   return withCommon(reader, context, () => translate(reader, context));
 }
 
