@@ -175,7 +175,11 @@ export class LogClient implements AsyncDisposable {
   }
 
   async #request(path: string, init: HttpClientRequestInit): Promise<HttpClientResponse> {
-    const headers = { ...this.#headers, ...init.headers, ...init.body && { "content-type": "application/json" } };
+    const headers = {
+      ...this.#headers,
+      ...init.headers,
+      ...init.body && { "content-type": "application/json" },
+    };
     const response = await this.#http.request(this.#url + path, { ...init, headers });
     if (response.status < 300) return response;
     const text = await response.text(),
