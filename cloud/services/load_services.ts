@@ -34,11 +34,7 @@ export interface ServiceSettings extends BrokerSettings, ElasticsearchSettings, 
   samples?: boolean;
   /** Prometheus, Loki and Redis: the path of the incumbent's configuration file. */
   config?: string;
-  /**
-   * Prometheus and Loki: how many days samples or lines are kept.
-   *
-   * @default {15}
-   */
+  /** Prometheus and Loki: how many days samples or lines are kept. Without it, samples are kept for 15 days, and lines for ever. */
   retentionDays?: number;
   /**
    * Prometheus: whether the stack's own metrics are stored.
@@ -46,11 +42,7 @@ export interface ServiceSettings extends BrokerSettings, ElasticsearchSettings, 
    * @default {true}
    */
   scrapeStack?: boolean;
-  /**
-   * Loki: the size beyond which the oldest lines go.
-   *
-   * @default {1073741824}
-   */
+  /** Loki: the size beyond which the oldest lines go. Without it, a full disk refuses new lines. */
   retentionBytes?: number;
   /**
    * Loki: whether the stack's own log is stored.
