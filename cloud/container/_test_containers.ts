@@ -208,6 +208,8 @@ Deno.test("`exec()`, `copy()`, `stats()`, mounts and ports work without a networ
     healthCheck: ["true"],
   });
   assertEquals(await (await fetch(`http://127.0.0.1:${server.port(80)}`)).text(), "page\n");
+  // The kernel writes the sender, 127.0.0.2, backwards and in hexadecimal.
+  assertMatch((await server.exec(["cat", "/proc/net/tcp", "/proc/net/tcp6"])).stdout, /0200007F:/);
   assertEquals(
     await server.exec(["sh", "-c", "cat; id -u; touch /shared/x"], { input: "a", user: "app" }),
     { code: 1, stdout: "a1000\n", stderr: "touch: /shared/x: Read-only file system\n" },

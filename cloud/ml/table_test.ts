@@ -14,7 +14,7 @@ Deno.test("a table gives the same model however it was saved", async () => {
   const learntOf = async (file) => {
     const { model, report } = await train(file);
     const columns = model.columns.map(({ decimal: _decimal, dateOrder: _order, ...rest }) => rest);
-    return [columns, report, model.predict(Table.parse(CLEAN))];
+    return [columns, report, model.predict(Table.parse(CLEAN, { decimal: "." }))];
   };
   const expected = await learntOf(CLEAN);
   const german = mapCells((cell) =>

@@ -1,7 +1,9 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
-import { exposedPaths } from "../../../_internal/testing/folders.ts";
+import { tarEnd, tarHeader, tarPadding } from "../../../_internal/tar.ts";
+import { exposedPaths, temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../../_internal/testing/settings.ts";
 import { loadBackup, readBackup, saveFile } from "./backup.ts";
@@ -88,7 +90,7 @@ ifAllowed.test("a backup has the state, the keys and the artifacts of all nodes,
       [whole.subarray(0, -2_048), "damaged or cut off"],
       [changedAt(whole.indexOf(far.subarray(0, 16))), "damaged or cut off"],
       [changedAt(whole.indexOf("events/17")), "damaged or cut off"],
-      [changedAt(whole.indexOf('"version":1') + 10), "newer version"],
+      [changedAt(whole.indexOf('"version":2') + 10), "newer version"],
       [near, "not a backup"],
       [new Uint8Array(), "not a backup"],
     ] as const
@@ -111,4 +113,24 @@ Deno.test({
   assertEquals((await readBackup(path)).summary.isStale, true);
   const { etcd, prefix } = await restore(members, path);
   assertEquals((await etcd.get(`${prefix}apps/shop`))?.text(), "{}");
+});
+
+ifAllowed.test("a backup of version 1, which has no volumes, is read", async () => {
+  using folder = temporaryFolder();
+  const header = JSON.stringify({ format: "groundwork platform backup", version: 1, keys: {} });
+  const page = JSON.stringify([["apps/a", "e30="]]);
+  const sha256 = createHash("sha256").update(header + page).digest("hex");
+  const end = JSON.stringify({ keys: 1, artifacts: 0, missing: [], isStale: false, sha256 });
+  const files = Object.entries({ "backup.json": header, "state/0.json": page, "end.json": end });
+  const pieces = files.flatMap(([path, text]) => [
+    tarHeader({ path, kind: "file", sizeBytes: text.length, mode: 0o600, mtimeMs: 0 }),
+    Buffer.from(text),
+    tarPadding(text.length),
+  ]);
+  Deno.writeFileSync(`${folder.path}/backup`, Buffer.concat([...pieces, tarEnd()]));
+
+  const pages: unknown[] = [];
+  const sink = { page: (page: unknown) => Promise.resolve(void pages.push(page)) };
+  const { summary } = await readBackup(`${folder.path}/backup`, sink);
+  assertEquals([summary.volumes, pages], [undefined, [[["apps/a", "e30="]]]]);
 });

@@ -4,16 +4,26 @@ import { conformanceTest } from "../../../_internal/testing/suites.ts";
 import { Platform } from "../platform.ts";
 import { readCompose } from "./compose.ts";
 
-/** The files that are refused, with the last word of each key that is named. */
+/** The files that are refused, with the last word of each key that is named. Each of `volumes` lacks `:ro`. */
 const REFUSED = {
+  "angular": ["volumes"],
+  "apache-php": ["volumes"],
+  "flask-redis": ["volumes"],
+  "nginx-flask-mongo": ["volumes"],
   "pihole-cloudflared-DoH": ["ipam", "ipv4_address"],
   "plex": ["network_mode"],
-  "wasmedge-kafka-mysql": ["runtime", "platform"],
-  "wasmedge-mysql-nginx": ["runtime", "platform"],
+  "prometheus-grafana": ["volumes", "volumes"],
+  "react-express-mongodb": ["volumes", "volumes"],
+  "react-express-mysql": ["volumes"],
+  "react-java-mysql": ["volumes"],
+  "react-rust-postgres": ["volumes"],
+  "vuejs": ["volumes"],
+  "wasmedge-kafka-mysql": ["volumes", "runtime", "platform"],
+  "wasmedge-mysql-nginx": ["volumes", "runtime", "platform"],
 };
 
 conformanceTest(
-  "A dry run reads 35 of awesome-compose's 39 files",
+  "A dry run reads 25 of awesome-compose's 39 files",
   { suite: "awesome-compose" },
   async (folder) => {
     await using platform = await Platform.start();
@@ -29,11 +39,11 @@ conformanceTest(
         read++;
       } catch (error) {
         refused[name] = (error as Error).message.split("\n").map((line) =>
-          /\.(\w+): /.exec(line)?.[1] ?? line
+          /\.(\w+)(?:\[\d+\])?: /.exec(line)?.[1] ?? line
         );
       }
     }
-    assertEquals([read, refused], [35, REFUSED]);
+    assertEquals([read, refused], [25, REFUSED]);
     assertEquals((await platform.status()).apps, []);
   },
 );
