@@ -9,6 +9,7 @@ import { useDocker } from "./_docker.ts";
 import { Handle } from "./_handle.ts";
 import { askForInstalled, chooseInstalled } from "./_installed.ts";
 import { waitForGuard } from "../drivers/remove_after_kill.ts";
+import { withDeclaredNames } from "./_declared_names.ts";
 import { explainAtExit } from "./_refusal_log.ts";
 import { guardPorts } from "./_real_servers.ts";
 import { SetUpDetours } from "./_setup_detours.ts";
@@ -156,8 +157,9 @@ function configuredVariablesOf(runner: unknown): Variables {
  * anew when its migrations or other files have changed.
  *
  * The set-up fails with a `TestServiceError` if a variable or an env file leads from a service to
- * another program on this machine. A port that only the tests' code has leads to the service from then on.
- * `GROUNDWORK_ALLOW_PORTS` lists the ports for which neither happens.
+ * another program on this machine, or a native driver could reach that program. Otherwise its port leads to
+ * the service from then on, and is refused if the set-up has no such service. `GROUNDWORK_ALLOW_PORTS` lists
+ * the ports for which none of that happens.
  *
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
@@ -195,7 +197,8 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     request.dispose();
     kept.defer(explainAtExit(chosen));
     const detours = kept.use(await SetUpDetours.start(lost));
-    const wanted = chosen.map((service) => detours.whileStarting(service));
+    const wanted = withDeclaredNames(chosen, configuredVariablesOf(runner[0]))
+      .map((service) => detours.whileStarting(service));
 
     const releaseDocker = options.docker ? await useDocker(parallel) : undefined;
     const started = setup?.startOnThread(wanted, plan?.others, parallel!) ??

@@ -25,7 +25,7 @@ import {
 import { finish } from "./_idle_work.ts";
 import { confineTestLinks } from "./_links.ts";
 import { migrate } from "./_migrations.ts";
-import { ScriptError } from "./_script.ts";
+import { asUser, ScriptError } from "./_script.ts";
 import { type PostgresContext, PostgresServer } from "./_server.ts";
 import { createDatabases, engineOptionsOf } from "./_setup.ts";
 
@@ -57,7 +57,7 @@ async function runScripts(
   await runInitScripts(engine, settings, output).catch(noteRefusedScript);
 }
 
-/** Scripts that run within the engine pass no door, which would note their refusals. */
+/** Settings, and scripts that run within the engine, pass no door, which would note their refusals. */
 function noteRefusedScript(error: unknown): never {
   let cause = error;
   while (cause instanceof Error && !(cause instanceof SqlError)) cause = cause.cause;
@@ -76,7 +76,7 @@ async function openInMemory(context: PostgresContext): Promise<Engine> {
     ...isNamed(settings) && { database: first! },
     clock,
     log: consoleLog,
-  }).catch(({ message }) => {
+  }).catch(noteRefusedScript).catch(({ message }) => {
     throw new Error(`Cannot start postgres: ${message}`);
   });
   confineTestLinks(engine, context);
@@ -90,7 +90,9 @@ async function openInMemory(context: PostgresContext): Promise<Engine> {
   }
   const { migrations, prepare } = settings;
   if (typeof migrations === "string") {
-    await migrate(engine, loginOf(settings).database, migrations).catch(noteRefusedScript);
+    await migrate(asUser(engine, settings), loginOf(settings).database, migrations).catch(
+      noteRefusedScript,
+    );
   }
   if (isNamed(settings) || (migrations !== true && !prepare)) engine.separateDatabases();
   return engine;

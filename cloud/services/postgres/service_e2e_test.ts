@@ -100,7 +100,10 @@ ifAllowed.test("The SQL engine's exports keep every column, type and empty text"
   );
   const texts = "SELECT '' a, NULL b, '=1+1' c, -1.5 d";
   assertEquals(await stack.post(texts, "csv"), 'a,b,c,d\r\n"",,=1+1,-1.5\r\n');
-  assertEquals(await stack.post(texts, "spreadsheet"), `a,b,c,d\r\n"",,'=1+1,-1.5\r\n`);
+  assertEquals(
+    await stack.post("SELECT date '2024-03-05' d", "json"),
+    '[\n{"d":"2024-03-05"}\n]\n',
+  );
 });
 
 ifAllowed.test("The stack logs a failed login to the SQL engine", async () => {
@@ -234,9 +237,8 @@ ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted file
     await Deno.writeTextFile(`${folder.path}/${name}`, text);
   }
 
-  const lines: string[] = [];
   const isEncrypted = async (target: string) => {
-    await using stack = await start({ log: (line) => lines.push(line) }, {
+    await using stack = await start({}, {
       initScripts: [`${folder.path}/tls.sql`],
       initMounts: { [target]: folder.path },
     });
@@ -246,6 +248,5 @@ ifAllowed.test("An init script turns on TLS with ALTER SYSTEM, from mounted file
   };
 
   assertEquals(await isEncrypted("/ssl"), [{ ssl: true }]);
-  assertEquals(await isEncrypted("/elsewhere"), [{ ssl: false }]);
-  assertMatch(lines.join("\n"), /TLS is off: ssl_cert_file is .* a mounted file/);
+  await assertRejects(() => isEncrypted("/elsewhere"), Error, "Cannot turn on TLS");
 });
