@@ -12,6 +12,7 @@ import { readHasChild, readHasParent, readParentId } from "./fields/join.ts";
 import { readKnn } from "./fields/knn.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
 import { readRankFeature } from "./fields/rank_feature.ts";
+import { mappingOfField } from "./_mappings.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import { readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 import {
@@ -42,11 +43,26 @@ const REGEXP_FLAGS = {
 /** Far above any score that a match gets. */
 const PINNED_SCORE = 1e30;
 
+/** Refuses a query on a field for which Elasticsearch keeps neither terms nor a column. */
+function checkSearchable(query: Query, { mapping }: QueryContext): Query {
+  const { field, fields = [] } = query as { field?: unknown; fields?: unknown };
+  for (const name of query.type === "exists" ? [] : [field, fields].flat()) {
+    const definition = typeof name === "string" && mapping.field(name.split("^")[0]!)?.definition;
+    if (!definition || definition.meta === undefined) continue;
+
+    const { index, doc_values } = mappingOfField(definition);
+    if (`${index}` !== "false" || `${doc_values}` !== "false") continue;
+    const reason = `Cannot search on field [${name}] since it is not indexed nor has doc values.`;
+    throw new Failure(400, "query_shard_exception", `failed to create query: ${reason}`);
+  }
+  return query;
+}
+
 /** Reads the members that every query may have, around those of its kind. */
 function withCommon(reader: Reader, context: QueryContext, read: () => Query): Query {
   const boost = reader.number("boost") ?? 1, name = reader.string("_name");
   if (boost < 0) throw reader.error("does not allow a negative [boost]");
-  const query = boosted(decideIndex(read(), context), boost);
+  const query = boosted(decideIndex(checkSearchable(read(), context), context), boost);
   if (name !== undefined) context.named.set(name, query);
   reader.finish();
   return query;
@@ -314,7 +330,7 @@ export function translateQuery(json: unknown, context: QueryContext): Query {
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);
-  if (isField) return decideIndex(translate(reader, context), context);
+  if (isField) return decideIndex(checkSearchable(translate(reader, context), context), context);
   return withCommon(reader, context, () => translate(reader, context));
 }
 
