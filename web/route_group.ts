@@ -2,7 +2,7 @@ import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkGuards, checkHandlerIsLast, noteRoute, noteUse } from "./routing/idle_guards.ts";
 import { webSocketRoute } from "./websocket/route.ts";
 import { callHandler } from "./request/hand_over.ts";
-import { compose } from "./routing/compose.ts";
+import { routeChain } from "./routing/route_chain.ts";
 import { prefixed, redirectForms } from "./routing/prefixed.ts";
 import { markMounted } from "./routing/mount.ts";
 import {
@@ -493,7 +493,8 @@ export class RouteGroup<
 
   #register(method: string, full: string, middleware: Middleware[], handler: RouteHandler): void {
     checkNotJoined(this.#table, `add the route ${method} "${full}"`);
-    const chain = compose(middleware, readsRest(handler) ? withRestOfRoute(handler) : handler);
+    const last = readsRest(handler) ? withRestOfRoute(handler) : handler;
+    const chain = routeChain(full, middleware, last);
     this.#table.router.add(method, full, { chain, middleware, handler });
   }
 
