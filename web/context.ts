@@ -11,7 +11,7 @@ import { closerDeadline, type Deadline } from "./request/deadline.ts";
 import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
 import type { Fields } from "./request/headers.ts";
 import { requestField } from "./request/request_field.ts";
-import { ACCEPT, CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
+import { ACCEPT, CLEAR_DEADLINE, DESCEND, HAND_OVER } from "./request/request_link.ts";
 import { linkRequest, middlewareParams } from "./request/request_members.ts";
 import { markReplacement } from "./request/request_origin.ts";
 import type { StreamSource } from "./response/body_writer.ts";
@@ -21,7 +21,7 @@ import { renderPage } from "./response/render_page.ts";
 import { ResponseState } from "./response/response_state.ts";
 import { IMPLICIT_TYPE } from "./response/staged_headers.ts";
 import { eventResponse, type Exchange, streamedBody } from "./response/streamed.ts";
-import { fieldsOf, TAKES_TEXT, TextResponse } from "./response/text_response.ts";
+import { fieldsOf, TextResponse } from "./response/text_response.ts";
 import type { HeaderMode, JsonResponse } from "./response/types.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
@@ -1018,6 +1018,15 @@ export class Context<
     return this.#response.accept(response);
   }
 
+  /**
+   * Notes that a middleware has called `next()`, so that the response will be copied.
+   *
+   * @internal
+   */
+  [DESCEND](): void {
+    this.#response.expectCopies();
+  }
+
   #exchange(): Exchange {
     return {
       request: this.#request,
@@ -1052,10 +1061,10 @@ export class Context<
     return response;
   }
 
-  /** A cheaper response, where the server that has read the request knows it. */
+  /** A cheaper response, where the server knows it or will get the platform's own in its place. */
   #standIn(body: BodyInit | null, status: number, { type }: ContentType): Response | undefined {
-    const takesText = (this.#request as { [TAKES_TEXT]?: boolean })[TAKES_TEXT];
-    return takesText && typeof body === "string" ? TextResponse.of(body, status, type) : undefined;
+    if (!this.#response.takesStandIns || typeof body !== "string") return undefined;
+    return TextResponse.of(body, status, type);
   }
 
   #answerWith(

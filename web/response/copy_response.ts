@@ -41,12 +41,27 @@ export function isUpgrade(response: Response): boolean {
 export function copyResponse(response: Response): Response {
   if (isUpgrade(response)) return response;
   const copy = TextResponse.copy(response) ?? copyPlatformResponse(response);
+  copyNotes(response, copy);
 
-  // Handlers may leave notes for their middleware on a response.
-  for (const name of Object.keys(response)) Reflect.set(copy, name, Reflect.get(response, name));
   const prototype = Object.getPrototypeOf(response);
   if (onlyExtendsResponse(prototype)) Object.setPrototypeOf(copy, prototype);
   return copy;
+}
+
+/** Returns the platform's own response for a stand-in, and any other as it is. */
+export function toPlatformResponse(response: Response): Response {
+  const standIn: unknown = response;
+  if (!(standIn instanceof TextResponse)) return response;
+
+  const isUnread = TextResponse.unread(response) !== undefined;
+  const real = isUnread ? copyPlatformResponse(response) : TextResponse.real(standIn);
+  copyNotes(response, real);
+  return real;
+}
+
+/** Handlers may leave notes for their middleware on a response. */
+function copyNotes(response: Response, copy: Response): void {
+  for (const name of Object.keys(response)) Reflect.set(copy, name, Reflect.get(response, name));
 }
 
 /** Returns a response with the same headers and a whole body, which it owns. It makes no stream. */

@@ -74,7 +74,9 @@ function searchObject(value: Record<string, unknown>, depth: number): boolean {
     return false;
   }
   // Bytes are iterable too, so one test finds them and collections.
-  if (Symbol.iterator in value || typeof value.then === "function") return true;
+  // Reading the member is cheaper than `in` where objects have many shapes.
+  const iterator = (value as Partial<Iterable<unknown>>)[Symbol.iterator];
+  if (iterator !== undefined || typeof value.then === "function") return true;
   // Only the replacer sees the result of `toJSON()` without calling it twice.
   if (typeof value.toJSON === "function") return !(value instanceof Date);
 

@@ -1,8 +1,9 @@
 /** The response of one request, as it passes from the handler through the middleware. */
 import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.ts";
+import { isDeno } from "../../_internal/runtime.ts";
 import { identityOf } from "../cookies.ts";
 import { isSharedField } from "../request/headers.ts";
-import { copyResponse } from "./copy_response.ts";
+import { copyResponse, toPlatformResponse } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
 import {
   describesBody,
@@ -14,8 +15,11 @@ import {
   stagedOf,
   withHeaders,
 } from "./staged_headers.ts";
-import { fieldsOf } from "./text_response.ts";
+import { fieldsOf, TAKES_TEXT } from "./text_response.ts";
 import type { HeaderMode } from "./types.ts";
+
+/** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
+const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
 
 /**
  * The request whose cookies each response has. A middleware may keep what `next()` gave it, and
@@ -42,6 +46,7 @@ export class ResponseState {
   #copied: Response | undefined;
   /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
   #identity: object | undefined;
+  #expectsCopies = false;
 
   constructor(request: Request) {
     this.request = request;
@@ -177,6 +182,23 @@ export class ResponseState {
     this.#staged = this.#staged?.filter(fitsError);
   }
 
+  /**
+   * Whether a response may be a stand-in: for a server that knows them, or until it is handed over.
+   * Each copy of the platform's own costs as much as making it.
+   */
+  get takesStandIns(): boolean {
+    return this.#serverTakesStandIns() || (this.#expectsCopies && !this.#isHandedOver);
+  }
+
+  #serverTakesStandIns(): boolean {
+    return (this.request as { [TAKES_TEXT]?: boolean })[TAKES_TEXT] === true;
+  }
+
+  /** Notes that the response will pass through middleware. */
+  expectCopies(): void {
+    this.#expectsCopies = REPLACES_STAND_INS;
+  }
+
   /** Returns the final response, which later headers no longer change. */
   handOver(response: Response): Response {
     const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.exists ||
@@ -187,6 +209,7 @@ export class ResponseState {
       final = copyResponse(final);
       cookieOwners.delete(final);
     }
+    if (REPLACES_STAND_INS && !this.#serverTakesStandIns()) final = toPlatformResponse(final);
 
     this.#response = final;
     this.#isHandedOver = true;

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
+import { App } from "../app.ts";
 import { readResponse } from "../server/http1_response.ts";
 import { TextResponse } from "./text_response.ts";
 
@@ -108,4 +109,27 @@ Deno.test("a text has no stand-in while a subclass replaces the global Response"
     globalThis.Response = original;
   }
   assert(TextResponse.of(TEXT, 200, TYPE) instanceof Response);
+});
+
+Deno.test("`App.fetch()` gives the platform's own response from behind middleware", async () => {
+  const kept: Response[] = [];
+  const app = new App()
+    .use(async (c, next) => {
+      const response = await next();
+      if (c.query("clone") !== undefined) kept.push(response.clone());
+      c.header("x-layer", "outer");
+    })
+    .get("/", (c) => Object.assign(c.json({ tea: 1 }, 201), { note: "kept" }));
+
+  for (const path of ["/", "/?clone"]) {
+    const response = await app.request(path);
+    assertEquals(Object.getPrototypeOf(response), Response.prototype);
+    assertEquals([response.status, Reflect.get(response, "note")], [201, "kept"]);
+    assertEquals([...response.headers], [["content-type", "application/json"], [
+      "x-layer",
+      "outer",
+    ]]);
+    assertEquals(await response.json(), { tea: 1 });
+  }
+  assertEquals(await kept[0]!.json(), { tea: 1 });
 });

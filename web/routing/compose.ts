@@ -1,4 +1,4 @@
-import { ACCEPT } from "../request/request_link.ts";
+import { ACCEPT, DESCEND } from "../request/request_link.ts";
 import type { Context, Middleware, RouteHandler } from "../context.ts";
 
 /** A whole chain, composed once: middleware around middleware around a handler. */
@@ -34,6 +34,7 @@ function layer(middleware: Middleware, inner: Chain): Chain {
 
 /** The function is asynchronous so that what the chain throws becomes a rejection too. */
 async function runInner(context: Context, inner: Chain): Promise<Response> {
+  context[DESCEND]();
   const result = inner(context);
   const response = result instanceof Promise ? await result : result;
   return context[ACCEPT](responseOf(context, response));
