@@ -15,7 +15,9 @@ import { checkLimits, checkOptions } from "../_internal/options.ts";
 import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
 import type { Field } from "./request/body_readers.ts";
-import { cancellableBody } from "./request/cancellable_body.ts";
+import { isCancellable } from "./request/cancellable_body.ts";
+import type { ChunkReader } from "./request/chunk_reader.ts";
+import { FieldList } from "./request/field_list.ts";
 
 const SAVE_RULES = { overwrite: "boolean" } as const;
 
@@ -124,27 +126,33 @@ function toByteString(text: string): string {
   return text.replace(/\P{ASCII}/gu, encode);
 }
 
+function utf8Length(text: string): number {
+  return /\P{ASCII}/u.test(text) ? new TextEncoder().encode(text).length : text.length;
+}
+
 function bad(why: string): never {
   throw new HttpError(400, `Cannot read the form: ${why}`);
 }
 
 /** Takes a body apart at its boundaries, whatever chunks it comes in. */
 class Splitter {
-  readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
+  readonly #reader: ChunkReader;
   readonly #delimiter: Uint8Array;
   readonly #search: ByteSearch;
   /** The unconsumed input. The first boundary has no line before it: it gets one. */
   #buffer: Uint8Array = new Uint8Array([CR, LF]);
 
-  constructor(body: ReadableStream<Uint8Array>, boundary: string) {
-    this.#reader = body.getReader();
-    this.#delimiter = Uint8Array.from(`\r\n--${boundary}`, (char) => char.charCodeAt(0));
+  constructor(reader: ChunkReader, boundary: string) {
+    this.#reader = reader;
+    const text = `\r\n--${boundary}`;
+    this.#delimiter = new Uint8Array(text.length);
+    for (let at = 0; at < text.length; at++) this.#delimiter[at] = text.charCodeAt(at);
     this.#search = new ByteSearch(this.#delimiter);
   }
 
   async #fill(): Promise<void> {
-    const { done, value } = await this.#reader.read();
-    if (done) bad("it ends before its last boundary");
+    const { value } = await this.#reader.read();
+    if (value === undefined) bad("it ends before its last boundary");
     this.#buffer = this.#buffer.length === 0 ? value : concat([this.#buffer, value]);
   }
 
@@ -226,7 +234,7 @@ class Splitter {
 
   /** Drops what follows the last boundary. */
   async finish(): Promise<void> {
-    while (!(await this.#reader.read()).done);
+    while ((await this.#reader.read()).value !== undefined);
   }
 
   stop(): void {
@@ -251,8 +259,8 @@ export class MultipartPart {
   readonly filename: string | undefined;
   /** The content type, `text/plain` where none is stated. */
   readonly type: string;
-  /** All headers of the part. */
-  readonly headers: Headers;
+  readonly #fields: FieldList;
+  #headers: Headers | undefined;
   readonly #splitter: Splitter;
   readonly #limits: MultipartLimits;
   #size = 0;
@@ -262,7 +270,7 @@ export class MultipartPart {
   constructor(splitter: Splitter, head: string, limits: MultipartLimits) {
     this.#splitter = splitter;
     this.#limits = limits;
-    this.headers = parseHeaders(head);
+    this.#fields = parseHeaders(head);
     const disposition = parseDisposition(head);
     const name = disposition.get("name");
     if (name === undefined) bad("a part has no name");
@@ -273,8 +281,13 @@ export class MultipartPart {
     this.filename = filename?.slice(
       Math.max(filename.lastIndexOf("/"), filename.lastIndexOf("\\")) + 1,
     );
-    this.type = this.headers.get("content-type") ??
+    this.type = this.#fields.get("content-type") ??
       (filename === undefined ? "text/plain" : "application/octet-stream");
+  }
+
+  /** All headers of the part. */
+  get headers(): Headers {
+    return this.#headers ??= new Headers(this.#fields.toArray() as [string, string][]);
   }
 
   /** The next bytes, `undefined` at the end. */
@@ -323,11 +336,13 @@ export class MultipartPart {
   /** Reads the content into a file in memory. */
   async file(): Promise<File> {
     // Each blob holds a copy outside of the heap; joining them copies nothing more.
-    const blobs: Blob[] = [];
+    const parts: BlobPart[] = [];
     for (let chunk = await this.#next(); chunk !== undefined; chunk = await this.#next()) {
-      blobs.push(new Blob([chunk as Uint8Array<ArrayBuffer>]));
+      const bytes = chunk as Uint8Array<ArrayBuffer>;
+      // Most files have one chunk, which needs no blob of its own.
+      parts.push(parts.length === 0 ? bytes : new Blob([bytes]));
     }
-    return new File(blobs, this.filename ?? this.name, { type: this.type });
+    return new File(parts, this.filename ?? this.name, { type: this.type });
   }
 
   /**
@@ -411,11 +426,21 @@ export async function* readMultipart(
   if (!isMultipart(type)) {
     throw new HttpError(415, "Cannot read the form: its type is not multipart/form-data");
   }
+  yield* partsOf(type, () => source.body?.getReader(), all);
+}
+
+/** Takes a body when it is known to be wanted; `undefined` if there is none. */
+type OpenBody = () => ChunkReader | undefined;
+
+async function* partsOf(
+  type: string,
+  open: OpenBody,
+  all: MultipartLimits,
+): AsyncGenerator<MultipartPart, void, void> {
   const match = /;[ \t]*boundary=(?:"([^"]{1,70})"|([^;, \t"]{1,70}))/i.exec(type);
   const boundary = match?.[1] ?? match?.[2];
   if (boundary === undefined) bad("its type has no boundary");
-  if (source.body === null) bad("there is no body");
-  const splitter = new Splitter(cancellableBody(source.body, type), boundary);
+  const splitter = new Splitter(open() ?? bad("there is no body"), boundary);
   let isFinished = false;
   try {
     // The preamble before the first boundary is ignored.
@@ -429,12 +454,12 @@ export async function* readMultipart(
     await splitter.finish();
     isFinished = true;
   } finally {
-    if (!isFinished) splitter.stop();
+    if (!isFinished && isCancellable(type)) splitter.stop();
   }
 }
 
-function parseHeaders(head: string): Headers {
-  const headers = new Headers();
+function parseHeaders(head: string): FieldList {
+  const headers = new FieldList();
   for (const line of head.split("\r\n")) {
     if (line === "") continue;
     const colon = line.indexOf(":");
@@ -452,16 +477,21 @@ function parseHeaders(head: string): Headers {
 
 const PARAMETER = /;[ \t]*([\w!#$%&'*+.^`|~-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|([^; \t"]*))/g;
 
+function unquote(text: string): string {
+  if (!/[\\%]/.test(text)) return text;
+  return text.replace(/\\(["\\])/g, "$1").replace(/%(22|0D|0A)/gi, (escape) => unescape(escape));
+}
+
 /** The parameters of `Content-Disposition: form-data`. Names are UTF-8, with three characters escaped. */
 function parseDisposition(head: string): Map<string, string> {
   const line = /^content-disposition:[ \t]*form-data([^\r]*)$/im.exec(head)?.[1];
   const parameters = new Map<string, string>();
   if (line === undefined) return parameters;
-  for (const [, name, quoted, token] of line.matchAll(PARAMETER)) {
-    const value = quoted === undefined
-      ? token!
-      : quoted.replace(/\\(["\\])/g, "$1").replace(/%(22|0D|0A)/gi, (escape) => unescape(escape));
-    parameters.set(name!.toLowerCase(), value);
+  // `matchAll()` would copy the expression for each part.
+  PARAMETER.lastIndex = 0;
+  for (let match = PARAMETER.exec(line); match !== null; match = PARAMETER.exec(line)) {
+    const [, name, quoted, token] = match;
+    parameters.set(name!.toLowerCase(), quoted === undefined ? token! : unquote(quoted));
   }
   const extended = /^UTF-8'[^']*'(.*)$/i.exec(parameters.get("filename*") ?? "")?.[1];
   if (extended !== undefined) {
@@ -572,19 +602,20 @@ export async function readForm(
   source: MultipartSource,
   limits: Partial<MultipartLimits> = {},
 ): Promise<FormData> {
-  return toFormData(await readFields(source, limits));
+  const all = checkLimits("readForm()", DEFAULT_MULTIPART_LIMITS, limits, LIMITS);
+  // One field may have all of the text.
+  all.fieldBytes = limits?.fieldBytes ?? all.textBytes;
+  const type = source.headers.get("content-type") ?? "";
+  return toFormData(await readFields(type, () => source.body?.getReader(), all));
 }
 
-/** Whether a content type is that of a URL-encoded form. */
-export function isUrlencoded(type: string | null): boolean {
-  return /^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type ?? "");
+/** Whether a content type is that of a form. */
+export function isForm(type: string): boolean {
+  return isUrlencoded(type) || isMultipart(type);
 }
 
-/** Decodes a URL-encoded form whose bytes are at hand. */
-export function decodeFields(bytes: Uint8Array): Field[] {
-  const decoder = new UrlencodedDecoder(DEFAULT_MULTIPART_LIMITS.urlencodedFields);
-  decoder.push(bytes);
-  return decoder.end();
+function isUrlencoded(type: string): boolean {
+  return /^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type);
 }
 
 function isMultipart(type: string): boolean {
@@ -593,22 +624,27 @@ function isMultipart(type: string): boolean {
 
 /** Reads a form of either type into a list, which is several times cheaper than a `FormData`. */
 export async function readFields(
-  source: MultipartSource,
-  limits: Partial<MultipartLimits> = {},
+  type: string,
+  open: OpenBody,
+  all: MultipartLimits,
 ): Promise<Field[]> {
-  const all = checkLimits("readForm()", DEFAULT_MULTIPART_LIMITS, limits, LIMITS);
   let textBytes = 0;
   const count = (sizeBytes: number): void => {
     textBytes += sizeBytes;
     if (textBytes > all.textBytes) throw tooLargeToParse(all.textBytes);
   };
 
-  const type = source.headers.get("content-type") ?? "";
   if (isUrlencoded(type)) {
     const decoder = new UrlencodedDecoder(all.urlencodedFields);
-    for await (const chunk of source.body ?? []) {
-      count(chunk.length);
-      decoder.push(chunk);
+    const reader = open();
+    try {
+      for (let chunk; (chunk = (await reader?.read())?.value) !== undefined;) {
+        count(chunk.length);
+        decoder.push(chunk);
+      }
+    } catch (error) {
+      reader?.cancel().catch(() => {});
+      throw error;
     }
     return decoder.end();
   }
@@ -620,10 +656,9 @@ export async function readFields(
   }
 
   const fields: Field[] = [];
-  // One field may have all of the text.
-  for await (const part of readMultipart(source, { fieldBytes: all.textBytes, ...limits })) {
+  for await (const part of partsOf(type, open, all)) {
     const value = part.filename === undefined ? await part.text() : await part.file();
-    if (typeof value === "string") count(new TextEncoder().encode(value).length);
+    if (typeof value === "string") count(utf8Length(value));
     fields.push([part.name, value]);
   }
   return fields;

@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
+import { randomIntegers } from "../_internal/testing/random.ts";
 import { App } from "./app.ts";
 import { serve } from "./server/http1.ts";
 import { HttpError } from "./http_error.ts";
@@ -234,4 +235,32 @@ ifAllowed.test("`MultipartPart.save()` leaves the folder as it was when an uploa
   assertEquals([...Deno.readDirSync(folder)].map(({ name }) => name), ["a"]);
   assertEquals(await Deno.readTextFile(join(folder, "a")), "old");
   await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("`formData()` reads a small upload whole as it does in any chunks (seeded)", async () => {
+  const seed = 20_260_105;
+  const random = randomIntegers(seed);
+  const app = new App().post("/", async (c) => {
+    const fields = [...await c.req.formData()].map(async ([name, value]) =>
+      typeof value === "string" ? [name, value] : [name, value.name, value.type, await value.text()]
+    );
+    return c.json(await Promise.all(fields));
+  });
+  const post = async (body: BodyInit, more = {}) => {
+    const headers = { ...Object.fromEntries(HEADERS), ...more };
+    const init = { method: "POST", body, headers, duplex: "half" };
+    const response = await app.request("/", init);
+    return [response.status, await response.text()];
+  };
+
+  const statuses = new Set();
+  for (let round = 0; round < 60; round++) {
+    const gap = random(FORM.length);
+    const text = FORM.slice(0, gap) + FORM.slice(gap + random(3));
+    const bytes = new TextEncoder().encode(text);
+    const whole = await post(bytes, { "content-length": String(bytes.length) });
+    assertEquals(whole, await post(cut(text, 1 + random(40))), `seed ${seed}, round ${round}`);
+    statuses.add(whole[0]);
+  }
+  assertEquals(statuses, new Set([200, 400]));
 });

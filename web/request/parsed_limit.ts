@@ -6,16 +6,19 @@ import { HttpError } from "../http_error.ts";
 export const MAX_PARSED_BYTES = 4_194_304;
 
 const raisedLimits = new WeakMap<Request, number>();
+let isAnyRaised = false;
 
 /** Lets a request, and those that later take its place, be parsed up to a larger size. */
 export function raiseParsedLimit(request: Request, maxBytes: number): void {
   if (maxBytes <= MAX_PARSED_BYTES) return;
   followCopies();
+  isAnyRaised = true;
   raisedLimits.set(request, maxBytes);
 }
 
 /** The most bytes of a request's body that may be parsed. */
 export function parsedLimitOf(request: Request): number {
+  if (!isAnyRaised) return MAX_PARSED_BYTES;
   for (const known of lineageOf(request)) {
     const maxBytes = raisedLimits.get(known);
     if (maxBytes !== undefined) return maxBytes;

@@ -1,3 +1,5 @@
+import type { ChunkReader } from "./chunk_reader.ts";
+
 /** A body that is parsed as it comes, and can still be read again. */
 export class RecordedBody {
   readonly #source: ReadableStream<Uint8Array>;
@@ -8,17 +10,25 @@ export class RecordedBody {
     this.#source = source;
   }
 
-  /** Returns the body from its start. Cancelling that stream gives up the part that has not come. */
-  stream(): ReadableStream<Uint8Array> {
+  /** Reads the body from its start. Cancelling gives up the part that has not come. */
+  reader(): ChunkReader {
     let index = 0;
+    return {
+      read: () => this.#reads[index++] ??= (this.#reader ??= this.#source.getReader()).read(),
+      cancel: (reason) => this.#giveUp(reason),
+    };
+  }
+
+  /** Returns a new {@linkcode RecordedBody.reader} as a stream. */
+  stream(): ReadableStream<Uint8Array> {
+    const reader = this.reader();
     return new ReadableStream({
-      pull: async (controller) => {
-        this.#reader ??= this.#source.getReader();
-        const { value } = await (this.#reads[index++] ??= this.#reader.read());
+      async pull(controller) {
+        const { value } = await reader.read();
         if (value === undefined) controller.close();
         else controller.enqueue(value);
       },
-      cancel: (reason) => this.#giveUp(reason),
+      cancel: reader.cancel,
     }, { highWaterMark: 0 });
   }
 

@@ -8,12 +8,20 @@
  * content is JSON. The platform's own requests throw at the second reading.
  */
 import { GIVEN } from "../request/request_origin.ts";
-import { decodeFields, isUrlencoded, readFields, readForm, toFormData } from "../multipart.ts";
+import {
+  DEFAULT_MULTIPART_LIMITS,
+  isForm,
+  readFields,
+  readForm,
+  toFormData,
+} from "../multipart.ts";
+import { declaredLength } from "../../_internal/net/declared_length.ts";
+import { readerOf } from "../request/chunk_reader.ts";
 import { BodyReaders, bytesOf, CONTENT, type Field, FIELDS } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody } from "../request/kept_body.ts";
-import { checkParsedSize, parsedLimitOf } from "../request/parsed_limit.ts";
+import { parsedLimitOf } from "../request/parsed_limit.ts";
 import { RecordedBody } from "../request/recorded_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { TAKES_TEXT } from "../response/text_response.ts";
@@ -229,31 +237,21 @@ export class LazyRequest {
 
   async #readFields(): Promise<readonly Field[]> {
     const { headers } = this;
-    const request = this as unknown as Request;
-    // Streams would cost a small form more than all else. A compressed one may not be small.
-    const isSmall = Number(headers.get("content-length") ?? NaN) <= SMALL_FORM_BYTES &&
-      isUrlencoded(headers.get("content-type")) && !headers.has("content-encoding");
-    if (isSmall) {
-      const bytes = await this[CONTENT]();
-      checkParsedSize(request, bytes.length);
-      return decodeFields(bytes);
-    }
+    const type = headers.get("content-type") ?? "";
+    const textBytes = parsedLimitOf(this as unknown as Request);
+    const limits = { ...DEFAULT_MULTIPART_LIMITS, textBytes, fieldBytes: textBytes };
+    // Streams would cost a small form more than all else.
+    const isSmall = declaredLength(headers) <= SMALL_FORM_BYTES && isForm(type);
 
-    const limits = { textBytes: parsedLimitOf(request) };
     // The platform's own request keeps its body only if that is read whole.
     const base = this.#base();
     const isKept = base !== undefined && !(#source in base) && CONTENT in base;
-    if (this.#content === undefined && !isKept) {
+    if (this.#content === undefined && !isKept && !isSmall) {
       // A body that is not a form must stay untouched, so it is recorded only if it is asked for.
-      const record = () => this.#record();
-      return await readFields({
-        headers,
-        get body() {
-          return record();
-        },
-      }, limits);
+      return await readFields(type, () => this.#record()?.reader(), limits);
     }
-    return await readFields({ headers, body: new Blob([await this[CONTENT]()]).stream() }, limits);
+    const bytes = await this[CONTENT]();
+    return await readFields(type, () => readerOf(bytes), limits);
   }
 
   /** Returns the request that this is a view of. */
@@ -262,18 +260,18 @@ export class LazyRequest {
   }
 
   /** Returns the body as a stream that leaves it readable, also for a request that this is a view of. */
-  #record(): ReadableStream<Uint8Array> | null {
+  #record(): RecordedBody | undefined {
     const base = this.#base();
     const isUnread = base !== undefined && #source in base && base.#content === undefined;
     if (isUnread && this.#real === undefined && this.#recorded === undefined) return base.#record();
 
     if (this.#recorded === undefined) {
       const { body } = this;
-      if (body === null) return null;
+      if (body === null) return undefined;
       this.#recorded = new RecordedBody(body);
       this.#real = undefined;
     }
-    return this.#recorded.stream();
+    return this.#recorded;
   }
 }
 
