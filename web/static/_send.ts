@@ -17,9 +17,12 @@ import { type ByteRange, parseRange } from "./_range.ts";
 import { type FileIdentity, fileStream, type Part } from "./_stream.ts";
 import type { CacheRule, ServeFileOptions } from "./types.ts";
 import { defaultCacheRule } from "./cache_rule.ts";
+import { FieldList } from "../request/field_list.ts";
+import { responseOwning, withCheckedFields } from "../server/http1_response.ts";
 
 const STRONG_AFTER_MS = 2_000;
-const SMALL_FILE_BYTES = 65_536;
+/** Each asynchronous read costs as much as copying some 100 KB, so smaller chunks are slower. */
+const CHUNK_BYTES = 262_144;
 const MAX_KEPT_HASHES = 1_000;
 const CODINGS: readonly Coding[] = ["br", "gzip"];
 const CODING_SUFFIX: Readonly<Record<Coding, string>> = { br: ".br", gzip: ".gz" };
@@ -73,7 +76,7 @@ export async function sendFile(
   if (!info.isFile) return plain(404);
   const size = info.size;
   const validators = await makeValidators(variant, info, options.etag ?? "auto");
-  const headers = new Headers();
+  const headers = new FieldList();
   if (validators.etag !== undefined) headers.set("etag", validators.etag);
   if (validators.mtimeMs !== undefined) {
     headers.set("last-modified", new Date(validators.mtimeMs).toUTCString());
@@ -86,7 +89,7 @@ export async function sendFile(
   if (verdict === 412) return plain(412);
   if (verdict === 304) {
     applyHeaders(headers, options.headers);
-    return new Response(null, { status: 304, headers });
+    return withFields(new Response(null, { status: 304 }), headers);
   }
 
   const type = typeOf(askedPath, options.contentTypes, lookUpType);
@@ -110,15 +113,22 @@ export async function sendFile(
   const parts = partsOf(ranges, size, type, headers);
   const status = ranges === undefined ? 200 : 206;
   applyHeaders(headers, options.headers);
-  if (request.method === "HEAD") return new Response(null, { status, headers });
+  if (request.method === "HEAD") return withFields(new Response(null, { status }), headers);
+
+  const chunkBytes = Math.max(1, options.chunkBytes ?? CHUNK_BYTES);
   const [part] = parts;
   if (parts.length === 1 && part !== undefined && !(part instanceof Uint8Array)) {
-    const whole = part.length <= SMALL_FILE_BYTES ? readNow(file, part) : undefined;
-    if (whole !== undefined) return new Response(whole, { status, headers });
+    const whole = part.length <= Math.min(chunkBytes, CHUNK_BYTES)
+      ? readNow(file, part)
+      : undefined;
+    if (whole !== undefined) return withFields(responseOwning(whole, { status }), headers);
   }
   const identity: FileIdentity = { path: variant.path, dev: info.dev, ino: info.ino, size };
-  const chunkBytes = Math.max(1, options.chunkBytes ?? 65_536);
-  return new Response(fileStream(identity, parts, chunkBytes), { status, headers });
+  return withFields(new Response(fileStream(identity, parts, chunkBytes), { status }), headers);
+}
+
+function withFields(response: Response, headers: FieldList): Response {
+  return withCheckedFields(response, headers.toArray());
 }
 
 /** Reads a small part at once; undefined when the file has become shorter than that. */
@@ -165,7 +175,7 @@ function partsOf(
   ranges: readonly ByteRange[] | undefined,
   size: number,
   type: string,
-  headers: Headers,
+  headers: FieldList,
 ): Part[] {
   if (ranges === undefined) {
     headers.set("content-length", String(size));
@@ -218,7 +228,10 @@ function typeOf(
   return lookUp(extension) ?? "application/octet-stream";
 }
 
-function applyHeaders(headers: Headers, extra: Readonly<Record<string, string>> | undefined): void {
+function applyHeaders(
+  headers: FieldList,
+  extra: Readonly<Record<string, string>> | undefined,
+): void {
   if (extra === undefined) return;
   for (const [name, value] of Object.entries(extra)) headers.set(name, value);
 }

@@ -49,7 +49,7 @@ export interface ServeFileOptions {
   /**
    * The most bytes of a file that each response holds in memory.
    *
-   * @default {65536}
+   * @default {262144}
    */
   chunkBytes?: number;
 }
