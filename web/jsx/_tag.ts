@@ -24,6 +24,7 @@ const MAX_CACHED_TAGS = 500;
 const MAX_CACHED_WRITERS = 200;
 const MAX_CACHED_NAME_LENGTH = 100;
 
+const { hasOwnProperty } = Object.prototype;
 const tags = new Map<string, Tag>();
 
 /** How the elements of one name are written. */
@@ -32,6 +33,8 @@ export class Tag {
   readonly element: string;
   /** The start tag up to its attributes. */
   readonly start: string;
+  /** The whole start tag of an element without attributes. */
+  readonly #bare: string;
   readonly end: string;
   readonly isVoid: boolean;
   readonly isRaw: boolean;
@@ -47,6 +50,7 @@ export class Tag {
 
     // JSX has no syntax for the doctype, without which browsers use quirks mode.
     this.start = this.element === "html" ? `<!DOCTYPE html><${name}` : `<${name}`;
+    this.#bare = `${this.start}>`;
     this.isVoid = VOID_ELEMENTS.has(this.element);
     this.isRaw = RAW_ELEMENTS.has(this.element);
     this.dropsFirstNewline = DROPS_FIRST_NEWLINE.has(this.element);
@@ -67,13 +71,14 @@ export class Tag {
     const isRefresh = this.element === "meta" && mayRefresh(props);
     if (this.element === "input") props = withTimeTexts(props);
 
-    let html = this.start;
-    for (const prop of Object.keys(props)) {
-      if (prop === "children") continue;
+    let html = "";
+    for (const prop in props) {
+      // In this form the engine needs neither a list of the keys nor a search for each.
+      if (prop === "children" || !hasOwnProperty.call(props, prop)) continue;
       const writer = isRefresh ? attributeWriter(this.element, prop, true) : this.writerOf(prop);
       html += writer.write(props[prop]);
     }
-    return html + ">";
+    return html === "" ? this.#bare : this.start + html + ">";
   }
 }
 

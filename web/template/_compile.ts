@@ -15,7 +15,7 @@ import {
 } from "./_context.ts";
 import { TemplateError, type TemplateSource } from "./_error.ts";
 import { type Escaper, escaperFor, toText } from "./_escape.ts";
-import { isTrue, lookUp, type TemplateFunction } from "./_functions.ts";
+import { isTrue, lookUp, memberReader, type TemplateFunction } from "./_functions.ts";
 import { keepFirstNewline } from "./html_attributes.ts";
 import type {
   ActionNode,
@@ -63,6 +63,8 @@ const BREAK = 1;
 const CONTINUE = 2;
 type Signal = typeof NORMAL | typeof BREAK | typeof CONTINUE;
 type Run = (state: State, dot: unknown) => Signal;
+/** A part of a list. Plain text stands for itself, which spares a call. */
+type Step = Run | string;
 type Evaluate = (state: State, dot: unknown) => unknown;
 
 interface Compiled {
@@ -96,6 +98,8 @@ interface Entry {
 }
 
 const MAX_CONTEXTS = 10_000;
+
+const getDot: Evaluate = (_state, dot) => dot;
 
 /** Compiles `root` to a function from data to text. */
 export function compile(root: Definition, environment: Environment): (data: unknown) => string {
@@ -190,18 +194,24 @@ class Compiler {
   }
 
   #list(nodes: readonly Node[], start: Context, frame: Frame): Compiled {
-    const runs: Run[] = [];
+    const steps: Step[] = [];
     let context = start;
     for (const node of nodes) {
       const compiled = this.#node(node, context, frame);
-      if (compiled.run !== undefined) runs.push(compiled.run);
+      steps.push(compiled.run);
       context = compiled.end;
     }
-    if (runs.length === 0) return { run: () => NORMAL, end: context };
-    if (runs.length === 1) return { run: runs[0]!, end: context };
+    const [first] = steps;
+    if (steps.length === 1 && typeof first === "function") return { run: first, end: context };
+
     const run: Run = (state, dot) => {
-      for (let i = 0; i < runs.length; i++) {
-        const signal = runs[i]!(state, dot);
+      for (let i = 0; i < steps.length; i++) {
+        const step = steps[i]!;
+        if (typeof step === "string") {
+          state.output += step;
+          continue;
+        }
+        const signal = step(state, dot);
         if (signal !== NORMAL) return signal;
       }
       return NORMAL;
@@ -209,7 +219,7 @@ class Compiler {
     return { run, end: context };
   }
 
-  #node(node: Node, context: Context, frame: Frame): { run: Run | undefined; end: Context } {
+  #node(node: Node, context: Context, frame: Frame): { run: Step; end: Context } {
     if (node.kind === "text") return this.#text(node, context, frame);
     if (node.kind === "exit") {
       frame.loop!.exits.push({ context, offset: node.offset });
@@ -240,7 +250,7 @@ class Compiler {
     node: TextNode,
     context: Context,
     { definition }: Frame,
-  ): { run: Run; end: Context } {
+  ): { run: Step; end: Context } {
     let { text } = node;
     let dropsNewline = false;
     let end = context;
@@ -252,10 +262,11 @@ class Compiler {
         this.#fail(definition, node.offset + error.at, error.message);
       }
     }
+    if (!dropsNewline) return { run: text, end };
     return {
       run: (state) => {
         state.output += text;
-        if (dropsNewline) state.dropsNewlineAt = state.output.length;
+        state.dropsNewlineAt = state.output.length;
         return NORMAL;
       },
       end,
@@ -533,7 +544,7 @@ class Compiler {
     let evaluate: Evaluate;
     switch (base.kind) {
       case "dot":
-        evaluate = (_state, dot) => dot;
+        evaluate = getDot;
         break;
       case "variable": {
         const slot = this.#find(base.name, offset, frame);
@@ -552,10 +563,11 @@ class Compiler {
     const { strict } = this.#environment;
     for (const name of path) {
       const receiver = evaluate;
+      const read = memberReader(name);
       evaluate = (state, dot) => {
-        const target = receiver(state, dot);
+        const target = receiver === getDot ? dot : receiver(state, dot);
         try {
-          const value = lookUp(target, name);
+          const value = read(target);
           if (typeof value === "function") return Reflect.apply(value, target, []);
           if (value === undefined && strict) throw new TypeError(`there is no value "${name}"`);
           return value;

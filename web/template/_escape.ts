@@ -67,8 +67,24 @@ const REPLACEMENTS: Readonly<Record<number, string>> = {
   0x60: "&#96;",
 };
 
+const IS_MARKUP = /* @__PURE__ */ Array.from({ length: 128 }, (_, code) => code in REPLACEMENTS);
+const SHORT_TEXT = 12;
+
 /** Escapes text for element content and quoted attribute values alike. */
 export function escapeMarkup(text: string): string {
+  return text.length <= SHORT_TEXT && isPlain(text) ? text : replaceMarkup(text);
+}
+
+/** For a short text, a loop costs less than starting a regular expression. */
+function isPlain(text: string): boolean {
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code < IS_MARKUP.length && IS_MARKUP[code] === true) return false;
+  }
+  return true;
+}
+
+function replaceMarkup(text: string): string {
   let escaped = "";
   let start = 0;
   // This is several times cheaper than `replace()`, and most values end at the first test.

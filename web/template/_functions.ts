@@ -1,4 +1,5 @@
 /** The functions every template has, and how values are looked at. */
+import { tryCompileFunction } from "../../_internal/generated_code.ts";
 import { plainJsonText } from "../response/json_text.ts";
 import { escapeMarkup, queryEscape, toText } from "./_escape.ts";
 import { print, printf, println } from "./_printf.ts";
@@ -30,6 +31,35 @@ export function lookUp(target: unknown, name: string | number): unknown {
   if (typeof name === "string" && FORBIDDEN_NAMES.has(name)) return undefined;
   const value = (target as Record<string, unknown>)[name];
   return value !== undefined && value === Reflect.get(Object.prototype, name) ? undefined : value;
+}
+
+type MemberReader = (target: unknown) => unknown;
+
+/** How often a name is looked up in one place before code is generated for it. */
+export const READS_BEFORE_COMPILING = 1_000;
+
+/** Returns {@linkcode lookUp} for one name in one place of a template. */
+export function memberReader(name: string): MemberReader {
+  let reads = 0;
+  let compiled: MemberReader | undefined;
+  return (target) => {
+    if (compiled !== undefined) return compiled(target);
+    if (++reads === READS_BEFORE_COMPILING) compiled = compileReader(name);
+    return lookUp(target, name);
+  };
+}
+
+/** The engine reads a name that stands in the code several times faster than one in a variable. */
+function compileReader(name: string): MemberReader | undefined {
+  if (FORBIDDEN_NAMES.has(name)) return undefined;
+
+  const key = JSON.stringify(name);
+  const source = `return (target) =>
+    typeof target === "object" && target !== null && !(target instanceof Map) && !(${key} in hidden)
+      ? target[${key}]
+      : lookUp(target, ${key});`;
+  const make = tryCompileFunction<MemberReader>(["lookUp", "Map", "hidden"], source);
+  return make?.(lookUp, Map, Object.prototype);
 }
 
 /** Whether a value counts as true: not false, 0, NaN, empty text, null, or an empty collection. */

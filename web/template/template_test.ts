@@ -9,6 +9,7 @@ import { join } from "@std/path";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
+import { lookUp, memberReader, READS_BEFORE_COMPILING } from "./_functions.ts";
 import {
   loadTemplates,
   safeAttribute,
@@ -481,5 +482,36 @@ Deno.test("a value in CSS may have names, numbers and colours, but no structure"
   }
   for (const value of ["a;b", "a:b", "f(1)", "a}", "@a", "\\61", "/*", "'", "<", "--", "a\x01"]) {
     assertEquals(inStyle(value), "blocked", value);
+  }
+});
+
+Deno.test("a name that is read often gives what `lookUp()` gives, for every kind of value", () => {
+  class Tea {
+    get size(): number {
+      return 2;
+    }
+  }
+  const names = [
+    "size",
+    "length",
+    "toString",
+    "constructor",
+    "prototype",
+    "__proto__",
+    'a"\n',
+    "0",
+  ];
+  const records = names.map((name) => Object.fromEntries([[name, "own"]]));
+  const targets = [
+    ...[undefined, null, 1, true, "text", Tea, {}, ["item"], new Tea(), new Set([1])],
+    ...records,
+    ...records.map((record) => Object.create(record)),
+    ...records.map((record) => new Map(Object.entries(record))),
+  ];
+
+  for (const name of names) {
+    const read = memberReader(name);
+    for (let count = 0; count < READS_BEFORE_COMPILING; count++) read({});
+    assertEquals(targets.map(read), targets.map((target) => lookUp(target, name)), name);
   }
 });
