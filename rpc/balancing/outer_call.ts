@@ -17,10 +17,19 @@ export function outerCall(
   codecs?: readonly RpcCodec[],
 ): RpcCall<unknown> {
   const controller = new AbortController();
-  const call = new RpcCall<unknown>((resolve) => resolve(run(eitherSignal(controller, signal))));
+  const result = () => run(eitherSignal(controller, signal));
+  return cancellableCall(result, (reason) => controller.abort(reason), codecs);
+}
+
+/** The call for the result of `run`, whose `cancel()` calls `abort`. */
+export function cancellableCall(
+  run: () => Promise<unknown>,
+  abort: (reason: unknown) => void,
+  codecs?: readonly RpcCodec[],
+): RpcCall<unknown> {
+  const call = new RpcCall<unknown>((resolve) => resolve(run()));
   call.owner = {
-    cancel: (_call, reason) =>
-      controller.abort(reason ?? new RpcError("canceled", "The call was given up")),
+    cancel: (_call, reason) => abort(reason ?? new RpcError("canceled", "The call was given up")),
     pipeline: (own) => createStub((method) => (...args) => callOnResult(own, method, args, codecs)),
   } satisfies CallOwner;
   return call;

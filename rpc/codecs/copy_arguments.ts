@@ -64,7 +64,10 @@ class Copier {
     const record = this.#note(value, { ...value });
     if (Object.getPrototypeOf(value) === null) Object.setPrototypeOf(record, null);
 
-    for (const key of Object.keys(record)) setMember(record, key, this.copy(record[key], depth));
+    for (const key of Object.keys(record)) {
+      const member = record[key];
+      if (typeof member === "object") setMember(record, key, this.copy(member, depth));
+    }
     return record;
   }
 

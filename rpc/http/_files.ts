@@ -31,18 +31,19 @@ export function takeFiles(args: unknown[]): Separated {
   const path: (string | number)[] = [];
 
   const without = (value: unknown): unknown => {
-    if (value instanceof Blob) {
+    const isList = Array.isArray(value);
+    if (!isList && !isPlainObject(value)) {
+      if (!(value instanceof Blob)) return value;
       const named = value instanceof File && { name: value.name, lastModified: value.lastModified };
       entries.push({ path: path.map(String), sizeBytes: value.size, type: value.type, ...named });
       blobs.push(value);
       return null;
     }
-    const isList = Array.isArray(value);
-    if (!isList && !isPlainObject(value)) return value;
     if (path.length > MAX_DEPTH) throw tooDeep("write");
 
     let copy: object | undefined;
-    for (const [key, member] of isList ? value.entries() : Object.entries(value)) {
+    for (const key of isList ? value.keys() : Object.keys(value)) {
+      const member = (value as Record<string, unknown>)[key];
       if (typeof member !== "object") continue;
       path.push(key);
       const replaced = without(member);

@@ -1,6 +1,6 @@
 import { isDenoTracing } from "../../_internal/trace/open_telemetry.ts";
-import { anySignal } from "../../_internal/any_signal.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { isUnreadNotice } from "../../_internal/net/unread_notice.ts";
 import { isRefused } from "../../_internal/net/is_refused.ts";
@@ -12,7 +12,7 @@ import { copyArguments } from "../codecs/copy_arguments.ts";
 import { restoreError } from "../calls/errors.ts";
 import { markUnsent } from "../calls/mark_unsent.ts";
 import { CODECS, FUNCTIONS } from "../_options.ts";
-import { outerCall } from "../balancing/outer_call.ts";
+import { cancellableCall } from "../balancing/outer_call.ts";
 import { HANDLE } from "../connection/stub.ts";
 import { startCallSpan, traceFields } from "../calls/trace.ts";
 import { messagePackCodec, offeredCodecs, type RpcCodec, writeInput } from "../codec.ts";
@@ -81,6 +81,8 @@ const RULES = {
   signal: "signal",
 } as const;
 
+const CALL_HEADERS = { [FIELD]: CALL, "content-type": "application/octet-stream" };
+const NO_TRACE = {};
 const BACKOFF = { baseMs: 20, maxMs: 1_000 };
 /** The codes for the statuses of proxies and middleware; any other is `unavailable`. */
 const STATUS_CODES: Readonly<Record<number, RpcErrorCode>> = {
@@ -100,6 +102,27 @@ interface Outgoing {
   /** When the time is over, by the monotonic clock. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
+}
+
+/** Ends a call early. It is the call's only signal, since signals and listeners are costly. */
+class Ending {
+  readonly #controller = new AbortController();
+  readonly signal = this.#controller.signal;
+  #reject: ((reason: unknown) => void) | undefined;
+
+  readonly abort = (reason: unknown): void => {
+    this.#controller.abort(reason);
+    this.#reject?.(this.signal.reason);
+  };
+
+  /** Settles as the work does, unless the call ends first. */
+  race(work: Promise<unknown>): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#reject = reject;
+      work.then(resolve, reject);
+      this.signal.throwIfAborted();
+    });
+  }
 }
 
 /** A response of an `RpcServer`. */
@@ -136,12 +159,16 @@ interface Answer {
  */
 export class HttpRpcClient implements AsyncDisposable {
   readonly #url: URL;
+  /** The URL of each method that has been called. */
+  readonly #urls = new WeakMap<MethodName, string>();
+  /** The URL for messages, without its query, which may hold a token. */
+  readonly #place: string;
   /** The header for the user and password of the URL. */
   readonly #authorization: string | undefined;
   readonly #options: HttpRpcClientOptions;
   readonly #caller: Caller;
   /** Aborts each call that runs. */
-  readonly #running = new Set<AbortController>();
+  readonly #running = new Set<Ending>();
   /** The codecs that no server has turned down, the preferred one first. */
   #codecs: readonly RpcCodec[];
   #isClosed = false;
@@ -158,13 +185,14 @@ export class HttpRpcClient implements AsyncDisposable {
     this.#options = checkOptions("HttpRpcClient", options, RULES);
     this.#url = httpUrlOf(url);
     this.#authorization = takeCredentials(this.#url);
+    this.#place = this.#url.origin + this.#url.pathname;
     this.#codecs = offeredCodecs(this.#options.codecs);
     if (this.#codecs.length === 0) throw new TypeError("Cannot make a client without a codec");
 
-    this.#caller = new Caller(
-      this.#options,
-      (name, args, given) => outerCall(undefined, (cancel) => this.#run(name, args, given, cancel)),
-    );
+    this.#caller = new Caller(this.#options, (name, args, given) => {
+      const ending = new Ending();
+      return cancellableCall(() => this.#run(name, args, given, ending), ending.abort);
+    });
 
     const { signal } = this.#options;
     this.#isClosed = signal?.aborted ?? false;
@@ -226,15 +254,15 @@ export class HttpRpcClient implements AsyncDisposable {
     name: MethodName,
     given: unknown[],
     options: CallOptions,
-    cancel: AbortSignal,
+    ending: Ending,
   ): Promise<unknown> {
     if (this.#isClosed) {
       throw new RpcError("canceled", "The client was closed", { notStarted: true });
     }
 
-    const ending = new AbortController();
-    using any = anySignal([ending.signal, cancel, ...options.signal ? [options.signal] : []]);
-    const { signal } = any;
+    options.signal?.throwIfAborted();
+
+    const { signal } = ending;
     const { timeoutMs = Infinity } = options;
     const deadlineMs = systemClock.monotonic() + timeoutMs;
     const expire = () =>
@@ -245,23 +273,23 @@ export class HttpRpcClient implements AsyncDisposable {
     const timer = timeoutMs === Infinity ? undefined : systemClock.after(timeoutMs, expire);
     const span = startCallSpan("groundwork", `${name.service}/${name.method}`);
     const isTraced = span !== undefined && options.metadata?.traceparent === undefined;
-    const trace = isTraced ? traceFields(span) : {};
+    const trace = isTraced ? traceFields(span) : NO_TRACE;
     const metadata = isTraced || options.metadata ? { ...options.metadata, ...trace } : undefined;
-    // Neither an argument's promise nor the program's own `fetch` has to heed the signal.
-    const aborted = new Promise<never>((_resolve, reject) => {
-      signal.addEventListener("abort", () => reject(signal.reason));
-    });
 
+    const follow = () => ending.abort(options.signal!.reason);
+    options.signal?.addEventListener("abort", follow);
     this.#running.add(ending);
     try {
       const sent = Promise.all(copyArguments(given, this.#codecs))
         .then((args) => this.#send({ name, args, metadata, trace, deadlineMs, signal }));
-      return await Promise.race([aborted, sent]);
+      // Neither an argument's promise nor the program's own `fetch` has to heed the signal.
+      return await ending.race(sent);
     } catch (error) {
       span?.fail(error);
       throw error;
     } finally {
       this.#running.delete(ending);
+      options.signal?.removeEventListener("abort", follow);
       timer?.cancel();
       span?.end();
     }
@@ -325,8 +353,13 @@ export class HttpRpcClient implements AsyncDisposable {
   }
 
   /** Returns the headers of a request. Those of the program win over the URL's and the trace's. */
-  async #headersOf({ trace }: Outgoing): Promise<Headers> {
+  async #headersOf({ trace }: Outgoing): Promise<HeadersInit> {
     const { headers: given } = this.#options;
+    // The platform reads a record much faster than it makes and copies `Headers`.
+    if (given === undefined && this.#authorization === undefined && trace === NO_TRACE) {
+      return { ...CALL_HEADERS };
+    }
+
     const headers = new Headers(typeof given === "function" ? await given() : given);
     if (this.#authorization !== undefined && !headers.has("authorization")) {
       headers.set("authorization", this.#authorization);
@@ -337,8 +370,7 @@ export class HttpRpcClient implements AsyncDisposable {
       for (const [name, value] of Object.entries(trace)) headers.set(name, value);
     }
 
-    headers.set(FIELD, CALL);
-    headers.set("content-type", "application/octet-stream");
+    for (const [name, value] of Object.entries(CALL_HEADERS)) headers.set(name, value);
     return headers;
   }
 
@@ -347,15 +379,13 @@ export class HttpRpcClient implements AsyncDisposable {
     const { name, signal } = call;
     const { credentials, maxMessageBytes = 16_777_216 } = this.#options;
     const headers = await this.#headersOf(call);
-    const url = new URL(this.#url);
-    url.searchParams.set(METHOD_PARAMETER, `${name.service}.${name.method}`);
+    const url = getOrInsert(this.#urls, name, () => urlOfMethod(this.#url, name));
     signal.throwIfAborted();
 
     // A redirect, as to a login page, would turn the call into a `GET`.
     const init: RequestInit = { method: "POST", redirect: "manual", headers, body, signal };
     if (credentials !== undefined) init.credentials = credentials;
-    // The query may hold a token.
-    const place = url.origin + url.pathname;
+    const place = this.#place;
     const { fetch: own } = this.#options;
     try {
       const response = await (own === undefined ? fetch(url, init) : own(new Request(url, init)));
@@ -380,6 +410,12 @@ function httpUrlOf(address: string | URL): URL {
     "invalid_argument",
     "Cannot make a client: the URL must be an http: or https: URL, or relative to the page",
   );
+}
+
+function urlOfMethod(base: URL, { service, method }: MethodName): string {
+  const url = new URL(base);
+  url.searchParams.set(METHOD_PARAMETER, `${service}.${method}`);
+  return url.href;
 }
 
 /** Throws for an argument that cannot travel in one request. */

@@ -62,3 +62,31 @@ Deno.test("`RpcHandler.close()` finishes its calls, and refuses new ones", async
   await closed;
   assertEquals([await outcome, handler.stats().calls], [7, 1]);
 });
+
+Deno.test("`RpcHandler` reads a body of a declared length without a stream, within its limit", async () => {
+  const services = { Text: { size: (text: string) => text.length } };
+  const handler = new RpcHandler({ services, limits: { messageBytes: 1_000 } });
+  let streams = 0;
+  const call = (text: string, headers: Record<string, string>) => {
+    const fetch = (request: Request) => {
+      for (const [name, value] of Object.entries(headers)) request.headers.set(name, value);
+      const get = () => {
+        streams++;
+        return Reflect.get(Request.prototype, "body", request);
+      };
+      return handler.fetch(Object.defineProperty(request, "body", { get }));
+    };
+    return new HttpRpcClient(ADDRESS, { fetch }).call("Text.size", [text]).catch(({ code }) =>
+      code
+    );
+  };
+  const declared = { "content-length": "100" };
+  const long = "a".repeat(2_000);
+
+  assertEquals([await call("tea", declared), await call(long, declared)], [3, "too_large"]);
+  assertEquals(streams, 0);
+
+  assertEquals(await call(long, { ...declared, "transfer-encoding": "chunked" }), "too_large");
+  assertEquals(await call(long, { ...declared, "content-encoding": "gzip" }), "too_large");
+  assertEquals(streams, 2);
+});

@@ -9,6 +9,7 @@
  * origin can read no other header. A response of any other type comes from a proxy or middleware.
  */
 import { concat } from "@std/bytes";
+import { declaredLength } from "../../_internal/net/declared_length.ts";
 import { ByteReader, MAX_DEPTH } from "../codecs/byte_reader.ts";
 import { FIELD } from "../connection/call_frame.ts";
 import { encodeWith } from "../codecs/value_writer.ts";
@@ -34,6 +35,8 @@ export const Reply = {
   CODECS: "application/vnd.groundwork-rpc.codecs",
 } as const;
 
+const REPLIES: readonly string[] = /* @__PURE__ */ Object.values(Reply);
+
 /** The part of a request that is the same in every codec. */
 export interface CallHead {
   codec: string;
@@ -52,10 +55,18 @@ export function isCallRequest(request: Request): boolean {
   return request.method === "POST" && request.headers.get(FIELD) === CALL;
 }
 
+/** A query with nothing but a method's name that needs no decoding. */
+const PLAIN_QUERY = /^[^?#]*\?call=([\w.]+)$/;
+
+/** Returns the name of the method in a request's URL. */
+export function methodIn(url: string): string | null {
+  return PLAIN_QUERY.exec(url)?.[1] ?? new URL(url).searchParams.get(METHOD_PARAMETER);
+}
+
 /** Returns the {@linkcode Reply} that a response is, if any. */
 export function replyKindOf(response: Response): string | undefined {
-  const type = response.headers.get("content-type")?.split(";")[0];
-  return Object.values(Reply).find((kind) => kind === type);
+  const type = response.headers.get("content-type") ?? "";
+  return REPLIES.find((kind) => type === kind || type.startsWith(`${kind};`));
 }
 
 /** Encodes a value with any codec. */
@@ -80,7 +91,15 @@ export async function readWithin(
   message: Request | Response,
   limitBytes: number,
 ): Promise<Uint8Array<ArrayBuffer> | undefined> {
-  if (Number(message.headers.get("content-length")) > limitBytes) return undefined;
+  const { headers } = message;
+  // A browser does not show whether the response of another origin is compressed.
+  const showsCoding = (message as Response).type !== "cors";
+  // A stream would cost a small call more than its codec, and a large one a copy.
+  if (showsCoding && declaredLength(headers) <= limitBytes) {
+    const bytes = new Uint8Array(await message.arrayBuffer());
+    return bytes.length > limitBytes ? undefined : bytes;
+  }
+  if (Number(headers.get("content-length")) > limitBytes) return undefined;
 
   const reader = message.body?.getReader();
   const chunks: Uint8Array[] = [];

@@ -23,6 +23,7 @@ import {
   encode,
   LENGTH_BYTES,
   METHOD_PARAMETER,
+  methodIn,
   readWithin,
   Reply,
 } from "./message.ts";
@@ -119,7 +120,7 @@ class ServedRequest extends CallRunner {
       return;
     }
 
-    const name = new URL(this.#request.url).searchParams.get(METHOD_PARAMETER);
+    const name = methodIn(this.#request.url);
     if (name === null) throw new TypeError(`its URL has lost the parameter "${METHOD_PARAMETER}"`);
     const known = methodNamed(this.host, name);
     if (known.bound === undefined) throw noSuchMethod(known);
