@@ -4,6 +4,7 @@
  * A frame: FIN, three reserved bits and the opcode; MASK and a length of 7 bits, where 126 and 127
  * announce one of 16 and 64 bits; the masking key of a client; the payload.
  */
+import { decodeUtf8 } from "../../_internal/bytes/utf8.ts";
 import { requireBuiltIn } from "../../_internal/built_in.ts";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import type { Input } from "../server/http1_input.ts";
@@ -29,15 +30,12 @@ export interface Received {
 }
 
 const RESERVED = 0x70;
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** @throws {Violation} If the bytes are not UTF-8. */
 export function decodeText(bytes: Uint8Array): string {
-  try {
-    return decoder.decode(bytes);
-  } catch {
-    throw invalidText();
-  }
+  const text = decodeUtf8(bytes, 0, bytes.length);
+  if (text === undefined) throw invalidText();
+  return text;
 }
 
 function invalidText(): Violation {
