@@ -1,7 +1,7 @@
 /** The everyday calls of the guide on caches beside lru-cache, in a small and a large cache. */
 import "../_optional_variables.ts";
 import { LruCache } from "../../cache/mod.ts";
-import { addRow, peer } from "../parser/_rows.ts";
+import { addRow, peer } from "../_rows.ts";
 
 const { LRUCache } = await peer("lru-cache@11.5.3");
 

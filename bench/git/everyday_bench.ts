@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process";
 import { forgetGitRepository } from "../../_internal/testing/environment.ts";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { Git } from "../../git/mod.ts";
-import { addRow } from "../parser/_rows.ts";
+import { addRow } from "../_rows.ts";
 
 const FILES = 1_000;
 const CHANGED_FILES = { small: 3, large: 200 };

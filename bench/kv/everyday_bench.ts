@@ -3,7 +3,7 @@ import "../_optional_variables.ts";
 import { deserialize, serialize } from "node:v8";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { Database } from "../../kv/mod.ts";
-import { addRow, orders, peer } from "../parser/_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const { ClassicLevel } = await peer("classic-level@3.0.0");
 

@@ -15,7 +15,7 @@ import {
   stringify,
 } from "../../parser/json/mod.ts";
 import { Re2 } from "../../parser/regexp/mod.ts";
-import { addRow, orders, peer } from "./_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const jsonc = await peer("jsonc-parser@3.3.1");
 const { default: json5 } = await peer("json5@2.2.3");

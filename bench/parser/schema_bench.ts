@@ -1,7 +1,7 @@
 /** Valid values under each way to make a schema, beside Ajv with its formats. */
 import "../_optional_variables.ts";
 import { JsonSchema } from "../../parser/json/mod.ts";
-import { addRow, orders, peer } from "./_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const { Ajv2020 } = await peer("ajv@8.21.0/dist/2020.js");
 const { default: addFormats } = await peer("ajv-formats@3.0.1");

@@ -4,7 +4,7 @@
  */
 import "../_optional_variables.ts";
 import { HttpRpcClient, RpcHandler } from "../../rpc/http/mod.ts";
-import { addRow, orders, peer } from "../parser/_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const capnweb = await peer("capnweb@0.12.0");
 const { createTRPCClient, httpLink } = await peer("@trpc/client@11.25.2");

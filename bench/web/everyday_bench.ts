@@ -5,7 +5,7 @@
 import "../_optional_variables.ts";
 import { join } from "@std/path";
 import * as web from "../../web/mod.ts";
-import { addRow, orders, peer } from "../parser/_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const { App, staticFiles, validate } = web;
 const hono = (path = "") => peer(`hono@4.13.19${path}`);

@@ -1,7 +1,7 @@
 /** Templates, tokens, events, WebSockets and the HTTP client, each beside its usual alternative. */
 import "../_optional_variables.ts";
 import { App, connectWebSocket, HttpClient, serve, TemplateSet, verifyJwt } from "../../web/mod.ts";
-import { addRow, orders, peer } from "../parser/_rows.ts";
+import { addRow, orders, peer } from "../_rows.ts";
 
 const { Hono } = await peer("hono@4.13.19");
 const { streamSSE } = await peer("hono@4.13.19/streaming");

@@ -1,6 +1,6 @@
 /** Registers the rows of a table of everyday calls, after checking that all sides agree. */
 import { deepStrictEqual } from "node:assert";
-import "../_only.ts";
+import "./_only.ts";
 
 /** The same work by the name of who does it, beginning with groundwork. */
 export type Contestants = Record<string, () => unknown>;
