@@ -6,6 +6,7 @@
  */
 import { noteIgnoredSignals } from "../_internal/cli/ignored_signals.ts";
 import { systemClock } from "../_internal/time.ts";
+import { installedName } from "./_installed_name.ts";
 import { main } from "./_main.ts";
 
 const PARENT_CHECK_MS = 500;
@@ -35,5 +36,5 @@ if (import.meta.main) {
   noteIgnoredSignals();
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
-  Deno.exit(await main(Deno.args, typed));
+  Deno.exit(await main(Deno.args, typed ?? installedName(import.meta.url)));
 }

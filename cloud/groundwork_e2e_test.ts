@@ -1,4 +1,5 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { dirname } from "@std/path";
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { fixEnvironment } from "../_internal/testing/environment.ts";
@@ -29,6 +30,22 @@ ifAllowed.test("`groundwork` lists each command once, and also takes Compose's `
   const names = [...out.matchAll(/^ {2}(\w+) /gm)].map(([, name]) => name);
   assertEquals(names, [...new Set(names)]);
   assertStringIncludes((await groundwork(["help", "ps"])).out, "Usage: npx groundwork status");
+});
+
+ifAllowed.test("the command of `deno install` gives advice under its own name", async () => {
+  using root = temporaryFolder();
+  const entry = import.meta.resolve("./groundwork.ts");
+  const flags = ["-gA", "--unstable-lazy-dynamic-imports", "--root", root.path, ...STD_FLAGS];
+  const args = ["install", ...flags, "-n", "groundwork", entry];
+  assert((await new Deno.Command(Deno.execPath(), { args }).output()).success);
+
+  const PATH = `${root.path}/bin:${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
+  for (const shell of ["sh", "bash"]) {
+    const env = { PATH, npm_config_user_agent: "" };
+    const { stderr } = await new Deno.Command(shell, { args: ["-c", "groundwork strat"], env })
+      .output();
+    assertMatch(new TextDecoder().decode(stderr), /(?<!task )\bgroundwork --help/);
+  }
 });
 
 ifAllowed.test("`groundwork` has no command for the name of a module or a data folder", async () => {
