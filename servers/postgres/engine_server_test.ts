@@ -149,23 +149,50 @@ Deno.test("a client that vanishes while it waits is rolled back", async () => {
   assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
 });
 
-Deno.test("the statements of a client that leaves while one waits are not run", async () => {
-  await using engine = await engineWith("create table t (n int); insert into t values (1)");
+/** Sends statements of which one has to wait, and disconnects meanwhile. */
+async function leaveWhileBlocked(engine: Engine, port: number, ...messages: Buffer[]) {
+  await valuesOf(engine, "begin; lock table t");
+  const socket = connect(port, "127.0.0.1").resume();
+  socket.write(Buffer.concat([STARTUP, ...messages]));
+  await untilBlocked(engine);
+  socket.end();
+  await once(socket, "close");
+}
+
+Deno.test("a statement is finished after its client has left, and those behind it are not run", async () => {
+  await using engine = await engineWith("create table t (n int)");
   await using server = await EngineServer.start({ engine, hba: "host all all all trust" });
-  const queries = ["update t set n = 2", "insert into t values (3)"];
-  const pipeline = Buffer.concat([STARTUP, ...queries.map((sql) => frame("Q", `${sql}\0`))]);
+  const query = (sql: string) => frame("Q", `${sql}\0`);
+  const insert = query("insert into t values (1)");
+  const extended = [
+    frame("P", "\0insert into t values (1)\0\0\0"),
+    frame("B", "\0".repeat(8)),
+    frame("E", "\0".repeat(5)),
+  ];
+  const endless = "select count(*) from t; select generate_series(1, 1e15::int8)";
+  const cases: [Buffer[], number[]][] = [
+    [[insert], [1]],
+    [[insert, frame("X")], [1]],
+    [[insert, query("insert into t values (2)")], [1]],
+    [[...extended, frame("S")], [1]],
+    [extended, []],
+    [[query("begin"), insert], []],
+    [[query(endless)], []],
+    [[query("set client_connection_check_interval = 1"), insert], []],
+  ];
 
-  for (const farewell of [Buffer.alloc(0), frame("X", "")]) {
-    await valuesOf(engine, "begin; lock table t");
-    const socket = connect(server.port, "127.0.0.1").resume();
-    socket.write(pipeline);
-    await untilBlocked(engine);
-    socket.end(farewell);
-    await once(socket, "close");
-    await until("the session's end", () => server.stats().connections === 0);
-
-    assertEquals(await valuesOf(engine, "commit; table t"), [1]);
+  for (const [index, [messages, rows]] of cases.entries()) {
+    await leaveWhileBlocked(engine, server.port, ...messages);
+    const hasEnded = () => server.stats().connections === 0;
+    if (index === cases.length - 1) await until("the session's end", hasEnded);
+    await valuesOf(engine, "commit");
+    await until("the session's end", hasEnded);
+    assertEquals(await valuesOf(engine, "delete from t returning n"), rows, `case ${index}`);
   }
+
+  await leaveWhileBlocked(engine, server.port, insert);
+  await server.close();
+  assertEquals(await valuesOf(engine, "commit; table t"), []);
 });
 
 Deno.test("a false length is refused, and a later protocol version is negotiated down", async () => {

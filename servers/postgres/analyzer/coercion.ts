@@ -1,7 +1,8 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
+import { functionKey, systemPrivileges } from "../catalog/acl.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import { type Domain, FIRST_USER_OID, type UserCast } from "../catalog/objects.ts";
+import { type Domain, FIRST_USER_OID, type Routine, type UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -10,6 +11,7 @@ import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
 import { checkCommitted, isAlias, readLiteral } from "./literals.ts";
+import { requireExecute } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 import { mapBounds, type Spans } from "../types/range.ts";
@@ -21,6 +23,8 @@ interface Conversion {
   run: Convert;
   volatility?: "stable" | "volatile" | undefined;
   isThroughText?: true;
+  /** The function that it calls, which needs EXECUTE: the OID of a user's, or the signature of a built-in one. */
+  callee?: number | Parameters<typeof functionKey>[0] | undefined;
 }
 
 /** A cast is allowed in its own context and in those of a higher rank. */
@@ -87,7 +91,7 @@ function arrayConversion(
     const { values, lengths, lowerBounds } = value as t.SqlArray;
     return new t.SqlArray(values.map(convert), lengths, lowerBounds);
   };
-  return { run, volatility: ofElement.volatility };
+  return { run, volatility: ofElement.volatility, callee: ofElement.callee };
 }
 
 /** A vector has one dimension that starts at 0, and no NULL. */
@@ -135,7 +139,8 @@ function definedConversion(
   if (!cast.routine) return throughText(backend, source, target);
 
   const { bind, volatility } = backend.functionByOid(cast.routine) as ScalarFunction;
-  return { run: bind({ args: [source], result: target, context: backend }), volatility };
+  const run = bind({ args: [source], result: target, context: backend });
+  return { run, volatility, callee: cast.routine };
 }
 
 /** The conversion between the base types of two types, if the context allows one. */
@@ -153,8 +158,10 @@ export function findConversion(
     backend.systemFunctions().findCast(source, target);
   if (builtin && (builtin.since ?? 0) <= backend.version) {
     if (!isAllowed(builtin, context)) return undefined;
-    const { convert, volatility } = builtin;
-    return convert ? { run: (value) => convert(value, backend), volatility } : RELABEL;
+    const { convert, volatility, functionName = target.name } = builtin;
+    if (!convert) return RELABEL;
+    const callee = { name: functionName, args: [source] };
+    return { run: (value) => convert(value, backend), volatility, callee };
   }
 
   const defined = backend.catalog.findCast(source, target);
@@ -266,14 +273,26 @@ export function assignValue(
   return constrain(backend, type, value === null ? null : applyModifier(type, run(value), typmod));
 }
 
+function requireCastFunction(scope: Scope, callee: Conversion["callee"]): void {
+  const { catalog, names } = scope.backend;
+  if (typeof callee === "number") {
+    if (callee >= FIRST_USER_OID && catalog.find(callee)) {
+      requireExecute(scope, catalog.get<Routine>(callee));
+    }
+  } else if (callee && !names.rights.role.superuser) {
+    requireExecute(scope, systemPrivileges(catalog, "function", functionKey(callee)));
+  }
+}
+
 function castNode(
   scope: Scope,
   arg: Expr,
   type: t.Type,
   typmod: number,
   context: Context,
-  conversion: Conversion,
+  { callee, ...conversion }: Conversion,
 ): Expr {
+  requireCastFunction(scope, callee);
   const cast = context === "explicit" ? context : "implicit";
   const print = ([text]: string[]) =>
     `${text}::${scope.backend.names.printCastTarget(type, typmod)}`;

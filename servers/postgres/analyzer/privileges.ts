@@ -69,9 +69,11 @@ function executeDenial(
 /**
  * Returns a check that the current role may call the functions that a scope has met so far. It is for
  * the expressions of a table or a domain, which are compiled once for all roles.
+ *
+ * @param skipped The number of earlier functions to leave out.
  */
-export function executeGuard({ analysis, backend }: Scope): () => void {
-  const executed = [...analysis.executed];
+export function executeGuard({ analysis, backend }: Scope, skipped = 0): () => void {
+  const executed = analysis.executed.slice(skipped);
   let allowed: object | undefined;
   return () => {
     if (executed.length === 0) return;

@@ -62,6 +62,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   isExplained = false;
   /** Whether it is the query of a cursor, whose first rows may be all that is fetched. */
   isOfCursor = false;
+  /** Whether all of its locking clauses have SKIP LOCKED, if it has any. */
+  skipsLocked: boolean | undefined;
   /** The relations that the statement must lock. */
   readonly locks: [Table, TableLockMode][] = [];
   /** Each returns further partitions to lock for reading, which the parameters of a run decide. */

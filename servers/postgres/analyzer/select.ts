@@ -372,6 +372,9 @@ export function analyzeSelect(
   const { setCalls } = scope.level;
   const rows = applyWindows(scope, group(targets, node, plan, having));
   plan = expandSets(scope, rows, setCalls);
+  for (const { wait } of node.locking ?? []) {
+    scope.analysis.skipsLocked = wait === "skip locked" && scope.analysis.skipsLocked !== false;
+  }
   const locks = node.locking?.flatMap((locking) =>
     lockedTuples(scope, node, locking).map(({ table, expr }) => ({
       locking,

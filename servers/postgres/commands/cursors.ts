@@ -59,9 +59,7 @@ export function* declareCursor(
     compiled,
   );
   backend.cursors.open(name, cursor);
-  // Other workers must find the rows that it has not fetched. It never waits, so it needs no rerun.
-  const skipsLocked = query.locking?.every(({ wait }) => wait === "skip locked") === true;
-  if (hold || !(compiled.isStreamable || skipsLocked)) yield* cursor.readUpTo(Infinity);
+  if (hold || !(compiled.isStreamable || compiled.locksOnDemand)) yield* cursor.readUpTo(Infinity);
 }
 
 type Fetch = Of<Statement, "fetch">;

@@ -248,7 +248,8 @@ export class Prepared {
         const bulk = !fields && bulkDeletion(compiled);
         const count = bulk ? yield* deleteInBulk(compiled, bulk, values) : undefined;
         if (count !== undefined) return { command: "DELETE", count, rows: [] };
-        const rows = yield* run.fetch(compiled.isStreamable ? limit : Infinity, !fields);
+        const mayPause = compiled.isStreamable || (maxRows === "loop" && compiled.locksOnDemand);
+        const rows = yield* run.fetch(mayPause ? limit : Infinity, !fields);
         return {
           command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",
           count: rows.length + run.discarded,

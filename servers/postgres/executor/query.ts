@@ -142,7 +142,13 @@ export class CompiledQuery {
    */
   get isLazyInLoop(): boolean {
     const { hasVolatileCall, locks } = this.analysis;
-    return hasVolatileCall && locks.every(([{ oid }]) => oid >= FIRST_USER_OID);
+    return (hasVolatileCall || this.locksOnDemand) &&
+      locks.every(([{ oid }]) => oid >= FIRST_USER_OID);
+  }
+
+  /** Whether it leaves the rows that are not fetched to other workers. It never waits, so it needs no rerun. */
+  get locksOnDemand(): boolean {
+    return this.analysis.skipsLocked === true && !this.changesRows;
   }
 
   /** The tables that PostgreSQL is sure to keep open between the fetches of a cursor or a loop. */

@@ -57,7 +57,8 @@ export class TableWriter {
   readonly generate: (values: Row) => Row;
   readonly #heap: TreeHandle<Tuple>;
   readonly #guardChecks: () => void;
-  readonly #guardGenerated: () => void;
+  /** For each generated column, the columns that it reads and its check of EXECUTE. */
+  readonly #generatedGuards: { inputs: number[]; guard: () => void }[] = [];
   readonly #hasGenerated: boolean;
   /** The indexes of the columns that are NOT NULL. */
   readonly #required: number[];
@@ -89,16 +90,19 @@ export class TableWriter {
     const compute = rowFunction(
       scope,
       slots,
-      table.columns.filter(({ generated }) => generated).map((column) =>
-        coerceToColumn(
+      table.columns.filter(({ generated }) => generated).map((column) => {
+        const earlier = scope.analysis.executed.length;
+        const expr = coerceToColumn(
           scope.with({ stored: column.default }),
           rowExpr(scope, column.default!, table, slots),
           catalog.field(column),
-        )
-      ),
+        );
+        const inputs = column.default!.uses.flatMap(([, input]) => input ?? []);
+        this.#generatedGuards.push({ inputs, guard: executeGuard(scope, earlier) });
+        return expr;
+      }),
     );
     this.generate = (values) => withGenerated(table, values, compute(values));
-    this.#guardGenerated = executeGuard(scope);
     this.#hasGenerated = table.columns.some(({ generated }) => generated);
     this.#required = table.columns.flatMap(({ notNull }, i) => notNull ? i : []);
     this.#heap = heapOf(table.oid);
@@ -121,7 +125,7 @@ export class TableWriter {
       : values;
     if (!given) return undefined;
 
-    this.#guardGenerated();
+    for (const { guard } of this.#generatedGuards) guard();
     for (const index of this.indexes) index.guardExecute();
     const row = this.generate(given);
     if (admit) yield* admit(row);
@@ -169,6 +173,7 @@ export class TableWriter {
    * `values` must have every column, and may become the stored row.
    */
   append(effects: Effects, values: Row): void {
+    for (const { guard } of this.#generatedGuards) guard();
     const row = this.#hasGenerated ? this.generate(values) : values;
     this.#checkConstraints(row);
     const stored = this.#store(effects, undefined, row);
@@ -209,11 +214,18 @@ export class TableWriter {
     if (!row) return undefined;
     if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
 
+    // PostgreSQL computes only the columns whose inputs are assigned, or may be by a trigger.
+    for (const { inputs, guard } of this.#generatedGuards) {
+      if (this.triggers.hasBefore("update") || inputs.some((i) => columns.includes(i))) guard();
+    }
     const values = this.generate(row);
     if (admit) yield* admit(values);
     this.#checkConstraints(values);
-    if (!this.#keepsKeys(old, values) && this.changesKey(old.values, values)) {
-      yield* transaction.lockRow(this.table, old, "update");
+    if (!this.#keepsKeys(old, values)) {
+      for (const index of this.indexes) index.guardExecute();
+      if (this.changesKey(old.values, values)) {
+        yield* transaction.lockRow(this.table, old, "update");
+      }
     }
     const tuple = yield* this.#replace(effects, old, values);
     this.triggers.afterRow(effects, "update", { old, row: values, stored: tuple }, columns);

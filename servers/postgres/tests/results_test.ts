@@ -139,3 +139,49 @@ Deno.test("a rule whose SELECT has values for the client is refused when it appl
     ["TABLE t", "1"],
   ]);
 });
+
+Deno.test("a cast needs EXECUTE, and an update needs it for what it computes again", async () => {
+  await using engine = await Engine.open();
+  await engine.query(`
+    CREATE FUNCTION f(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n; END';
+    CREATE TYPE e AS ENUM ('a');
+    CREATE FUNCTION g(e) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END';
+    CREATE CAST (e AS int) WITH FUNCTION g;
+    CREATE TABLE indexed (n int, other int);
+    CREATE INDEX ON indexed (f(n));
+    CREATE TABLE derived (n int, other int, m int GENERATED ALWAYS AS (f(n)) STORED);
+    INSERT INTO indexed VALUES (1);
+    INSERT INTO derived VALUES (1);
+    REVOKE ALL ON FUNCTION f, g, int2(int) FROM PUBLIC;
+    CREATE ROLE app;
+    GRANT ALL ON indexed, derived TO app;
+    SET ROLE app`);
+
+  await check(engine, [
+    ["SELECT 'a'::e::int", "42501"],
+    ["SELECT '{a}'::e[]::int[]", "42501"],
+    ["SELECT n::int2 FROM indexed", "42501"],
+    ["UPDATE indexed SET n = 2", "42501"],
+    ["UPDATE indexed SET other = 2"],
+    ["UPDATE derived SET n = 2", "42501"],
+    ["UPDATE derived SET other = 2"],
+    ["RESET ROLE; GRANT EXECUTE ON FUNCTION f, g TO app; SET ROLE app"],
+    ["SELECT 'a'::e::int", "1"],
+    ["UPDATE indexed SET n = 2; UPDATE derived SET n = 2"],
+  ]);
+});
+
+Deno.test("a loop with SKIP LOCKED locks only the rows that it has read ahead", async () => {
+  await using engine = await Engine.open();
+  await engine.query("CREATE TABLE jobs AS SELECT generate_series(1, 100) n");
+  await using worker = engine.session();
+  const take = "SELECT n FROM jobs ORDER BY n FOR UPDATE SKIP LOCKED";
+
+  const cases = [[take, 1, "90"], [take, 11, "40"], ["c", 1, "99"], ["c", 100, "0"]];
+  for (const [source, last, free] of cases) {
+    await worker.query(`BEGIN; DO $$ DECLARE r record; c CURSOR FOR ${take}; BEGIN
+      FOR r IN ${source} LOOP EXIT WHEN r.n = ${last}; END LOOP; END $$`);
+    await check(engine, [[`SELECT count(*) FROM (${take}) free`, free]]);
+    await worker.query("ROLLBACK");
+  }
+});

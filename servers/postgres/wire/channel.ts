@@ -200,7 +200,7 @@ export class Channel {
       if (!mayHold || this.#isAwaited || this.out.length > HELD_BYTES) this.flush();
       const isBehind = this.stream.writableNeedDrain;
       if (isBehind || this.#buffered < count) {
-        this.#checkOpen();
+        this.checkOpen();
         if (!isBehind && this.stream.isPaused()) this.stream.resume();
         return false;
       }
@@ -298,12 +298,13 @@ export class Channel {
     return size < start + length ? start + length : 0;
   }
 
-  #checkOpen(): void {
+  /** @throws {SqlError} If the client has gone. */
+  checkOpen(): void {
     if (this.stream.destroyed) throw new SqlError("08006", "connection to client lost");
   }
 
   #event(): Promise<void> {
-    this.#checkOpen();
+    this.checkOpen();
     return (this.#change ??= Promise.withResolvers()).promise;
   }
 

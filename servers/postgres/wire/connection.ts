@@ -72,6 +72,7 @@ const REPORTED = [
 ];
 
 const MAX_SHOWN_PARAMETERS = 50;
+const FIRST_WITH_CONNECTION_CHECK = 14;
 
 let answeredCount = 0;
 
@@ -135,11 +136,28 @@ export class Connection {
         channel.close();
       },
     }, settings);
-    channel.stream.once("close", () => this.backend.close());
+    channel.stream.once("close", () => {
+      if (!this.#outlivesClient()) this.backend.close();
+    });
 
     if (options.serverLog === undefined) return;
     const log = this.#log = new SessionLog(this.backend, options.serverLog);
     this.backend.client.hiddenNotice = (notice) => log.report(notice.severity, notice);
+  }
+
+  /**
+   * Whether a running statement goes on although the stream has closed, as in PostgreSQL. It stops if
+   * the server has closed the stream, or if the client is in this process, which it would keep alive.
+   */
+  #outlivesClient(): boolean {
+    const { backend, channel: { stream } } = this;
+    const hasLeft = stream.readableEnded || Boolean(stream.errored);
+    if (!this.#isBusy || !hasLeft || this.replication || stream instanceof LocalSocket) {
+      return false;
+    }
+
+    return backend.version < FIRST_WITH_CONNECTION_CHECK ||
+      backend.setting("client_connection_check_interval") === "0";
   }
 
   /** Resolves when the client has said goodbye, and rejects with the error that ends the connection. */
@@ -204,6 +222,8 @@ export class Connection {
   /** Follows each message. It waits if the client is behind, or a pipeline has kept others waiting. */
   #conclude(endsCycle: boolean): Outcome {
     const { channel } = this;
+    // PostgreSQL notices that the client has left when it sends ReadyForQuery.
+    if (endsCycle) channel.checkOpen();
     if (endsCycle) this.#ready();
     if (channel.out.length > BUFFER_BYTES) return channel.drain();
     return endsCycle && channel.hasInput ? turnIfDue() : undefined;
@@ -643,7 +663,10 @@ export class Connection {
         );
       } else if (copy) this.#sendCopyLine(copy.line(row), copy.encoding);
       else channel.send("D", (out) => writeRow(out, backend, fields!, portal.binary, row));
-      if (channel.out.length > BUFFER_BYTES) yield* backend.wait(channel.drain());
+      if (channel.out.length > BUFFER_BYTES) {
+        channel.checkOpen();
+        yield* backend.wait(channel.drain());
+      }
     }
     return sent;
   }
