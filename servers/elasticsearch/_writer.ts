@@ -99,6 +99,16 @@ function textOf(document: unknown, maxBytes: number): string {
   return text.replace(LONE_SURROGATE, (unit) => `\\u${unit.charCodeAt(0).toString(16)}`);
 }
 
+/**
+ * On a write: a test of the JSON of the document that has its id. If that fails, nothing is written,
+ * and the result is `not_found`. The server keeps its shards apart in this way.
+ */
+export const REACHES: unique symbol = Symbol("reaches");
+
+export interface Reaching {
+  [REACHES]?: (text: string) => boolean;
+}
+
 export class Writer {
   mapping: Mapping;
   readonly #store: Store;
@@ -113,13 +123,19 @@ export class Writer {
     this.#options = options;
   }
 
-  apply(given: WriteOperation<unknown>): WriteResult {
+  apply(given: WriteOperation<unknown> & Reaching): WriteResult {
     const kind = checkValue("a write", "type", given?.type, COMMON_RULES.type, INVALID_ARGUMENT);
     const operation = checkOptions("a write", given, RULES[kind], POLICIES[kind]);
     const store = this.#store;
     const id = operation.id ?? this.#newId();
     checkId(id);
-    const current = operation.id === undefined ? undefined : store.get(id, kind === "update");
+    const reaches = given[REACHES];
+    const needsText = kind === "update" || reaches !== undefined;
+    const current = operation.id === undefined ? undefined : store.get(id, needsText);
+    if (current && reaches?.(current.text) === false) {
+      return { id, result: "not_found", version: 1, sequence: store.nextSequence };
+    }
+
     const version = this.#nextVersion(id, current, operation);
     const document = operation.type === "update"
       ? operation.change(current && parseDocument(current.text), current?.text)

@@ -13,6 +13,7 @@ import { defined } from "../query_string/leaves.ts";
 import type { Schema } from "../schema.ts";
 import { SearchIndex } from "../search_index.ts";
 import { classOf } from "./_classes.ts";
+import { ROUTING } from "./fields/routing.ts";
 import {
   type Alias,
   DataFolder,
@@ -232,7 +233,9 @@ export class Catalog {
   ): { info: IndexInfo; schema: Schema } {
     const info = this.info(change.name);
     if (change.type === "mappings") {
-      const { schema, root } = readMappings(change.mappings, info.settings);
+      const { schema, root, requiresRouting } = readMappings(change.mappings, info.settings);
+      // A stored index that has not kept its documents' routings cannot begin to follow them.
+      if (!requiresRouting) delete schema.fields?.[ROUTING];
       return { info: { ...info, root: mergeRoots(info.root, root) }, schema };
     }
     const settings = withSettings(info.settings, change.settings);

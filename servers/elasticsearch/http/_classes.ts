@@ -77,7 +77,7 @@ const CLASSES: Readonly<Record<string, { tuning?: string; refused?: string }>> =
       sparse_vector icu_collation_keyword`,
   },
   "parameters": {
-    // The id alone decides where a document goes.
+    // The endpoints that follow `routing` read it.
     tuning: `routing preference local timeout master_timeout cluster_manager_timeout
       wait_for_active_shards human error_trace task_execution_timeout cancel_after_time_interval stats
       search_timeout request_cache`,

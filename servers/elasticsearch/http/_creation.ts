@@ -38,7 +38,6 @@ const BUILT_IN_TEMPLATES: Record<string, Json> = Object.fromEntries(
 );
 
 export function readAlias(reader: Reader): Alias {
-  // Routing is only stored: the id alone decides where a document goes.
   const routing = reader.string("routing");
   return defined({
     filter: reader.object("filter"),

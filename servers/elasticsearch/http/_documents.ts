@@ -2,7 +2,7 @@
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Call, Context, Endpoint, Reply } from "./_call.ts";
 import { type Cause, Failure, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
-import { routingMissing, shardOf } from "./fields/routing.ts";
+import { isReached, reachOf, routingMissing } from "./fields/routing.ts";
 import { singleIndex } from "./_names.ts";
 import { own, readAll, type Reader } from "./_reader.ts";
 import { ResponseBody } from "./_response_body.ts";
@@ -81,8 +81,8 @@ export async function find(
   if (asked && !routing && catalog.entry(index).requiresRouting) throw routingMissing(index, id);
 
   const found = await cluster.call(cluster.ownerOf(id), "get", { index, id });
-  const isElsewhere = asked && found?.routing !== undefined &&
-    shardOf(found.routing, settings) !== shardOf(routing || id, settings);
+  const reach = asked && reachOf([routing || id], settings, catalog.entry(index));
+  const isElsewhere = found && reach && !isReached(reach, id, found.routing);
   const stored = isElsewhere ? null : found;
   const source = stored?.text && filterSource(stored.text, filter);
   const versions = stored &&

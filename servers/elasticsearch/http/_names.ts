@@ -15,6 +15,8 @@ export interface Names {
 export interface Target {
   index: string;
   filter?: unknown;
+  /** The routings whose shards are searched. Default: all shards. */
+  routings?: string[];
 }
 
 /** Elasticsearch's rules. A name is also that of a folder, so one that would be hidden is refused too. */
@@ -54,6 +56,26 @@ export function streamNames(catalog: Names): string[] {
     .sort();
 }
 
+/** An alias through which an index is reached. Its own name has neither member. */
+interface Way {
+  filter?: unknown;
+  search_routing?: string;
+}
+
+/** @param asked The request's routings, which narrow those of the aliases. */
+function targetOf(index: string, ways: Way[], asked: string | undefined): Target {
+  const target: Target = { index };
+  const should = ways.map(({ filter }) => filter);
+  if (!should.includes(undefined)) target.filter = { bool: { should } };
+
+  const wanted = asked ? asked.split(",") : undefined;
+  if (ways.every(({ search_routing }) => search_routing)) {
+    target.routings = ways.flatMap(({ search_routing }) => search_routing!.split(","))
+      .filter((routing) => wanted?.includes(routing) ?? true);
+  } else if (wanted) target.routings = wanted;
+  return target;
+}
+
 /** Resolves a list such as `logs-*,-logs-old,current`, by the parameters that say what may be missing. */
 export function resolve(
   catalog: Names,
@@ -61,13 +83,16 @@ export function resolve(
   parameters?: Reader,
   takesClosed = false,
 ): Target[] {
-  if (catalog.has(expression) && !catalog.info(expression).isClosed) return [{ index: expression }];
+  const asked = parameters?.string("routing");
+  if (catalog.has(expression) && !catalog.info(expression).isClosed) {
+    return [targetOf(expression, [{}], asked)];
+  }
   const mayLack = parameters?.boolean("ignore_unavailable");
   const mayBeEmpty = parameters?.boolean("allow_no_indices") ?? true;
   const kinds = parameters?.commas("expand_wildcards") ??
     (takesClosed ? ["open", "closed"] : ["open"]);
   const expands = (kind: string) => kinds.includes(kind) || kinds.includes("all");
-  const filters = new Map<string, unknown[]>();
+  const filters = new Map<string, Way[]>();
   for (const item of expression.split(",")) {
     const isExclusion = item[0] === "-" && expression.includes("*");
     const pattern = item === "_all" || item === "" ? "*" : item.slice(isExclusion ? 1 : 0);
@@ -80,10 +105,10 @@ export function resolve(
       if (
         isPattern ? !expands(isClosed ? "closed" : "open") : isClosed && mayLack && !takesClosed
       ) continue;
-      const ways = Object.entries(aliases)
-        .filter(([alias, { is_hidden }]) => fits(alias, is_hidden)).map(([, { filter }]) => filter);
+      const ways: Way[] = Object.entries(aliases)
+        .filter(([alias, { is_hidden }]) => fits(alias, is_hidden)).map(([, alias]) => alias);
       if (fits(name, `${settings.hidden}` === "true") || stream && fits(stream.name)) {
-        ways.push(undefined);
+        ways.push({});
       }
       if (ways.length === 0) continue;
       isFound = true;
@@ -92,10 +117,7 @@ export function resolve(
     }
     if (!isFound && !isExclusion && !(isPattern ? mayBeEmpty : mayLack)) throw noSuchIndex(item);
   }
-  return [...filters.keys()].sort().map((index) => {
-    const should = filters.get(index)!;
-    return should.includes(undefined) ? { index } : { index, filter: { bool: { should } } };
-  });
+  return [...filters.keys()].sort().map((index) => targetOf(index, filters.get(index)!, asked));
 }
 
 /** Returns the one index that a name stands for in a read or a write of a document, if there is one. */

@@ -12,7 +12,7 @@ import { readHasChild, readHasParent, readParentId } from "./fields/join.ts";
 import { readKnn } from "./fields/knn.ts";
 import type { InnerHits, QueryContext } from "./_query_context.ts";
 import { readRankFeature } from "./fields/rank_feature.ts";
-import { mappingOfField } from "./_mappings.ts";
+import { checkSearchable } from "./fields/searchable.ts";
 import { isObject, isValue, own, parseObject, readAll, Reader } from "./_reader.ts";
 import { readScriptQuery, readScriptScore } from "./fields/scripts.ts";
 import {
@@ -42,21 +42,6 @@ const REGEXP_FLAGS = {
 
 /** Far above any score that a match gets. */
 const PINNED_SCORE = 1e30;
-
-/** Refuses a query on a field for which Elasticsearch keeps neither terms nor a column. */
-function checkSearchable(query: Query, { mapping }: QueryContext): Query {
-  const { field, fields = [] } = query as { field?: unknown; fields?: unknown };
-  for (const name of query.type === "exists" ? [] : [field, fields].flat()) {
-    const definition = typeof name === "string" && mapping.field(name.split("^")[0]!)?.definition;
-    if (!definition || definition.meta === undefined) continue;
-
-    const { index, doc_values } = mappingOfField(definition);
-    if (`${index}` !== "false" || `${doc_values}` !== "false") continue;
-    const reason = `Cannot search on field [${name}] since it is not indexed nor has doc values.`;
-    throw new Failure(400, "query_shard_exception", `failed to create query: ${reason}`);
-  }
-  return query;
-}
 
 /** Reads the members that every query may have, around those of its kind. */
 function withCommon(reader: Reader, context: QueryContext, read: () => Query): Query {

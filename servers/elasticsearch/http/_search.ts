@@ -17,6 +17,7 @@ import { compareHits, hitJson, type RankedHit, scoreJson, type ShardHit } from "
 import type { Target } from "./_names.ts";
 import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json } from "./_reader.ts";
+import { reachOf } from "./fields/routing.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import type { ShardRequest, ShardResult } from "./_shard_search.ts";
 import { mergeSuggestions } from "./_suggesters.ts";
@@ -179,12 +180,12 @@ async function searchShards(
   options: SearchOptions,
   context: Context,
 ): Promise<Found> {
-  const { cluster, counts } = context;
+  const { catalog, cluster, counts } = context;
   const { nowMs, after = plan.after, keepAliveMs, sharesStatistics, maxLength, signal } = options;
   const isMerged = shards.length > 1, width = Math.max(1, plan.hits.sort.length);
   const hasOrder = isMerged &&
     shards.some(({ index }) => "sort.field" in context.catalog.info(index).settings);
-  const requests = shards.map(({ index, view, filter, aliases }, at): ShardRequest => {
+  const requests = shards.map(({ index, view, filter, aliases, routings }, at): ShardRequest => {
     const tiebreak = after?.[width];
     let sequence = tiebreak == null
       ? undefined
@@ -200,6 +201,7 @@ async function searchShards(
       view,
       keepAliveMs,
       filter,
+      reach: routings && reachOf(routings, catalog.info(index).settings, catalog.entry(index)),
       aliases,
       plan,
       nowMs,

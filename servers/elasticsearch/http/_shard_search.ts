@@ -36,7 +36,9 @@ import { INDEX } from "./_index_field.ts";
 import { addInnerHits, showNestedHit } from "./_inner_hits.ts";
 import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json, plainValue, Reader } from "./_reader.ts";
-import { routingIn } from "./fields/routing.ts";
+import { isReached, type Reach, routingIn } from "./fields/routing.ts";
+import { checked, customQuery } from "../query/extensions.ts";
+import { everything } from "../query/scorer.ts";
 import { knnClause } from "./fields/knn.ts";
 import { readRuntimeFields, type RuntimeFields, withRuntime } from "./fields/runtime.ts";
 import { docOf } from "./fields/script_fields.ts";
@@ -52,6 +54,8 @@ export interface ShardRequest {
   keepAliveMs?: number | undefined;
   /** The filter of an alias. */
   filter?: unknown;
+  /** The shards that the request's routing leads to. Default: all. */
+  reach?: Reach | undefined;
   /** The index's aliases when the request began. Default: those of now. */
   aliases?: string[] | undefined;
   /** The version that the server was given. */
@@ -120,6 +124,18 @@ function fieldValues(document: unknown, field: FieldInfo, format?: string): unkn
   });
 }
 
+/** Matches the documents of some shards. It reads each candidate, since no column has the routing. */
+function inShards(reach: Reach): Query {
+  return customQuery(
+    [],
+    (scope) =>
+      checked(scope, everything(scope.boost), (_, segment) => (doc) => {
+        const { id, text } = segment.stored.get(doc, true);
+        return isReached(reach, id, routingIn(text));
+      }),
+  );
+}
+
 export class ShardSearch {
   readonly #entry: SearchedEntry;
   readonly #snapshot: SearchSnapshot;
@@ -159,6 +175,9 @@ export class ShardSearch {
     };
     this.#context = context;
     if (filter !== undefined) context.scope = translateQuery(filter, context);
+    if (request.reach) {
+      context.scope = { type: "bool", filter: [context.scope, inShards(request.reach)] };
+    }
   }
 
   #translate(json: unknown): Query | undefined {
@@ -166,7 +185,7 @@ export class ShardSearch {
   }
 
   #query(): Query {
-    const { plan, filter } = this.#request;
+    const { plan, filter, reach } = this.#request;
     const { index, aliases } = this.#context;
     const [, boost = 1] =
       plan.indexBoosts.find(([pattern]) =>
@@ -175,7 +194,7 @@ export class ShardSearch {
     const nearest = plan.knn.map((knn) => knnClause(knn, this.#context));
     const json = nearest.length > 0 ? { bool: { should: [plan.query, ...nearest] } } : plan.query;
     const query = boosted(this.#translate(json) ?? { type: "all" }, boost);
-    if (filter === undefined) return query;
+    if (filter === undefined && reach === undefined) return query;
     return { type: "bool", must: [query], filter: [this.#context.scope] };
   }
 

@@ -8,6 +8,7 @@ import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import type { Clock, Timer } from "../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
+import { REACHES } from "../_writer.ts";
 import { SearchError } from "../errors.ts";
 import { defined } from "../query_string/leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
@@ -18,7 +19,7 @@ import type { WriteConditions, WriteResult } from "../write.ts";
 import type { Catalog, Change, Entry } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, updateFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
-import { ROUTING, routingIn, withRouting } from "./fields/routing.ts";
+import { isReached, reachOf, ROUTING, routingIn, shardOf, withRouting } from "./fields/routing.ts";
 import { runtimeOf } from "./fields/runtime.ts";
 import { runUpdate } from "./fields/scripts.ts";
 import type { LazyThreads } from "./threads/lazy_threads.ts";
@@ -48,6 +49,7 @@ export interface Update {
 export interface Write {
   id: string;
   conditions: WriteConditions;
+  routing?: string | undefined;
   text?: string | undefined;
   update?: Update | undefined;
 }
@@ -111,6 +113,14 @@ function operationOf(
   return { type: "update", id, change, ...conditions } as const;
 }
 
+/** Elasticsearch would store the id a second time, which an index here cannot. */
+function secondCopy(id: string): Failure {
+  return illegal(
+    `[${id}] exists in another shard, and an id must be unique in its index: ` +
+      "use the [routing] that it was written with, or delete it first",
+  );
+}
+
 export class Shards {
   readonly #catalog: Catalog;
   readonly #tasks: Tasks;
@@ -149,7 +159,8 @@ export class Shards {
   }
 
   async write(request: { index: string; writes: Write[]; refresh: boolean }): Promise<Outcome[]> {
-    const { index, tuning } = this.#open(request.index);
+    const entry = this.#open(request.index);
+    const { index, tuning } = entry;
     if (tuning.isReadOnly) {
       const reason = `index [${request.index}] blocked by: [FORBIDDEN/8/index write (api)];`;
       throw new Failure(403, "cluster_block_exception", reason);
@@ -163,13 +174,26 @@ export class Shards {
       requireRoom(CHARACTER_BYTES * textsLength);
       texts[at] = text;
     };
-    const results = await index.bulk(
-      request.writes.map((write, at) => operationOf(write, facts, (text) => keep(at, text))),
-    );
+    const { settings } = this.#catalog.info(request.index);
+    const reach = reachOf([], settings, entry);
+    const missed = new Set<number>();
+    const results = await index.bulk(request.writes.map((write, at) => {
+      const operation = operationOf(write, facts, (text) => keep(at, text));
+      if (reach === undefined) return operation;
+
+      const reaches = (text: string) => {
+        const shards = [shardOf(write.routing ?? write.id, settings)];
+        if (!isReached({ ...reach, shards }, write.id, routingIn(text))) missed.add(at);
+        return !missed.has(at);
+      };
+      return { ...operation, [REACHES]: reaches };
+    }));
     // The writes stand, also if the index has been closed meanwhile.
     if (request.refresh) callSafely(() => index.refresh());
     return results.map((result, at) => {
       if (result instanceof SearchError) return updateFailure(result).json;
+      const { id, text, update } = request.writes[at]!;
+      if (missed.has(at) && (text ?? update?.upsert) !== undefined) return secondCopy(id).json;
       return texts[at] === undefined ? result : { ...result, text: texts[at] };
     });
   }

@@ -9,6 +9,7 @@ import {
 } from "../query_string/options.ts";
 import { type Example, moreLikeThis, type MoreLikeThisOptions } from "../text/more_like_this.ts";
 import { decideIndexInParts, INDEX, unfitForIndex, withIndexField } from "./_index_field.ts";
+import { searchableFields } from "./fields/searchable.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { isValue, readAll, type Reader } from "./_reader.ts";
 
@@ -148,8 +149,8 @@ export function readQueryString(reader: Reader, context: QueryContext, isSimple:
     ...!isSimple && readRewrite(reader, "fuzzy_rewrite"),
   });
   const { analyzer, fields = ["*"], lenient = fields.includes("*") } = options;
-  const parse = () =>
-    decideIndexInParts(parseWith(text, withIndexField(context.mapping), options), context, lenient);
+  const mapping = withIndexField(searchableFields(context.mapping, lenient));
+  const parse = () => decideIndexInParts(parseWith(text, mapping, options), context, lenient);
   if (analyzer === undefined) return parse();
   return context.defer(() => context.mapping.analysis.load([analyzer]).then(parse));
 }

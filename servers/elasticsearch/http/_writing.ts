@@ -164,6 +164,7 @@ function checkStreamWrite({ index, write }: Item, name: string, { catalog }: Con
 function addRouting({ index, write, routing }: Item, { catalog }: Context): void {
   const entry = catalog.entry(index);
   if (!routing && entry.requiresRouting) throw routingMissing(index, write.id);
+  write.routing = routing || undefined;
   if (!routing || (routing === write.id && !entry.requiresRouting)) return;
   // A stored index may lack the field, and a strict one would then refuse the document.
   if (entry.index.schema().fields?.[ROUTING] === undefined) return;

@@ -375,3 +375,54 @@ Deno.test("a field without an index and without doc values cannot be searched", 
     assertEquals(status, 400, kind);
   }
 });
+
+// With 8 shards, "hello", "hell" and "2" lead to three different ones.
+Deno.test("searches and writes reach only the shard of their routing", async () => {
+  await using api = await open();
+  const aliases = { mine: { routing: "hello" } };
+  await api.ok("PUT /a", { settings: { number_of_shards: 8 }, aliases });
+  await api.ok("PUT /a/_doc/1?routing=hello", { n: 1 });
+  await api.ok("PUT /a/_doc/2?refresh", { n: 2 });
+  const found = async (path) => idsOf(await api.ok(`POST ${path}`, { sort: "n" }));
+
+  assertEquals(await found("/a/_search?routing=hello"), "1");
+  assertEquals(await found("/a/_search?routing=hell"), "");
+  assertEquals(await found("/a/_search?routing=hello,2"), "1 2");
+  assertEquals(await found("/a/_search?routing=2&scroll=1m"), "2");
+  assertEquals(await found("/mine/_search"), "1");
+  assertEquals(await found("/mine,a/_search"), "1 2");
+  assertEquals((await api.ok("GET /a/_count?routing=hello")).count, 1);
+
+  const requests = [
+    ["GET /a/_doc/2?routing=hello", undefined, 404],
+    ["DELETE /a/_doc/1?routing=hell", undefined, 404],
+    ["DELETE /a/_doc/2?routing=hello", undefined, 404],
+    ["POST /a/_update/1?routing=hell", { doc: { n: 9 } }, 404],
+    ["POST /a/_update/1?routing=hell", { doc: {}, doc_as_upsert: true }, 400],
+    ["PUT /a/_doc/1?routing=hell", { n: 9 }, 400],
+    ["POST /a/_update/1?routing=hello&refresh", { doc: { m: 1 } }, 200],
+  ];
+  for (const [request, body, status] of requests) {
+    assertEquals((await api.send(request, body)).status, status, request);
+  }
+  assertEquals(await api.ok("GET /mine/_source/1"), { n: 1, m: 1 });
+
+  await api.ok("POST /a/_delete_by_query?routing=hello&refresh", { query: { match_all: {} } });
+  assertEquals(await found("/a/_search"), "2");
+});
+
+Deno.test("a query string does not search a field without an index and without doc values", async () => {
+  await using api = await open();
+  const none = { type: "keyword", index: false, doc_values: false };
+  await api.ok("PUT /a", { mappings: { properties: { none } } });
+  await api.ok("PUT /a/_doc/1?refresh", { none: "x", other: "y" });
+
+  for (const kind of ["query_string", "simple_query_string"]) {
+    const query = { [kind]: { query: "x", fields: ["none"] } };
+    assertEquals((await api.send("POST /a/_search", { query })).status, 400, kind);
+    for (const more of [{}, { fields: ["n*"] }, { fields: ["none"], lenient: true }]) {
+      assertEquals(await api.ids("a", { query: { [kind]: { query: "x", ...more } } }), "", kind);
+    }
+    assertEquals(await api.ids("a", { query: { [kind]: { query: "y" } } }), "1", kind);
+  }
+});

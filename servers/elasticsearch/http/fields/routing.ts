@@ -1,9 +1,10 @@
 /**
  * The id alone decides where a document goes. But an index that requires a routing, or has several shards,
- * keeps it, and a read finds the document only in the shard that Elasticsearch would have chosen. The
+ * keeps it, and a request reaches the document only in the shard that Elasticsearch would have chosen. The
  * routing is a member of the stored JSON, which responses omit.
  */
 import { parseExact, stringifyExact } from "../../_exact_json.ts";
+import type { Schema } from "../../schema.ts";
 import { Failure } from "../_failure.ts";
 import type { Json } from "../_reader.ts";
 import type { Settings } from "../_settings.ts";
@@ -51,6 +52,30 @@ export function shardOf(routing: string, settings: Settings): number {
   const splits = Math.max(1, 10 - Math.ceil(Math.log2(shards)));
   const slots = Number(settings.number_of_routing_shards ?? shards * 2 ** splits);
   return Math.floor((murmur3(routing) % slots + slots) % slots / (slots / shards));
+}
+
+/** The shards that a request reaches. */
+export interface Reach {
+  shards: number[];
+  settings: Settings;
+  /** Whether a document without a routing is older than the index's demand for one, and so in any shard. */
+  takesUnrouted: boolean;
+}
+
+/** Returns nothing if every document is reached: with one shard, or in a stored index that keeps no routings. */
+export function reachOf(
+  routings: readonly string[],
+  settings: Settings,
+  entry: { index: { schema(): Schema }; requiresRouting: boolean },
+): Reach | undefined {
+  if (shardCount(settings) === 1 || !entry.index.schema().fields?.[ROUTING]) return undefined;
+  const shards = routings.map((routing) => shardOf(routing, settings));
+  return { shards, settings, takesUnrouted: entry.requiresRouting };
+}
+
+export function isReached(reach: Reach, id: string, routing: string | undefined): boolean {
+  if (routing === undefined && reach.takesUnrouted) return true;
+  return reach.shards.includes(shardOf(routing ?? id, reach.settings));
 }
 
 /** Leaves a text that is not an object as it is, for the index to refuse. */
