@@ -2,6 +2,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import { differenceOf } from "./_difference.ts";
 import { Follower, requireReady } from "./_follower.ts";
+import { refusePackedSecrets } from "./_packed_secrets.ts";
 import { keepersOf, type Parts } from "./_parts.ts";
 import { appReport } from "./_reports.ts";
 import { seal } from "./_secrets.ts";
@@ -162,6 +163,7 @@ export async function deploy(
     if (artifact?.digest === UNRESOLVED) follower.print(`  ? image: ${artifact.name}, not fetched`);
   }
   if (dryRun) return;
+  for (const deployment of deployments) await refusePackedSecrets(parts, deployment);
   for (const artifact of deployments.flatMap((one) => artifactsOf({ ...one, settings: one }))) {
     await spread(parts, artifact, follower);
   }

@@ -198,6 +198,8 @@ export interface Host {
   ): Promise<Artifact>;
   /** Makes sure that a node, or this one, has an artifact, which it gets from any node that does. */
   copyTo(node: string, artifact: Artifact): Promise<void>;
+  /** Reads the archive of an artifact that this node has. */
+  read(artifact: Artifact): ReadableStream<Uint8Array>;
   /** Deletes the artifacts that are not listed, not in use and not recent. */
   prune(digests: ReadonlySet<string>): Promise<void>;
   /** Merges the lines of all nodes by time. A node that does not respond is reported to `warn`. */

@@ -221,3 +221,32 @@ ifAllowed.test("`serve` refuses a setting that no node starts with, before the f
     assertEquals([...Deno.readDirSync(folder.path)], []);
   }
 });
+
+ifAllowed.test("No release gets the file of a `--secret`", { ignore }, async () => {
+  using folder = memoryFolder();
+  const app = `${folder.path}/app`, data = `--data=${folder.path}/node`;
+  await serve(data, ...FREE_PORTS, "--node-timeout=1h");
+  await using _stop = { [Symbol.asyncDispose]: async () => void await command("stop", data) };
+  await using client = await PlatformClient.connect({ data: `${folder.path}/node` });
+  Deno.mkdirSync(app);
+  Deno.writeTextFileSync(`${app}/main`, 'echo $(ls) $(cat "$SECRETS_DIR/key"); exec sleep 600');
+  Deno.writeTextFileSync(`${app}/password`, "hidden");
+  const quick = ["--worker", "--monitor=0", "--settle=0", "--", "sh", "main"];
+  const deploy = (name: string, ...more: string[]) =>
+    command("deploy", name, data, `--dir=${app}`, ...more, ...quick);
+
+  await deploy("shop", `--secret=key=@${app}/password`);
+  for await (const { text } of client.logs("shop", { follow: true })) {
+    assertEquals(text, "main hidden");
+    break;
+  }
+
+  for (const name of ["shop", "other"]) {
+    assertMatch(await deploy(name), /"password" holds the secret key of shop.*\.dockerignore/s);
+  }
+  assertEquals((await client.releases("shop")).length, 1);
+
+  Deno.writeTextFileSync(`${app}/.dockerignore`, "password");
+  await deploy("shop");
+  assertEquals((await client.releases("shop")).length, 2);
+});

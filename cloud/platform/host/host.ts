@@ -372,6 +372,10 @@ class NodeHost implements Host {
     await this.#call(node, `/artifacts/${digest}`, { method: "POST", signal: this.#closed.signal });
   }
 
+  read({ digest }: Artifact): ReadableStream<Uint8Array> {
+    return this.#artifacts.read(digest);
+  }
+
   async prune(digests: ReadonlySet<string>): Promise<void> {
     const records = [...this.#replicas.values()].map(({ record }) => record);
     const used = new Set([...digests, ...records.flatMap(artifactsOf).map(({ digest }) => digest)]);
