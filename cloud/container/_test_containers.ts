@@ -15,12 +15,14 @@ import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { LogAgent } from "../../servers/loki/agent/mod.ts";
 import { LogServer } from "../../servers/loki/mod.ts";
+import { serve } from "../../web/server/mod.ts";
 import { Stack } from "../mod.ts";
 import { containersService, webConsole } from "../services/mod.ts";
 import { EngineClient } from "./_engine_client.ts";
 import { addNeighbour, CLI, execute, makeRootfs, shell } from "./_test_sandbox.ts";
 import type { Described } from "./commands/command.ts";
 import { Container, ContainerError, type ContainerOptions } from "./mod.ts";
+import { publish } from "./network/published_port.ts";
 
 const SANDBOX = Deno.env.get("SANDBOX")!, DATA = `${SANDBOX}/data`, rootfs = `${SANDBOX}/rootfs`;
 await makeRootfs(rootfs);
@@ -477,4 +479,22 @@ Deno.test("A container's stack trace reaches the log server as one entry", async
   const search = () => server.store.search({ query: '{stream="stderr"}', text: "no disk" });
   const found = await until(async () => (await Array.fromAsync(search())).flat()[0]);
   assertEquals(found.type === "line" && found.line, trace);
+});
+
+Deno.test("A relay, by which a replica is profiled, is closed without its secret", {
+  // The poller stays for the life of the process.
+  sanitizeOps: false,
+  sanitizeResources: false,
+}, async () => {
+  await using server = serve({ port: 0 }, (request) => new Response(new URL(request.url).pathname));
+  const target = { namespace: undefined, address: "127.0.0.1", port: server.port, secret: "right" };
+  const relay = publish("127.0.0.1", 0, () => target);
+  await using _relay = { [Symbol.asyncDispose]: () => relay.close() };
+  const ask = (path: string) =>
+    fetch(`http://127.0.0.1:${relay.port}${path}`, { headers: { connection: "close" } })
+      .then((response) => response.text(), () => "closed");
+
+  assertEquals(await ask("/json/list"), "closed");
+  assertEquals(await ask("/wrong/json/list"), "closed");
+  assertEquals(await ask("/right/json/list"), "/json/list");
 });

@@ -167,8 +167,9 @@ function addKernelRoutes(app: App, engine: Engine, owners: Owners): void {
   // Our own: it lasts as long as the request.
   route("post", "/relay", (container, c) =>
     messages(c, async (send, signal) => {
-      const listener = container.network.relay(Number(queryOf(c).port));
-      send({ port: listener.port });
+      const secret = crypto.randomUUID();
+      const listener = container.network.relay(Number(queryOf(c).port), secret);
+      send({ port: listener.port, secret });
       await container.next("exit", signal);
       await listener.close();
     }));

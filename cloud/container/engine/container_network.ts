@@ -145,11 +145,15 @@ export class ContainerNetwork {
     return socket !== undefined;
   }
 
-  /** Opens a free port of 127.0.0.1 that leads to a port on the container's own loopback interface. */
-  relay(port: number): Port {
+  /** Opens a free port of 127.0.0.1 that leads to a port on the container's own loopback interface, for those with the secret. */
+  relay(port: number, secret: string): Port {
     const namespace = this.#namespace;
     if (namespace === undefined) throw invalid("The container has no network of its own");
-    const listener = publish("127.0.0.1", 0, () => ({ namespace, address: "127.0.0.1", port }));
+    const listener = publish(
+      "127.0.0.1",
+      0,
+      () => ({ namespace, address: "127.0.0.1", port, secret }),
+    );
     this.#listeners.push(listener);
     return listener;
   }

@@ -1,4 +1,5 @@
 /** A published port: an ordinary socket whose connections or datagrams are relayed into a container. */
+import { timingSafeEqual } from "node:crypto";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, type Connection, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type Listener, listenSync } from "../../../_internal/net/listen.ts";
@@ -24,6 +25,8 @@ export interface Target {
   port: number;
   /** The address that connections come from, if not the one that the kernel would choose. */
   source?: string;
+  /** If set, a connection must begin with an HTTP GET whose path has this as its first segment, which is removed. */
+  secret?: string;
 }
 
 function bindSource(socket: Fd, source: string | undefined): void {
@@ -52,9 +55,25 @@ export async function connectTo(
   return undefined;
 }
 
+/** Reads as many bytes as a text has, and compares them with it in constant time. */
+async function beginsWith(client: Connection, text: string): Promise<boolean> {
+  const expected = new TextEncoder().encode(text);
+  const received = new Uint8Array(expected.length);
+  for (let at = 0; at < received.length;) {
+    const length = await client.read(received.subarray(at));
+    if (length === null) return false;
+    at += length;
+  }
+  return timingSafeEqual(received, expected);
+}
+
 async function relay(client: Connection, target: Target): Promise<void> {
+  const { secret } = target;
+  if (secret !== undefined && !await beginsWith(client, `GET /${secret}`)) return;
   using socket = await connectTo(target);
   if (socket === undefined) return;
+  if (secret !== undefined) await socket.write(new TextEncoder().encode("GET "));
+
   const inward = async (): Promise<void> => {
     const buffer = new Uint8Array(65_536);
     for (let length; (length = await client.read(buffer)) !== null;) {
