@@ -234,9 +234,11 @@ class ContainerRun implements Run {
     const { INSPECTOR_PORT: port, recordProfile } = await import("./_profile.ts");
     return await recordProfile(this.#inspection!.State.Pid, durationMs, signal, async () => {
       const client = await this.#bridge.client(), path = `/containers/${this.handle.id}/relay`;
-      const relay = client.messages<{ port: number }>("POST", path, { query: { port } });
+      const relay = client.messages<{ port: number; secret: string }>("POST", path, {
+        query: { port },
+      });
       const { value } = await relay.next();
-      return { port: value.port, close: async () => void await relay.return(undefined) };
+      return { ...value, close: async () => void await relay.return(undefined) };
     });
   }
 

@@ -37,6 +37,7 @@ import {
   processTable,
   send,
 } from "./process_table.ts";
+import { withProfileHook } from "./_profile_hook.ts";
 import { unpack } from "./_unpack.ts";
 
 /** What programs need to find other programs, caches and certificates. Nothing else of the node's gets in. */
@@ -259,8 +260,8 @@ class ProcessRun implements Run {
   }
 
   async profile(durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
-    const { recordProfile } = await import("./_profile.ts");
-    return await recordProfile(this.handle.pid, durationMs, signal);
+    const { recordProcess } = await import("./_profile.ts");
+    return await recordProcess(this.handle.pid, `${this.#folder}/profile`, durationMs, signal);
   }
 
   async detach(): Promise<void> {
@@ -273,7 +274,9 @@ class ProcessRun implements Run {
 
   async remove(): Promise<void> {
     await this.detach();
-    for (const name of ["secrets", "output", "files"]) await removeTree(`${this.#folder}/${name}`);
+    for (const name of ["secrets", "output", "files", "profile"]) {
+      await removeTree(`${this.#folder}/${name}`);
+    }
   }
 }
 
@@ -316,7 +319,9 @@ export class ProcessDriver implements Runner {
       volumes.filter(([{ target }]) => !posix.isAbsolute(target))
         .map(([{ target }, path]) => [target, path]),
     );
-    await Promise.all([removeTree(files), removeTree(`${folder}/output`)]);
+    await Promise.all(
+      [files, `${folder}/output`, `${folder}/profile`].map((path) => removeTree(path)),
+    );
     await unpack(this.#artifacts.read(artifact.digest), files, { mounts, signal });
     await writeSecrets(`${folder}/secrets`, assignment.secrets);
     Deno.mkdirSync(`${folder}/output`, PRIVATE_FOLDER);
@@ -350,7 +355,8 @@ export class ProcessDriver implements Runner {
       };
       const { memoryBytes } = settings, warnings = warningsOf(assignment);
       const handle = { pid: 0, mark, env, listeners, outerHost, warnings, memoryBytes };
-      const child = spawnKeeper(folder, command, handle);
+      const hooked = await withProfileHook(command, `${folder}/profile`, env);
+      const child = spawnKeeper(folder, hooked, handle);
       if (child.pid === undefined) throw (await once(child, "error"))[0];
       this.#lastTable = undefined;
       return new ProcessRun({ ...handle, pid: child.pid }, folder, claims, this.#table, child);

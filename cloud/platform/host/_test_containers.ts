@@ -351,6 +351,10 @@ for (const driver of ["process", "container"] as const) {
       return functions.some(({ name }) => name === "spin");
     });
     assertEquals(await get(main!.local), "undefined");
+    if (driver === "process") {
+      const lines = await linesOf(host, "web");
+      assertEquals(lines.filter((line) => line.includes("Debugger listening")), []);
+    }
     await assertRejects(() => host.profile("one", "other", 1, signal), Error, "does not run Deno");
   });
 }

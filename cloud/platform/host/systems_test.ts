@@ -13,7 +13,7 @@ import { PlatformError } from "../platform_error.ts";
 import { checkDriver } from "./driver.ts";
 import { namesIn, removeTree, runTool, sizeOfTree } from "./files.ts";
 import { markedWith, processTable, send } from "./process_table.ts";
-import { recordProfile } from "./_profile.ts";
+import { recordProcess, recordProfile } from "./_profile.ts";
 import { unpack } from "./_unpack.ts";
 
 const ignore = Deno.build.os !== "linux", NEVER = new AbortController().signal;
@@ -51,7 +51,7 @@ ifAllowed.test("On Windows, the table of processes comes from PowerShell", { ign
     cpuMs: 90_000,
   }, 2]);
   assertEquals([await markedWith("mark"), await markedWith("mark", 8)], [[7, 8], [8]]);
-  await assertRejects(() => recordProfile(7, 1, NEVER), PlatformError, "Windows has no signal");
+  await assertRejects(() => recordProcess(7, "", 1, NEVER), PlatformError, "Windows has no signal");
   assertEquals(send(2 ** 30, 0), false);
 });
 
@@ -181,7 +181,11 @@ ifAllowed.test(
       });
     }));
     const way = () =>
-      Promise.resolve({ port, close: () => Promise.resolve(void methods.push("close")) });
+      Promise.resolve({
+        port,
+        secret: "s",
+        close: () => Promise.resolve(void methods.push("close")),
+      });
     const [task, program] = [await start("task"), await start("run")];
     await assertRejects(
       () => recordProfile(task.pid, 1, NEVER, way),
