@@ -1,8 +1,8 @@
 /** A published port: an ordinary socket whose connections or datagrams are relayed into a container. */
-import { timingSafeEqual } from "node:crypto";
 import { messageOf } from "../../../_internal/message_of.ts";
 import { closeStream, type Connection, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { type Listener, listenSync } from "../../../_internal/net/listen.ts";
+import { isSameSecret } from "../../../_internal/net/secret.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { ContainerError } from "../container_error.ts";
 import { socketIn } from "../linux/call_chain.ts";
@@ -64,7 +64,7 @@ async function beginsWith(client: Connection, text: string): Promise<boolean> {
     if (length === null) return false;
     at += length;
   }
-  return timingSafeEqual(received, expected);
+  return isSameSecret(received, expected);
 }
 
 async function relay(client: Connection, target: Target): Promise<void> {
