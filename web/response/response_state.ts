@@ -15,7 +15,7 @@ import {
   stagedOf,
   withHeaders,
 } from "./staged_headers.ts";
-import { fieldsOf, TAKES_TEXT } from "./text_response.ts";
+import { fieldsOf, TAKES_TEXT, TextResponse } from "./text_response.ts";
 import type { HeaderMode } from "./types.ts";
 
 /** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
@@ -26,6 +26,29 @@ const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
  * return that to other users after an outer layer has added a session.
  */
 const cookieOwners = new WeakMap<Response, object>();
+
+/** Notes whose cookies a response has, and those of its clones. */
+function noteOwner(response: Response, owner: object): void {
+  cookieOwners.set(response, owner);
+  Object.defineProperty(response, "clone", {
+    value: cloneWithOwner,
+    configurable: true,
+    writable: true,
+  });
+}
+
+function cloneWithOwner(this: Response): Response {
+  const clone: Response = Object.getPrototypeOf(this).clone.call(this);
+  const owner = cookieOwners.get(this);
+  if (owner !== undefined) noteOwner(clone, owner);
+  return clone;
+}
+
+function hasCookies(response: Response): boolean {
+  // Most stand-ins have no headers yet, and asking would make them.
+  const unread = TextResponse.unread(response);
+  return (unread === undefined ? response.headers : unread.headers)?.has("set-cookie") === true;
+}
 
 /**
  * Holds the current response and the headers that were set for it. It changes only copies, so that
@@ -132,7 +155,7 @@ export class ResponseState {
   }
 
   #noteCookies(added: readonly StagedHeader[]): void {
-    if (added.some(isCookie)) cookieOwners.set(this.#response!, this.#identity ??= {});
+    if (added.some(isCookie)) noteOwner(this.#response!, this.#identity ??= {});
   }
 
   /** Forgets the values that were set for a header. */
@@ -204,6 +227,8 @@ export class ResponseState {
     const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.exists ||
       this.request.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
     let final = needsCopy ? this.accept(response) : response;
+    // Middleware may have put a cookie on its headers, while an inner layer keeps it.
+    if (needsCopy && hasCookies(final)) noteOwner(final, this.#identity ??= {});
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
       final = copyResponse(final);

@@ -44,6 +44,32 @@ Deno.test("a response that middleware keeps from `next()` passes on no cookie", 
   assertEquals(await cookiesOfAdaAndGuest(outer), [1, 0]);
 });
 
+Deno.test("a clone that middleware keeps passes on no cookie", async () => {
+  const setEarly = (c, next) => {
+    if (c.query("name")) c.setCookie("user", c.query("name"));
+    return next();
+  };
+  const appendLate = async (c, next) => {
+    const response = await next();
+    if (c.query("name")) response.headers.append("set-cookie", `user=${c.query("name")}`);
+    return response;
+  };
+
+  for (const outer of [setEarly, appendLate]) {
+    for (const keep of [(response) => response.clone(), (response) => response]) {
+      let kept;
+      const cache = async (_c, next) => {
+        if (kept !== undefined) return kept.clone();
+        const response = await next();
+        kept = keep(response);
+        return response;
+      };
+      const app = new App().use(outer, cache).get("/", (c) => c.body(null, 204));
+      assertEquals(await cookiesOfAdaAndGuest(app), [1, 0], `${outer.name}, ${keep}`);
+    }
+  }
+});
+
 Deno.test("a header that is set after the response has left changes no constant", async () => {
   const constant = new Response(null);
   let context;
