@@ -1,4 +1,5 @@
 /** The server's side of calls that each come as one request. */
+import type { Timer } from "../../_internal/time.ts";
 import { isStream } from "../connection/call_frame.ts";
 import {
   CallRunner,
@@ -38,6 +39,9 @@ const REFUSAL_STATUSES: ReadonlyMap<unknown, number> = new Map([
   ["timeout", 503],
 ]);
 
+/** A method that takes longer may look at its signal for the first time after its client has left. */
+const WATCH_CLIENT_AFTER_MS = 20;
+
 function reply(kind: string, status: number, body: Uint8Array<ArrayBuffer> | null): Response {
   return new Response(body, { status, headers: { "content-type": kind } });
 }
@@ -74,6 +78,7 @@ class ServedRequest extends CallRunner {
   readonly #response = Promise.withResolvers<Response>();
   readonly #request: Request;
   #codec: RpcCodec | undefined;
+  #watch: Timer | undefined;
   protected isClosed = false;
   protected lastReadMs = 0;
 
@@ -139,6 +144,10 @@ class ServedRequest extends CallRunner {
     this.setDeadline(call, Number(head.timeoutMs) >= 0 ? Number(head.timeoutMs) : Infinity);
     this.register(call);
     this.start(call, known.bound);
+    if (this.isClosed) return;
+
+    // `Deno.serve` notices that a client has left only once the signal has been read.
+    this.#watch = this.clock.after(WATCH_CLIENT_AFTER_MS, () => void this.#request.signal);
   }
 
   #followClient(): void {
@@ -171,6 +180,7 @@ class ServedRequest extends CallRunner {
 
   #respond(response: Response): void {
     this.isClosed = true;
+    this.#watch?.cancel();
     this.#response.resolve(response);
   }
 }
