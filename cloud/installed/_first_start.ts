@@ -14,7 +14,7 @@ import {
 import { HOSTNAME } from "../drivers/control.ts";
 import type { DriverContext } from "../drivers/driver.ts";
 import { TestServiceError } from "../drivers/test_service_error.ts";
-import { declaredNamesOf } from "../services/postgres/declared_names.ts";
+import { declaredNamesOf, isTrusting } from "../services/postgres/declared_names.ts";
 import {
   DEFAULT_NAME,
   loginOf,
@@ -67,9 +67,9 @@ const FIRST_WITH_SCRAM = 14;
 const GUARD = /^(?:hba_file|config_file|ssl)=/;
 
 function loginRulesOf(context: PostgresContext, major: number): string {
-  const { hba, trust, settings } = context.settings;
+  const { hba, settings } = context.settings;
   const isMd5 = major < FIRST_WITH_SCRAM || settings?.["password_encryption"] === "md5";
-  const method = trust || declaredNamesOf(context) ? "trust" : isMd5 ? "md5" : "scram-sha-256";
+  const method = isTrusting(context) ? "trust" : isMd5 ? "md5" : "scram-sha-256";
   return `${FIRST_RULES}\n${hba ?? `host all all all ${method}`}\n`;
 }
 

@@ -17,7 +17,7 @@ ifAllowed.test("`run` creates the login of an env file, and names the flag for a
 
   assertEquals([code, stdout], [2, "shop|shop_test\n"], stderr);
   assertStringIncludes(stderr, 'role "app" does not exist');
-  assertStringIncludes(stderr, "add --postgres-user app --postgres-trust");
+  assertStringIncludes(stderr, "add --postgres-role app");
 });
 
 ifAllowed.test("under `run`, Bitnami's user owns its migrations and is not a superuser", async () => {

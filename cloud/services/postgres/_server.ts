@@ -19,7 +19,7 @@ import type { Engine } from "../../../servers/postgres/mod.ts";
 import type { DriverContext, Server } from "../../drivers/driver.ts";
 import { noteRefusal, tellRun } from "../../drivers/refusals.ts";
 import type { SnapshotReply, SnapshotRequest } from "../../stack/snapshots.ts";
-import { declaredNamesOf, type DeclaredSettings } from "./declared_names.ts";
+import { declaredNamesOf, type DeclaredSettings, isTrusting } from "./declared_names.ts";
 import { loginOf, POSTGRES, type PostgresSettings } from "./definition.ts";
 import { IdleWork } from "./_idle_work.ts";
 import { PostgresSession, type SessionHost } from "./_lasting_session.ts";
@@ -42,7 +42,7 @@ type WriteImage = (image: ClusterImage) => Iterator<void, unknown>;
 
 const STORED_TLS = new URL("./_stored_tls.ts", import.meta.url);
 const ROLE_HINT =
-  "To create it, start the server with --postgres-user NAME, or with the option user.";
+  "To create it, start the server with --postgres-role NAME, or with the option user.";
 
 /** The forks on a thread share the rules of their original, which take milliseconds to prepare. */
 const ADMISSIONS = new WeakMap<object, SharedAdmission>();
@@ -70,7 +70,7 @@ async function storedTlsOf(
 async function admissionOf(engine: Engine, context: PostgresContext): Promise<SharedAdmission> {
   const { settings, stack, folder, print } = context;
   const declared = declaredNamesOf(context);
-  const method = settings.trust || declared ? "trust" : "scram-sha-256";
+  const method = isTrusting(context) ? "trust" : "scram-sha-256";
   const ownRules = stack?.access?.password === undefined ? settings.hba : undefined;
   const tls = settings.tls ?? await storedTlsOf(engine, context);
   const limit = storedSettingsOf(engine).get("max_connections");

@@ -49,13 +49,18 @@ export function readDeclaredNames(
   return { roles: [...roles].filter(Boolean), databases: [...named].filter(Boolean) };
 }
 
-/** Returns nothing unless it is a server for tests whose settings name no login. Such a one takes any password. */
-export function declaredNamesOf(
-  { settings, folder }: {
-    readonly settings: PostgresSettings & DeclaredSettings;
-    readonly folder?: string | undefined;
-  },
-): DeclaredNames | undefined {
-  if (folder !== undefined || isNamed(settings)) return undefined;
-  return settings.declared ?? { roles: [], databases: [] };
+interface Server {
+  readonly settings: PostgresSettings & DeclaredSettings;
+  readonly folder?: string | undefined;
+}
+
+/** Returns nothing unless it is a server for tests that has been given declared names, or no login. */
+export function declaredNamesOf({ settings, folder }: Server): DeclaredNames | undefined {
+  if (folder !== undefined) return undefined;
+  return settings.declared ?? (isNamed(settings) ? undefined : { roles: [], databases: [] });
+}
+
+/** Tells whether a server takes any password, as one for tests does if its settings name no login. */
+export function isTrusting({ settings, folder }: Server): boolean {
+  return settings.trust || (folder === undefined && !isNamed(settings));
 }

@@ -90,11 +90,12 @@ export class UnknownNames {
     throw unknownRole(name, "Create it, or open the engine with the option user.");
   }
 
-  database(given: string, user: string): Database {
+  /** @param isDeclared Whether the name gets a database even if the engine was opened with another. */
+  database(given: string, user: string, isDeclared = false): Database {
     const { cluster } = this, name = truncateName(given);
     if (this.#shared.findDatabase(name)) return cluster.database(name);
     if (!this.#isSeparated && given === user) return cluster.first;
-    if (this.isConfigured || name === "" || this.stored.removed?.includes(name)) {
+    if ((this.isConfigured && !isDeclared) || name === "" || this.stored.removed?.includes(name)) {
       return cluster.database(name);
     }
     return !this.#isSeparated && this.#standsForFirst(name) ? cluster.first : this.#create(name);

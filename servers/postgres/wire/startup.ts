@@ -143,7 +143,7 @@ class Startup {
       ? await admitRole(cluster, admission, user)
       : cluster.unknownNames.role(user);
     const database = !admission || admission.declared?.databases.includes(name)
-      ? cluster.unknownNames.database(name, user)
+      ? cluster.unknownNames.database(name, user, admission !== undefined)
       : cluster.database(name);
     const connection = new Connection(
       channel,
