@@ -1,6 +1,6 @@
 /** The reasons for which a parallel run fails even if its command has passed: a serial run might not have. */
 import { eventsOf } from "./_events.ts";
-import type { RunEvent, RunSettings, Use } from "./preload/run_folder.ts";
+import { LATER_RUNNER, type RunEvent, type RunSettings, type Use } from "./preload/run_folder.ts";
 
 type Change = Extract<RunEvent, { type: "change" }>;
 
@@ -28,6 +28,9 @@ function changesDuringTests(events: readonly RunEvent[]): Change[] {
 
 function describeReader(client: string, service: string, use: Use): string {
   const original = `the original ${service}, which has nothing that the tests wrote to their forks`;
+  if (client === LATER_RUNNER) {
+    return `${client} used ${original}. Give each runner its own groundwork run.`;
+  }
   if (use === "wait") return `${client} waited for messages from ${original}. ${READER_REMEDY}`;
   if (use !== "hidden") return `${client} used ${original}. ${READER_REMEDY}`;
   return `${client} may have read ${original}. We cannot tell, since we do not read TLS, Kafka ` +

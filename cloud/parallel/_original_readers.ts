@@ -2,14 +2,16 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { HostedContainer } from "../host/hosted_container.ts";
 import { isAlive } from "./preload/is_alive.ts";
 import { Requests } from "./preload/requests.ts";
-import type { RunFolder, Use } from "./preload/run_folder.ts";
+import { LATER_RUNNER, type RunFolder, type Use } from "./preload/run_folder.ts";
 import { nameOf } from "./worker_forks.ts";
 import { runnerOf } from "./_workers.ts";
 
 /** A connection to an original from outside of the workers. */
 export interface Reader extends Disposable {
-  /** Takes the next bytes that the client has sent. */
-  take(bytes: Uint8Array): void;
+  /** Takes the next bytes that the client has sent, and returns the uses of their requests. */
+  take(bytes: Uint8Array): Use[];
+  /** Records that the client may have got another result than in a serial run. */
+  doubt(): void;
 }
 
 interface Original {
@@ -37,6 +39,16 @@ export class OriginalReaders {
     return this.#originalOf(container).writers.has(runnerOf(worker));
   }
 
+  /** Tells whether any worker has written to a fork. */
+  isBehind(container: HostedContainer): boolean {
+    return this.#originalOf(container).writers.size > 0;
+  }
+
+  /** Tells whether a runner that has ended had written to its forks. A later one's forks lack that too. */
+  hasEarlierWriter(container: HostedContainer): boolean {
+    return ![...this.#originalOf(container).writers].every(isAlive);
+  }
+
   noteWrite(container: HostedContainer, worker: string): void {
     if (this.isWritten(container, worker)) return;
     const { writers, consumers } = this.#originalOf(container);
@@ -44,11 +56,12 @@ export class OriginalReaders {
     for (const [name, use] of consumers) this.#record(container, name(), use);
   }
 
-  /** A later runner's forks are copies of the original too. */
-  noteForkUse(container: HostedContainer, worker: string): void {
-    const { writers, changes } = this.#originalOf(container);
-    getOrInsert(changes, runnerOf(worker), () => new Set());
-    if (![...writers].every(isAlive)) this.#record(container, "A later test runner", "read");
+  /** @param isFollowed Whether the worker itself records a use of data that its fork lacks. */
+  noteForkUse(container: HostedContainer, worker: string, isFollowed: boolean): void {
+    getOrInsert(this.#originalOf(container).changes, runnerOf(worker), () => new Set());
+    if (!isFollowed && this.hasEarlierWriter(container)) {
+      this.#record(container, LATER_RUNNER, "read");
+    }
   }
 
   /** A program in the container reaches its server directly, so its requests are unknown. */
@@ -58,23 +71,34 @@ export class OriginalReaders {
     }
   }
 
-  /** @param findName Returns the name of the client. It works only while that is connected. */
-  follow(container: HostedContainer, findName: () => string): Reader {
+  /**
+   * @param findName Returns the name of the client. It works only while that is connected.
+   * @param gathersKeys Whether the original gets the forks' keys before it lists any.
+   */
+  follow(container: HostedContainer, findName: () => string, gathersKeys = false): Reader {
     const { writers, consumers } = this.#originalOf(container);
     const requests = new Requests();
     let found: string | undefined;
     const name = (): string => found ??= findName();
 
-    const take = (bytes: Uint8Array): void => {
-      for (const use of requests.take(bytes)) {
+    const take = (bytes: Uint8Array): Use[] => {
+      const uses = requests.take(bytes);
+      for (const use of uses) {
+        if (use === "list" && gathersKeys) {
+          // The forks of tests that are still to come would get those keys too.
+          if (writers.size > 0) this.#recordChange(container, name, false);
+          continue;
+        }
         if (use === "wait" || use === "hidden") consumers.set(name, use);
         if (use === "clean" || use === "write" || use === "hidden") {
           this.#recordChange(container, name, use === "clean");
         }
         if (writers.size > 0 && use !== "encrypt") this.#record(container, name(), use);
       }
+      return uses;
     };
-    return { take, [Symbol.dispose]: () => void consumers.delete(name) };
+    const doubt = (): void => this.#record(container, name(), "read");
+    return { take, doubt, [Symbol.dispose]: () => void consumers.delete(name) };
   }
 
   /** The forks of a container end with it, so its next start owes nothing to them. */

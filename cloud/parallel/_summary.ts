@@ -134,9 +134,6 @@ function listFindings(events: readonly RunEvent[], run: Circumstances): string[]
     ["runner", "serial", "unforked", "refusal"].includes(type)
   );
   if (!hasSeenRunner && run.workers > 1) lines.push(NO_RUNNER);
-  for (const { name } of run.hasFailed ? eventsOf(events, "unforked") : []) {
-    lines.push(`${name} had no forks, so its workers and files shared the same data.`);
-  }
   lines.push(...listObjections(events, run.isolate));
 
   const crashes = eventsOf(events, "crash");

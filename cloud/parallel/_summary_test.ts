@@ -243,3 +243,7 @@ Deno.test("a wait for a fork is named with its length, in place of the busy core
   assertEquals(textOf(early), LAST_LINE);
   assertStringIncludes(textOf(early, FAILED), "12.0 s for forks before the first test");
 });
+
+Deno.test("a runner without forks, which was named at its start, is not named again", () => {
+  assertNotMatch(textOf([{ type: "unforked", name: "Mocha 7" }], FAILED), /no forks/);
+});

@@ -5,6 +5,8 @@
  */
 import { messageOf } from "../../_internal/message_of.ts";
 import { type ByteStream, closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
+import { dial } from "../../_internal/net/dial.ts";
+import { splice } from "../../_internal/net/splice.ts";
 import { HOSTNAME } from "../host/container_spec.ts";
 import { forward, Forwarder } from "../stack/forwarder.ts";
 import type { Host } from "../host/host.ts";
@@ -13,8 +15,10 @@ import type { Gatekeeper, HostedContainer } from "../host/hosted_container.ts";
 import { Checkpoints, type Describe } from "./_checkpoints.ts";
 import { type ClientProcess, findClientProcess } from "./_client_process.ts";
 import { Desk } from "./_desk.ts";
+import { ForkData } from "./_fork_data.ts";
 import { OriginalReaders } from "./_original_readers.ts";
 import { isIdleRequest, OriginalVersions } from "./_original_versions.ts";
+import { PostgresMirror } from "./_postgres_mirror.ts";
 import {
   type Answer,
   type DataAnswer,
@@ -54,6 +58,7 @@ export class Switchboard implements Gatekeeper {
   readonly #forks: WorkerForks;
   readonly #checkpoints: Checkpoints;
   readonly #readers: OriginalReaders;
+  readonly #data: ForkData;
   readonly #desk: Desk;
   /** By the published ports. */
   readonly #places = new Map<number, Place & { readonly setUp: Forwarder }>();
@@ -74,6 +79,7 @@ export class Switchboard implements Gatekeeper {
     );
     this.#checkpoints = new Checkpoints(this.#forks, describe);
     this.#readers = new OriginalReaders(this.#folder);
+    this.#data = new ForkData(this.#forks);
     this.#desk = new Desk(
       this.#folder,
       (question) => "step" in question ? this.#takeStep(question) : this.#answer(question),
@@ -144,19 +150,26 @@ export class Switchboard implements Gatekeeper {
     return {};
   }
 
-  async #answer({ worker, port, mayWrite }: Question): Promise<Answer> {
+  async #answer({ worker, port, mayWrite, isFollowed }: Question): Promise<Answer> {
     const place = this.#places.get(port);
     if (place === undefined) return { port };
     try {
-      return await this.#routeFor(worker, place, mayWrite);
+      return await this.#routeFor(worker, place, mayWrite, isFollowed);
     } catch (error) {
       this.#refuse(messageOf(error));
       return { refusal: messageOf(error) };
     }
   }
 
-  async #routeFor(worker: string, place: Place, mayWrite: boolean): Promise<Route> {
+  async #routeFor(
+    worker: string,
+    place: Place,
+    mayWrite: boolean,
+    isFollowed = false,
+  ): Promise<Route> {
     const { container, target } = this.#serverBehind(place);
+    const { kind } = container.spec.server!;
+    const isStale = this.#readers.hasEarlierWriter(container);
     const own = await this.#forks.containerFor(worker, container);
     this.#checkpoints.noteUse(worker, container, own);
     const port = own.findPort(target);
@@ -167,10 +180,11 @@ export class Switchboard implements Gatekeeper {
     const route = { port, descriptor: this.#describe?.(own) };
     if (own === container) return route;
 
-    this.#readers.noteForkUse(container, worker);
-    const isWatched = WATCHED_KINDS.includes(container.spec.server!.kind);
+    const isWatched = WATCHED_KINDS.includes(kind);
+    this.#readers.noteForkUse(container, worker, isFollowed && isWatched);
     if (mayWrite || !isWatched) this.#readers.noteWrite(container, worker);
-    return { ...route, awaitsWrite: !this.#readers.isWritten(container, worker) };
+    const staleService = isStale && isWatched ? nameOf(container) : undefined;
+    return { ...route, staleService, awaitsWrite: !this.#readers.isWritten(container, worker) };
   }
 
   /** The further nodes of a cluster have no server of their own. */
@@ -222,7 +236,15 @@ export class Switchboard implements Gatekeeper {
       this.#folder.read<string>("clients", portOf(client.remoteAddr)) ??
         processOf(client)?.name ?? "A program";
     const original = this.#serverBehind(place).container;
-    using reader = this.#readers.follow(original, findName);
+    const { kind } = original.spec.server!;
+    using reader = this.#readers.follow(original, findName, kind === "redis");
+
+    const take = async (bytes: Uint8Array): Promise<void> => {
+      const uses = reader.take(bytes);
+      const isCleanUp = uses.includes("list") || uses.includes("clean");
+      if (kind !== "redis" || !isCleanUp || !this.#readers.isBehind(original)) return;
+      if (!await this.#data.gatherKeys(original) && uses.includes("list")) reader.doubt();
+    };
 
     // A request takes effect at some time before its response, so both count.
     let isIdle = false;
@@ -230,12 +252,12 @@ export class Switchboard implements Gatekeeper {
       if (!isIdle) this.#versions.noteUse(original);
     };
 
-    const check = (bytes: Uint8Array): void => {
+    const check = (bytes: Uint8Array): Promise<void> => {
       isIdle = isIdleRequest(bytes);
       noteUse();
 
       const port = this.#forks.isForkedNow(container) ? this.#workers.findCalledPort() : undefined;
-      if (port === undefined) return reader.take(bytes);
+      if (port === undefined) return take(bytes);
 
       const reason =
         `Refused a use of ${nameOf(container)} from outside the workers while a test ` +
@@ -244,7 +266,15 @@ export class Switchboard implements Gatekeeper {
       this.#refuse(reason);
       throw new Error(reason);
     };
-    await forward(observed(client, check, noteUse), container.findPort(target));
+    const watched = observed(client, check, noteUse);
+    const port = container.findPort(target);
+    if (kind !== "postgres" || port === undefined) return await forward(watched, port);
+
+    const server = await dial({ hostname: HOSTNAME, port }).catch(() => undefined);
+    if (server === undefined) return closeStream(client);
+    const connect = async (startup: ReadonlyMap<string, string>) =>
+      this.#readers.isBehind(original) ? await this.#data.connect(original, startup) : [];
+    await splice(watched, new PostgresMirror(server, { connect, doubt: reader.doubt }));
   }
 
   /** The client sees only a closed connection, so the user hears the reason at once, and at the end. */
@@ -260,14 +290,14 @@ export class Switchboard implements Gatekeeper {
 /** Returns a stream that calls `check` before it hands over bytes that it has read. */
 function observed(
   stream: ByteStream,
-  check: (bytes: Uint8Array) => void,
+  check: (bytes: Uint8Array) => Promise<void>,
   beforeWrite: () => void,
 ): ByteStream {
   return {
     remoteAddr: stream.remoteAddr,
     async read(buffer: Uint8Array): Promise<number | null> {
       const count = await stream.read(buffer);
-      if (count !== null) check(buffer.subarray(0, count));
+      if (count !== null) await check(buffer.subarray(0, count));
       return count;
     },
     write(bytes) {

@@ -288,6 +288,16 @@ test("a root after() of Mocha may end the process", async () => {
   assertEquals([code, titlesOf(output)], [0, "a,b"], output);
 });
 
+test("a working folder that a file of Mocha leaves fails the run, but not a restored one", async () => {
+  for (const [last, expected] of [["", 1], ['process.chdir("..");', 0]]) {
+    const body = `process.chdir("test"); await null; ${last}`;
+    const files = twoFiles("js", (name) => `it("t", async () => { ${name === "a" ? body : ""} });`);
+    const { code, output } = await run(MOCHA, files);
+    assertEquals(code, expected, output);
+    assertEquals(output.includes("changed the working folder"), expected === 1, output);
+  }
+});
+
 const NODE_TEST = "node --test --test-concurrency=1 test/a.test.js test/b.test.js";
 
 function nodeTests(body) {

@@ -40,6 +40,8 @@ export class WorkerForks {
   readonly #owners = new WeakMap<HostedContainer, string>();
   /** The worker that has taken each fork. */
   readonly #takers = new Map<HostedContainer, string>();
+  /** The forks of each original that workers have used, also those that have been removed since. */
+  readonly #used = new Map<HostedContainer, Set<HostedContainer>>();
   #count = 0;
 
   constructor(
@@ -126,6 +128,11 @@ export class WorkerForks {
     }
   }
 
+  /** Lists the forks that have the tests' data, or had it until a later fork replaced them. */
+  listUsed(original: HostedContainer): HostedContainer[] {
+    return [...this.#used.get(original) ?? []];
+  }
+
   /** Returns the worker whose fork listens on a port. */
   findWorkerAt(port: number): string | undefined {
     for (const [fork, worker] of this.#takers) {
@@ -160,12 +167,17 @@ export class WorkerForks {
   async discard(worker: string, original: HostedContainer): Promise<void> {
     const fork = this.#forks.get(original)?.get(worker);
     this.#forks.get(original)?.delete(worker);
-    if (fork !== undefined) await this.#remove(fork);
+    const container = await fork?.container.catch(() => undefined);
+    if (container === undefined) return;
+
+    this.#used.get(original)?.delete(container);
+    await this.#removeContainer(container);
   }
 
   async removeForksOf(original: HostedContainer): Promise<void> {
     const forks = [...this.#forks.get(original)?.values() ?? []];
     this.#forks.delete(original);
+    this.#used.delete(original);
     await Promise.all([
       this.#spares.removeAllOf(original),
       ...forks.map((fork) => this.#remove(fork)),
@@ -198,6 +210,7 @@ export class WorkerForks {
         throw error;
       });
     this.#takers.set(fork, worker);
+    getOrInsert(this.#used, original, () => new Set()).add(fork);
 
     const durationMs = systemClock.monotonic() - startMs;
     this.#folder.record({ type: "fork" });

@@ -26,6 +26,9 @@ const OTHER_DIALECT = /^(?:mysql2?|mariadb|mssql|mongodb)$/i;
 /** One or two levels below the current folder. */
 const NEAR_FOLDER = /^[^.][^\\/]*(?:[\\/][^\\/]+)?$/;
 const MANIFESTS = ["package.json", ...DENO_CONFIGS];
+const REDIS_WORD = /redis|valkey|keydb/i;
+/** A path, by itself or in a URL such as `redis+unix:///run/cache.sock?db=1`. */
+const SOCKET_PATH = /^(?:[\w+]+:(?:\/\/(?:[^/@]*@)?)?)?(?<path>[^?]+\.sock(?:et)?)(?:\?|$)/;
 
 export const USER_SOURCE = "your environment";
 
@@ -84,6 +87,23 @@ export function isLoadedEnvFile(path: string): boolean {
 export function listEnvFiles(steps: readonly Step[], files: readonly string[]): string[] {
   const nearby = files.filter(isLoadedEnvFile).filter(isNearby);
   return [...new Set([...nearby, ...steps.flatMap(listNamedFiles)])];
+}
+
+/** Lists the Unix sockets that the command's variables, its steps or the nearby env files give to Redis. */
+export function listRedisSockets(
+  env: Variables,
+  steps: readonly Step[],
+  files: readonly string[],
+): string[] {
+  const sources = [
+    env,
+    ...steps.map(({ assigned }) => assigned),
+    ...listEnvFiles(steps, files).map(readVariables),
+  ];
+  return sources.flatMap((variables) => Object.entries(variables)).flatMap(([name, value]) => {
+    const path = REDIS_WORD.test(`${name} ${value}`) && SOCKET_PATH.exec(value)?.groups?.["path"];
+    return path ? resolve(path) : [];
+  });
 }
 
 /**

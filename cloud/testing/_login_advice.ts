@@ -1,7 +1,8 @@
 /** The flags that create a database or a role which the tests expect, or give a server their password. */
 import type { Login, ServerNote } from "../drivers/refusals.ts";
+import { type DeclaredSettings, isTrusting } from "../services/postgres/declared_names.ts";
 import {
-  isNamed,
+  DEFAULT_NAME,
   loginOf,
   POSTGRES,
   type PostgresSettings,
@@ -24,41 +25,56 @@ function failuresOf(
   );
 }
 
-function adviseDatabases(logins: readonly Login[], settings: PostgresSettings): string[] {
-  const { database } = loginOf(settings);
-  const missing = [...new Set(logins.map(({ database }) => database))]
-    .filter((name) => name !== database && !settings.databases?.includes(name));
-  if (missing.length === 0) return [];
+type Settings = PostgresSettings & DeclaredSettings;
 
+/** Lists the databases of some logins that the server neither has nor creates on first use. */
+function listMissing(logins: readonly Login[], settings: Settings): string[] {
+  const { databases = [], declared } = settings;
+  const known = [
+    DEFAULT_NAME,
+    loginOf(settings).database,
+    ...databases,
+    ...declared?.databases ?? [],
+  ];
+  return [...new Set(logins.map(({ database }) => database))].filter((name) =>
+    !known.includes(name)
+  );
+}
+
+function flagsForDatabases(names: readonly string[], settings: Settings): string[] {
   // The first of the list would otherwise become the database of `DATABASE_URL`.
   const isImplied = settings.database === undefined && settings.databases === undefined;
-  const flags = [...isImplied ? [database] : [], ...missing].flatMap((
-    name,
-  ) => ["--postgres-databases", name]);
-  if (!isNamed(settings)) flags.push("--postgres-trust");
+  const first = isImplied && names.length > 0 ? [loginOf(settings).database] : [];
+  return [...first, ...names].flatMap((name) => ["--postgres-databases", name]);
+}
+
+function adviseDatabases(logins: readonly Login[], settings: Settings): string[] {
+  const missing = listMissing(logins, settings);
+  if (missing.length === 0) return [];
+
   const names = missing.map((name) => JSON.stringify(name)).join(" or ");
+  const flags = lineOf(flagsForDatabases(missing, settings));
   return [
     `A login failed because PostgreSQL has no database ${names}. ` +
-    `To create ${missing.length === 1 ? "it" : "them"}, add ${lineOf(flags)}`,
+    `To create ${missing.length === 1 ? "it" : "them"}, add ${flags}`,
   ];
 }
 
-function adviseRole(logins: readonly Login[], settings: PostgresSettings): string[] {
-  const login = logins.find(({ user }) => user !== "" && user !== loginOf(settings).user);
-  if (login === undefined) return [];
+function adviseRoles(failures: readonly Login[], settings: Settings): string[] {
+  const logins = failures.filter(({ user }) => user !== "" && user !== loginOf(settings).user);
+  const users = [...new Set(logins.map(({ user }) => user))];
+  if (users.length === 0) return [];
 
-  const { user, database } = login;
   const flags = [
-    "--postgres-user",
-    user,
-    ...isNamed(settings) ? ["--postgres-password", "PASSWORD"] : ["--postgres-trust"],
-    "--postgres-database",
-    database,
+    ...users.flatMap((user) => ["--postgres-role", user]),
+    // Such a role has no password.
+    ...isTrusting({ settings }) ? [] : ["--postgres-trust"],
+    ...flagsForDatabases(listMissing(logins, settings), settings),
   ];
+  const names = users.map((user) => JSON.stringify(user)).join(" or ");
+  const roles = users.length === 1 ? "that role" : "those roles";
   return [
-    `PostgreSQL refused a login as ${JSON.stringify(user)}. If nothing creates that role, add ${
-      lineOf(flags)
-    }`,
+    `PostgreSQL refused a login as ${names}. If nothing creates ${roles}, add ${lineOf(flags)}`,
   ];
 }
 
@@ -69,7 +85,7 @@ function adviseNames(notes: readonly ServerNote[], wanted: readonly Wanted[]): s
 
   const lines = [
     ...adviseDatabases(failuresOf(notes, "unknownDatabase"), first.options),
-    ...adviseRole(failuresOf(notes, "refusedRole"), first.options),
+    ...adviseRoles(failuresOf(notes, "refusedRole"), first.options),
   ];
   if (lines.length > 0 && second !== undefined) {
     lines.push(`Those flags apply only to ${first.server?.service}.`);

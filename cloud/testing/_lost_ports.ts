@@ -19,6 +19,8 @@ export interface LostPorts extends PreloadNeeds {
   readonly notes: readonly string[];
   /** The ports that another program has, and for which the run has no server. */
   readonly closed: readonly KnownPort[];
+  /** The free ports for which the run has no server, although we have one of that kind. */
+  readonly vacant: readonly KnownPort[];
   /** The variables for a run or a set-up that the command starts. */
   readonly env: Readonly<Record<string, string>>;
 }
@@ -46,12 +48,13 @@ function describeRefusal(known: KnownPort, isCommand: boolean): string {
 /** Returns a detour to a port's server. Unless there is exactly one, it refuses connections. */
 export function detourOf(known: KnownPort, isFree: boolean, isCommand: boolean): Detour {
   const { port, servers, part } = known;
-  if (servers.length === 1) return { from: port, key: servers[0]!.key, part, isFree };
+  const detour = { from: port, part, isFree, sinceMs: Date.now() };
+  if (servers.length === 1) return { ...detour, key: servers[0]!.key };
 
   const refusal = servers.length > 1
     ? `it could mean ${servers.map(nameOf).join(" or ")}; read the address from their variables`
     : describeRefusal(known, isCommand);
-  return { from: port, key: "", part, isFree, refusal };
+  return { ...detour, key: "", refusal, isVacant: isFree && servers.length === 0 };
 }
 
 function describeHolder(port: number): string {

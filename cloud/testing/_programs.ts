@@ -24,6 +24,9 @@ const UTILITIES = [
   "md5sum", "mktemp", "more", "nl", "nproc", "od", "paste", "printenv", "read", "readlink",
   "readonly", "realpath", "return", "rev", "rg", "rmdir", "sha1sum", "sha256sum", "shift", "shuf",
   "stat", "tac", "tar", "tput", "ulimit", "umask", "uname", "uniq", "unzip", "whoami", "yes", "zip",
+  "actionlint", "attw", "cspell", "dprint", "hadolint", "markdownlint", "markdownlint-cli2",
+  "oxfmt", "publint", "ruff", "shellcheck", "shfmt", "stylelint", "tsgo", "typos",
+  "vue-tsc", "yamllint",
 ];
 /** The subcommands of other runtimes that only work on files. */
 const OFFLINE_COMMAND =
@@ -80,6 +83,7 @@ export function clientNamed(program: string): Client | undefined {
 export function isOffline(program: string, args: readonly string[]): boolean {
   if (args.length === 1 && /^--(?:version|help)$/.test(args[0]!)) return true;
   if (program === "find") return !args.some((arg) => /^-(?:exec|ok)/.test(arg));
+  if (program === "openssl") return !args.some((arg) => /^s_(?:client|time)$/.test(arg));
   // Prisma asks the database for the types of SQL files.
   return OFFLINE_COMMAND.test(`${program} ${args[0]}`) && !args.includes("--sql");
 }

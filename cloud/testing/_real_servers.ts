@@ -5,12 +5,12 @@
  */
 import { UsageError } from "../../_internal/cli/command_line.ts";
 import { isWindows } from "../../_internal/platform.ts";
-import type { Variables } from "../compose/addresses.ts";
+import { usualPortOf, type Variables } from "../compose/addresses.ts";
 import { describeAddress } from "../host/container_spec.ts";
 import { findTakenPorts } from "../host/taken_ports.ts";
 import { DATABASE_CLIENTS } from "../programs/names.ts";
 import { checkDenoVersions, withLedDeno } from "./_deno_steps.ts";
-import { listMentions, type Mention } from "./_env_files.ts";
+import { listMentions, listRedisSockets, type Mention } from "./_env_files.ts";
 import { type KnownPort, listKnownPorts, type PortSources, serviceFor } from "./_known_ports.ts";
 import { adviseAllowing, describeTaken, detourOf, type LostPorts } from "./_lost_ports.ts";
 import { adviseRunningBeside, type Choice, withServices } from "./_port_advice.ts";
@@ -212,8 +212,15 @@ export async function guardPorts(
       );
   });
 
-  const detours = all.filter((known) => isServed(known) || taken.includes(known))
-    .map((known) => detourOf(known, !taken.includes(known), isCommand));
+  const vacant = all.filter((known) =>
+    !isServed(known) && !taken.includes(known) && serviceFor(known) !== undefined
+  );
+  const allowedPorts = readAllowed();
+  const paths = listRedisSockets(env, steps, files);
+  const detours = all
+    .filter((known) => isServed(known) || taken.includes(known) || vacant.includes(known))
+    .map((known) => ({ ...detourOf(known, !taken.includes(known), isCommand), allowedPorts }))
+    .map((detour) => detour.from === usualPortOf("redis") ? { ...detour, paths } : detour);
 
   const free = known.map(({ port }) => port).filter((port) =>
     port > 0 && !takenPorts.includes(port)
@@ -233,6 +240,7 @@ export async function guardPorts(
     ownClients,
     notes: taken.filter(({ isPresumed }) => !isPresumed).map(describeTaken),
     env: { [FREE_PORTS_VARIABLE]: free.join(",") },
+    vacant,
     closed: taken.filter((known) => !isServed(known)),
   };
 }

@@ -427,3 +427,9 @@ ifAllowed.test("`globalSetup()` fails before it starts a service", async () => {
   assertStringIncludes(error.message, `CACHE_PORT in Vitest's test.env names port ${port}`);
   assertStringIncludes(error.message, `set GROUNDWORK_ALLOW_PORTS=${port}`);
 });
+
+ifAllowed.test("linters and other tools that only work on files stop no run", async () => {
+  const command = "openssl version; shellcheck a.sh; dprint check; actionlint; tsgo; jest";
+  assertEquals(await fates({}, {}, command), ["5432 postgres"]);
+  await assertStops("openssl in the command is not redirected", {}, {}, "openssl s_client");
+});

@@ -362,6 +362,10 @@ async function runServices(
     throw new UsageError(describeMissing({ own, child }));
   }
   const settings = readServiceFlags(given, kinds.map(readService));
+  const roles = given.lists["postgres-role"] ?? [];
+  if (roles.length > 0 && !kinds.some((kind) => readService(kind).name === "postgres")) {
+    throw new UsageError("--postgres-role needs the service postgres.");
+  }
   if (!child[0]) throw new UsageError('A command is missing after "--".');
   const parallelOptions = readParallel(given);
   const time = readRunTime(given);
@@ -399,7 +403,7 @@ async function runServices(
   const opened = lost.detours.filter(({ from, isFree }) =>
     isFree && (given.flags["own-network"] || plan?.furtherPorts.includes(from))
   );
-  const published = withDeclaredNames(wanted, { ...planned, ...kept }, lineOf(child))
+  const published = withDeclaredNames(wanted, { ...planned, ...kept }, lineOf(child), roles)
     .map((service) => withOpenPorts(service, opened));
   const services = await startShared(published, plan?.others, parallel?.settings);
   lastLines.push(...plan?.missing ?? [], ...services.missing ?? []);
@@ -462,7 +466,7 @@ async function runServices(
       for (const line of advisePermissions({ own, child }, ports)) console.error(line);
       const canBeReal = !wantsInstalled() && !time && !globalThis.process.env[PIPES_VARIABLE];
       lastLines.unshift(
-        ...adviseLogins(refusals.notes(), wanted),
+        ...adviseLogins(refusals.notes(), published),
         ...refusals.explain(adviseReal({ own, child })),
         ...canBeReal ? refusals.offerReal("add --real") : [],
       );
@@ -470,7 +474,8 @@ async function runServices(
     const refused = lost.closed.filter(({ port, isPresumed }) =>
       table?.wasDialled(port) || ending.hasFailed && !isPresumed
     );
-    lastLines.push(...adviseStarting(choice, refused));
+    const missed = lost.vacant.filter(({ port }) => ending.hasFailed && table?.wasDialled(port));
+    lastLines.push(...adviseStarting(choice, [...refused, ...missed]));
     for (const line of parallel?.summarize(ending) ?? []) console.error(line);
     if (round !== undefined) round.events = parallel!.events();
     return parallel?.exitCodeAfter(code) ?? code;
@@ -517,6 +522,7 @@ export const COMMANDS: Command<void> = command<void, Options>({
     "--freeze-time": "Stop the servers' clocks, at --time or at the present.",
     ...TREAT_AS_OPTION,
     ...PROJECT_OPTIONS,
+    "--postgres-role <name>...": "postgres: Create this further superuser at its first login.",
     ...SERVICE_OPTIONS,
   },
   details: `${

@@ -10,6 +10,7 @@ import {
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync } from "node:fs";
+import { freePort } from "../../_internal/testing/free_port.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
@@ -134,13 +135,18 @@ for (const [mode, programs] of [["--compose", []], ["--compose --real=any", ["po
     assertMatch(output, /no database "shop_test".* add --postgres-databases shop_test$/m);
     assertMatch(
       output,
-      /add --postgres-user tester --postgres-password PASSWORD --postgres-database other$/m,
+      /add --postgres-role tester --postgres-trust --postgres-databases other$/m,
     );
     assertNotMatch(output, /groundwork: .*made/);
     assertNotMatch(output, /add --real/);
 
-    const options = `${mode} --postgres-databases shop_test`;
-    const advised = await runProject({ options, script: `${login}; echo $PGDATABASE`, files });
+    const options =
+      `${mode} --postgres-databases shop_test --postgres-role tester --postgres-trust`;
+    const advised = await runProject({
+      options,
+      script: `${login} -U tester; echo $PGDATABASE`,
+      files,
+    });
     assertStringIncludes(advised.output, "shop_test\nshop\n");
   }, programs);
 }
@@ -273,4 +279,26 @@ test("a killed run leaves nothing in the temporary folder", async () => {
   await closed;
   assert(before.length >= 2);
   await until(() => list().length === 0);
+});
+
+test("the advice for logins adds to those that have worked", async () => {
+  const files = { ".env": "DB_USER=app\nDB_NAME=shop\n" };
+  const logins = ["app shop", "app shop_test", "postgres postgres", "one shop", "two other"];
+  const script = logins.map((login) => login.split(" "))
+    .map(([user, name]) => `PGPASSWORD=s psql -U ${user} -d ${name} -c '' || code=1`)
+    .concat("exit ${code:-0}").join("\n");
+  const first = await runProject({ options: "postgres", script, files });
+  const flags = first.output.match(/(?<=^groundwork: .*, add )--postgres-.*/gm);
+  assertEquals([first.code, flags?.length], [1, 2], first.output);
+
+  const advised = await runProject({ options: `postgres ${flags.join(" ")}`, script, files });
+  assertEquals(advised.code, 0, advised.output);
+});
+
+test("a failed run names a forgotten service whose port is free", async () => {
+  const port = freePort();
+  const files = { ".env": `CACHE_URL=redis://localhost:${port}\n` };
+  const script = `node -e 'require("node:net").connect(${port}, "127.0.0.1")'`;
+  const { output } = await runProject({ options: "postgres", script, files });
+  assertMatch(output, /ECONNREFUSED[^]*To serve port \d+ too:\n.* run postgres redis -- /);
 });

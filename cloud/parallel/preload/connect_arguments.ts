@@ -15,6 +15,8 @@ export interface Target {
 export function targetOf([first, second]: readonly unknown[]): Target {
   if (Array.isArray(first)) return first[0] ?? {};
   if (typeof first === "object") return first ?? {};
+  // As in Node.js, a string that is not a number is a path.
+  if (typeof first === "string" && !(Number(first) >= 0)) return { path: first };
   return { port: first as number, ...typeof second === "string" && { host: second } };
 }
 

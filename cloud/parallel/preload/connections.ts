@@ -15,12 +15,21 @@ import { currentDetours } from "./current_detours.ts";
 import { FixedPorts } from "./fixed_ports.ts";
 import { areFilesMocked } from "./real_files.ts";
 import { Requests } from "./requests.ts";
-import type { Answer, Route, RunFolder, ServicePort } from "./run_folder.ts";
+import {
+  type Answer,
+  LATER_RUNNER,
+  type Route,
+  type RunFolder,
+  type ServicePort,
+  type Use,
+} from "./run_folder.ts";
 import { RUNNER_VARIABLE } from "./variables.ts";
 
 const { process } = globalThis;
 
 const LOOPBACK = "127.0.0.1";
+/** The commands of Redis after which no earlier data matters. */
+const FLUSH = /^flush(?:all|db)\b/im;
 
 /** Tells whether a lifted runner has started this thread or process as it would start a worker. */
 function isLikeWorker(): boolean {
@@ -35,8 +44,8 @@ function refusalAt(port: number): Error {
   return Object.assign(new Error(`connect ECONNREFUSED ${LOOPBACK}:${port}`), facts);
 }
 
-/** Calls a function before a socket first sends something that may change data. */
-function beforeFirstWrite(socket: Socket, run: () => void): void {
+/** Shows a function the requests that a socket is about to send, until it returns `true`. */
+function watchRequests(socket: Socket, take: (uses: Use[], bytes: Uint8Array) => boolean): void {
   let requests: Requests | undefined = new Requests();
 
   for (const name of ["write", "end"] as const) {
@@ -44,10 +53,7 @@ function beforeFirstWrite(socket: Socket, run: () => void): void {
     const value = (...args: unknown[]): unknown => {
       const bytes = typeof args[0] === "string" ? Buffer.from(args[0]) : args[0];
       const uses = ArrayBuffer.isView(bytes) ? requests?.take(bytes as Uint8Array) : undefined;
-      if (uses?.some((use) => use !== "read" && use !== "list")) {
-        requests = undefined;
-        run();
-      }
+      if (uses?.length && take(uses, bytes as Uint8Array)) requests = undefined;
       return send.apply(socket, args);
     };
     Object.defineProperty(socket, name, { value, writable: true, configurable: true });
@@ -68,6 +74,8 @@ export class Connections {
   readonly #outsidePorts = new Set<number>();
   /** The ports through which this worker controls its forks. */
   readonly #controlPorts = new Set<number | undefined>();
+  /** The ports of the stale forks whose first use is known. */
+  readonly #begun = new Set<number>();
   #otherServer: string | undefined;
   readonly #recorded = new Set<string>();
 
@@ -128,7 +136,7 @@ export class Connections {
     }
     if (port === undefined) return undefined;
 
-    const answer = this.answerFor(port, false);
+    const answer = this.#ask(port, false);
     if (answer !== undefined) {
       if ("refusal" in answer) return new Error(answer.refusal);
       if (this.#worker === undefined) socket.once("connect", () => this.#introduce(socket));
@@ -144,12 +152,15 @@ export class Connections {
     return undefined;
   }
 
-  /**
-   * Returns `undefined` for a port that no service of the run has.
-   *
-   * @param mayWrite Whether the caller may write there without asking again.
-   */
-  answerFor(port: number, mayWrite = true): Answer | undefined {
+  /** Serves a client whose requests we do not see. Returns `undefined` for a port that no service of the run has. */
+  answerFor(port: number): Answer | undefined {
+    const answer = this.#ask(port, true);
+    if (answer !== undefined && !("refusal" in answer)) this.#noteFirstUse(answer, false);
+    return answer;
+  }
+
+  /** @param mayWrite Whether the caller may write there without asking again. */
+  #ask(port: number, mayWrite: boolean): Answer | undefined {
     const service = this.#folder.read<ServicePort>("services", port);
     if (service === undefined) return undefined;
     if (this.#worker === undefined) {
@@ -163,7 +174,8 @@ export class Connections {
     const known = this.#answers.get(key);
     if (known !== undefined && !(known.awaitsWrite && mayWrite)) return known;
 
-    const answer = ask(this.#folder, service, { worker: this.#worker, port, mayWrite });
+    const question = { worker: this.#worker, port, mayWrite, isFollowed: true };
+    const answer = ask(this.#folder, service, question);
     if ("refusal" in answer) return answer;
 
     this.#answers.set(key, answer);
@@ -174,9 +186,25 @@ export class Connections {
   /** Tells the host before a socket first writes to a fork. */
   #watchWrites(socket: Socket, target: Target): void {
     const port = localPortOf(target)!;
-    const answer = this.answerFor(port, false);
-    if (answer === undefined || "refusal" in answer || !answer.awaitsWrite) return;
-    beforeFirstWrite(socket, () => this.answerFor(port));
+    const answer = this.#ask(port, false);
+    if (answer === undefined || "refusal" in answer) return;
+    if (!answer.awaitsWrite && answer.staleService === undefined) return;
+
+    watchRequests(socket, (uses, bytes) => {
+      const isEmptying = uses[0] === "clean" && FLUSH.test(Buffer.from(bytes).toString("latin1"));
+      this.#noteFirstUse(answer, isEmptying);
+      const isWriting = uses.some((use) => use !== "read" && use !== "list");
+      if (isWriting) this.#ask(port, true);
+      return isWriting;
+    });
+  }
+
+  /** A later runner misses the data of an earlier one, unless it begins by emptying the service. */
+  #noteFirstUse({ port, staleService: service }: Route, isEmptying: boolean): void {
+    if (service === undefined || this.#begun.has(port)) return;
+    this.#begun.add(port);
+    if (isEmptying) return;
+    this.#folder.record({ type: "original", service, client: LATER_RUNNER, use: "read" });
   }
 
   /** Tells the host who is at this end of a connection to an original. */

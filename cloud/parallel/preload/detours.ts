@@ -1,6 +1,7 @@
 /** Leads connections from a port that a service has not got to the port that it has. */
 import dns from "node:dns";
 import { isIP, Socket } from "node:net";
+import { resolve as resolvePath } from "node:path";
 import { refuseConnection, type Target, targetOf, withTarget } from "./connect_arguments.ts";
 import {
   announceDetours,
@@ -11,7 +12,7 @@ import {
 import { currentRun } from "./current_run.ts";
 import { hasListener, isOwnAddress, watchListeners } from "./own_addresses.ts";
 import { isPermitted, readVariable } from "./permissions.ts";
-import { existsSync, readFileSync, writeFileSync } from "./real_files.ts";
+import { readFileSync, statSync, writeFileSync } from "./real_files.ts";
 import { markOf, PROJECT_VARIABLE, SERVICES_VARIABLE } from "./variables.ts";
 
 const { lookup } = dns;
@@ -19,6 +20,10 @@ const { lookup } = dns;
 const LOOPBACK = "127.0.0.1";
 /** PostgreSQL's socket is named after its port. */
 const POSTGRES_SOCKET = /\.s\.PGSQL\.(?<port>\d+)$/;
+/** The sockets of Redis' packages, such as `/run/redis/redis-server.sock`. */
+const REDIS_SOCKET = /(?:^|\/)(?:redis|valkey|keydb)(?:\/[^/]*|[^/]*)\.sock(?:et)?$/;
+const POSTGRES_PORT = 5_432;
+const REDIS_PORT = 6_379;
 
 /** A port at which tests may expect a server that listens elsewhere. A run's file has a list of them as JSON. */
 export interface Detour {
@@ -35,10 +40,23 @@ export interface Detour {
   readonly isFree?: boolean;
   /** Why connections are refused, if the port does not mean exactly one server. */
   readonly refusal?: string;
+  /** Whether the port is free and the run has no server for it. A connection is then only noted. */
+  readonly isVacant?: boolean;
+  /** The start of the run. A Unix socket from before it is another program's. */
+  readonly sinceMs?: number;
+  /** The absolute paths of the Unix sockets that the project gives to this kind of server. */
+  readonly paths?: readonly string[];
+  /** The ports of other programs that tests may reach, and so their sockets too. */
+  readonly allowedPorts?: readonly number[];
 }
 
-function portOf({ port, path }: Target): number {
-  return Number(path ? POSTGRES_SOCKET.exec(path)?.groups?.["port"] : port);
+/** Returns when a Unix socket was made, or `undefined` if there is none that this process may use. */
+function createdMsOf(path: string): number | undefined {
+  try {
+    return isPermitted({ name: "read", path }) ? statSync(path).mtimeMs : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the servers that this process's variables lead to, which may be a project's or a worker's own. */
@@ -70,8 +88,12 @@ export class Detours implements CurrentDetours {
   follow(target: Target): Target | Error | undefined {
     const detours = this.#listFor(target);
     if (detours.length === 0) return undefined;
+    const { from } = detours[0]!;
     if (!target.path && !isOwnAddress(target.host || LOOPBACK)) return undefined;
-    if (target.host && this.#isOwnServer(target.host, portOf(target))) return undefined;
+    if (!target.path && target.host && this.#isOwnServer(target.host, from)) return undefined;
+
+    const isOfOther = Boolean(target.path) && createdMsOf(target.path!) !== undefined;
+    if (detours.every(({ isVacant }) => isVacant) && !isOfOther) return void this.#note(from);
 
     const servers = { ...readServers(), ...this.#forks };
     const port = [
@@ -80,12 +102,12 @@ export class Detours implements CurrentDetours {
       ...detours.map(({ to }) => to),
     ].find(Boolean);
     if (port === undefined) {
-      const { from, key, refusal = `it leads to ${key}, which has not started` } = detours[0]!;
+      const { key, refusal = `it leads to ${key}, which has not started` } = detours[0]!;
       this.#note(from);
-      return new Error(`Cannot connect to port ${from}: ${refusal}`);
+      return new Error(`Cannot connect to ${target.path || `port ${from}`}: ${refusal}`);
     }
 
-    if (detours.every(({ isFree }) => isFree)) this.#note(portOf(target));
+    if (detours.every(({ isFree }) => isFree) && !isOfOther) this.#note(from);
     const { path: _, ...options } = target;
     return { ...options, host: LOOPBACK, port };
   }
@@ -93,7 +115,8 @@ export class Detours implements CurrentDetours {
   /** Tells whether a target has the port of a detour, and a name that may stand for this machine. */
   needsLookup(target: Target): boolean {
     const { host, path } = target;
-    return !path && typeof host === "string" && !isIP(host) && this.#listFor(target).length > 0;
+    return !path && typeof host === "string" && !isIP(host) &&
+      this.#listFor(target).some(({ isVacant }) => !isVacant);
   }
 
   /** Tells the run that a connection has been refused, or answered at a port where nothing listens. */
@@ -112,15 +135,45 @@ export class Detours implements CurrentDetours {
   }
 
   #listFor(target: Target): Detour[] {
-    const port = portOf(target);
+    if (target.path) return this.#listForSocket(target.path);
+
+    const port = Number(target.port);
     const detours = port > 0 ? this.#list().filter(({ from }) => from === port) : [];
     if (detours.length === 0 || detours.some(({ isFree }) => !isFree)) return detours;
 
     // A server that the tests have started keeps its port.
-    const isInUse = target.path
-      ? !isPermitted({ name: "read", path: target.path }) || existsSync(target.path)
-      : currentRun()?.hasListener?.(port) || hasListener(port);
-    return isInUse ? [] : detours;
+    return currentRun()?.hasListener?.(port) || hasListener(port) ? [] : detours;
+  }
+
+  /** A Unix socket stands for a port, unless the tests have started its server. */
+  #listForSocket(path: string): Detour[] {
+    const all = this.#list();
+    const createdMs = createdMsOf(path);
+    const isOlder = ({ sinceMs = 0 }: Detour) => createdMs !== undefined && createdMs < sinceMs;
+
+    const port = Number(POSTGRES_SOCKET.exec(path)?.groups?.["port"]);
+    if (!port) {
+      const isNamed = ({ paths }: Detour) => paths?.length && paths.includes(resolvePath(path));
+      return all.filter((detour) =>
+        isNamed(detour)
+          ? createdMs === undefined || isOlder(detour)
+          : detour.from === REDIS_PORT && REDIS_SOCKET.test(path) && isOlder(detour)
+      );
+    }
+
+    const known = all.filter(({ from }) => from === port);
+    if (known.some(({ isFree }) => !isFree)) return known;
+    if (createdMs !== undefined && !all.some(isOlder)) return [];
+    if (known.length > 0) return known;
+
+    // A URL with a socket's folder and no port takes that of our `PGPORT`.
+    const [key] = Object.entries(readServers()).find(([, server]) => server.port === port) ?? [];
+    if (key !== undefined) return [{ from: port, key, part: "port" }];
+
+    // Whichever port it has, the name shows that this is another PostgreSQL.
+    return all.filter((detour) =>
+      detour.from === POSTGRES_PORT && isOlder(detour) && !detour.allowedPorts?.includes(port)
+    );
   }
 
   #list(): Detour[] {

@@ -98,12 +98,17 @@ export type Use =
   /** It may both read and change data. */
   | "write";
 
+/** The name of a runner as a client, once an earlier one has written to its own forks. */
+export const LATER_RUNNER = "A later test runner";
+
 /** Asks where a worker's connections to a published port go. */
 export interface Question {
   readonly worker: string;
   readonly port: number;
   /** Whether the worker may be about to write there. */
   readonly mayWrite: boolean;
+  /** Whether the worker reads the requests that it sends there, and so can heed `staleService`. */
+  readonly isFollowed?: boolean;
 }
 
 /** The way to a worker's server. */
@@ -113,6 +118,8 @@ export interface Route {
   readonly descriptor?: unknown;
   /** Whether the host must be asked again before a write. */
   readonly awaitsWrite?: boolean;
+  /** The service's name, if the fork lacks what an earlier runner has written. */
+  readonly staleService?: string | undefined;
 }
 
 /** A route, or the reason for a refusal. */

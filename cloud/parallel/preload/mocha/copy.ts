@@ -39,6 +39,15 @@ function hashOf(text: string): string {
   return crypto.createHash("sha256").update(text).digest("hex");
 }
 
+function readFolder(): string {
+  try {
+    return process.cwd();
+  } catch {
+    // The test has removed the folder that it is in.
+    return "";
+  }
+}
+
 /** The place of a copy in its run. */
 interface Seat {
   readonly files: RunFolder;
@@ -47,6 +56,8 @@ interface Seat {
   readonly leader: number;
   readonly number: string;
   readonly maxClaims: number;
+  /** Whether other copies may run some of the files. */
+  readonly hasOthers: boolean;
   /** Tells whether some test files have an order, so that one copy must run them all. */
   isOrdered(testFiles: readonly string[]): boolean;
 }
@@ -64,6 +75,9 @@ class Copy {
   #hasOutcome = false;
   #hasForks = false;
   #isOrdered = false;
+  /** The working folder before this copy's first test. */
+  #firstFolder: string | undefined;
+  #folderBeforeHook: string | undefined;
 
   constructor(mocha: MochaClass, runner: MochaRunner, origins: Origins, seat: Seat) {
     this.#mocha = mocha;
@@ -158,12 +172,26 @@ class Copy {
   /** Tells whether this copy runs an outermost suite or test. */
   #begin(item: Item): boolean {
     if (this.#testsOf(item).length === 0 || !this.#owns(item)) return false;
+    if (this.#origins.runningFile !== this.#origins.fileOf(item)) this.#checkFolder();
+    this.#firstFolder ??= readFolder();
     this.#origins.runningFile = this.#origins.fileOf(item);
     this.#prepareForks();
 
     // The leader has another copy's items so far, whose titles may differ.
     this.#reportStates(withContents(item));
     return true;
+  }
+
+  /** In a serial run, a folder that a file leaves reaches the files that other copies run. */
+  #checkFolder(): void {
+    const isOnlyFile = Object.keys(this.#listing).length < 2;
+    if (isOnlyFile || this.#isOrdered || !this.#seat.hasOthers) return;
+    if (this.#firstFolder === undefined || this.#firstFolder === readFolder()) return;
+
+    this.#firstFolder = readFolder();
+    const reason = "A test file changed the working folder for the later files of Mocha, and " +
+      "did not restore it. Restore it, set it before the command, or leave out --parallel";
+    this.#seat.files.record({ type: "refusal", reason });
   }
 
   #owns(item: Item): boolean {
@@ -189,6 +217,11 @@ class Copy {
     if (item.type === "test" && !this.#owns(item)) return;
     // Old suites end the process in the root's `after()`.
     if (name === "hook" && root._afterAll.includes(item)) this.#reportOutcome();
+
+    // Every file gets the folder that the root's `beforeEach()` chooses.
+    if (name === "hook") this.#folderBeforeHook = readFolder();
+    const isCommon = name === "hook end" && root._beforeEach.includes(item);
+    if (isCommon && readFolder() !== this.#folderBeforeHook) this.#firstFolder = readFolder();
 
     const error = thrown === undefined ? undefined : describeError(thrown, this.#mocha);
     this.#events.push({ name, item: this.#states.stateOf(item), error });
@@ -217,6 +250,7 @@ class Copy {
   #reportOutcome(): void {
     if (this.#hasOutcome) return;
     this.#hasOutcome = true;
+    this.#checkFolder();
 
     const isOwn = (file: string) => this.#claims.get(file);
     const tests = this.#testsOf(this.#root).filter((test) => isOwn(this.#origins.fileOf(test)));
@@ -249,7 +283,7 @@ function extendTimeout({ currentRunnable }: MochaRunner, durationMs: number): vo
 export function runAsCopy(
   root: string,
   worker: string,
-  { isolate }: RunSettings,
+  { isolate, workers }: RunSettings,
   files: RunFolder,
   listeners: Listeners,
 ): void {
@@ -278,6 +312,7 @@ export function runAsCopy(
     leader: parseInt(worker),
     number,
     maxClaims: isolate === "file" ? 1 : Infinity,
+    hasOthers: workers > 1 || isolate === "file",
   };
   const { run } = mocha.prototype;
   mocha.prototype.run = function (...args) {
