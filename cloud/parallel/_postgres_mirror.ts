@@ -17,6 +17,8 @@ const MAX_HISTORY_BYTES = 1_000_000;
 const SYNC = Buffer.from("S\0\0\0\x04", "latin1");
 /** The requests that end a batch, which the server answers up to a ReadyForQuery. */
 const BATCH_ENDS = "QSF";
+/** A password, the data of a `COPY`, and the end of the session. */
+const OUTSIDE_BATCHES = "pdcfX";
 /** Rows, notices and the like. Each other reply ends a step, of which all servers send as many. */
 const WITHIN_STEP = "DdHcNAS";
 /** Without `CASCADE`, these depend on the rows and the objects that tests have left. */
@@ -200,8 +202,7 @@ export class PostgresMirror implements ByteStream {
   /** Notes a request that is about to be sent. */
   async #takeRequest(message: Buffer): Promise<void> {
     const uses = this.#requests.take(message);
-    // A password is for the original alone.
-    if (typeOf(message) === "p") return;
+    if (OUTSIDE_BATCHES.includes(typeOf(message))) return;
 
     this.#usesData ||= uses.length > 0;
     this.#batch.push(message);

@@ -43,7 +43,7 @@ export function withDeclaredNames(
 
     const own = isOpen ? declared : { roles: [], databases: [] };
     const names = { ...own, roles: [...own.roles, ...added] };
-    // The name of a database is no reason to refuse the logins that work without it.
+    // The name of a database is not a reason to refuse the logins that work without it.
     const trusts = isOpen && isNamed(options) && (options.user ?? options.password) === undefined;
     return { ...service, options: { ...options, ...trusts && { trust: true }, declared: names } };
   });

@@ -1,4 +1,5 @@
 /** The detours and notes for the known ports that the run's servers do not have. */
+import { preciseNow } from "../../_internal/time.ts";
 import type { DetourTable, PreloadNeeds } from "../parallel/detour_table.ts";
 import type { Detour } from "../parallel/preload/detours.ts";
 import { ALLOWED_PORTS_VARIABLE } from "../drivers/allowed_ports.ts";
@@ -48,7 +49,7 @@ function describeRefusal(known: KnownPort, isCommand: boolean): string {
 /** Returns a detour to a port's server. Unless there is exactly one, it refuses connections. */
 export function detourOf(known: KnownPort, isFree: boolean, isCommand: boolean): Detour {
   const { port, servers, part } = known;
-  const detour = { from: port, part, isFree, sinceMs: Date.now() };
+  const detour = { from: port, part, isFree, sinceMs: preciseNow() };
   if (servers.length === 1) return { ...detour, key: servers[0]!.key };
 
   const refusal = servers.length > 1
