@@ -126,6 +126,7 @@ class Peer {
 
 /** Stands for the connection to the original. */
 export class PostgresMirror implements ByteStream {
+  readonly remoteAddr: Deno.Addr;
   readonly #source: MirrorSource;
   /** The original comes first, unless it has failed where a fork has not. */
   #peers: Peer[];
@@ -153,6 +154,7 @@ export class PostgresMirror implements ByteStream {
   #output: Buffer = Buffer.alloc(0);
 
   constructor(original: ByteStream, source: MirrorSource) {
+    this.remoteAddr = original.remoteAddr;
     this.#peers = [new Peer(original)];
     this.#source = source;
   }
@@ -160,7 +162,10 @@ export class PostgresMirror implements ByteStream {
   async write(bytes: Uint8Array): Promise<number> {
     // The first byte of a startup message belongs to its length, and is 0.
     this.#isEncrypted ||= this.#startup === undefined && bytes[0] === TLS_HANDSHAKE;
-    if (this.#isEncrypted) return await this.#peers[0]!.stream.write(bytes);
+    if (this.#isEncrypted) {
+      await writeAll(this.#peers[0]!.stream, bytes);
+      return bytes.length;
+    }
 
     this.#sent.add(bytes);
     const next = () => this.#sent.take(this.#startup === undefined ? 0 : 1);

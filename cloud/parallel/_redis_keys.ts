@@ -12,7 +12,7 @@ async function ask(session: RedisSession, commands: readonly string[][]): Promis
   const replies = await session.ask(commands);
   // An error is the only kind of reply with a message.
   const refusal = replies.find((reply) => reply instanceof Object && "message" in reply);
-  if (refusal !== undefined) throw new Error((refusal as Error).message);
+  if (refusal !== undefined) throw new Error((refusal as { message: string }).message);
   return replies;
 }
 
