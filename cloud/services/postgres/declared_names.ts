@@ -12,7 +12,7 @@ export interface DeclaredSettings {
 
 const URL_IN_TEXT = /\bpostgres(?:ql)?(?:\+\w+)?:\/\/[^\s"'`]+/g;
 const ROLE_VARIABLE =
-  /(?:^|_)(?:PG|POSTGRES(?:QL)?|DB|DATABASE|TYPEORM)_?(?:\w+_)?USER(?:_?NAME)?(?:_TEST)?$/;
+  /(?:^|_)(?:PG|POSTGRES(?:QL)?|DB|DATABASE|DATASOURCE|TYPEORM)_?(?:\w+_)?USER(?:_?NAME)?(?:_TEST)?$/;
 const DATABASE_VARIABLE =
   /(?:^|_)(?:(?:PG|POSTGRES(?:QL)?|DB|TYPEORM)_?(?:\w+_)?(?:DB|DATABASE|NAME)|DATABASE(?:_NAME|_DB)?)(?:_TEST)?$/;
 
