@@ -21,7 +21,7 @@ import { LocalSession } from "./local_session.ts";
 import { checkLimit, POLICY } from "./options.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster, type ClusterImage } from "./session/cluster.ts";
-import { logIn, refuseDoubledRole } from "./session/login.ts";
+import { findRole, logIn, refuseDoubledRole } from "./session/login.ts";
 import { SqlError } from "./sql_error.ts";
 import type { LinkContainer } from "./system/context.ts";
 import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
@@ -38,7 +38,7 @@ export interface EngineOptions {
   database?: string;
   /** The name of the first role, a superuser; `postgres` by default. */
   user?: string;
-  /** The order of strings in databases that name none, such as `en_US.UTF-8`. @default {"C"} */
+  /** The order of strings in databases that name none, such as `en_US.UTF-8` or ICU's `en-US-x-icu`. @default {"C"} */
   locale?: string;
   /**
    * The locale that says what letters are, as `LC_CTYPE` does. With `C`, only those of ASCII have cases. By default,
@@ -179,6 +179,12 @@ export function storedSettingsOf(engine: Engine): ReadonlyMap<string, string> {
   return clusters.get(engine)!.storedSettings;
 }
 
+/** Whether the first role has a password of its own, in place of the one that a server is started with. */
+export function hasStoredPassword(engine: Engine): boolean {
+  const { first, config } = clusters.get(engine)!;
+  return findRole(first, config.user)?.password !== undefined;
+}
+
 /** Has `dblink` connect as it would in a container. Forks do not inherit this. */
 export function confineLinks(engine: Engine, container: LinkContainer | undefined): void {
   clusters.get(engine)!.linkContainer = container;
@@ -257,7 +263,8 @@ export class Engine implements AsyncDisposable {
       clock = systemClock,
       log,
     } = checkOptions(owner, options, RULES, POLICY);
-    for (const name of [locale, ctype]) {
+    const isIcu = locale !== undefined && builtinLocale(locale)?.provider === "icu";
+    for (const name of isIcu ? [ctype] : [locale, ctype]) {
       if (name === undefined || builtinLocale(name)?.provider === "libc") continue;
       const reason = `"${name}" is not a locale such as "en_US.UTF-8"`;
       throw new DatabaseError("bad_query", `Cannot use ${owner}: ${reason}`);

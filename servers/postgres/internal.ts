@@ -1,6 +1,6 @@
 /** The parts of `servers/postgres` that other units of the package use. Users cannot import this file. */
 export { changesSince, type TableChange } from "./changes_since.ts";
-export { confineLinks, copyToFolder, storedSettingsOf } from "./engine.ts";
+export { confineLinks, copyToFolder, hasStoredPassword, storedSettingsOf } from "./engine.ts";
 export {
   type ClusterImage,
   engineFrom,

@@ -158,7 +158,10 @@ export class SharedObjects {
   /** The locale that a database orders strings by. */
   localeOf(entry: DatabaseEntry | undefined): Locale {
     const { locale = DEFAULT_LOCALE, ctype } = this.host.config;
-    const chosen = entry?.locale ?? { provider: "libc", locale, ctype };
+    const usual: Locale = locale.endsWith("-x-icu")
+      ? { provider: "icu", locale: locale.slice(0, -"-x-icu".length) }
+      : { provider: "libc", locale, ctype };
+    const chosen = entry?.locale ?? usual;
     // Without a word on its letters, a database in the order of `C` has those of Unicode.
     return chosen.ctype || chosen.locale !== DEFAULT_LOCALE
       ? chosen

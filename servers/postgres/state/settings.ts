@@ -587,8 +587,9 @@ export class Settings {
 
     // As after initdb, the other categories follow the locale too, if the engine has its formats.
     if (this.state.current.has(name) || !FORMAT_LOCALES.includes(name)) return undefined;
-    const { locale } = this.backend.database.config;
-    return locale?.startsWith("en_US") ? locale : undefined;
+    const { locale, ctype } = this.backend.database.config;
+    const ofLibc = locale?.endsWith("-x-icu") ? ctype : locale;
+    return ofLibc?.startsWith("en_US") ? ofLibc : undefined;
   }
 
   #isReserved(name: string): boolean {
