@@ -63,6 +63,8 @@ export interface Server<Data>
   expectTransfers?(): void;
   /** Forgets what a restart loses apart from connections. */
   afterRestart?(): Promise<void>;
+  /** Whether it refuses a client without a secret, which its data may cause as well as its settings. */
+  needsLogin?(): boolean;
   /**
    * Sets the clock back to `timeMs` by calling `setClock`, which returns by how much, and adjusts
    * the data in the same step. It rejects instead if the data rules that time out.

@@ -123,6 +123,10 @@ export class DriverService<Options extends object, Data, Open extends Server<Dat
     return await this.server?.stats?.(purpose) ?? {};
   }
 
+  needsLogin(): Promise<boolean> {
+    return Promise.resolve(this.server?.needsLogin?.() ?? false);
+  }
+
   async backup(folder: string, purpose?: "fork"): Promise<void> {
     await this.#open.backup!(folder, purpose);
   }

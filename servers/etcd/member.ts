@@ -233,6 +233,11 @@ export class EtcdMember implements AsyncDisposable {
     }, { highWaterMark: 0 });
   }
 
+  /** @internal Whether authentication is on. */
+  get isAuthEnabled(): boolean {
+    return this.#backend.state.auth.enabled;
+  }
+
   /** The figures of the store. */
   stats(): EtcdStats {
     const { state, hub } = this.#backend;
