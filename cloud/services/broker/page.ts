@@ -12,6 +12,7 @@ import type { Context } from "../../../web/mod.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { serveModule } from "../../console/assets.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { checkSeen, markOf } from "../../console/marks.ts";
 import { hidePasswords } from "../../console/hide_passwords.ts";
 
 const MAX_ROWS = 200;
@@ -49,7 +50,7 @@ const TEMPLATE = `
 </table></div></section>
 {{- end}}
 {{- with .view}}
-<section class="panel" id="messages"><div class="panel-head"><h2>{{.title}}</h2><form class="row" method="post" action="/broker/change"><input type="hidden" name="to" value="{{.target}}">
+<section class="panel" id="messages"><div class="panel-head"><h2>{{.title}}</h2><form class="row" method="post" action="/broker/change"><input type="hidden" name="to" value="{{.target}}">{{with .seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}
 {{- if .isQueue}}<button class="button danger" name="do" value="purge" data-confirm="Delete all messages of the {{.target}}?">Purge</button>{{end}}
 {{- if .target}}<button class="button danger" name="do" value="delete" data-confirm="Delete the {{.target}} and all that is in it?">Delete</button>{{end}}<a href="/broker">Close</a></form></div>
 {{- if .messages}}
@@ -181,8 +182,22 @@ async function deadLetters({ amqp }: Broker, queues: readonly QueueInfo[]) {
   return rows;
 }
 
-async function queueView({ amqp }: Broker, name: string) {
-  const messages = (await amqp.peek(name, MAX_MESSAGES)).map((message) => {
+/** Returns a mark that changes when a message arrives in a queue or a topic, but not when one leaves. */
+async function markOfArrivals(
+  { amqp, kafka }: Broker,
+  kind: string | undefined,
+  name: string,
+): Promise<string> {
+  if (kind !== "topic") {
+    return markOf((await amqp.queues()).find((queue) => queue.name === name)?.published);
+  }
+  const [{ partitions }] = await kafka.topics([name]) as [TopicInfo];
+  return markOf(partitions.map(({ endOffset }) => endOffset));
+}
+
+async function queueView(broker: Broker, name: string) {
+  const seen = await markOfArrivals(broker, "queue", name);
+  const messages = (await broker.amqp.peek(name, MAX_MESSAGES)).map((message) => {
     const { exchange, routingKey, body, headers, death } = message;
     const { headers: _, ...properties } = message.properties;
     const deadLetterOf = death && `${death.queue}: ${death.error ?? death.reason}`;
@@ -195,6 +210,7 @@ async function queueView({ amqp }: Broker, name: string) {
   });
   return {
     target: `queue ${name}`,
+    seen,
     isQueue: true,
     title: `Next in ${name}`,
     messages,
@@ -202,7 +218,9 @@ async function queueView({ amqp }: Broker, name: string) {
   };
 }
 
-async function topicView({ kafka }: Broker, topic: string) {
+async function topicView(broker: Broker, topic: string) {
+  const { kafka } = broker;
+  const seen = await markOfArrivals(broker, "topic", topic);
   const [{ partitions }] = await kafka.topics([topic]) as [TopicInfo];
   const latest = [];
   for (const { partition, startOffset, endOffset } of partitions.slice(0, MAX_PARTITIONS)) {
@@ -221,6 +239,7 @@ async function topicView({ kafka }: Broker, topic: string) {
   });
   return {
     target: `topic ${topic}`,
+    seen,
     title: `Latest in ${topic}`,
     messages,
     empty: "It has no records.",
@@ -325,8 +344,13 @@ async function targetsOf(broker: Broker, hasExchanges: boolean): Promise<string[
 }
 
 /** Publishes, purges or deletes, and says what happened. */
-async function change({ amqp, kafka }: Broker, sent: Record<string, string>): Promise<string> {
+async function change(broker: Broker, sent: Record<string, string>): Promise<string> {
+  const { amqp, kafka } = broker;
   const [, kind, name = ""] = /^(\w+) ([^]*)$/.exec(sent["to"] ?? "") ?? [];
+  if (sent["seen"] !== undefined) {
+    checkSeen(sent["seen"], await markOfArrivals(broker, kind, name), `The ${kind} ${name}`);
+  }
+
   if (sent["do"] === "purge") return `Purged ${formatNumber(await amqp.purge(name))} from ${name}.`;
   if (sent["do"] === "delete") {
     await (kind === "topic" ? kafka.deleteTopic(name) : amqp.deleteQueue(name));

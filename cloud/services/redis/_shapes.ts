@@ -10,7 +10,7 @@ const SEARCH_COUNT = 1_000;
 const MAX_SCAN_STEPS = 100;
 
 /** An element, with what names it for a removal. */
-interface Row {
+export interface Row {
   readonly cells: string[];
   readonly id: string;
 }
@@ -41,6 +41,8 @@ interface Shape {
   add(key: string, first: string, second: string): string[];
   /** The command that reads an element's second cell, if that can change while its ID stays. */
   get?(key: string, id: string): string[];
+  /** Whether `add` replaces the second cell of an element that exists. */
+  readonly isReplacing?: boolean;
   remove(key: string, id: string): string[][];
 }
 
@@ -113,6 +115,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     read: (session, request) => scan(session, "HSCAN", request, pairRows),
     add: (key, field, value) => ["HSET", key, field, value],
     get: (key, field) => ["HGET", key, field],
+    isReplacing: true,
     remove: (key, field) => [["HDEL", key, field]],
   },
   set: {
@@ -141,6 +144,8 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
       return { ...page, next: page.next === undefined ? undefined : next };
     },
     add: (key, member, score) => ["ZADD", key, score, member],
+    get: (key, member) => ["ZSCORE", key, member],
+    isReplacing: true,
     remove: (key, member) => [["ZREM", key, member]],
   },
   list: {
@@ -167,6 +172,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
       ),
     add: (key, index, value) => ["ARSET", key, index, value],
     get: (key, index) => ["ARGET", key, index],
+    isReplacing: true,
     remove: (key, index) => [["ARDEL", key, index]],
   },
   stream: {

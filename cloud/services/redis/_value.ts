@@ -5,7 +5,7 @@ import { RespErrorReply, type RespValue } from "../../../servers/redis/mod.ts";
 import { utf8ByteString } from "../../../servers/redis/internal.ts";
 import type { RedisSession } from "./_session.ts";
 import { decode, formatReply, formatScalar } from "./_reply.ts";
-import { type PageRequest, SHAPES } from "./_shapes.ts";
+import { type PageRequest, type Row, SHAPES } from "./_shapes.ts";
 import { describeGroups, GROUPS_TEMPLATE } from "./_stream_groups.ts";
 import { formatNumber, formatSize } from "../../console/format.ts";
 import { textOf } from "../../console/grid.ts";
@@ -13,8 +13,8 @@ import { checkSeen, markOf } from "../../console/marks.ts";
 
 const KEY_FIELDS =
   `<input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="type" value="{{$.type}}">`;
-/** For the forms that replace or delete a text that the page shows. */
-const SEEN_TEXT = `{{with $.seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}`;
+/** For the forms that replace or delete the whole value. */
+const SEEN_VALUE = `{{with $.seen}}<input type="hidden" name="seen" value="{{.}}">{{end}}`;
 
 export const VALUE_TEMPLATE = `
 {{define "redis value"}}
@@ -25,7 +25,7 @@ export const VALUE_TEMPLATE = `
 <div><dt>TTL</dt><dd id="ttl">{{.ttl}}</dd></div></dl>
 {{- if .isText}}
 <form class="form redis-gap" method="post" action="/redis/key?db={{$.db}}">
-${KEY_FIELDS}${SEEN_TEXT}
+${KEY_FIELDS}${SEEN_VALUE}
 <label>Value<textarea class="field code" id="value" name="value" rows="{{.rows}}" spellcheck="false">
 {{or .typedValue .text}}</textarea></label>
 <p class="row"><button class="button primary" name="action" value="{{if eq .type "JSON"}}save-json{{else}}save{{end}}" type="submit">Save</button></p>
@@ -43,8 +43,8 @@ ${KEY_FIELDS}${SEEN_TEXT}
 {{- end}}
 </tbody></table></div>
 <form class="row redis-gap" method="post" action="/redis/key?db={{$.db}}">
-${KEY_FIELDS}
-{{- range .inputs}}<input class="field code" name="{{.name}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
+${KEY_FIELDS}<input type="hidden" name="shown" value="{{.shown}}">
+{{- range .inputs}}<input class="field code" name="{{.name}}" value="{{if eq .name "first"}}{{$.typedFirst}}{{else}}{{$.typedSecond}}{{end}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
 <button class="button" name="action" value="add" type="submit">{{.addLabel}}</button>
 </form>
 {{- else}}<pre class="value redis-gap" id="value" tabindex="0" aria-label="Value">{{.text}}</pre>{{end}}
@@ -59,7 +59,7 @@ ${KEY_FIELDS}
 <input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires; empty for no limit" autocomplete="off">
 <button class="button" name="action" value="expire" type="submit">Expire</button>
 </form>
-<form method="post" action="/redis/key?db={{$.db}}">${KEY_FIELDS}${SEEN_TEXT}
+<form method="post" action="/redis/key?db={{$.db}}">${KEY_FIELDS}${SEEN_VALUE}
 <button class="button danger" name="action" value="delete" type="submit" data-confirm="Delete the key {{.name}}?">Delete</button></form>
 </div>
 </section>
@@ -112,6 +112,17 @@ function rowsFor(text: string): number {
   return Math.min(MAX_ROWS, Math.max(3, text.split("\n").length, Math.ceil(text.length / 60)));
 }
 
+/** Returns the mark of an element's second cell. Commands differ in the digits that they give of a score. */
+function markOfCell(type: string, cell: RespValue | undefined): string {
+  const isScore = type === "zset" && typeof cell === "string";
+  return markOf(isScore ? Number(cell.replace("inf", "Infinity")) : cell);
+}
+
+/** Returns the marks of each element's ID and second cell, as `id:cell id:cell`. */
+function marksOfRows(type: string, rows: readonly Row[]): string {
+  return rows.map(({ id, cells }) => `${markOf(id)}:${markOfCell(type, cells[1])}`).join(" ");
+}
+
 /** The server lays the document out and parses it again, so no number passes through JavaScript. */
 async function describeDocument(
   session: RedisSession,
@@ -147,6 +158,8 @@ export async function describeValue(
   const kind = formatType(type!);
   if (kind === "none") return undefined;
   const about = {
+    // A value of which the page shows nothing is known by its size.
+    seen: markOf(size),
     name: decode(key) || "(empty)",
     editableName: isText(key) && !key.includes("\n") ? decode(key) : "",
     hex: toHex(key),
@@ -170,7 +183,7 @@ export async function describeValue(
       text: isWhole && isText(bytes) ? text : `${formatReply(value!)}${isWhole ? "" : " …"}`,
       json: isWhole && isText(bytes) && /^\s*[[{]/.test(text) && isJson(text),
       rows: rowsFor(text),
-      seen: isWhole && markOf(bytes),
+      seen: markOf(`${length} ${bytes}`),
     };
   }
   if (kind === "JSON") return { ...about, ...await describeDocument(session, key, Number(size)) };
@@ -180,10 +193,14 @@ export async function describeValue(
   const length = formatNumber(Number(await session.look([[shape.count, key]])));
   const { rows, next } = await shape.read(session, { key, at, find: utf8ByteString(find) });
   const { hex } = about;
+  const shown = marksOfRows(kind, rows);
   const isPart = at !== "" || find !== "" || next !== undefined;
   return {
     ...about,
     length,
+    shown,
+    // Of the elements on other pages, only their number counts, so that a large key costs no more.
+    seen: markOf(`${length} ${shown}`),
     searched: shape.searched,
     find,
     kept: [...new URL(linkTo({ hex }), "http://console").searchParams],
@@ -197,7 +214,7 @@ export async function describeValue(
     elements: rows.map(({ cells, id }) => ({
       hex: toHex(id),
       name: decode(kind === "list" ? cells[1]! : id).slice(0, MAX_NAME),
-      seen: shape.get && markOf(cells[1]),
+      seen: shape.get && markOfCell(kind, cells[1]),
       cells: cells.map((cell) => {
         const text = decode(cell);
         return text.length > MAX_CELL ? `${text.slice(0, MAX_CELL)}…` : text;
@@ -230,6 +247,46 @@ export async function runAll(session: RedisSession, commands: string[][]): Promi
   return reply;
 }
 
+/** Refuses to replace or delete a value unless its page would be the same now. */
+async function checkValue(session: RedisSession, key: string, form: FormData): Promise<void> {
+  const back = new URL(String(form.get("back")), "http://console").searchParams;
+  const request = { key, at: back.get("at") ?? "", find: back.get("find") ?? "" };
+  const value = await describeValue(session, request, () => "");
+
+  // The form comes back with the user's text, so only the message can show the other.
+  const subject = value?.["isText"]
+    ? `The value, now "${textOf(value["text"], MAX_NAME)}",`
+    : "The key";
+  checkSeen(form.get("seen"), String(value?.["seen"]), subject);
+}
+
+/** Refuses to remove or replace an element unless the form's page has shown it as it is. */
+async function checkElement(
+  session: RedisSession,
+  key: string,
+  type: string,
+  form: FormData,
+): Promise<void> {
+  const shape = SHAPES[type];
+  const isRemoval = form.get("action") === "remove";
+  if (shape?.get === undefined || !(isRemoval || shape.isReplacing && form.has("shown"))) return;
+
+  const id = isRemoval ? fromHex(String(form.get("element"))) : bytesOf(form, "first");
+  const [cell] = await session.look([shape.get(key, id)]);
+  if (cell instanceof RespErrorReply) throw new Error(decode(cell.message));
+  if (isRemoval) return checkSeen(form.get("seen"), markOfCell(type, cell), "The element");
+
+  const shown = String(form.get("shown")).split(" ").map((marks) => marks.split(":"));
+  const seen = shown.find(([idMark]) => idMark === markOf(id))?.[1];
+  if (seen === undefined && cell !== null) {
+    throw new Error(
+      `${textOf(decode(id), MAX_NAME)} exists, and the page did not show it. Nothing was done. ` +
+        "Set it on a page that shows it.",
+    );
+  }
+  checkSeen(seen, markOfCell(type, cell), "The element");
+}
+
 /** Refuses a change unless the key is as the form's page has shown it. Returns its type. */
 async function checkKey(session: RedisSession, key: string, form: FormData): Promise<string> {
   const [reply] = await session.look([["TYPE", key]]);
@@ -239,16 +296,9 @@ async function checkKey(session: RedisSession, key: string, form: FormData): Pro
     throw new Error(`The key has been replaced by one of the type ${type}. Nothing was done.`);
   }
 
-  const seen = form.get("seen");
-  if (seen === null) return type;
-  const element = SHAPES[type]?.get?.(key, fromHex(String(form.get("element"))));
-  const text = type === "JSON" ? ["JSON.GET", key, ...JSON_LAYOUT] : ["GET", key];
-  const [value] = await session.look([element ?? text]);
-  // The form comes back with the user's text, so only the message can show the other.
-  const subject = element
-    ? "The element"
-    : `The value, now "${textOf(decode(String(value)), MAX_NAME)}",`;
-  checkSeen(seen, markOf(value), subject);
+  const action = form.get("action");
+  if (action === "add" || action === "remove") await checkElement(session, key, type, form);
+  else if (form.has("seen")) await checkValue(session, key, form);
   return type;
 }
 

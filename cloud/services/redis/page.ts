@@ -304,7 +304,12 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
               { key, at, find: parameter("find") },
               (more) => linkTo({ cursor: cursor === "0" ? "" : cursor, ...more }),
             );
-            const typed = { typedValue: sent?.get("value"), typedName: sent?.get("name") };
+            const typed = {
+              typedValue: sent?.get("value"),
+              typedName: sent?.get("name"),
+              typedFirst: sent?.get("first") ?? "",
+              typedSecond: sent?.get("second") ?? "",
+            };
             if (value !== undefined) data.value = { ...value, ...typed, db };
             else data.problem ??= "There is no such key any more.";
           }
