@@ -202,6 +202,30 @@ export class Broker implements AsyncDisposable {
     await fill(core, amqp, needed);
   }
 
+  /**
+   * @internal Makes a copy of its folder keep the transient messages, which a restart loses. The
+   * copy must be from the same turn of the event loop.
+   */
+  async completeCopy(folder: string): Promise<void> {
+    const byLog = this.#amqp.core.queues.recordsForCopy();
+    if (byLog.size === 0) return;
+
+    const store = LogStore.open(folder);
+    try {
+      for (const [name, records] of byLog) {
+        for (const record of records) store.log(name).append([record]);
+      }
+      await store.sync();
+    } finally {
+      await store.close();
+    }
+  }
+
+  /** @internal Whether the login guest/guest, which anybody knows, is refused. */
+  needsLogin(): boolean {
+    return !this.#amqp.core.topology.settings.accepts("guest", "guest", undefined);
+  }
+
   async #declare(file: Definitions): Promise<void> {
     for (const [name, options] of Object.entries(this.#options.topics ?? {})) {
       await this.kafka.createTopic(name, options);

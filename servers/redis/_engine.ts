@@ -117,6 +117,8 @@ export class Engine {
   activeExpire = true;
   /** Takes entries of the log. */
   onLog: (entry: RedisLogEntry) => void = logWarnings;
+  /** Takes the place of the snapshot of SAVE and BGSAVE in a server without a folder. */
+  onSave: (() => void) | undefined;
   /** Hears the error for a command that Redis has and this server lacks. */
   onRefusal: ((message: string) => void) | undefined;
   /** Whether it ends even if its files cannot be written, since its owner cannot go on serving it. */

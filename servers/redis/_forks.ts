@@ -68,7 +68,16 @@ export function applyRuntimeState(server: object, state: RedisRuntimeState): voi
 
 /** Returns the same object for as long as nothing has changed. */
 export async function contentsOf(server: object): Promise<RedisContents> {
-  const engine = await settled(server);
+  return presentContents(await settled(server));
+}
+
+/** Has SAVE and BGSAVE of a server without a folder hand its contents to a function. */
+export function followSaves(server: object, keep: (contents: RedisContents) => void): void {
+  const engine = ENGINES.get(server)!;
+  engine.onSave = () => keep(presentContents(engine));
+}
+
+function presentContents(engine: Engine): RedisContents {
   // Expiry and eviction are not counted as changes, but leave fewer keys.
   const mark = [engine.dirty, ...engine.dbs.map(({ size }) => size)].join();
   const known = latest.get(engine);

@@ -7,6 +7,7 @@ export { ENGINES, GREETERS } from "./_engines.ts";
 export {
   applyRuntimeState,
   contentsOf,
+  followSaves,
   type RedisContents,
   type RedisRuntimeState,
   runCommands,

@@ -171,7 +171,12 @@ export class OpenBroker implements Server<BrokerSnapshot> {
           }
         }
       }
+      return this.#broker.completeCopy(target);
     });
+  }
+
+  needsLogin(): boolean {
+    return this.#broker.needsLogin();
   }
 
   async verify(): Promise<void> {

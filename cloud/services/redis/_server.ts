@@ -1,9 +1,11 @@
+import { open } from "node:fs/promises";
 import { join } from "@std/path";
 import { activityOf } from "../../../servers/common/activity.ts";
 import { sleep } from "../../../_internal/time.ts";
 import {
   contentsOf,
   ENGINES,
+  followSaves,
   type RedisContents,
   type RedisRuntimeState,
   runCommands,
@@ -23,6 +25,8 @@ import type { RedisSetup } from "./settings.ts";
 
 export interface RedisData {
   readonly contents: RedisContents;
+  /** With `save ""`, the contents at the last SAVE, to which a restart returns. */
+  readonly saved?: RedisContents;
   /** A fork starts with it, and a reset leaves it. */
   readonly state?: RedisRuntimeState;
 }
@@ -52,6 +56,7 @@ export class OpenRedisServer implements Server<RedisData> {
   readonly #isVolatile: boolean;
   /** A template is forked many times without a change. */
   #latest: RedisData | undefined;
+  #saved: RedisContents;
   /** While writes are refused, the value of `MIN_REPLICAS` before that. */
   #usualMinReplicas: string | undefined;
 
@@ -60,10 +65,14 @@ export class OpenRedisServer implements Server<RedisData> {
     const password = context.stack?.access?.password ?? ownPassword;
     const figures = { activity: activityOf(server), stats: () => server.stats() };
     this.address = { ...addressOf(server, password), ...figures };
-    this.foundSettings = ownPassword === undefined ? {} : { password: ownPassword };
     this.#server = server;
+    this.foundSettings = ownPassword === undefined
+      ? { ...this.needsLogin() && { hasStoredLogin: true } }
+      : { password: ownPassword };
     this.#isVolatile = setup.isVolatile;
     this.#context = context;
+    this.#saved = context.data?.saved ?? [];
+    if (setup.isVolatile) followSaves(server, (contents) => this.#saved = contents);
 
     // A client may end the server, by SHUTDOWN.
     server.finished.then(() => context.ended("shutdown"), () => context.ended("failure"));
@@ -82,12 +91,14 @@ export class OpenRedisServer implements Server<RedisData> {
     );
     const state = { ...others, parameters: usual };
 
-    const isSame = contents === this.#latest?.contents &&
+    const saved = this.#saved;
+    const isSame = contents === this.#latest?.contents && saved === this.#latest.saved &&
       JSON.stringify(state) === JSON.stringify(this.#latest.state);
-    return this.#latest = isSame ? this.#latest! : { contents, state };
+    return this.#latest = isSame ? this.#latest! : { contents, saved, state };
   }
 
-  restore({ contents }: RedisData): Promise<void> {
+  restore({ contents, saved = [] }: RedisData): Promise<void> {
+    this.#saved = saved;
     return runCommands(this.#server, [["flushall"], ["function", "flush"], ...contents]);
   }
 
@@ -102,9 +113,14 @@ export class OpenRedisServer implements Server<RedisData> {
     return setClockBack(this.#server, setClock);
   }
 
-  afterRestart(): Promise<void> {
-    const losses = this.#isVolatile ? [["flushall"], ["function", "flush"]] : [];
-    return runCommands(this.#server, [["script", "flush"], ...losses]);
+  async afterRestart(): Promise<void> {
+    await runCommands(this.#server, [["script", "flush"]]);
+    if (this.#isVolatile) await this.restore({ contents: this.#saved, saved: this.#saved });
+  }
+
+  needsLogin(): boolean {
+    const user = ENGINES.get(this.#server)!.acl.all().find(({ name }) => name === "default");
+    return !(user?.isEnabled && user.noPassword);
   }
 
   /** A sound server is sent no command, which would show in its SLOWLOG, MONITOR and statistics. */
@@ -139,14 +155,29 @@ export class OpenRedisServer implements Server<RedisData> {
 
   /** A snapshot of now, as the base of a new append-only file: a snapshot alone would not be read. */
   async backup(folder: string, purpose?: "fork"): Promise<void> {
-    await this.#takeSnapshot();
-    await writeAppendSet(
-      folder,
-      (base) => linkOrCopy(join(this.#context.folder!, SNAPSHOT_FILE), base),
-    );
+    await writeAppendSet(folder, async (base) => {
+      // With `save ""` the server's own snapshot is its data, which only its user replaces.
+      if (this.#isVolatile) return await this.#writeImage(base);
+      await this.#takeSnapshot();
+      await linkOrCopy(join(this.#context.folder!, SNAPSHOT_FILE), base);
+    });
     await linkOrCopy(join(this.#context.folder!, CONFIG_FILE), join(folder, CONFIG_FILE));
     removePassword(folder);
     if (purpose === "fork") writeForkFile(folder, this.#server);
+  }
+
+  async #writeImage(path: string): Promise<void> {
+    await using file = await open(path, "w", 0o600);
+    let failure: unknown;
+    const isWhole = await ENGINES.get(this.#server)!.host!.image({
+      write: (bytes) => file.appendFile(bytes).catch((error) => void (failure ??= error)),
+      onStart() {},
+      dropped: () => failure !== undefined,
+    });
+    if (!isWhole || failure !== undefined) {
+      throw new Error("the snapshot could not be written", { cause: failure });
+    }
+    await file.sync();
   }
 
   async #takeSnapshot(): Promise<void> {

@@ -110,7 +110,8 @@ export const REDIS = {
   endpoints({ hostname, port, address, settings, hasPassword, quote }) {
     const endpoint = { label: "Redis protocol", url: `redis://${address}` };
     const host = hostname === "127.0.0.1" ? "" : ` -h ${hostname}`;
-    const command = `redis-cli${host} -p ${port}${hasPassword ? " --askpass" : ""}`;
+    const asks = hasPassword || settings["hasStoredLogin"];
+    const command = `redis-cli${host} -p ${port}${asks ? " --askpass" : ""}`;
     const { password }: RedisSettings = settings;
     if (hasPassword || password === undefined) return [{ ...endpoint, command }];
     const loginUrl = urlOf(address, settings);

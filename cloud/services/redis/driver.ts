@@ -28,8 +28,6 @@ import { leaveAppendSet, resumeAppendSet } from "./_volatile.ts";
 
 /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
 const SENTINEL = new URL("./_sentinel.ts", import.meta.url);
-/** Resets and forks use many commands, so a server in memory may rename none. */
-const EVERY_COMMAND = /^/;
 
 /** A server that is about to start. */
 interface Start {
@@ -39,9 +37,7 @@ interface Start {
   readonly log: NonNullable<RedisServerOptions["log"]>;
 }
 
-const setupOf = settingsReader(({ settings, folder }: RedisContext) =>
-  readSetup(settings, folder ? undefined : EVERY_COMMAND)
-);
+const setupOf = settingsReader(({ settings }: RedisContext) => readSetup(settings));
 
 function locate({ settings }: RedisContext, address: string): BorrowedAddress {
   const real = settings.addresses?.[address] ?? address;
@@ -147,12 +143,14 @@ export const driver: Driver<RedisContext["settings"], RedisData, OpenRedisServer
     const server = resources.use(
       await (folder ? startOnFolder(start, folder) : startInMemory(start)),
     );
+    // It follows the saves of init scripts too.
+    const filling = new OpenRedisServer(server, context, setup);
     if (folder) takeForkFile(folder, server);
     else await fillInMemory(server, start);
 
     ENGINES.get(server)!.onRefusal = (message) => noteRefusal(REDIS, message);
     ENGINES.get(server)!.acl.onLogIn = (name, isRight) => notePassword(REDIS, name, isRight);
-    open = new OpenRedisServer(server, context, setup);
+    open = filling;
     open.tlsPort = tlsPort;
     if (settings.sentinel) {
       const { startSentinel }: typeof import("./_sentinel.ts") = await import(SENTINEL.href);

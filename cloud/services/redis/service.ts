@@ -41,7 +41,8 @@ class RedisService extends DriverService<RedisSettings, RedisData, OpenRedisServ
 
   #plainEndpoint(server: OpenRedisServer): Endpoint {
     const site = this.#siteOf(server);
-    return REDIS.endpoints({ ...site, settings: { password: site.settings["password"] } })[0]!;
+    const { password, hasStoredLogin } = site.settings;
+    return REDIS.endpoints({ ...site, settings: { password, hasStoredLogin } })[0]!;
   }
 
   /** Without a password the server lets in nobody from elsewhere. */

@@ -8,6 +8,7 @@ import {
   type DiskAlarm,
   firstBatch,
   isFull,
+  KEPT_KEY,
   MESSAGE_KEY,
   MessageReader,
   type MessageStore,
@@ -59,6 +60,15 @@ class Runs {
   }
 }
 
+/** Calls `visit` for each id of a record's runs, from `least` on. */
+function visitRuns(value: Uint8Array, least: number, visit: (id: number) => void): void {
+  for (const runs = new FieldReader(value); !runs.isAtEnd;) {
+    const first = runs.longlong();
+    const end = first + runs.long();
+    for (let id = Math.max(first, least); id < end; id++) visit(id);
+  }
+}
+
 /** The messages of a durable queue: in its log, with one bit of memory for each. */
 export class DurableStore implements MessageStore {
   /** The ids of the messages that have not been removed. */
@@ -74,6 +84,7 @@ export class DurableStore implements MessageStore {
   readonly #stopListening: () => void;
   /** An estimate of the bytes from the log's start offset on. */
   #untrimmedBytes: number;
+  #hasWrittenTransient = false;
   #isTrimming = false;
   #isClosed = false;
   #timer: Timer | undefined;
@@ -96,25 +107,35 @@ export class DurableStore implements MessageStore {
       const turn = turnIfDue();
       if (turn) await turn;
 
-      if (key?.[0] === TRANSIENT_KEY[0]) continue;
+      if (key?.[0] === TRANSIENT_KEY[0]) {
+        if (key![1] === KEPT_KEY[1]) visitRuns(value!, log.startOffset, (id) => this.live.add(id));
+        continue;
+      }
       if (key?.[0] !== MESSAGE_KEY[0]) {
         throw new BrokerLogError("unsupported", `Cannot read ${log.name}: its format is newer`);
       }
       if (key![1] === MESSAGE_KEY[1]) this.live.add(offset);
       else {
-        for (const runs = new FieldReader(value!); !runs.isAtEnd;) {
-          const first = runs.longlong();
-          const end = first + runs.long();
-          for (let id = Math.max(first, log.startOffset); id < end; id++) {
-            if (key![1] === REMOVED_KEY[1]) {
-              this.live.delete(id);
-              returns.delete(id);
-            } else if (this.live.has(id)) returns.set(id, (returns.get(id) ?? 0) + 1);
-          }
-        }
+        visitRuns(value!, log.startOffset, (id) => {
+          if (key![1] === REMOVED_KEY[1]) {
+            this.live.delete(id);
+            returns.delete(id);
+          } else if (this.live.has(id)) returns.set(id, (returns.get(id) ?? 0) + 1);
+        });
       }
     }
     return returns;
+  }
+
+  /** Returns the records that a copy of the log needs at its end to keep the transient messages. */
+  recordsForCopy(): NewRecord[] {
+    if (!this.#hasWrittenTransient) return [];
+    const kept = new Runs(KEPT_KEY);
+    for (const id of this.live) kept.add(id);
+
+    const records: NewRecord[] = [];
+    kept.write((some) => records.push(...some));
+    return records;
   }
 
   add(message: Message, done: (id: number | undefined) => void): void {
@@ -158,6 +179,7 @@ export class DurableStore implements MessageStore {
       while (this.#unwritten.length > 0) {
         const records = firstBatch(this.#unwritten, this.#losesTransient);
         const offset = this.#append(records);
+        this.#hasWrittenTransient ||= records.some(({ key }) => key === TRANSIENT_KEY);
         this.#unsynced.pushBack({ offset, entries: this.#unwritten.splice(0, records.length) });
       }
       this.#alarm.set(this, false);

@@ -8,7 +8,12 @@
  * 2 returned:  likewise; each of these has had one more failed delivery
  * ```
  *
- * Version 2 has only the kind 0, for a transient message, which the next start does not recover.
+ * Version 2 has two kinds:
+ *
+ * ```text
+ * 0 transient: a message that the next start does not recover
+ * 1 kept:      runs of the ids that were live when the log was copied; these are recovered
+ * ```
  */
 import { partitionPoint } from "../../../_internal/partition_point.ts";
 import { BrokerLogError, type LogReader, type LogRecord, type NewRecord } from "../log/mod.ts";
@@ -18,6 +23,7 @@ import { isTransient, type Message, readMessage, writeMessage } from "./message.
 
 export const MESSAGE_KEY: Uint8Array = Uint8Array.of(1, 0);
 export const TRANSIENT_KEY: Uint8Array = Uint8Array.of(2, 0);
+export const KEPT_KEY: Uint8Array = Uint8Array.of(2, 1);
 export const REMOVED_KEY: Uint8Array = Uint8Array.of(1, 1);
 export const RETURNED_KEY: Uint8Array = Uint8Array.of(1, 2);
 

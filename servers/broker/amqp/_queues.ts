@@ -1,4 +1,4 @@
-import { groupOf, type Replication } from "../log/mod.ts";
+import { groupOf, type NewRecord, type Replication } from "../log/mod.ts";
 import { Service } from "./_calls.ts";
 import { isLasting, logNameOf, type QueueDefinition } from "./definitions.ts";
 import { queueTypeOf } from "./arguments.ts";
@@ -17,6 +17,8 @@ interface Entry {
   readonly forwarded: ForwardedQueue | undefined;
   /** The queue, while this broker has its messages. */
   local?: Queue | undefined;
+  /** The store of `local`, if that has a log. */
+  store?: DurableStore | undefined;
   /** Set once that is recovered. */
   sessions?: QueueSessions | undefined;
 }
@@ -93,6 +95,16 @@ export class Queues {
     );
   }
 
+  /** Returns, by the name of a log, the records with which its copy keeps the transient messages. */
+  recordsForCopy(): Map<string, NewRecord[]> {
+    const byLog = new Map<string, NewRecord[]>();
+    for (const { definition, store } of this.#entries.values()) {
+      const records = store?.recordsForCopy() ?? [];
+      if (records.length > 0) byLog.set(logNameOf(definition), records);
+    }
+    return byLog;
+  }
+
   has(definition: QueueDefinition): boolean {
     return this.#entries.has(definition.id);
   }
@@ -129,7 +141,7 @@ export class Queues {
     if (log === undefined || log.signal.aborted) return;
     // In a cluster every durable queue is replicated, as a quorum queue is.
     const isClassic = !this.#service && queueTypeOf(entry.definition.arguments) === "classic";
-    const store = new DurableStore(log, this.#alarm, isClassic);
+    const store = entry.store = new DurableStore(log, this.#alarm, isClassic);
     const queue = entry.local = new Queue(entry.definition, store, entry.context);
     log.signal.addEventListener("abort", () => {
       if (entry.forwarded === undefined) queue.fail(log.signal.reason);
@@ -144,7 +156,7 @@ export class Queues {
   #stop(entry: Entry, isDeleted: boolean): void {
     entry.local?.close(isDeleted);
     entry.sessions?.sweep(true);
-    entry.local = entry.sessions = undefined;
+    entry.local = entry.store = entry.sessions = undefined;
   }
 
   remove(definition: QueueDefinition): void {

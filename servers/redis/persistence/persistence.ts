@@ -333,6 +333,13 @@ export class Persistence {
     return reply;
   }
 
+  #saveInMemory(reply: string): string {
+    if (this.engine.onSave === undefined) return this.#saveNothing(reply);
+    this.engine.onSave();
+    this.lastSave = Math.floor(this.engine.now / 1000);
+    return reply;
+  }
+
   /** Whether the server saves when it ends: there are save points. */
   get savesAtEnd(): boolean {
     return this.enabled && this.engine.config.text("save") !== "";
@@ -340,7 +347,7 @@ export class Persistence {
 
   /** SAVE. @throws the reply. */
   save(): void {
-    if (!this.enabled) return void this.#saveNothing("OK");
+    if (!this.enabled) return void this.#saveInMemory("OK");
     if (this.#runningKind === "rdb") {
       throw new CommandError("ERR Background save already in progress");
     }
@@ -411,7 +418,7 @@ export class Persistence {
 
   /** BGSAVE. @throws the reply. */
   backgroundSave(schedule: boolean): string {
-    if (!this.enabled) return this.#saveNothing("Background saving started");
+    if (!this.enabled) return this.#saveInMemory("Background saving started");
     if (this.#runningKind === "rdb") {
       throw new CommandError("ERR Background save already in progress");
     }
