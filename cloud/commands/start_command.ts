@@ -7,6 +7,7 @@ import { switchToDeno } from "../../_internal/cli/switch_to_deno.ts";
 import { defined } from "../../_internal/defined.ts";
 import { isLoopback } from "../../_internal/net/address.ts";
 import { isWindows } from "../../_internal/platform.ts";
+import { ConsoleAccess } from "../host/console_access.ts";
 import { endpointWithLogin, madeUpPassword } from "../host/console_password.ts";
 import { bareSpecOf, type ContainerSpec } from "../host/container_spec.ts";
 import type { FolderServers } from "../host/folder_servers.ts";
@@ -60,19 +61,19 @@ function isInConsole(definition: ServiceDefinition): boolean {
 }
 
 /**
- * @param access The console's own rules, if it has a password that the stack lacks.
+ * @param accessOf Returns a service's own rules, if they are not those of the stack.
  * @throws {StackError} For the first container that cannot start.
  */
 async function startAll(
   { host, warn }: RunningHost,
   specs: readonly ContainerSpec[],
   dataDir: string,
-  access: Access | undefined,
+  accessOf: (definition: ServiceDefinition) => Access | undefined,
 ): Promise<void> {
   const containers = specs.map((spec) => host.create(spec));
   await host.folders.reserve(
     containers,
-    (kind) => access && isInConsole(serviceNamed(kind)) ? { access } : {},
+    (kind) => defined({ access: accessOf(serviceNamed(kind)) }),
   );
   if (isExposed(dataDir, host.folders.stack.services)) {
     const remedy = `chmod go= ${shellWord(dataDir)}`;
@@ -152,9 +153,8 @@ async function announce(
 }
 
 /** The console reaches each service from within, so it needs a password if any of them has one. */
-function needsConsolePassword(selection: Selection): boolean {
-  const hasLogin = [...selection].some(([{ name }, settings]) => choosesLogin(name, settings));
-  return selection.has(CONSOLE) && hasLogin;
+function choosesAnyLogin(selection: Selection): boolean {
+  return [...selection].some(([{ name }, settings]) => choosesLogin(name, settings));
 }
 
 /** Whether a service's own settings ask for a password on each of its ports. */
@@ -213,15 +213,29 @@ export async function start(options: StartArguments): Promise<number> {
     let consolePassword: string | undefined;
     const addLogin = (endpoint: Endpoint): Endpoint =>
       endpointWithLogin(endpoint, consoleUrlOf(folders.stack.services), consolePassword);
+    let isAnnounced = false;
+    const makePassword = (): string => {
+      const advice = `"${commandLine("status")}" shows it`;
+      if (isAnnounced) running.warn(`A service needs a login, so the console does too: ${advice}.`);
+      return consolePassword = madeUpPassword(dataDir);
+    };
     return {
       addLogin,
       async open(): Promise<void> {
-        let access: Access | undefined;
-        if (password === undefined && needsConsolePassword(selection)) {
+        const place = { hostname, ...defined({ publicUrl }) };
+        if (password !== undefined || !selection.has(CONSOLE)) {
+          await startAll(running, specs, dataDir, () => undefined);
+        } else if (choosesAnyLogin(selection)) {
           consolePassword = madeUpPassword(dataDir);
-          access = new Access({ hostname, password: consolePassword, ...defined({ publicUrl }) });
+          const access = new Access({ ...place, password: consolePassword });
+          await startAll(running, specs, dataDir, (one) => isInConsole(one) ? access : undefined);
+        } else {
+          const access = new ConsoleAccess(place, () => folders.stack.services, makePassword);
+          await startAll(running, specs, dataDir, (one) => one === CONSOLE ? access : undefined);
+          await access.update();
         }
-        await startAll(running, specs, dataDir, access);
+
+        isAnnounced = true;
         await announce(running, options, addLogin);
       },
       async backup(): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {

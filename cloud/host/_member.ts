@@ -217,6 +217,10 @@ export class Member implements Service {
     return requestSnapshot(this.service, request);
   }
 
+  async needsLogin(): Promise<boolean> {
+    return await this.service.needsLogin?.() ?? false;
+  }
+
   async stats(purpose?: "limits"): Promise<Readonly<Record<string, number>>> {
     return await this.service.stats?.(purpose) ?? {};
   }

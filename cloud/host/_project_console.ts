@@ -5,6 +5,7 @@ import { CONSOLE, loadService } from "../services/load_services.ts";
 import { Access } from "../stack/access.ts";
 import { movePage } from "../stack/mounting.ts";
 import type { Endpoint, Service, ServiceContext } from "../stack/service.ts";
+import { ConsoleAccess } from "./console_access.ts";
 import { endpointWithLogin, madeUpPassword, urlWithLogin } from "./console_password.ts";
 import type { Host } from "./host.ts";
 import type { HostedContainer } from "./hosted_container.ts";
@@ -140,12 +141,19 @@ export class ProjectConsole {
   async #start(members: Service[], password: string | undefined): Promise<void> {
     this.#offerPages();
     const service = await loadService(CONSOLE, {}, false);
-    const access = new Access(password === undefined ? {} : { password });
+    const running = { service, members, password };
+    const makePassword = (): string =>
+      running.password = this.#password = madeUpPassword(this.#host.folders.dataDir);
+    const access = password === undefined
+      ? new ConsoleAccess({}, () => members, makePassword)
+      : new Access({ password });
+    if (access instanceof ConsoleAccess) await access.update();
+
     await this.#host.folders.stack.add(service, {
       access,
       control: this.#control,
       services: [...members, service],
     });
-    this.#running = { service, members, password };
+    this.#running = running;
   }
 }

@@ -207,6 +207,8 @@ export interface Service {
   backup?(folder: string, purpose?: "fork"): Promise<void>;
   /** Reads all that the service keeps; rejects when something is damaged. */
   verify?(): Promise<void>;
+  /** Whether its clients need a secret at present. A console without a password then takes one. */
+  needsLogin?(): Promise<boolean>;
 }
 
 /** A page of the console. */

@@ -53,9 +53,8 @@ export const ETCD = {
   thread: "at start",
   endpoints({ address, hasPassword, settings }) {
     const url = `http://${address}`;
-    const command = `etcdctl --endpoints ${url}${
-      hasPassword || settings.password ? " --user root" : ""
-    } put name Alice`;
+    const needsLogin = hasPassword || settings.password || settings.hasStoredLogin;
+    const command = `etcdctl --endpoints ${url}${needsLogin ? " --user root" : ""} put name Alice`;
     return [{ label: "etcd", url, command, hint: "etcdctl, any client" }];
   },
   backup: { entries: /^node-\d+$/ },

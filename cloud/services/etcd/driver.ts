@@ -15,6 +15,7 @@ import type { RouteHandler } from "../../../web/mod.ts";
 import type { Driver, DriverContext, Server, ServerClock } from "../../drivers/driver.ts";
 import { appOf, type HttpDoor, openHttpDoor } from "../../drivers/http_door.ts";
 import { Access } from "../../stack/access.ts";
+import type { Settings } from "../../stack/definition.ts";
 import type { ServiceContext } from "../../stack/service.ts";
 import { ETCD } from "./definition.ts";
 import { MessageCounts } from "./_message_counts.ts";
@@ -145,6 +146,16 @@ export class OpenEtcd implements Server<EtcdData> {
     const member = this.#serving;
     if (member === undefined) throw new Error("no node is running");
     return member;
+  }
+
+  get foundSettings(): Settings {
+    return this.needsLogin() ? { hasStoredLogin: true } : {};
+  }
+
+  /** A node that is cut off may not know yet that authentication is on. */
+  needsLogin(): boolean {
+    const members = this.cluster?.nodes.map(({ member }) => member) ?? [this.#single];
+    return members.some((member) => member?.isAuthEnabled);
   }
 
   async #leaseIds(): Promise<bigint[]> {

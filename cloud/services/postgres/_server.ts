@@ -9,6 +9,7 @@ import {
   copyToFolder,
   engineFrom,
   type FrontDoor,
+  hasStoredPassword,
   imageOf,
   prepareAdmission,
   type SharedAdmission,
@@ -270,6 +271,13 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
 
   stats(): Record<string, number> {
     return { ...this.open && { connections: this.open.door.connections() } };
+  }
+
+  /** Its settings are those of the first start, whatever the stack has been given since. */
+  needsLogin(): boolean {
+    const { password, trust } = this.settings;
+    if (trust) return false;
+    return password !== undefined || this.open !== undefined && hasStoredPassword(this.open.engine);
   }
 
   async backup(folder: string, purpose?: "fork"): Promise<void> {

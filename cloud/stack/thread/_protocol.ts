@@ -73,6 +73,7 @@ export interface ThreadMethods {
   stats(purpose: "limits" | undefined): Promise<Readonly<Record<string, number>>>;
   backup(folder: string, purpose?: "fork"): Promise<void>;
   verify(): Promise<void>;
+  needsLogin(): Promise<boolean>;
   snapshot(request: SnapshotRequest): Promise<SnapshotReply>;
   fetch(request: PageRequest): Promise<PageReply>;
   /** Aborts the signal of a request whose client has left. */

@@ -149,6 +149,7 @@ const methods: ThreadMethods = {
   check: async () => await service.check?.(),
   stats: async (purpose) => await service.stats?.(purpose) ?? {},
   backup: async (folder, purpose) => await service.backup!(folder, purpose),
+  needsLogin: async () => await service.needsLogin?.() ?? false,
   verify: async () => await service.verify?.(),
   snapshot: (request) => requestSnapshot(service, request),
   abort: (id) => requests.get(id)?.abort(),

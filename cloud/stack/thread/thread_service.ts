@@ -246,6 +246,10 @@ class ThreadService extends ManagedService {
     return await deadline(fresh, STATS_MS, () => run.stats);
   }
 
+  async needsLogin(): Promise<boolean> {
+    return await this.#loaded?.channel.call("needsLogin") ?? false;
+  }
+
   async copyTo(folder: string, purpose?: "fork"): Promise<void> {
     await (await this.#load()).channel.call("backup", folder, purpose);
   }
