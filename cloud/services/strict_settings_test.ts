@@ -116,3 +116,36 @@ Deno.test("`readDeclaredNames()` finds roles and databases in URLs and in variab
     databases: ["shop test", "main", "other"],
   });
 });
+
+ifAllowed.test("Kafka's image passes over the variables that are not broker configs", async () => {
+  const names = [
+    "MAX_REQUEST_SIZE",
+    "MAX_MESSAGE_BYTES",
+    "FETCH_MESSAGE_MAX_BYTES",
+    "MAX_PARTITION_FETCH_BYTES",
+    "PRODUCER_MAX_REQUEST_SIZE",
+    "AUTO_CREATE_TOPICS",
+    "AUTO_OFFSET_RESET",
+    "LOG_RETENTION_DAYS",
+    "SECURITY_PROTOCOL",
+    "GROUP_ID",
+  ];
+  const variables = names.map((name) => `KAFKA_${name}=1`).join(", ");
+  const { settings } = await serverOf(`image: apache/kafka, environment: [${variables}]`);
+  assertEquals(settings, (await serverOf("image: apache/kafka")).settings);
+});
+
+ifAllowed.test("PostgreSQL's image takes the name of an ICU locale", async () => {
+  const localeOf = async (name: string) => {
+    const flags = `POSTGRES_INITDB_ARGS=--locale-provider=icu --icu-locale=${name}`;
+    const keys = `image: postgres:16, environment: [POSTGRES_PASSWORD=p, ${flags}]`;
+    return (await serverOf(keys)).settings["locale"] as string;
+  };
+  // Unlike the C library, ICU does not pass over a hyphen.
+  for (const [name, isAfterZ] of [["en-US", false], ["und", false], ["sv_SE", true]] as const) {
+    await using engine = await Engine.open(undefined, { locale: await localeOf(name) });
+    await engine.query("CREATE DATABASE other");
+    const { rows } = await engine.query("SELECT 'z' < 'ä' AS letter, 'a-c' < 'ab' AS hyphen");
+    assertEquals(rows, [{ letter: isAfterZ, hyphen: true }], name);
+  }
+});

@@ -149,6 +149,12 @@ export function checkSettings(
   return taken;
 }
 
+/** Returns the name of the collation that has an ICU locale's order, such as `en-US-x-icu`. */
+function icuNameOf(locale: string): string {
+  const tag = locale.replace(/\.[\w-]+$/, "").replaceAll("_", "-");
+  return /^(?:C|POSIX)$/.test(tag) ? locale : `${tag}-x-icu`;
+}
+
 /** Returns the locales by which `initdb` with these arguments would order and classify letters, and its settings. */
 export function readInitdb(
   container: Container,
@@ -172,5 +178,6 @@ export function readInitdb(
     locales["--locale"] ?? container.variable("LC_ALL", "LC_COLLATE", "LANG") ?? "en_US.utf8";
   const ctype = locales["--lc-ctype"] ?? locales["--locale"] ??
     container.variable("LC_ALL", "LC_CTYPE", "LANG") ?? "en_US.utf8";
-  return { locale, ctype, isIcu: provider === "icu", settings };
+  const isIcu = provider === "icu";
+  return { locale: isIcu ? icuNameOf(locale) : locale, ctype, isIcu, settings };
 }
