@@ -20,16 +20,24 @@ async function startWith(service: Service, cleanup: AsyncDisposableStack): Promi
   return services[1]!.endpoints[0]!.url;
 }
 
+/** Returns a page. On a stalled machine, the console may give up on Redis before it has read the key. */
+async function load(url: string | URL, init?: RequestInit): Promise<string> {
+  for (;;) {
+    const html = await (await fetch(url, init)).text();
+    if (!html.includes("did not reply in time")) return html;
+  }
+}
+
 /** Loads a page, and returns a function that presses the first button with this value. */
 async function formOf(url: string, button: string): Promise<(typed?: object) => Promise<string>> {
-  const html = await (await fetch(url)).text();
+  const html = await load(url);
   const form = html.match(/<form[^]*?<\/form>/g)!.find((one) => one.includes(`value="${button}"`))!;
   const hidden = [...form.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g)];
   const fields = Object.fromEntries(hidden.map(([, name, value]) => [name, unescape(value!)]));
   const target = new URL(unescape(/action="([^"]*)"/.exec(form)![1]!), url);
   return async (typed) => {
     const body = new URLSearchParams({ ...fields, action: button, do: button, ...typed });
-    return await (await fetch(target, { method: "POST", body })).text();
+    return await load(target, { method: "POST", body });
   };
 }
 
@@ -63,6 +71,7 @@ ifAllowed.test("Redis' forms refuse a key or an element that has changed", async
   }
 
   await t.step("Set", async () => {
+    await run("DEL k");
     await run("HSET k a 1 b 1");
     const set = await formOf(url, "add");
     await run("HSET k a 2 c 2");
