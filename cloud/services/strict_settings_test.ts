@@ -149,3 +149,8 @@ ifAllowed.test("PostgreSQL's image takes the name of an ICU locale", async () =>
     assertEquals(rows, [{ letter: isAfterZ, hyphen: true }], name);
   }
 });
+
+Deno.test("`readDeclaredNames()` finds the role of a Spring or Quarkus data source", () => {
+  const variables = { SPRING_DATASOURCE_USERNAME: "ju", QUARKUS_DATASOURCE_USERNAME: "qu" };
+  assertEquals(readDeclaredNames(Object.entries(variables)).roles, ["ju", "qu"]);
+});
