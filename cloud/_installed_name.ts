@@ -12,7 +12,7 @@ function launches(script: string, entry: string): boolean {
   if (Deno.permissions.querySync({ name: "read", path: script }).state !== "granted") return false;
   try {
     if (Deno.statSync(script).size > MAX_LAUNCHER_BYTES) return false;
-    const started = PASSES_ARGUMENTS.exec(Deno.readTextFileSync(script))?.groups!.module;
+    const started = PASSES_ARGUMENTS.exec(Deno.readTextFileSync(script))?.groups?.module;
     return started === entry || entry.startsWith("file:") && started === fromFileUrl(entry);
   } catch {
     // Whatever cannot be read has not started this program.
