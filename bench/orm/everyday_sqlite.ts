@@ -9,7 +9,7 @@ import { DatabaseSync } from "node:sqlite";
 import { type Generated, sql as kyselySql } from "npm:kysely@0.28.7";
 import { jsonArrayFrom } from "npm:kysely@0.28.7/helpers/sqlite";
 import * as orm from "../../orm/mod.ts";
-import { printContests } from "./_contests.ts";
+import { printContests } from "../_contests.ts";
 import { kyselyOn } from "./_kysely.ts";
 
 const { and, count, desc, eq, gt, inArray, integer, like, real, sql, table, text } = orm;
