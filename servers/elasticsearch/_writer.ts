@@ -125,7 +125,8 @@ export class Writer {
 
   apply(given: WriteOperation<unknown> & Reaching): WriteResult {
     const kind = checkValue("a write", "type", given?.type, COMMON_RULES.type, INVALID_ARGUMENT);
-    const operation = checkOptions("a write", given, RULES[kind], POLICIES[kind]);
+    const write: WriteOperation<unknown> = given;
+    const operation = checkOptions("a write", write, RULES[kind], POLICIES[kind]);
     const store = this.#store;
     const id = operation.id ?? this.#newId();
     checkId(id);

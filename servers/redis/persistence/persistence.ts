@@ -40,6 +40,7 @@ export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory
   readonly clock: Clock;
   dirty: number;
   logSeldom(message: string): void;
+  readonly onSave: (() => void) | undefined;
   readonly isReplica: boolean;
   readonly tracking: { invalidateAll(): void };
   readonly replication: ImageHost["replication"] & {

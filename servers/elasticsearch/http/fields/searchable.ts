@@ -1,12 +1,12 @@
 /** Fields for which Elasticsearch keeps neither terms nor a column, and which it so cannot search. */
-import type { MappedField } from "../../_mapping.ts";
+import type { FieldInfo } from "../../_field_info.ts";
 import type { Query } from "../../query.ts";
 import type { FieldLookup } from "../../query_string/leaves.ts";
 import { Failure } from "../_failure.ts";
 import { mappingOfField } from "../_mappings.ts";
 import type { QueryContext } from "../_query_context.ts";
 
-function isSearchable({ definition }: MappedField): boolean {
+function isSearchable({ definition }: FieldInfo): boolean {
   if (definition.meta === undefined) return true;
   const { index, doc_values } = mappingOfField(definition);
   return `${index}` !== "false" || `${doc_values}` !== "false";
@@ -29,7 +29,7 @@ export function checkSearchable(query: Query, { mapping }: QueryContext): Query 
 
 /** Hides such fields from a query string. Unless it is lenient, it must not name one. */
 export function searchableFields(mapping: FieldLookup, isLenient: boolean): FieldLookup {
-  const admits = (field: MappedField, pattern: string): boolean => {
+  const admits = (field: FieldInfo, pattern: string): boolean => {
     if (isSearchable(field)) return true;
     if (isLenient || pattern.includes("*")) return false;
     throw unsearchable(field.name);
