@@ -8,7 +8,7 @@ import "../_optional_variables.ts";
 import postgres from "npm:postgres@3.4.7";
 import * as orm from "../../orm/mod.ts";
 import { startPostgres } from "../servers/postgres/servers.ts";
-import { type Contests, printContests } from "../_contests.ts";
+import { type Contests, printContests, type Work } from "../_contests.ts";
 
 const { boolean, eq, integer, json, many, numeric, one, real, table, text, timestamp, uuid } = orm;
 
@@ -92,7 +92,7 @@ const SMALL: Contests = {
   ],
 };
 
-const byClients = (work: () => PromiseLike<unknown>) => () =>
+const byClients = (work: Work) => () =>
   Promise.all(Array.from({ length: CLIENTS }, async () => {
     for (let call = 0; call < CALLS_PER_CLIENT; call++) await work();
   }));
