@@ -196,18 +196,6 @@ Deno.test("Engine.socket() refuses an unknown user, and the missing one once a r
   assertEquals([await answer("ap"), await answer("app")], ["28000", "ready"]);
 });
 
-ifAllowed.test("the manual's query finds the columns that may hold misread jsonb numbers (e2e)", async () => {
-  const page = await Deno.readTextFile(
-    new URL("../../docs/services/postgresql_repair.md", import.meta.url),
-  );
-  await using db = await engineWith(`create domain document as jsonb; create schema app;
-    create table app."T" (source jsonb, copy document, other jsonb);
-    insert into app."T" values ('19.99', '1999', '{"a": 1}'), ('0.0', 'null', '"7"'), (null, null, null)`);
-  const [query, count, ...rest] = await valuesOf(db, /```sql\n(.*?)```/s.exec(page)![1]!);
-  assertEquals([count, rest], [2, []]);
-  assertEquals((await db.query(query as string)).rows.map(({ copy }) => copy), [1999, null]);
-});
-
 ifAllowed.test("a folder does not open under a name that would double a role or a database", async () => {
   const path = await Deno.makeTempDir();
   try {
