@@ -131,7 +131,6 @@ async function search(read: Given<typeof OPTIONS>, context: CommandContext): Pro
       `${counted(result.total, "document")} found${meant ? `. Did you mean "${meant}"?` : ""}`,
     );
   }
-  if (result.timedOut) throw new Error("The search ran out of time, so its result is partial");
   return 0;
 }
 

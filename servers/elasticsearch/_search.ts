@@ -127,7 +127,7 @@ class Search<Document> {
       step();
       return true;
     } catch (error) {
-      if (!(error instanceof OutOfTime)) throw error;
+      if (!(error instanceof OutOfTime) || this.#request.timeoutMs === undefined) throw error;
       this.result.timedOut = true;
       this.#context.extend(Math.max(this.#timeoutMs, 100));
       return false;
@@ -280,6 +280,13 @@ export async function search<Document>(
     await running.run(typeof given === "object" ? visitors.get(given) : undefined);
   } catch (error) {
     if (!(error instanceof OutOfTime)) throw error;
+    if (request.timeoutMs === undefined) {
+      throw new SearchError(
+        "timeout",
+        `Cannot finish the search in ${view.limits.searchTimeoutMs} ms: raise the limit ` +
+          '"searchTimeoutMs", or give the search a timeout to get a partial result',
+      );
+    }
     running.result.timedOut = true;
   } finally {
     release(view);
@@ -287,7 +294,7 @@ export async function search<Document>(
   return running.result;
 }
 
-/** A count has no way to say that it is partial, so it has no time limit. */
+/** A count has no time limit. */
 export async function count(view: View, query: Query | string | undefined): Promise<number> {
   if (query === null) checkValue("count()", "query", query, RULES.query, POLICY);
   if (query === undefined) return view.segments.reduce((sum, live) => sum + live.documents, 0);

@@ -14,6 +14,8 @@ export type SearchErrorCode =
   | "too_many_clauses"
   /** The facets of a search have more buckets than the limit allows. */
   | "too_many_buckets"
+  /** A search without `timeoutMs` took longer than the limit `searchTimeoutMs`. */
+  | "timeout"
   /** The condition of a write does not hold. */
   | "conflict"
   /** The disk, the heap or an index in memory is full. The same call can succeed later. */

@@ -26,7 +26,7 @@ export interface SearchLimits {
   maxResultWindow: number;
   /** The number of buckets in the facets of a search. @default {65536} */
   maxBuckets: number;
-  /** The time after which a search returns what it has found. @default {30000} */
+  /** The time after which a search fails, or ends if it has a `timeoutMs`. @default {30000} */
   searchTimeoutMs: number;
   /** The size of the cache for what is read from segments. @default {67108864} */
   cacheBytes: number;

@@ -331,6 +331,17 @@ Deno.test("a search that runs out of time returns what it has, and one that is a
   );
 });
 
+Deno.test("a search that has not asked for a timeout fails at the limit", async () => {
+  let nowMs = 0;
+  const clock = Object.assign(new ManualClock(), { monotonic: () => nowMs += 10 });
+  await using index = await SearchIndex.open(undefined, { clock, limits: { searchTimeoutMs: 25 } });
+  await index.putAll(Array.from({ length: 3_000 }, () => ({ n: 1 })));
+
+  const error = await assertRejects(() => index.search({ countUpTo: Infinity }), SearchError);
+  assertEquals([error.code, error.kind], ["timeout", "timeout"]);
+  assertEquals((await index.search({ countUpTo: Infinity, timeoutMs: 1_000 })).timedOut, true);
+});
+
 Deno.test("a malformed or oversized request is refused by name", async () => {
   await using index = await indexOf([{ text: "a", n: 1 }]);
   let deep = { type: "all" };

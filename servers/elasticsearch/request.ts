@@ -65,7 +65,10 @@ export interface SearchRequest {
   documents?: "object" | "text" | "none";
   /** Statistics of several indexes together, in place of this one's. */
   statistics?: ScoringStatistics;
-  /** Return what was found so far after this time. Default: the limit `searchTimeoutMs`. */
+  /**
+   * Return what was found so far after this time, or after the limit `searchTimeoutMs`. Without it,
+   * a search throws `timeout` at that limit.
+   */
   timeoutMs?: number;
   /** Ends the search with the signal's reason. */
   signal?: AbortSignal;
@@ -126,6 +129,6 @@ export interface SearchResult<Document = SearchDocument> {
   facets: Record<string, FacetResult>;
   /** Present if `stopAfter` left matches out. */
   stoppedEarly?: true;
-  /** Whether time ran out, so that hits and counts are partial. */
+  /** Whether `timeoutMs` ran out, so that hits and counts are partial. */
   timedOut: boolean;
 }

@@ -297,7 +297,8 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
    * Finds the best documents for some words, or for a request.
    *
    * @throws {SearchError} `invalid_query` or `invalid_argument` for a malformed request,
-   * `too_many_clauses` or `too_many_buckets` beyond a limit, `corrupt` for a damaged segment.
+   * `too_many_clauses`, `too_many_buckets` or `timeout` beyond a limit, `corrupt` for a damaged
+   * segment.
    */
   async search(request: SearchRequest | string = {}): Promise<SearchResult<Document>> {
     return await search(this.#current(), request);

@@ -49,6 +49,7 @@ const KINDS: Readonly<Record<SearchErrorCode, [status: number, type: string]>> =
   unknown_field: [400, "strict_dynamic_mapping_exception"],
   too_many_clauses: [400, "too_many_clauses"],
   too_many_buckets: [400, "too_many_buckets_exception"],
+  timeout: [408, "timeout_exception"],
   conflict: [409, "version_conflict_engine_exception"],
   full: [429, "cluster_block_exception"],
   unavailable: [503, "unavailable_shards_exception"],
