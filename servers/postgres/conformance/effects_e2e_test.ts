@@ -21,6 +21,9 @@ const isPossible = IS_SHORT_FORM ? Boolean(programs) : version === 17;
 /** Up to this seed, even the calls and the order of conditions are PostgreSQL's, and must stay so. */
 const LAST_MATCHING_SEED = 5_000;
 
+/** The last two have a cursor whose first row is not PostgreSQL's. */
+const SHORT_SEEDS = [...Array.from({ length: 40 }, (_, at) => at + 1), 700_001_867, 700_002_866];
+
 async function startBoth(stack: AsyncDisposableStack): Promise<[ours: Client, theirs: Client]> {
   const engine = stack.use(await Engine.open(undefined, { database: DATABASE, version }));
   const server = stack.use(await startPostgres({ version }, programs));
@@ -38,7 +41,7 @@ async function compare(): Promise<void> {
   const [ours, theirs] = await startBoth(stack);
 
   const totals: Partial<Record<Verdict, number>> = { "other calls or order": 0 };
-  for (const seed of drawSeeds(40)) {
+  for (const seed of drawSeeds(SHORT_SEEDS)) {
     const sql = generateStatement(seed);
     const { verdict, details } = await compareEffects(ours, theirs, sql);
     totals[verdict] = (totals[verdict] ?? 0) + 1;

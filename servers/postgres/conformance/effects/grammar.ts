@@ -209,7 +209,8 @@ const STATEMENTS = [
   "WHEN NOT MATCHED AND {bool x} THEN INSERT (b) VALUES ({int x})",
   "MERGE INTO {target} t USING keyed @x ON t.a = @x.a AND {bool t x} " +
   "WHEN MATCHED THEN UPDATE SET b = {int t x} WHEN NOT MATCHED THEN DO NOTHING",
-  "DECLARE c {cursor} FOR {query}; FETCH 1 FROM c; MOVE 1 IN c",
+  // Without ORDER BY, any row may come first, so this one shows only how many it has read.
+  "DECLARE c {cursor} FOR {query}; MOVE 1 IN c; MOVE 1 IN c",
   "PREPARE p (int) AS SELECT $1, $1, * FROM ({query}) @x; EXECUTE p ({function}({site}, 1)); " +
   "EXECUTE p (2)",
 ];
