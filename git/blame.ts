@@ -67,6 +67,18 @@ export interface BlameOptions {
   /** The file's uncommitted content. @default {none} */
   content?: Uint8Array | undefined;
   /**
+   * The commits that an unfinished merge brings into `content`.
+   *
+   * @internal
+   */
+  merging?: readonly ObjectId[] | undefined;
+  /**
+   * Returns the path that the file of `content` has in a parent, if its rename is staged.
+   *
+   * @internal
+   */
+  stagedFrom?: ((parent: ObjectId) => ByteString | undefined) | undefined;
+  /**
    * Turns a version of a file into the text that is compared and shown, or leaves it alone.
    *
    * @default {none}
@@ -349,8 +361,9 @@ class FileHistory {
   }
 
   parentsOf(commit: ObjectId): readonly ObjectId[] {
-    if (!this.#isStored(commit)) return [this.#newest];
-    const { parents } = commitLinks(this.#store, commit);
+    const parents = this.#isStored(commit)
+      ? commitLinks(this.#store, commit).parents
+      : [this.#newest, ...this.#options.merging ?? []];
     return this.#options.firstParent ? parents.slice(0, 1) : parents;
   }
 
@@ -378,7 +391,11 @@ class FileHistory {
     }
 
     const namesake = this.find(parent, path);
-    if (namesake !== undefined || !this.#isStored(commit)) return namesake;
+    if (namesake !== undefined) return namesake;
+    if (!this.#isStored(commit)) {
+      const formerPath = this.#options.stagedFrom?.(parent);
+      return formerPath === undefined ? undefined : this.find(parent, formerPath);
+    }
 
     // Where other new files came from does not matter.
     const changes = diffTrees(this.#store, this.#treeOf(parent), this.#treeOf(commit)).filter((

@@ -5,9 +5,11 @@
  */
 import { unicodeWidth } from "@std/cli/unicode-width";
 import { type ByteString, decodeText, joinLines } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, localZone, parseDateStyle } from "../text/date.ts";
 import type { Lines } from "../diff/lines.ts";
+import { detectRenames } from "../diff/rename.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -19,6 +21,7 @@ import { quotePath } from "../text/quote.ts";
 import { findInTree } from "../revision.ts";
 import { die, Exit } from "../verbs/context.ts";
 import type { Options } from "../verbs/option_parser.ts";
+import { diffTreeIndex } from "../worktree/status.ts";
 import type { Cli } from "./cli.ts";
 import { diffDrivers } from "../verbs/diff_drivers.ts";
 
@@ -66,6 +69,8 @@ export function blameFile(
     moveScore: effort > 0 || flags.flag("M") ? score("M") || 20 : undefined,
     copies: effort > 0 ? { effort, score: score("C") || 40 } : undefined,
     content: worktree,
+    merging: start === cli.repo.head() ? mergeHeads(cli) : [],
+    stagedFrom: (parent) => stagedRename(cli, parent, path),
     textconv: flags.negated("textconv") || isLinkMode(found?.mode ?? 0) ? undefined : textconv,
     stop,
     ranges: (lines) => selectLines(lines, flags.list("L").map(parseRange)),
@@ -73,6 +78,19 @@ export function blameFile(
     ignoreWhitespace: flags.flag("w"),
     rootIsNoBoundary: flags.toggle("root") ?? cli.config.bool("blame.showroot", false),
   });
+}
+
+function mergeHeads({ repo }: Cli): ObjectId[] {
+  return readTextIfAny(`${repo.paths.gitDir}/MERGE_HEAD`)?.match(/^[0-9a-f]+$/gm) ?? [];
+}
+
+/** The path in a commit of a file that the index has under a new name. */
+function stagedRename({ repo }: Cli, commit: ObjectId, path: ByteString): ByteString | undefined {
+  const { tree } = commitLinks(repo.objects, commit);
+  const changes = diffTreeIndex(repo, tree, repo.readIndex(), { cached: true })
+    .filter((pair) => pair.status === "D" || pair.new.path === path);
+  return detectRenames(repo.objects, changes)
+    .find((pair) => pair.status === "R" && pair.new.path === path)?.old.path;
 }
 
 /** The value of `-L`, by the names of the groups in {@linkcode RANGE}. */
