@@ -338,8 +338,13 @@ class Parser {
   }
 }
 
-function automatonOf(parser: Parser): Automaton {
+function isWideWord(c: number): boolean {
+  return c < ASCII_END ? isWord(c) : WIDE_CLASSES["alnum"]!.test(String.fromCodePoint(c));
+}
+
+function automatonOf(parser: Parser, isInWord: (c: number) => boolean = isWord): Automaton {
   return new Automaton(parser.parse(), {
+    isWord: isInWord,
     longest: true,
     maxStates: MAX_STATES,
     tooLarge() {
@@ -350,7 +355,7 @@ function automatonOf(parser: Parser): Automaton {
 
 /** Compiles an expression over decoded text, whose places count UTF-16 units. */
 export function textAutomaton(source: string, options: PosixRegexOptions): Automaton {
-  return automatonOf(new Parser(source, options, true));
+  return automatonOf(new Parser(source, options, true), isWideWord);
 }
 
 /**

@@ -129,7 +129,7 @@ export function compilePattern(
     const expression = type === "fixed" ? source.replace(/[.[{()*+?^$|\\]/g, "\\$&") : source;
     const options = { extended: type !== "basic", ignoreCase, multiline: true };
     // Other patterns match only ASCII, and need no decoding.
-    const countsCharacters = /[.[\x80-\xff]|\\[sSwW]/.test(source) && hasUtf8Locale();
+    const countsCharacters = /[.[\x80-\xff]|\\[sSwWbB<>]/.test(source) && hasUtf8Locale();
     return countsCharacters
       ? characterPattern(expression, options)
       : new PosixRegex(expression, options);
