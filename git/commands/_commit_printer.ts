@@ -441,6 +441,15 @@ export class CommitPrinter {
     };
   }
 
+  /** Reads a commit as `--grep` sees it: the notes that are shown count as part of its message. */
+  readonly readWithNotes = (id: ObjectId): Commit => {
+    const commit = readCommit(this.#cli.repo.objects, id);
+    if (this.#notes.length === 0) return commit;
+
+    const notes = this.#notesOn(id).map(({ text }) => text);
+    return { ...commit, message: commit.message + notes.join("") };
+  };
+
   #notesOn(id: ObjectId): Note[] {
     const store = this.#cli.repo.objects;
     return this.#notes.flatMap(({ tree, title }) => {

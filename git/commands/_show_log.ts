@@ -5,10 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { currentTime, formatDate } from "../text/date.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
+import type { Pathspec } from "../pathspec.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { DiffOutput } from "../verbs/diff_output.ts";
 import { makePathspec, parseRevs, type RevArguments } from "../verbs/revisions.ts";
@@ -18,6 +19,7 @@ import type { Cli } from "./cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions, reflogFilter } from "./_log_options.ts";
 import { CommitPrinter } from "./_commit_printer.ts";
+import { walkReflogs } from "./_reflog_walk.ts";
 import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import {
   boundaryCommits,
@@ -165,7 +167,7 @@ export function printHistory(
     );
   if (settings.walkReflogs) {
     refuseUnfollowed("log --walk-reflogs", settings);
-    showReflogs(cli, revs, settings, tree);
+    showReflogs(cli, revs, settings, tree, pathspec);
     return 0;
   }
 
@@ -178,7 +180,7 @@ export function printHistory(
   let position = 0;
   for (const commit of walk) {
     if (position >= end) break;
-    if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
+    if (keep !== undefined && !keep(tree.readWithNotes(commit.id))) continue;
 
     const isOnPage = position >= start;
     if (isOnPage && (settings.boundary || !streams)) page.push(commit);
@@ -197,49 +199,51 @@ export function printHistory(
     (diff.check && diff.problems ? 2 : 0);
 }
 
+/** Whether a commit differs from each of its parents in some paths. */
+function changesPaths({ repo: { objects } }: Cli, id: ObjectId, pathspec: Pathspec): boolean {
+  const { tree, parents } = commitLinks(objects, id);
+  const earlier = parents.map((parent) => commitLinks(objects, parent).tree);
+  return (earlier.length === 0 ? [undefined] : earlier)
+    .every((before) => diffTrees(objects, before, tree, { pathspec }).length > 0);
+}
+
 /** `log -g` */
 function showReflogs(
   cli: Cli,
   revs: RevArguments,
   settings: LogSettings,
   tree: CommitPrinter,
+  pathspec: Pathspec | undefined,
 ): void {
-  let count = 0;
+  // The dates limit the entries, and not their commits.
+  const { since = -Infinity, until = Infinity, ...walk } = settings.walk;
   const keepsEntry = reflogFilter(settings);
-  const keepsCommit = singleCommitFilter(cli, settings);
+  const keepsCommit = singleCommitFilter(cli, { ...settings, walk }, tree.readWithNotes);
+
+  let count = 0;
   let { skip } = settings;
-  for (const { name } of revs.include) {
-    const plain = name.replace(/@\{.*\}$/, "") || "HEAD";
-    const ref = plain === "HEAD" ? "HEAD" : cli.repo.refs.resolve(`refs/heads/${plain}`)?.target ??
-      [plain, `refs/${plain}`, `refs/tags/${plain}`, `refs/remotes/${plain}`].find((full) =>
-        cli.repo.refs.hasLog(full)
-      ) ?? `refs/${plain}`;
-    const entries = cli.repo.refs.readLog(ref) ?? [];
-    const shown = plain.replace(/^refs\/heads\//, "");
-    const start = /@\{(\d+)\}$/.exec(name);
-    const first = entries.length - 1 - (start === null ? 0 : Number(start[1]));
-    for (let i = first, n = start === null ? 0 : Number(start[1]); i >= 0; i--, n++) {
-      if (settings.maxCount >= 0 && count >= settings.maxCount) return;
-      const entry = entries[i]!;
-      if (cli.repo.objects.describe(entry.newId)?.type !== "commit") continue;
-      if (!keepsEntry(entry.message)) continue;
-      if (!keepsCommit(entry.newId)) continue;
-      if (skip > 0) {
-        skip--;
-        continue;
-      }
-      count++;
-      const selector = (settings.date !== undefined && start === null) || /@\{[^}\d]/.test(name)
-        ? `${shown}@{${formatReflogDate(cli, settings, entry.who)}}`
-        : `${shown}@{${n}}`;
-      const { parents } = commitLinks(cli.repo.objects, entry.newId);
-      tree.show({ id: entry.newId, parents }, {
-        selector,
-        short: selector,
-        who: entry.who.replace(/ \d+ [+-]\d+$/, ""),
-        message: entry.message,
-      });
+  for (const entry of walkReflogs(cli, revs)) {
+    const { newId: id, ref, position, selectedBy, time, who, message } = entry;
+    if (settings.maxCount >= 0 && count >= settings.maxCount) return;
+    if (time < since || time > until || !keepsEntry(message)) continue;
+    if (cli.repo.objects.describe(id)?.type !== "commit" || !keepsCommit(id)) continue;
+    if (pathspec !== undefined && !changesPaths(cli, id, pathspec)) continue;
+    if (skip > 0) {
+      skip--;
+      continue;
     }
+
+    count++;
+    const showsDate = selectedBy === undefined
+      ? settings.date !== undefined
+      : selectedBy === "date";
+    const selector = `${ref}@{${showsDate ? formatReflogDate(cli, settings, who) : position}}`;
+    tree.show({ id, parents: commitLinks(cli.repo.objects, id).parents }, {
+      selector,
+      short: selector,
+      who: who.replace(/ \d+ [+-]\d+$/, ""),
+      message,
+    });
   }
 }
 

@@ -10,7 +10,7 @@ import { simplifyMerges } from "../history/history_simplification.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mustPeel, peelTo, readCommit } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import {
   boundaryOf,
@@ -256,13 +256,17 @@ export function childrenOf(
 }
 
 /** The test of `--since`, `--merges`, `--author` and their kin, for commits that no walk has chosen. */
-export function singleCommitFilter(cli: Cli, settings: LogSettings): (id: ObjectId) => boolean {
+export function singleCommitFilter(
+  cli: Cli,
+  settings: LogSettings,
+  read: (id: ObjectId) => Commit = (id) => readCommit(cli.repo.objects, id),
+): (id: ObjectId) => boolean {
   const store = cli.repo.objects;
   const keep = commitFilter(settings);
   return (id) => {
     const { parents, time } = commitLinks(store, id);
     return time >= (settings.walk.since ?? -Infinity) &&
       passesFilters(store, { id, parents }, settings.walk) &&
-      (keep?.(readCommit(store, id)) ?? true);
+      (keep?.(read(id)) ?? true);
   };
 }

@@ -79,7 +79,7 @@ function viewers(
 ): Record<Item["type"], (item: Item) => void> {
   const store = cli.repo.objects;
   const seen = new Set<ObjectId>();
-  const keep = singleCommitFilter(cli, settings);
+  const keep = singleCommitFilter(cli, settings, printer.readWithNotes);
   return {
     blob: (item) => cli.out(blobText(cli, item, diff)),
     commit({ id }) {
