@@ -28,6 +28,7 @@ import {
   whitespaceAction,
 } from "../verbs/patching/apply_options.ts";
 import {
+  blankLinesAtEnd,
   fixAddedLines,
   readPatches,
   refuseGarbage,
@@ -106,6 +107,7 @@ function addedLines(hunk: PatchHunk): { text: ByteString; number: number }[] {
 
 function warnWhitespace(
   cli: Cli,
+  o: Options,
   name: ByteString,
   patches: readonly FilePatch[],
   mode: string,
@@ -119,6 +121,12 @@ function warnWhitespace(
       return errors === "" ? [] : `${name}:${number}: ${errors}.\n${text}\n`;
     });
   });
+  for (const patch of patches) {
+    const count = blankLinesAtEnd(o, patch, ruleOfPatch(cli, patch));
+    if (count === 0) continue;
+    const { number } = addedLines(patch.hunks.at(-1)!).at(-count)!;
+    faults.push(`${name}:${number}: new blank line at EOF.\n+\n`);
+  }
   if (faults.length === 0) return;
 
   const hidden = mode === "error-all" ? 0 : Math.max(0, faults.length - MAX_SHOWN_FAULTS);
@@ -190,7 +198,7 @@ function applyInputs(
     const patches = readPatches(o, text, prefix);
     patches.forEach(refuseUnsafePaths);
     patches.forEach(refuseGarbage);
-    warnWhitespace(cli, name, patches, whitespace);
+    warnWhitespace(cli, o, name, patches, whitespace);
     if (whitespace === "fix") fixAddedLines(cli, o, patches);
 
     workspace.restore(

@@ -35,7 +35,7 @@ import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, fileContent, FULL_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, type ObjectStore } from "../objects/object_store.ts";
-import { isGitlinkMode } from "../objects/objects.ts";
+import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../text/quote.ts";
 import { readSubmodules, submoduleSetting } from "../worktree/submodules.ts";
@@ -376,7 +376,12 @@ export class DiffOutput {
       ? this.#editsLineWith(compile())
       : changesCount(regex ? compile() : text, ignoreCase);
 
-    const read = (file: DiffPair["old"]) => fileContent(context.repo.objects, file);
+    const driverOf = this.textconv ?? this.convertsText ? this.#driversOf(context) : undefined;
+    const read = (file: DiffPair["old"]) => {
+      const data = fileContent(context.repo.objects, file);
+      const convert = isFileMode(file.mode) ? driverOf?.(file.path)?.textconv : undefined;
+      return convert?.(file, data) ?? data;
+    };
     const isHit = (pair: DiffPair) => pair.status !== "U" && test([read(pair.old), read(pair.new)]);
     const groups = all ? [pairs] : pairs.map((pair) => [pair]);
     return groups.filter((group) => group.some(isHit)).flat();
@@ -413,9 +418,7 @@ export class DiffOutput {
       nul: this.nul,
       reverse: this.reverse,
       textconv: this.textconv ?? this.convertsText,
-      driver: this.isAllBinary ? () => ({ binary: true }) : this.#drivers ??= diffDrivers(context, {
-        external: this.externalDrivers ?? this.runsPrograms,
-      }),
+      driver: this.isAllBinary ? () => ({ binary: true }) : this.#driversOf(context),
       compression: config.int("core.loosecompression") ?? config.int("core.compression") ?? 1,
       suppressBlankEmpty: config.bool("diff.suppressblankempty", false),
       ...(this.relative === undefined ? {} : { relative: this.relative }),
@@ -430,6 +433,12 @@ export class DiffOutput {
         ? (pair) => submoduleDiff(context, pair, this.submodule === "diff")
         : undefined,
     };
+  }
+
+  #driversOf(context: Context): NonNullable<DiffFormatOptions["driver"]> {
+    return this.#drivers ??= diffDrivers(context, {
+      external: this.externalDrivers ?? this.runsPrograms,
+    });
   }
 
   #drivers: DiffFormatOptions["driver"];

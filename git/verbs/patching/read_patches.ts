@@ -7,7 +7,6 @@ import type { ByteString } from "../../_bytes.ts";
 import {
   type FilePatch,
   parsePatches,
-  type PatchHunk,
   recountHunks,
   reversePatch,
 } from "../../diff/apply_patch.ts";
@@ -95,12 +94,13 @@ export function ruleOfPatch(context: Context, patch: FilePatch): WhitespaceRule 
   return rule;
 }
 
-/** A hunk without the blank lines that it adds at its end. */
-function withoutBlankEnd(hunk: PatchHunk): PatchHunk {
-  if (hunk.newNoEnd) return hunk;
-  const end = hunk.lines.findLastIndex((line) => !/^\+[ \t\r]*$/.test(line)) + 1;
-  const dropped = hunk.lines.length - end;
-  return { ...hunk, lines: hunk.lines.slice(0, end), newCount: hunk.newCount - dropped };
+/** Counts the blank lines that a patch adds at the end of its file, if the rule forbids them. */
+export function blankLinesAtEnd(o: Options, patch: FilePatch, rule: WhitespaceRule): number {
+  const last = patch.hunks.at(-1);
+  // Without context lines, nothing tells whether a hunk is at the end of its file.
+  if (last === undefined || last.newNoEnd || !rule.blankAtEof || o.flag("unidiff-zero")) return 0;
+
+  return last.lines.length - 1 - last.lines.findLastIndex((line) => !/^\+[ \t\r]*$/.test(line));
 }
 
 /** `--whitespace=fix` */
@@ -113,10 +113,11 @@ export function fixAddedLines(context: Context, o: Options, patches: readonly Fi
         line.startsWith("+") ? `+${fixWhitespace(line.slice(1), rule)}` : line
       ),
     }));
-    // Without context lines, nothing tells whether a hunk is at the end of its file.
-    const last = patch.hunks.at(-1);
-    if (last !== undefined && rule.blankAtEof && !o.flag("unidiff-zero")) {
-      patch.hunks = patch.hunks.with(-1, withoutBlankEnd(last));
-    }
+
+    const dropped = blankLinesAtEnd(o, patch, rule);
+    if (dropped === 0) continue;
+    const last = patch.hunks.at(-1)!;
+    const lines = last.lines.slice(0, -dropped);
+    patch.hunks = patch.hunks.with(-1, { ...last, lines, newCount: last.newCount - dropped });
   }
 }
