@@ -231,6 +231,14 @@ const rebase: Detector = (context, { unmerged, dirty, amend }) => {
   };
 };
 
+const mailing: Detector = (context, { unmerged }) => {
+  if (stateFile(context, "rebase-apply/applying") === undefined) return undefined;
+  return {
+    lines: ["An 'am' has stopped at a patch."],
+    hints: waysOut("am", unmerged ? AFTER_CONFLICTS : "after you stage its changes"),
+  };
+};
+
 /** The commands that replay commits: their word in `sequencer/todo`, and their ref. */
 const REPLAYS = [
   { command: "cherry-pick", title: "Cherry-pick", step: /^p(ick)? /, ref: "CHERRY_PICK_HEAD" },
@@ -261,7 +269,7 @@ const bisection: Detector = (context) => {
 /** The lines of `status` about what is under way, each part with an empty line behind it. */
 export function operationText(context: Context, settings: StateSettings): ByteString {
   // One operation may be a step of another. The user has to finish the innermost first.
-  const current = [merge, rebase, ...replays].map((detect) => detect(context, settings))
+  const current = [merge, mailing, rebase, ...replays].map((detect) => detect(context, settings))
     .find((remark) => remark !== undefined);
   const paragraphs = [current, bisection(context, settings)]
     .flatMap((remark) => remark === undefined ? [] : [remark, { lines: [""] }]);
