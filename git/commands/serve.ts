@@ -61,6 +61,14 @@ export function run(cli: Cli, args: ByteString[]): Promise<number> {
   });
 }
 
+/** Whether anybody on another machine would be let in. Such a host takes no pushes. */
+export function isOpenToNetwork(
+  hostname: string,
+  { auth, password }: { auth?: string | undefined; password?: string | undefined },
+): boolean {
+  return !auth && password === undefined && !isLoopback(hostname);
+}
+
 function rulesOf(
   cli: Cli,
   auth: string | undefined,
@@ -98,7 +106,7 @@ async function host({ text, flags }: Given<typeof OPTIONS>, cli: Cli): Promise<v
     console.error,
   );
   if (root === undefined) throw new UsageError("--data needs the folder of the repositories.");
-  const isOpen = !auth && password === undefined && !isLoopback(hostname);
+  const isOpen = isOpenToNetwork(hostname, { auth, password });
   const readOnly = flags["read-only"] || isOpen;
   const hooks = !flags["no-hooks"];
   const rules = rulesOf(cli, auth, password);

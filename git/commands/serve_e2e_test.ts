@@ -3,8 +3,21 @@ import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "
 import { fromFileUrl, join } from "@std/path";
 import { fixEnvironment } from "../../_internal/testing/environment.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { isOpenToNetwork } from "./serve.ts";
 
 fixEnvironment();
+
+Deno.test("`git serve` takes pushes from beyond loopback only with a login or rules", () => {
+  for (const hostname of ["0.0.0.0", "::", "192.0.2.1", "git.example", "127.0.0.1.example"]) {
+    assertEquals(isOpenToNetwork(hostname, {}), true, hostname);
+    assertEquals(isOpenToNetwork(hostname, { auth: "" }), true, hostname);
+    assertEquals(isOpenToNetwork(hostname, { auth: "access.txt" }), false, hostname);
+    assertEquals(isOpenToNetwork(hostname, { password: "s3cret" }), false, hostname);
+  }
+  for (const hostname of ["127.0.0.1", "localhost", "::1"]) {
+    assertEquals(isOpenToNetwork(hostname, {}), false, hostname);
+  }
+});
 
 async function git(cwd: string, ...args: string[]): Promise<string> {
   const { success, stdout, stderr } = await new Deno.Command("git", {
