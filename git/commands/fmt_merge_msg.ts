@@ -8,13 +8,13 @@ import type { ByteString } from "../_bytes.ts";
 import {
   fetchedHeads,
   logLength,
+  mentionedHeads,
   mergeLog,
   mergeTitle,
   tagMessages,
 } from "../verbs/merging/merge_message.ts";
 import type { Cli } from "./cli.ts";
 import { type OptionSpecs, parseOptions } from "../verbs/option_parser.ts";
-import { independentOf } from "../merge_base.ts";
 
 const OPTIONS: OptionSpecs = [
   { names: ["summary", "log"], kind: "optional" },
@@ -32,9 +32,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git fmt-merge-msg [options] < FETCH_HEAD",
   );
   const fetched = fetchedHeads(cli, cli.readArgument(o.text("file") ?? "-"));
-  const ids = fetched.map(({ id }) => id);
-  const tips = new Set(independentOf(cli.repo.objects, ids.concat(cli.repo.head() ?? [])));
-  const heads = fetched.filter(({ id }) => tips.has(id));
+  const heads = mentionedHeads(cli, fetched);
   if (heads.length === 0) return 0;
   const title = mergeTitle(cli, heads, o.text("into-name") ?? currentBranch(cli.repo));
   cli.out(

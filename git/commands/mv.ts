@@ -126,7 +126,7 @@ function underName({ cli, o, inCone }: Job, name: Place): Destination {
   return {
     hides: cli.config.bool("core.sparsecheckoutcone", false) && !inCone(name.path),
     lacksFolder: o.rest.at(-1)!.endsWith("/"),
-    takesHiddenFolder: !o.flag("sparse") && name.info !== undefined,
+    takesHiddenFolder: false,
     placeFor: (_, position) =>
       position === 0
         ? name

@@ -340,6 +340,12 @@ export const INTENDED: Readonly<Record<string, Intended>> = {
       /left despite sparse patterns[^]*would be overwritten by merge/.test(git.err),
     ours: (step) => asGitWith(step, withoutSparsity(step)),
   },
+  "a rebase stops at an untracked file in a sparse checkout": {
+    when: (step) =>
+      /rebase -/.test(step.line) && isSparse(step) &&
+      /already present and thus not updated/.test(step.git.err),
+    ours: (step) => asGitWith(step, withoutSparsity(step)),
+  },
   "a rebase that cannot start applies its autostash": {
     when: ({ git }) => git.err.includes("could not switch to"),
     ours: (step) =>

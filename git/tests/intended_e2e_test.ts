@@ -255,6 +255,10 @@ const EXAMPLES: readonly (readonly [name: string, steps: string])[] = [
     "diff --output leaves its file alone if a revision is unknown",
     "!write ../fix mine; diff --output=../fix nowhere",
   ],
+  [
+    "a rebase stops at an untracked file in a sparse checkout",
+    "sparse-checkout set d; rm a; commit -m x; !write a mine; rebase -f --root",
+  ],
 ];
 
 /** The differences that only long random sequences have shown. */

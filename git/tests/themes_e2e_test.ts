@@ -12,6 +12,14 @@ import { Twins } from "./_test_twins.ts";
 const THEMES = new URL("../testdata/themes/", import.meta.url);
 const STEPS = 10;
 
+/** The seeds that have shown a difference, by theme. */
+const PAST_FAILURES = {
+  "history.ts": [265_479_249],
+  "merging.ts": [793_365_986],
+  "refs.ts": [2_141_368],
+  "remotes.ts": [793_365_986],
+};
+
 for (const { name } of Deno.readDirSync(THEMES)) {
   Deno.test({
     name: `sequences of ${name} end as in git (seeded)` +
@@ -21,7 +29,7 @@ for (const { name } of Deno.readDirSync(THEMES)) {
       const { THEME } = await import(new URL(name, THEMES).href);
       await using twins = new Twins();
 
-      for (const seed of drawSeeds(1)) {
+      for (const seed of drawSeeds([1, ...PAST_FAILURES[name] ?? []])) {
         const difference = await twins.replay(randomSteps(seed, STEPS, () => twins.state, THEME));
         assert(difference === undefined, `seed ${seed}: ${difference}`);
       }

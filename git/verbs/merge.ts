@@ -22,6 +22,7 @@ import { withholdAutostash } from "./merging/autostash.ts";
 import {
   describeHead,
   fetchedHeads,
+  mentionedHeads,
   type MergeHead,
   mergeMessage,
 } from "./merging/merge_message.ts";
@@ -270,10 +271,12 @@ function recordingOf(
   context: Context,
   heads: readonly MergeHead[],
   options: MergeRevisionsOptions,
+  isFetched: boolean,
 ) {
   const { config, env } = context;
   const { isTerminal } = currentProcess();
-  const message = mergeMessage(context, options, heads, currentBranch(context.repo));
+  const mentioned = isFetched ? mentionedHeads(context, fetchedHeads(context)) : heads;
+  const message = mergeMessage(context, options, mentioned, currentBranch(context.repo));
   const hasMessage = Boolean(options.message?.length || options.file);
   const canAsk = env.get("GIT_MERGE_AUTOEDIT") !== "no" && isTerminal("stdin") &&
     isTerminal("stdout");
@@ -348,7 +351,7 @@ export function mergeRevisions(
   const request: MergeRequest = {
     heads,
     ...methodOf(context, heads, options),
-    ...recordingOf(context, heads, options),
+    ...recordingOf(context, heads, options, revisions.join() === "FETCH_HEAD"),
     quiet: options.quiet === true,
     onMoved: (from, to) => showStat(context, options, from, context.treeOf(to)),
   };

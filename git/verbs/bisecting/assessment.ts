@@ -56,10 +56,11 @@ export function missingMarks(ledger: Ledger): ByteString | undefined {
 }
 
 /** The end of a search in which nothing is left to test. */
-function conclusion({ terms, bad, suspects, label }: Facts): Assessment {
+function conclusion({ terms, bad, skipped, suspects, label }: Facts): Assessment {
   const others = suspects.map(({ id }) => id).filter((id) => id !== bad).reverse();
   const title = `first ${terms.bad} commit`;
-  if (others.length > 0) {
+  // As in Git, a commit stays skipped when it is also marked as bad.
+  if (others.length > 0 || (suspects.length > 0 && skipped.has(bad))) {
     return {
       failure: 2,
       report: [

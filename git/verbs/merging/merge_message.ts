@@ -6,6 +6,7 @@
 import { isPermitted } from "../../../_internal/permissions.ts";
 import { type ByteString, joinLines, toByteString } from "../../_bytes.ts";
 import { readFileIfAny, readTextIfAny } from "../../_files.ts";
+import { independentOf } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { mustRead, peelTo, readTag } from "../../objects/object_store.ts";
 import { formatMessage } from "../../history/pretty.ts";
@@ -103,6 +104,13 @@ export function fetchedHeads(
     out.push(made);
   }
   return out;
+}
+
+/** The fetched heads that a message names: all but the ancestors of another head or of `HEAD`. */
+export function mentionedHeads({ repo }: Context, fetched: readonly MergeHead[]): MergeHead[] {
+  const ids = fetched.map(({ id }) => id);
+  const tips = new Set(independentOf(repo.objects, ids.concat(repo.head() ?? [])));
+  return fetched.filter(({ id }) => tips.has(id));
 }
 
 /** The nouns for one and for several heads of each kind, in the order in which a title has them. */
