@@ -18,6 +18,7 @@ import { commitLinks } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Commit } from "./objects/objects.ts";
 import { Pathspec } from "./pathspec.ts";
+import { precompose, precomposes } from "./worktree/precomposed.ts";
 import type { Repository } from "./repository.ts";
 import {
   diffIndexWorktree,
@@ -179,7 +180,9 @@ export function stage(
 ): ByteString[] {
   const top = worktreeOf(repository);
   return repository.updateIndex((index) => {
-    const spec = new Pathspec(paths.map(encodeText), "", top, { literal: true });
+    const spelled = paths.map(encodeText)
+      .map((path) => precomposes(repository) ? precompose(index, "", path) : path);
+    const spec = new Pathspec(spelled, "", top, { literal: true });
     const { changed, removed, untracked } = findUnstaged(repository, index, spec, "untracked");
     const missing = spec.unmatched()[0];
     if (missing !== undefined && !paths.includes(".")) {

@@ -48,6 +48,9 @@ import {
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { FORCE, type Force, linkAbove, WorktreeGate } from "./worktree/worktree_gate.ts";
 
+/** U+FFFD, which the runtime lists in place of bytes that are not UTF-8. */
+const REPLACEMENT_CHARACTER = "\xef\xbf\xbd";
+
 /**
  * Puts a file of the worktree into an index: its content is stored as a blob. Throws `GitError`:
  * "not_found" when it is not there, "unsafe" for a path that must not be tracked or that leads through
@@ -65,6 +68,12 @@ export function stageFile(
   }
   const full = repository.worktreePath(path);
   const info = lstat(full);
+  if (info === undefined && path.includes(REPLACEMENT_CHARACTER)) {
+    throw new GitError(
+      "encoding",
+      `Cannot read '${path}': its name is not UTF-8, and /bin/sh is missing. Rename the file.`,
+    );
+  }
   if (info === undefined) {
     throw new GitError("not_found", `Cannot read '${path}': the file is missing`);
   }
@@ -113,11 +122,8 @@ export function checkoutFile(gate: WorktreeGate, { path, mode, id }: TreeFile): 
     if (now !== undefined) entry.stat = statDataOf(now);
     return entry;
   }
-  if (writeBlobTo(repository, entry, full, makeRoom)) entry.stat = statDataOf(lstat(full)!);
-  else {
-    repository.onWarning?.(`'${path}' is left out: this system cannot hold a file of that name`);
-    entry.skipWorktree = true;
-  }
+  writeBlobTo(repository, entry, full, makeRoom);
+  entry.stat = statDataOf(lstat(full)!);
   return entry;
 }
 
@@ -133,17 +139,28 @@ export function checkoutBelowFolders(gate: WorktreeGate, file: TreeFile): IndexE
 // deno-lint-ignore no-control-regex
 const NOT_ON_WINDOWS = /[<>:"|?*\\\0-\x1f]|[ .](\/|$)|(^|\/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)/i;
 
-/**
- * Creates `full` with a blob as the worktree has it; `false` for an impossible name. `makeRoom`
- * removes what is there.
- */
+const LEAVE_OUT = "Rename it in the repository, or leave it out with 'git sparse-checkout'.";
+
+function refuseImpossibleName(path: ByteString): void {
+  const { os } = Deno.build;
+  const isImpossible = os === "windows"
+    ? NOT_ON_WINDOWS.test(path) || isRawName(path)
+    : os === "darwin" && isRawName(path);
+  if (!isImpossible) return;
+  throw new GitError(
+    "invalid",
+    `Cannot create '${path}': this system has no such names. ${LEAVE_OUT}`,
+  );
+}
+
+/** Creates `full` with a blob as the worktree has it. `makeRoom` removes what is there. */
 export function writeBlobTo(
   repository: Repository,
   { path, mode, id }: TreeFile,
   full: ByteString,
   makeRoom?: () => void,
-): boolean {
-  if (Deno.build.os === "windows" && NOT_ON_WINDOWS.test(path)) return false;
+): void {
+  refuseImpossibleName(path);
   // The content comes first: if a filter fails, the old file stays.
   const plain = !isLinkMode(mode) && !isRawName(full);
   const big = plain ? bigBlobPieces(repository, path, id) : undefined;
@@ -159,7 +176,8 @@ export function writeBlobTo(
     const script = link
       ? 'ln -s -- "$(cat)" "$p"'
       : `set -C; cat >"$p"${mode & 0o100 ? ' && chmod +x "$p"' : ""}`;
-    return onRawName(full, script, [...pieces][0]) !== undefined;
+    if (onRawName(full, script, [...pieces][0]) !== undefined) return;
+    throw new GitError("io", `Cannot create '${path}', whose name is not UTF-8. ${LEAVE_OUT}`);
   }
   if (link) Deno.symlinkSync(decodeText(toByteString(data)), nativePath(full));
   else {
@@ -170,7 +188,6 @@ export function writeBlobTo(
     });
     for (const piece of pieces) writeAll(file, piece);
   }
-  return true;
 }
 
 /** A file of a tree. */
@@ -201,6 +218,8 @@ export function applySparsity(
     ),
     fateOf,
   );
+
+  for (const { path } of arriving) refuseImpossibleName(path);
 
   const warn = (entries: readonly IndexEntry[], what: string) =>
     repository.onWarning?.(
@@ -488,8 +507,9 @@ export function switchTree(
   const hasOwnFlags = includes === undefined && options.sparse !== false;
   if (update) {
     const present = remove.filter((path) => hasOwnFlags || !index.get(path)?.skipWorktree);
+    for (const { path } of writes) refuseImpossibleName(path);
     gate.check(present);
-    prepareCheckout(repository, writes, remove);
+    prepareCheckout(repository, writes, deleted, includes && write);
     for (const path of submodules ? remove : []) {
       if (index.get(path)?.mode === MODE_GITLINK) submodules!.move(path, undefined);
     }

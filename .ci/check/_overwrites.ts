@@ -20,6 +20,7 @@ export const ALLOWED: Readonly<Record<string, Allowed>> = {
     "pointer": POINTER,
     "path": OURS,
     "link": SCRATCH,
+    "probe": SCRATCH,
     "file": POINTER,
   },
   "system/raw_names.ts": { "file": SCRATCH, "path": "a folder that is only listed" },

@@ -4,7 +4,7 @@
  * @module
  */
 import { isPermitted } from "../../_internal/permissions.ts";
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, encodeText } from "../_bytes.ts";
 import {
   absolutePath,
   exists,
@@ -240,6 +240,8 @@ function settingsOf(
     ...(namedTree && `${namedTree}/.git` !== gitDir && { "core.worktree": namedTree }),
     ...(isNew && !hasSymbolicLinks(gitDir) && { "core.symlinks": "false" }),
     ...(isNew && exists(`${gitDir}/hEaD`) && { "core.ignorecase": "true" }),
+    ...(isNew && Deno.build.os === "darwin" && !config.has("core.precomposeunicode") &&
+      ignoresComposition(gitDir) && { "core.precomposeunicode": "true" }),
     ...extensions,
     ...(sharing !== "0" &&
       { "core.sharedrepository": sharing, "receive.denyNonFastforwards": "true" }),
@@ -248,6 +250,16 @@ function settingsOf(
 
 function keepsExecutableBit(gitDir: ByteString): boolean {
   return Deno.build.os !== "windows" && !isExecutable(`${gitDir}/HEAD`);
+}
+
+/** Whether the file system takes a letter with an accent, and the same letter composed, for one name. */
+function ignoresComposition(gitDir: ByteString): boolean {
+  const stem = temporaryName(`${gitDir}/probe_`);
+  const probe = stem + encodeText("\u00e9");
+  writeFile(probe, "");
+  const isFound = exists(stem + encodeText("e\u0301"));
+  removeFile(probe);
+  return isFound;
 }
 
 function hasSymbolicLinks(gitDir: ByteString): boolean {

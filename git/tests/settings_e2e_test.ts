@@ -125,7 +125,6 @@ const UNNAMED = {
     "http.sslBackend",
   ],
   "a protection that cannot be turned off": ["core.protect", "credential.protectProtocol"],
-  "a difference that the manual lists": ["core.precomposeUnicode"],
 };
 
 function sourceText() {

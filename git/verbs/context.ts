@@ -39,6 +39,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { Repository, type RepositoryPaths } from "../repository.ts";
+import { spellPaths } from "../worktree/precomposed.ts";
 import { discoverRepository, prefixWithin } from "../repository/discovery.ts";
 import { loadConfig } from "../repository/config_files.ts";
 import {
@@ -529,7 +530,9 @@ export class Context {
 
     // Symbolic links are followed only as a way into the worktree.
     const path = isUnder(base, spelling) ? spelling : realPath(spelling);
-    if (isUnder(base, path) && !isUnder(`${base}../`, path)) return path.slice(base.length);
+    if (isUnder(base, path) && !isUnder(`${base}../`, path)) {
+      return spellPaths(this.repo, "", [path.slice(base.length)]).paths[0]!;
+    }
     throw outsideRepository(argument, workTree ?? gitDir);
   }
 

@@ -6,6 +6,7 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { joinPath, lstat, readTextIfAny } from "../_files.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
+import { spellPaths } from "../worktree/precomposed.ts";
 import { type Context, decline, die, Exit } from "./context.ts";
 import { GitError } from "../errors.ts";
 import { mergeBases } from "../merge_base.ts";
@@ -272,7 +273,9 @@ export function makePathspec(
   if (truthy("GIT_GLOB_PATHSPECS") && truthy("GIT_NOGLOB_PATHSPECS") && paths.length > 0) {
     die("Cannot combine --glob-pathspecs with --noglob-pathspecs");
   }
-  return new Pathspec(paths, context.prefix, context.repo.paths.workTree ?? "", {
+
+  const typed = spellPaths(context.repo, context.prefix, paths);
+  return new Pathspec(typed.paths, typed.prefix, context.repo.paths.workTree ?? "", {
     literal: truthy("GIT_LITERAL_PATHSPECS"),
     glob: truthy("GIT_GLOB_PATHSPECS"),
     noglob: truthy("GIT_NOGLOB_PATHSPECS"),

@@ -4,7 +4,6 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { exists } from "../_files.ts";
 import type { GitIndex } from "../index_file.ts";
 import { ObjectBatch } from "../objects/object_batch.ts";
 import type { Pathspec } from "../pathspec.ts";
@@ -68,10 +67,6 @@ export function stageFiles(
   const store = new ObjectBatch(objects, { fsync, window: 0, unpackLimit: fsync ? 100 : Infinity });
   for (const path of paths) {
     options.signal?.throwIfAborted();
-    if (path.includes("\xef\xbf\xbd") && !exists(repository.worktreePath(path))) {
-      repository.onWarning?.(`'${path}' is left out: its name is not UTF-8`);
-      continue;
-    }
     try {
       stageFile(repository, index, path, { ...options, store });
     } catch (error) {

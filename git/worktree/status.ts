@@ -24,6 +24,7 @@ import { expandHome } from "../config.ts";
 import { type DiffFile, type DiffPair, makePair } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
 import { IgnoreRules } from "./ignore.ts";
+import { precompose, precomposes } from "./precomposed.ts";
 import {
   type CacheTree,
   GitIndex,
@@ -658,6 +659,7 @@ function trackedModes(
 /** The sorted paths in a folder, by kind. Sockets, devices and `.git` are left out. */
 function contentsOf(
   repository: Repository,
+  index: GitIndex,
   folder: ByteString,
 ): Record<"files" | "folders", ByteString[]> {
   const files: ByteString[] = [];
@@ -668,7 +670,9 @@ function contentsOf(
     else if (entry.isFile || entry.isSymlink) files.push(entry.name);
   }
 
-  const paths = (names: ByteString[]) => names.sort().map((name) => folder + name);
+  const spelled = (names: ByteString[]) =>
+    precomposes(repository) ? names.map((name) => precompose(index, folder, name)) : names;
+  const paths = (names: ByteString[]) => spelled(names).sort().map((name) => folder + name);
   return { files: paths(files), folders: paths(folders) };
 }
 
@@ -714,7 +718,7 @@ function findStrays(
   };
 
   for (const parent of queue) {
-    const { files, folders } = contentsOf(repository, parent.path);
+    const { files, folders } = contentsOf(repository, index, parent.path);
     const placeOf = (path: ByteString, isFolder: boolean): Place => ({
       ...parent,
       path: isFolder ? `${path}/` : path,

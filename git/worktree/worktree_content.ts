@@ -91,25 +91,39 @@ export function useAttributes(repository: Repository, attributes: Attributes): v
   cache.set(repository, attributes);
 }
 
-/** Before files are written: their own `.gitattributes` count, and what they need is fetched. */
+interface IncomingFile {
+  readonly path: ByteString;
+  readonly mode: number;
+  readonly id: ObjectId;
+}
+
+function idsByPath(files: readonly IncomingFile[]): Map<ByteString, ObjectId> {
+  return new Map(files.filter(({ mode }) => isFileMode(mode)).map(({ path, id }) => [path, id]));
+}
+
+/**
+ * Before files are written: their own `.gitattributes` count, and what they need is fetched.
+ *
+ * @param changed In a sparse checkout, all files that change, with those that are not written.
+ */
 export function prepareCheckout(
   repository: Repository,
-  files: readonly { path: ByteString; mode: number; id: ObjectId }[],
+  files: readonly IncomingFile[],
   removed: readonly ByteString[] = [],
+  changed?: readonly IncomingFile[],
 ): void {
   const gone = new Set(removed);
   const { objects, paths } = repository;
   objects.prefetch(files.filter(({ mode }) => !isGitlinkMode(mode)).map(({ id }) => id));
-  const incoming = new Map(
-    files.filter(({ mode }) => isFileMode(mode)).map(({ path, id }) => [path, id]),
-  );
+  const incoming = idsByPath(files);
+  const latest = changed === undefined ? incoming : idsByPath(changed);
   cache.set(
     repository,
     attributesFrom(
       repository,
       (path) =>
-        incoming.has(path)
-          ? readBlob(objects, incoming.get(path)!)
+        latest.has(path)
+          ? readBlob(objects, latest.get(path)!)
           : gone.has(path)
           ? undefined
           : attributesFile(repository, path),

@@ -24,6 +24,7 @@ import type { IgnoreRules } from "./ignore.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { isGitlinkMode, MODE_FILE, MODE_SYMLINK } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
+import { precompose, precomposes } from "./precomposed.ts";
 import { isSafePath } from "./safe_path.ts";
 import { hashWorktreeFile, ignoreRulesOf, WorktreeComparer } from "./status.ts";
 
@@ -231,7 +232,10 @@ export class WorktreeGate {
     const folders = [path];
     for (const folder of folders) {
       for (const { name, isDirectory } of listDirectory(this.repository.worktreePath(folder))) {
-        (isDirectory ? folders : files).push(`${folder}/${name}`);
+        const spelled = precomposes(this.repository)
+          ? precompose(this.#index, `${folder}/`, name)
+          : name;
+        (isDirectory ? folders : files).push(`${folder}/${spelled}`);
       }
     }
     return files;
