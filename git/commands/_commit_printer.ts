@@ -13,7 +13,7 @@ import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { findNote } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
-import type { Signature } from "../objects/objects.ts";
+import type { Commit, Signature } from "../objects/objects.ts";
 import { formatMessage, isMailStyle, type PrettyContext } from "../history/pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../text/trailers.ts";
