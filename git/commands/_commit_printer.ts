@@ -13,7 +13,7 @@ import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { findNote } from "../notes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
-import type { Signature } from "../objects/objects.ts";
+import type { Commit, Signature } from "../objects/objects.ts";
 import { formatMessage, isMailStyle, type PrettyContext } from "../history/pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../text/trailers.ts";
@@ -440,6 +440,15 @@ export class CommitPrinter {
         : {}),
     };
   }
+
+  /** Reads a commit as `--grep` sees it: the notes that are shown count as part of its message. */
+  readonly readWithNotes = (id: ObjectId): Commit => {
+    const commit = readCommit(this.#cli.repo.objects, id);
+    if (this.#notes.length === 0) return commit;
+
+    const notes = this.#notesOn(id).map(({ text }) => text);
+    return { ...commit, message: commit.message + notes.join("") };
+  };
 
   #notesOn(id: ObjectId): Note[] {
     const store = this.#cli.repo.objects;
