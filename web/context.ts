@@ -1019,7 +1019,7 @@ export class Context<
   }
 
   /**
-   * Notes that a middleware has called `next()`, so that the response will be copied.
+   * Notes that a middleware runs, so that the response will be copied.
    *
    * @internal
    */

@@ -3,7 +3,12 @@
  * headers go on a copy, and never on the object that a handler gave.
  */
 import { isDecoded, isOfCodedBody, ownResponse } from "./decoded_response.ts";
-import { bodyOf, readResponse, withCheckedFields } from "../server/http1_response.ts";
+import {
+  bodyOf,
+  isStreamedWhole,
+  readResponse,
+  withCheckedFields,
+} from "../server/http1_response.ts";
 import { bindUnlessNative } from "../request/bound_stream.ts";
 import { TextResponse } from "./text_response.ts";
 import { withBody } from "../request/headers.ts";
@@ -57,6 +62,11 @@ export function toPlatformResponse(response: Response): Response {
   const real = isUnread ? copyPlatformResponse(response) : TextResponse.real(standIn);
   copyNotes(response, real);
   return real;
+}
+
+/** Returns a response that `Deno.serve()` sends with its length, which it does not for a stream. */
+export function withKnownLength(response: Response): Response {
+  return isStreamedWhole(response) ? copyResponse(response) : response;
 }
 
 /** Handlers may leave notes for their middleware on a response. */

@@ -3,7 +3,8 @@ import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.
 import { isDeno } from "../../_internal/runtime.ts";
 import { identityOf } from "../cookies.ts";
 import { isSharedField } from "../request/headers.ts";
-import { copyResponse, toPlatformResponse } from "./copy_response.ts";
+import { forgetOwner, hasCookies, isOwned, noteOwner, ownerOf } from "./cookie_owners.ts";
+import { copyResponse, toPlatformResponse, withKnownLength } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
 import {
   describesBody,
@@ -15,40 +16,11 @@ import {
   stagedOf,
   withHeaders,
 } from "./staged_headers.ts";
-import { fieldsOf, TAKES_TEXT, TextResponse } from "./text_response.ts";
+import { fieldsOf, TAKES_TEXT } from "./text_response.ts";
 import type { HeaderMode } from "./types.ts";
 
 /** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
 const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
-
-/**
- * The request whose cookies each response has. A middleware may keep what `next()` gave it, and
- * return that to other users after an outer layer has added a session.
- */
-const cookieOwners = new WeakMap<Response, object>();
-
-/** Notes whose cookies a response has, and those of its clones. */
-function noteOwner(response: Response, owner: object): void {
-  cookieOwners.set(response, owner);
-  Object.defineProperty(response, "clone", {
-    value: cloneWithOwner,
-    configurable: true,
-    writable: true,
-  });
-}
-
-function cloneWithOwner(this: Response): Response {
-  const clone: Response = Object.getPrototypeOf(this).clone.call(this);
-  const owner = cookieOwners.get(this);
-  if (owner !== undefined) noteOwner(clone, owner);
-  return clone;
-}
-
-function hasCookies(response: Response): boolean {
-  // Most stand-ins have no headers yet, and asking would make them.
-  const unread = TextResponse.unread(response);
-  return (unread === undefined ? response.headers : unread.headers)?.has("set-cookie") === true;
-}
 
 /**
  * Holds the current response and the headers that were set for it. It changes only copies, so that
@@ -67,9 +39,9 @@ export class ResponseState {
   #staged: StagedHeader[] | undefined;
   /** The response that `#response` is a copy of. */
   #copied: Response | undefined;
-  /** Stands for this request in `cookieOwners`, which must not keep the request alive. */
-  #identity: object | undefined;
-  #expectsCopies = false;
+  /** Stands for this request as the owner of cookies, once a response has had some. */
+  #identity: string | undefined;
+  #hasMiddleware = false;
 
   constructor(request: Request) {
     this.request = request;
@@ -155,7 +127,11 @@ export class ResponseState {
   }
 
   #noteCookies(added: readonly StagedHeader[]): void {
-    if (added.some(isCookie)) noteOwner(this.#response!, this.#identity ??= {});
+    if (added.some(isCookie)) this.#claimCookies(this.#response!);
+  }
+
+  #claimCookies(response: Response): void {
+    noteOwner(response, this.#identity ??= crypto.randomUUID());
   }
 
   /** Forgets the values that were set for a header. */
@@ -167,6 +143,12 @@ export class ResponseState {
 
   /** Makes a copy of a response the current one, with the headers that were set on the context. */
   accept(response: Response): Response {
+    const accepted = this.#adopt(response);
+    if (hasCookies(accepted)) this.#claimCookies(accepted);
+    return accepted;
+  }
+
+  #adopt(response: Response): Response {
     this.#assigned = undefined;
     this.#takeDraft();
     const before = this.#response;
@@ -176,8 +158,11 @@ export class ResponseState {
     if (before !== undefined && response === this.#copied) return before;
 
     const copy = copyResponse(response);
-    const owner = cookieOwners.get(response);
-    if (owner !== undefined && owner !== this.#identity) copy.headers.delete("set-cookie");
+    const owner = ownerOf(copy);
+    if (owner !== undefined && owner !== this.#identity) {
+      fieldsOf(copy).delete("set-cookie");
+      forgetOwner(copy);
+    }
     this.#copied = response;
     if (this.#staged === undefined) return this.#response = copy;
 
@@ -185,9 +170,7 @@ export class ResponseState {
     const staged = before === undefined
       ? this.#staged
       : this.#staged.filter(({ name }) => !describesBody(name));
-    this.#response = withHeaders(copy, staged, setEarly);
-    this.#noteCookies(staged);
-    return this.#response;
+    return this.#response = withHeaders(copy, staged, setEarly);
   }
 
   /** The value that was set for a header, which overrides a helper's default. */
@@ -210,7 +193,8 @@ export class ResponseState {
    * Each copy of the platform's own costs as much as making it.
    */
   get takesStandIns(): boolean {
-    return this.#serverTakesStandIns() || (this.#expectsCopies && !this.#isHandedOver);
+    return this.#serverTakesStandIns() ||
+      (REPLACES_STAND_INS && this.#hasMiddleware && !this.#isHandedOver);
   }
 
   #serverTakesStandIns(): boolean {
@@ -219,22 +203,24 @@ export class ResponseState {
 
   /** Notes that the response will pass through middleware. */
   expectCopies(): void {
-    this.#expectsCopies = REPLACES_STAND_INS;
+    this.#hasMiddleware = true;
   }
 
   /** Returns the final response, which later headers no longer change. */
   handOver(response: Response): Response {
-    const needsCopy = this.#staged !== undefined || this.#draft !== undefined || this.exists ||
-      this.request.method === "HEAD" || isForeign(response) || cookieOwners.has(response);
+    const needsCopy = this.#hasMiddleware || this.#staged !== undefined ||
+      this.#draft !== undefined || this.exists || this.request.method === "HEAD" ||
+      isForeign(response) || isOwned(response);
     let final = needsCopy ? this.accept(response) : response;
-    // Middleware may have put a cookie on its headers, while an inner layer keeps it.
-    if (needsCopy && hasCookies(final)) noteOwner(final, this.#identity ??= {});
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
       final = copyResponse(final);
-      cookieOwners.delete(final);
+      forgetOwner(final);
     }
-    if (REPLACES_STAND_INS && !this.#serverTakesStandIns()) final = toPlatformResponse(final);
+    if (REPLACES_STAND_INS && !this.#serverTakesStandIns()) {
+      final = toPlatformResponse(final);
+      if (this.#hasMiddleware) final = withKnownLength(final);
+    }
 
     this.#response = final;
     this.#isHandedOver = true;

@@ -25,6 +25,7 @@ function layer(middleware: Middleware, inner: Chain): Chain {
       }
       return below = runInner(context, inner);
     };
+    context[DESCEND]();
     const result = middleware(context, next);
     // A layer that returns the result of next() costs no promise of its own.
     if (result === below && below !== undefined) return below;
@@ -34,7 +35,6 @@ function layer(middleware: Middleware, inner: Chain): Chain {
 
 /** The function is asynchronous so that what the chain throws becomes a rejection too. */
 async function runInner(context: Context, inner: Chain): Promise<Response> {
-  context[DESCEND]();
   const result = inner(context);
   const response = result instanceof Promise ? await result : result;
   return context[ACCEPT](responseOf(context, response));

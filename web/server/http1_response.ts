@@ -230,6 +230,16 @@ export function readResponse(response: Response): Outgoing {
   return outgoing;
 }
 
+/** Whether Deno has made a stream of a whole body, since somebody has looked at `body`. */
+export function isStreamedWhole(response: Response): boolean {
+  const { deno } = shortcuts ??= findShortcuts();
+  if (deno === undefined) return false;
+
+  const { body } = (response as unknown as Slots)[deno.inner] as InnerResponse;
+  return body?.streamOrStatic instanceof ReadableStream && !response.bodyUsed &&
+    wholeBody(response, deno.inner) !== undefined;
+}
+
 /** Whether this runtime's responses give their text or bytes back only as a stream. */
 export function hidesWholeBodies(): boolean {
   const { deno, nodeState } = shortcuts ??= findShortcuts();

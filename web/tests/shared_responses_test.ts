@@ -209,3 +209,63 @@ for (
     }
   });
 }
+
+Deno.test("a response that middleware rebuilds from kept headers passes on no cookie", async () => {
+  const set = (c) => c.query("name") && c.setCookie("user", c.query("name"));
+  const setEarly = (c, next) => (set(c), next());
+  const append = async (c, next) => {
+    const response = await next();
+    if (c.query("name")) response.headers.append("set-cookie", "user=ada");
+    return response;
+  };
+  const keepers = [
+    (response) => {
+      const kept = new Response(response.body, response);
+      return () => kept.clone();
+    },
+    ({ headers }) => {
+      const stored = JSON.stringify([...headers]);
+      return () => new Response("page", { headers: JSON.parse(stored) });
+    },
+  ];
+
+  for (const keep of keepers) {
+    for (const order of [(cache) => [setEarly, cache], (c) => [c, setEarly], (c) => [c, append]]) {
+      let read;
+      const cache = async (_c, next) => (read ??= keep(await next()))();
+      const app = new App().use(...order(cache)).get("/", (c) => c.text("page"));
+
+      const responses = [await app.request("/?name=ada"), await app.request("/")];
+      const names = responses.map(({ headers }) => [...headers.keys()]);
+      assertEquals(names, [["content-type", "set-cookie"], ["content-type"]], `${keep}, ${order}`);
+    }
+  }
+});
+
+ifAllowed.test("a response keeps its `Content-Length` after middleware has read a clone", async () => {
+  const handlers = [
+    (c) => c.text("page"),
+    (c) => c.text("page", 201, { "x-a": "b" }),
+    (c) => (c.setCookie("a", "b"), c.text("page")),
+    () => new Response("page"),
+    () => new Response(new TextEncoder().encode("page")),
+  ];
+  const peek = async (_c, next) => {
+    const response = await next();
+    assertEquals(response.body && await response.clone().text(), "page");
+    return response;
+  };
+
+  await using client = new HttpClient();
+  for (const handler of handlers) {
+    const app = new App().use(peek).get("/", handler);
+    await using ours = serve({ port: 0 }, app);
+    await using denos = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {} }, app.fetch);
+
+    for (const port of [ours.port, denos.addr.port]) {
+      const response = await client.request(`http://127.0.0.1:${port}`);
+      const seen = [response.headers.get("content-length"), await response.text()];
+      assertEquals(seen, ["4", "page"], `${handler}`);
+    }
+  }
+});
