@@ -60,6 +60,7 @@ function refuseIdleGuards(used: readonly UsedMiddleware[], table: RouteTable, ba
       if (index > lastServing) problem ??= neverRuns(use, routes, isPassingRoute);
       if (!isPassingRoute) problem ??= hasWrongPattern(use, used, routes, base);
       if (!isPassingRoute || isGuard(use.given)) problem ??= missesEarlierRoute(use, routes);
+      if (index > lastServing) problem ??= matchesNothing(use, used, table);
     }
 
     if (problem !== undefined) throw new TypeError(`Cannot use the App: ${problem}`);
@@ -121,7 +122,6 @@ function neverRuns(
   const judged = [specific, matching].find((list) => list.length > 0) ?? routes;
   if (routes.length === 0 || judged.some((route) => runsFor(use, route))) return undefined;
 
-  // A program's own middleware may be there to respond where no route does.
   const earlier = specific[0] ?? matching[0];
   const seemsLate = earlier !== undefined && use.given.length >= 2 && !isPassingRoute;
   if (!seemsLate && !isGuard(use.given)) return undefined;
@@ -130,10 +130,7 @@ function neverRuns(
   return `the middleware for "${use.pattern}" runs for no route: ${reason}.`;
 }
 
-/**
- * A program's own guard looks like middleware that responds where no route does, such as a file
- * server. So a pattern without a route is a mistake only if it nearly names one.
- */
+/** Finds a pattern that nearly names a route. A parameter or a fallback may hide that it misses. */
 function hasWrongPattern(
   use: UsedMiddleware,
   used: readonly UsedMiddleware[],
@@ -156,6 +153,30 @@ function hasWrongPattern(
     `the middleware for "${pattern}" does not run for ${nameOf(missed)}. ` +
       (repeated ? "Leave the prefix out" : "Correct its spelling") +
       ", or use all() if it is right.";
+}
+
+/**
+ * A program's own guard looks like middleware that responds where no route does, such as another
+ * library's file server. So that kind has to be registered as a route.
+ */
+function matchesNothing(
+  use: UsedMiddleware,
+  used: readonly UsedMiddleware[],
+  { router: { routes }, passing }: RouteTable,
+): string | undefined {
+  if (routes.length === 0 || !takesNext(use.given)) return undefined;
+
+  // In the group `/a`, the pattern "b" is registered both as `/ab` and as `/a/b`.
+  const letters = use.pattern.replaceAll("/", "");
+  const readings = used.filter(({ pattern }) => pattern.replaceAll("/", "") === letters);
+  const targets = [...routes, ...passing, ...used.filter(({ given }) => !takesNext(given))];
+  if (readings.some((reading) => targets.some((scope) => overlaps(reading, scope)))) {
+    return undefined;
+  }
+  if (routes.some((route) => isRepeatedBelow(use, route))) return undefined;
+
+  return `the middleware for "${use.pattern}" runs for no route. Correct its pattern, or register ` +
+    "it with all() if it responds by itself.";
 }
 
 function missesEarlierRoute(use: UsedMiddleware, routes: readonly Route[]): string | undefined {
