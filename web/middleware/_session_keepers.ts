@@ -16,13 +16,8 @@ import { messageOf } from "../../_internal/message_of.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { callerClock, deadline, sleep } from "../../_internal/time.ts";
 import type { Signer } from "../_signer.ts";
+import { type Content, type Draft, merge } from "./_session_merge.ts";
 import type { CustomSessionStore } from "./session.ts";
-
-/** A session's values and its unread flash messages. */
-export interface Content {
-  values: Record<string, unknown>;
-  flashes: Record<string, unknown>;
-}
 
 /** A session as it is kept, in JSON. */
 interface Kept {
@@ -47,7 +42,7 @@ export interface Found extends Disposable {
    * `undefined` if the session has ended.
    */
   save(
-    content: Content,
+    content: Draft,
     isNewId: boolean,
     before?: Content,
   ): Promise<string | undefined> | string | undefined;
@@ -118,21 +113,6 @@ function hasExpired({ at }: Pick<Kept, "at">, ttlMs: number): boolean {
 
 function cookieAtOf(kept: Kept): number {
   return kept.cookieAt ?? kept.at;
-}
-
-/** Applies the differences between `before` and `after` to `current`. */
-function merge(before: Content, after: Content, current: Content): Content {
-  const merged: Content = { values: Object.create(null), flashes: Object.create(null) };
-  for (const part of ["values", "flashes"] as const) {
-    const old = new Map(Object.entries(before[part] ?? {}));
-    Object.assign(merged[part], current[part]);
-
-    for (const name of new Set([...old.keys(), ...Object.keys(after[part])])) {
-      const value = after[part][name];
-      if (JSON.stringify(value) !== JSON.stringify(old.get(name))) merged[part][name] = value;
-    }
-  }
-  return merged;
 }
 
 /** The sessions that this process is writing, in any store. */
@@ -227,7 +207,7 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
   function save(
     id: string,
     before: Content,
-    after: Content,
+    after: Draft,
     isNewId: boolean,
     hasResponded: boolean,
   ) {
@@ -341,7 +321,7 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
       if (latest.at > shared.latest.at) shared.latest = latest;
 
       const original = () => parse(text)!.content;
-      const save = (content: Content, isNewId: boolean, before = original()) => {
+      const save = (content: Draft, isNewId: boolean, before = original()) => {
         if (shared.hasEnded) return undefined;
         const merged = merge(before, content, parse(shared.latest.text)!.content);
         shared.latest = { at: callerClock.now(), text: textOf(isNewId ? newId() : id, merged) };

@@ -2,7 +2,8 @@
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { microtask } from "../../_internal/time.ts";
 import { HttpError } from "../http_error.ts";
-import type { Content, Found, Keeper } from "./_session_keepers.ts";
+import type { Found, Keeper } from "./_session_keepers.ts";
+import type { Content } from "./_session_merge.ts";
 
 /** The changes that a session tells its link of. */
 export type Change = "changed" | "rotated" | "destroyed";
@@ -27,6 +28,8 @@ export function checkStorable(name: string, value: unknown): void {
 }
 
 export class SessionLink {
+  /** The names of the values that the request has read. */
+  readonly readNames: Set<string> = new Set();
   readonly #keeper: Keeper;
   readonly #visit: Visit;
   /** The session that the request came with, until it is first saved or read again. */
@@ -216,7 +219,9 @@ export class SessionLink {
   }
 
   async #write(content: Content, isNewId: boolean): Promise<string | undefined> {
-    if (this.#found !== undefined) return await this.#found.save(content, isNewId);
+    // After a login, a value may be another user's, and must get no part of the old one.
+    const draft = isNewId ? content : { ...content, derived: this.readNames };
+    if (this.#found !== undefined) return await this.#found.save(draft, isNewId);
     if (this.#cookie === undefined) return await this.#keeper.create(content);
 
     // A change that was made without knowing the stored values could overwrite them.
@@ -226,7 +231,7 @@ export class SessionLink {
     }
 
     using found = await this.#load();
-    return await found?.save(content, isNewId, JSON.parse(this.#savedJson));
+    return await found?.save(draft, isNewId, JSON.parse(this.#savedJson));
   }
 }
 

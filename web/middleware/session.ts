@@ -8,8 +8,9 @@ import type { Context, MiddlewareWith } from "../context.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
 import { HttpError } from "../http_error.ts";
 import { Signer } from "../_signer.ts";
-import { type Content, type Found, inCookie, inStore } from "./_session_keepers.ts";
+import { type Found, inCookie, inStore } from "./_session_keepers.ts";
 import { type Change, checkStorable, SessionLink, type Visit } from "./_session_link.ts";
+import type { Content } from "./_session_merge.ts";
 import {
   openStore,
   type SessionCache,
@@ -215,6 +216,7 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   get<Name extends keyof Values & string>(name: Name): Values[Name] | undefined {
+    this.#link?.readNames.add(name);
     const value = this.#content.values[name];
     const isObject = typeof value === "object" && value !== null;
     if (isObject && this.#state === "same" && !this.#snapshots.has(value)) {
