@@ -251,7 +251,9 @@ export class Reading {
 
     const holdsEmpty = has(first, "null") || (takesEmptyText(first) && !this.#options.omitEmpty);
     if (!holdsEmpty && absence !== "required" && isBlank(node)) {
-      return has(inputs, "null") ? null : absence === "unchanged" ? [] : undefined;
+      // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
+      const isCleared = absence === "unchanged" || (this.#options.isForm && node.isList);
+      return has(inputs, "null") ? null : isCleared ? [] : undefined;
     }
     return items.map((item, index) =>
       this.#item(isTuple ? itemInputs(lists, index) : first, item, [...path, index])

@@ -1,7 +1,7 @@
 /** Reads the text of one field as a type that its schema takes. */
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
 import { has, type Input } from "./_shape.ts";
-import { INSTANT, instantOf, parseLocalTime } from "./local_time.ts";
+import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
 
 /** The reason why a field has no value to give to its schema. */
 export class Unreadable {
@@ -78,6 +78,12 @@ function readAs(input: Input, text: string, zone: TimeZone | undefined): unknown
       return isInstant ? new Date(text) : fromLocalTime(text, zone);
     }
     case "instant": {
+      // `FormState` shows such a time with its offset, which a schema for UTC would refuse.
+      const instantMs = zone !== undefined && INSTANT.test(text) ? Date.parse(text) : NaN;
+      if (!Number.isNaN(instantMs) && isRepeated(instantMs, zone!)) {
+        return new Date(instantMs).toISOString();
+      }
+
       // Without a zone, a day is not an instant, and the schema says so.
       const time = zone === undefined && !text.includes(":") ? text : fromLocalTime(text, zone);
       return time instanceof Date ? time.toISOString() : time;

@@ -3,6 +3,7 @@ import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { validate } from "../middleware/validate.ts";
+import { FormState } from "./form_state.ts";
 
 const [TEXT, INTEGER, NUMBER, BOOLEAN] = ["string", "integer", "number", "boolean"]
   .map((type) => ({ type }));
@@ -206,4 +207,26 @@ Deno.test("`validate()` names both types of a form to a client that sends anothe
   const response = await app.request("/", { method: "POST", headers, body: "{}" });
   assertEquals(response.status, 415);
   assertStringIncludes(await response.text(), "x-www-form-urlencoded nor multipart/form-data");
+});
+
+Deno.test("an empty `tags[]` alone, as Rails sends it, clears an optional list", async () => {
+  const schema = object({ tags: list({ enum: ["a", "b"] }) });
+  assertEquals(await read(schema, "tags[]="), { tags: [] });
+  assertEquals(await read(schema, "tags="), {});
+});
+
+Deno.test("a form that is saved as it was shown keeps a time of the repeated hour", async () => {
+  const schema = object({ at: { ...TEXT, format: "date-time" } });
+  const cases = [
+    ["Europe/Berlin", "2027-10-31T00:30:00.000Z", "datetime-local", "2027-10-31T02:30"],
+    ["Europe/Berlin", "2027-10-31T01:30:00.000Z", "text", "2027-10-31T02:30+01:00"],
+    ["Europe/Berlin", "2027-10-31T02:00:00.000Z", "datetime-local", "2027-10-31T03:00"],
+    ["America/St_Johns", "2027-11-07T04:30:15.000Z", "text", "2027-11-07T01:00:15-03:30"],
+  ];
+  for (const [timeZone, at, ...shown] of cases) {
+    const form = new FormState({ at: new Date(at) }, { timeZone });
+    const { type, value } = form.input("at", "datetime-local");
+    assertEquals([type, value], shown);
+    assertEquals(await read(schema, { at: value }, { timeZone }), { at });
+  }
 });

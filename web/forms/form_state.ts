@@ -5,7 +5,7 @@ import { SafeContent, safeHtml } from "../template/safe_content.ts";
 import { isTimeInput, timeInputText } from "../template/time_inputs.ts";
 import { BOOLEANS } from "./_scalars.ts";
 import { isIndex, keysOf, SHOWN_FIELDS } from "./field_names.ts";
-import { formatLocalTime, INSTANT, zoneNamed } from "./local_time.ts";
+import { formatLocalTime, formatWithOffset, INSTANT, isRepeated, zoneNamed } from "./local_time.ts";
 
 const RULES = { timeZone: "string", errors: "array" } as const;
 
@@ -65,8 +65,8 @@ export interface FieldAttributes {
  * @category Validation
  */
 export interface InputAttributes<Type extends string> extends FieldAttributes {
-  /** The input's type. */
-  readonly type: Type;
+  /** The input's type. A time that `datetime-local` cannot hold makes it `text`. */
+  readonly type: Type | (Type extends "datetime-local" ? "text" : never);
   /** The text. A password and a file have none. */
   readonly value?: string;
   /** Present for a number, and for a time with seconds. A browser counts its steps from `value`. */
@@ -260,6 +260,11 @@ export class FormState {
     const common = { ...this.field(name), type };
 
     if (type === "password" || type === "file") return toAttributes(common);
+    const repeated = type === "datetime-local" ? this.#repeatedTimeAt(name) : undefined;
+    if (repeated !== undefined) {
+      return toAttributes({ ...common, type: "text", value: repeated }) as InputAttributes<Type>;
+    }
+
     if (type !== "checkbox" && type !== "radio") {
       const value = this.#inputText(name, type);
       const hasSeconds = isTimeInput(type) && /:\d\d:/.test(value);
@@ -380,6 +385,13 @@ export class FormState {
 
   #isChosen(name: string, choice: unknown): boolean {
     return this.#listAt(name).some((value) => textOf(value) === String(choice));
+  }
+
+  /** A local time that occurs twice is read as the earlier one, so the later needs its offset. */
+  #repeatedTimeAt(name: string): string | undefined {
+    const instantMs = instantMsOf(this.#singleAt(name)) ?? NaN;
+    if (this.#zone === undefined || Number.isNaN(instantMs)) return undefined;
+    return isRepeated(instantMs, this.#zone) ? formatWithOffset(instantMs, this.#zone) : undefined;
   }
 
   #inputText(name: string, type: string): string {

@@ -27,6 +27,18 @@ export function instantOf(localMs: number, zone: TimeZone): Date | undefined {
   return instantMs + zone.offsetAt(instantMs) === localMs ? new Date(instantMs) : undefined;
 }
 
+/** Whether the clocks were set back, and showed an instant's local time before it too. */
+export function isRepeated(instantMs: number, zone: TimeZone): boolean {
+  return toInstant(instantMs + zone.offsetAt(instantMs), zone) !== instantMs;
+}
+
+/** Writes an instant as its local time with the zone's offset, as in `2027-10-31T02:30+01:00`. */
+export function formatWithOffset(instantMs: number, zone: TimeZone): string {
+  const offsetMs = zone.offsetAt(instantMs);
+  const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
+  return `${formatLocalTime(instantMs, zone)}${offsetMs < 0 ? "-" : "+"}${offset}`;
+}
+
 /** Writes an instant as a `datetime-local` input takes it, without seconds that are zero. */
 export function formatLocalTime(instantMs: number, zone: TimeZone): string {
   const text = new Date(instantMs + zone.offsetAt(instantMs)).toISOString();
