@@ -1,5 +1,5 @@
 import { Backlog, type Delivery } from "../_internal/channels/backlog.ts";
-import { CHANNEL_RULES, DEFAULT_HISTORY, Publisher } from "../_internal/channels/publisher.ts";
+import { CHANNEL_RULES, Publisher } from "../_internal/channels/publisher.ts";
 import type {
   ChannelBackend,
   ChannelEntry,
@@ -39,7 +39,8 @@ export interface EventChannelOptions {
    */
   name?: string;
   /**
-   * How many events are kept for clients that connect again, and for a process that falls behind.
+   * How many events a client that connects again may have missed. A backend keeps at least 1,000, for
+   * a process that falls behind.
    *
    * @default {1000}
    */
@@ -181,10 +182,7 @@ export class EventChannel {
     }
 
     const { backend, name } = options.backend === undefined ? privateChannel() : options;
-    this.#publisher = new Publisher(backend!, {
-      messages: options.history ?? DEFAULT_HISTORY.messages,
-      bytes: options.historyBytes ?? DEFAULT_HISTORY.bytes,
-    });
+    this.#publisher = new Publisher(backend!, options);
     this.#channel = `events:${name}`;
     this.#maxQueued = options.maxQueued ?? Infinity;
     this.#maxQueuedBytes = options.maxQueuedBytes ?? DEFAULT_MAX_QUEUED_BYTES;
@@ -285,7 +283,7 @@ export class EventChannel {
     if (stream.signal.aborted || signal?.aborted) return;
 
     const listener = new Listener(new Backlog(this.#maxQueued, this.#maxQueuedBytes));
-    using subscription = this.#publisher.backend
+    using subscription = this.#publisher
       .subscribe(this.#channel, listener, stream.lastEventId || undefined);
     const close = (): void => listener.onClose();
     const end = (): void => void Promise.resolve(subscription.end()).then(close);

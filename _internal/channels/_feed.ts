@@ -19,6 +19,8 @@ export interface Subscription {
   readonly subscriber: ChannelSubscriber;
   /** The id after which it goes on, until it is current. */
   lastId: string | undefined;
+  /** The most messages that are replayed for it. */
+  readonly maxMissed: number;
   /** The ordinal of the first message of this process that it gets. */
   readonly firstOrdinal: number;
   /** The ordinal of the last one. */
@@ -79,11 +81,13 @@ export class Feed implements Job, LocalReaders {
   add(
     subscriber: ChannelSubscriber,
     lastId: string | undefined,
+    maxMissed: number,
     nextOrdinal: number,
   ): Subscription {
     const subscription = {
       subscriber,
       lastId: lastId === undefined || isId(lastId) ? lastId : NO_ID,
+      maxMissed,
       firstOrdinal: lastId === undefined ? nextOrdinal : 0,
       lastOrdinal: Infinity,
     };
@@ -209,6 +213,11 @@ export class Feed implements Job, LocalReaders {
 
     this.#forgetReplayed();
     const endSequence = sequenceOf(this.#lastId);
+    for (const subscription of subscriptions) {
+      const missed = endSequence - sequenceOf(subscription.lastId!);
+      if (missed > Math.max(1, subscription.maxMissed)) subscription.lastId = NO_ID;
+    }
+
     let fromSequence = subscriptions
       .reduce((least, { lastId }) => Math.min(least, sequenceOf(lastId!) || least), endSequence);
     while (fromSequence < endSequence) {

@@ -115,7 +115,12 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
    *
    * @throws {TypeError} If the name is too long or not valid text.
    */
-  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): ChannelSubscription {
+  subscribe(
+    channel: string,
+    subscriber: ChannelSubscriber,
+    lastId?: string,
+    maxMissed: number = Infinity,
+  ): ChannelSubscription {
     checkName(channel);
     if (this.#isClosing) {
       subscriber.onClose();
@@ -123,7 +128,9 @@ export abstract class LogChannelBackend implements ChannelBackend, AsyncDisposab
     }
 
     const feed = getOrInsert(this.#feeds, channel, () => new Feed(this.#store, channel));
-    const subscription = outsideTrace(() => feed.add(subscriber, lastId, this.#nextOrdinal));
+    const subscription = outsideTrace(() =>
+      feed.add(subscriber, lastId, maxMissed, this.#nextOrdinal)
+    );
     return {
       end: () => this.#end(channel, feed, subscription),
       [Symbol.dispose]: () => this.#unsubscribe(channel, feed, subscription),

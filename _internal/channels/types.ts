@@ -66,8 +66,16 @@ export interface ChannelBackend {
    * subscribers in this process have it. If it rejects, subscribers are told of a gap.
    */
   publish(channel: string, payload: string, history: ChannelHistory): Promise<void>;
-  /** Passes on each message after `lastId`, or each that is published from now on. */
-  subscribe(channel: string, subscriber: ChannelSubscriber, lastId?: string): ChannelSubscription;
+  /**
+   * Passes on each message after `lastId`, or each that is published from now on. A subscriber that
+   * has missed more than `maxMissed` messages is told of a gap instead.
+   */
+  subscribe(
+    channel: string,
+    subscriber: ChannelSubscriber,
+    lastId?: string,
+    maxMissed?: number,
+  ): ChannelSubscription;
 }
 
 /**

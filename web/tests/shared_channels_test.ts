@@ -3,7 +3,8 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { FakeTime } from "@std/testing/time";
 import { HOLD_MS } from "../../_internal/channels/channel_log.ts";
-import { MAX_BYTES } from "../../_internal/channels/memory_log.ts";
+import { LogChannelBackend } from "../../_internal/channels/log_backend.ts";
+import { MAX_BYTES, MemoryLog } from "../../_internal/channels/memory_log.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import {
   checkChannelContract,
@@ -389,4 +390,29 @@ Deno.test("`EventChannel` refuses an event whose content would not be sent", asy
     assertThrows(() => channel.publish(event), TypeError, "data");
     await assertRejects(() => channel.send(event), TypeError, "data");
   }
+});
+
+Deno.test("a small `history` limits what a client may miss, but not how far a replica may lag", async () => {
+  const log = new MemoryLog();
+  class Replica extends LogChannelBackend {
+    constructor() {
+      super(log, {});
+    }
+    announce = () => this.onAppend("events:n");
+  }
+  await using sender = new Replica();
+  await using lagging = new Replica();
+  const [a, b] = [sender, lagging].map((backend) =>
+    new EventChannel({ backend, name: "n", history: 0 })
+  );
+  await using client = await listen(b!);
+  const ready = (await client.next())!;
+
+  for (let count = 0; count < 50; count++) a!.publish({ data: count });
+  await a!.flush();
+  lagging.announce();
+  for (let count = 0; count < 50; count++) assertEquals((await client.next())!["data"], `${count}`);
+
+  await using returning = await listen(b!, ready["id"]);
+  assertEquals((await returning.next())!["event"], "gap");
 });

@@ -1,6 +1,6 @@
 import { Backlog, type Delivery } from "../../_internal/channels/backlog.ts";
+import type { Publisher } from "../../_internal/channels/publisher.ts";
 import type {
-  ChannelBackend,
   ChannelEntry,
   ChannelSubscriber,
   ChannelSubscription,
@@ -43,8 +43,8 @@ export class RoomMember implements ChannelSubscriber {
     this.#maxQueued = maxQueued;
   }
 
-  subscribe(backend: ChannelBackend, channel: string, lastId: string | undefined): void {
-    this.#subscription = backend.subscribe(channel, this, lastId);
+  subscribe(publisher: Publisher, channel: string, lastId: string | undefined): void {
+    this.#subscription = publisher.subscribe(channel, this, lastId);
 
     const members = getOrInsert(membersOf, this.#socket, () => new Set()).add(this);
     this.#socket.beforeClose ??= (close) => RoomMember.#leaveAll([...members], close);

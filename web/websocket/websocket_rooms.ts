@@ -1,4 +1,4 @@
-import { CHANNEL_RULES, DEFAULT_HISTORY, Publisher } from "../../_internal/channels/publisher.ts";
+import { CHANNEL_RULES, Publisher } from "../../_internal/channels/publisher.ts";
 import type { ChannelBackend } from "../../_internal/channels/types.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { onAbort } from "../../_internal/sync/wait_list.ts";
@@ -40,8 +40,8 @@ export interface WebSocketRoomsOptions {
    */
   name?: string;
   /**
-   * How many messages of each room are kept for clients that connect again, and for a process that
-   * falls behind.
+   * How many messages of each room a client that connects again may have missed. A backend keeps at
+   * least 1,000, for a process that falls behind.
    *
    * @default {1000}
    */
@@ -145,10 +145,7 @@ export class WebSocketRooms {
     this.#maxQueued = options.maxQueued ?? Infinity;
 
     const { backend, name = "" } = placeOf(options);
-    this.#publisher = new Publisher(backend, {
-      messages: options.history ?? DEFAULT_HISTORY.messages,
-      bytes: options.historyBytes ?? DEFAULT_HISTORY.bytes,
-    });
+    this.#publisher = new Publisher(backend, options);
     this.#prefix = `rooms:${encodeURIComponent(name)}:`;
   }
 
@@ -201,7 +198,7 @@ export class WebSocketRooms {
     if (!socket.isOpen || signal?.aborted || this.#joined.get(socket)?.has(room)) return;
 
     const member = new RoomMember(room, socket, this.#hasFrames, this.#maxQueued);
-    member.subscribe(this.#publisher.backend, this.#prefix + room, lastId || undefined);
+    member.subscribe(this.#publisher, this.#prefix + room, lastId || undefined);
     const stopWatching = signal && onAbort(signal, () => this.leave(room, socket));
 
     this.#roomsOf(socket).set(room, { member, stopWatching });
