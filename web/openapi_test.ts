@@ -1,5 +1,4 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { collectWarnings } from "../_internal/testing/warnings.ts";
 import { JsonSchema } from "../parser/json/mod.ts";
 import {
   App,
@@ -174,11 +173,14 @@ Deno.test("`openApi()` finds the logins in `except()`, `some()` and `every()`", 
   ]);
 });
 
-Deno.test("`openApi()` warns of a login that it cannot describe", () => {
-  using warnings = collectWarnings();
+Deno.test("`openApi()` refuses a login that it would describe as open", () => {
   const login = jwtAuth({ key: "k".repeat(32), algorithm: "HS256", token: (c) => c.cookie("a") });
-  openApi(new App().get("/", login, ok), INFO);
-  assertStringIncludes(warnings.messages.join(), 'the option "logins"');
+  assertThrows(() => openApi(new App().get("/", login, ok), INFO), TypeError, '"logins"');
+
+  const middleware = every(login);
+  const logins = [{ middleware, scheme: { type: "apiKey", in: "cookie", name: "a" } }];
+  const { get } = openApi(new App().get("/", middleware, ok), { ...INFO, logins }).paths["/"]!;
+  assertEquals([get!.security, "401" in get!.responses], [[{ a: [] }], true]);
 });
 
 Deno.test("`openApi()` gives one path to patterns that differ in their names", () => {

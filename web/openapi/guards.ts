@@ -1,13 +1,10 @@
 /** The logins and the statuses of refusals that the middleware of a route adds to its operation. */
-import { warnOnce } from "../../_internal/warn_once.ts";
 import type { PatternSegment } from "../routing/pattern.ts";
 import { includesMethod, scopes } from "../routing/route_table.ts";
 import type { Middleware } from "../context.ts";
 import { type Effects, effectsOf } from "../middleware/effects.ts";
 import { coverageOf } from "./coverage.ts";
 import { componentName, type Json } from "./json.ts";
-
-const warnOfUnknownLogin = /* @__PURE__ */ warnOnce("GROUNDWORK_OPENAPI_LOGIN");
 
 /** A middleware that checks a login, with its Security Scheme Object. */
 export interface Login {
@@ -90,26 +87,35 @@ export class Guards {
     }
 
     const effects = effectsOf(middleware) ?? {};
-    if (effects.appliesTo?.(this.#method) ?? true) {
-      for (const status of effects.statuses ?? []) this.statuses.add(status);
-    }
+    this.#addStatuses(effects);
 
     const login = this.#schemes.logins.find((given) => given.middleware === middleware);
     if (login === undefined) return this.#waysOf(effects);
 
     // A combination is described by its entry, but its parts still have their statuses.
-    const parts = [...effects.every ?? [], ...effects.some ?? []];
-    const inner = new Guards(this.#method, this.#form, parts, new SecuritySchemes([]));
-    for (const status of inner.statuses) this.statuses.add(status);
+    this.#addStatusesOfParts(effects);
     return either(login.optional ? OPEN : [], [[this.#schemes.add(login.scheme)]]);
+  }
+
+  #addStatuses({ appliesTo, statuses = [] }: Effects): void {
+    if (appliesTo?.(this.#method) === false) return;
+    for (const status of statuses) this.statuses.add(status);
+  }
+
+  #addStatusesOfParts({ every = [], some = [] }: Effects): void {
+    for (const part of [...every, ...some]) {
+      const effects = effectsOf(part) ?? {};
+      this.#addStatuses(effects);
+      this.#addStatusesOfParts(effects);
+    }
   }
 
   #waysOf({ scheme, some, every = [], except = [] }: Effects): Ways {
     if (scheme) return [[this.#schemes.add({ type: "http", scheme })]];
     if (scheme === null) {
-      warnOfUnknownLogin(
-        'openApi() cannot tell where the "token" function of jwtAuth() finds the token, so it ' +
-          'describes its routes as open. List the middleware in the option "logins".',
+      throw new TypeError(
+        'Cannot describe jwtAuth(): only its "token" function knows where the token is. ' +
+          'List the middleware in the option "logins" of openApi()',
       );
     }
 
