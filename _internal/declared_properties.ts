@@ -34,6 +34,8 @@ export interface SchemaJudge {
 
 /** Decides which of the subschemas that depend on a value apply to it. */
 export interface Chooser {
+  /** Whether the first matching alternative counts, so that no later one can open an object. */
+  readonly prefersFirst?: boolean;
   /**
    * Returns the subschemas of `anyOf`, `oneOf`, `if`, `then` and `else` that apply, in groups. All
    * groups hold, and the schemas of one group are alternatives. No group is empty.
@@ -256,7 +258,10 @@ export class DeclaredProperties {
     return isLiteral(reading) ? [...readings, []] : readings;
   }
 
-  #pickMembers(readings: Reading[], members: Keywords, expansions: Expansions): Keywords {
+  #pickMembers(given: Reading[], members: Keywords, expansions: Expansions): Keywords {
+    const readings = this.#chooser.prefersFirst
+      ? given.filter((reading, index) => index === 0 || !admitsAnyName(reading))
+      : given;
     const described = readings.filter((reading) => uses(reading, OBJECT_KEYWORDS));
     if (described.length === 0) return members;
     const isOpen = described.length < readings.length || readings.some(isLiteral);
@@ -360,4 +365,8 @@ function unevaluatedOf(
       .some((inner) => evaluates(inner) || inner !== schema && Boolean(inner[keyword]));
   return reading.filter((schema) => schema[keyword] && isLeftTo(schema))
     .map((schema) => schema[keyword] as Subschema);
+}
+
+function admitsAnyName(reading: Reading): boolean {
+  return !uses(reading, OBJECT_KEYWORDS) || reading.some((schema) => schema.additionalProperties);
 }

@@ -49,7 +49,7 @@ export class Applicable {
 
   /** Finds the parts that some choice of alternatives keeps, and those that any marks `writeOnly`. */
   survey(value) {
-    const found = { kept: new Set(), marked: new Set(), tuples: new Set() };
+    const found = { kept: new Set(), marked: new Set(), tuples: new Set(), seen: new Set() };
     this.#visit(["#"], value, "", found);
     return found;
   }
@@ -128,10 +128,16 @@ export class Applicable {
       const uses = (keywords) => schemas.some((schema) => keywords.some((key) => key in schema));
       if (uses(["writeOnly"])) found.marked.add(path);
       if (!isContainer(value)) continue;
+      // That holds at any depth, for each object that an earlier alternative has reached.
+      if (found.seen.has(path) && this.#isPassedOver([way], value)) continue;
+      found.seen.add(path);
 
       const isList = Array.isArray(value);
       if (uses(["const", "enum"]) || !isList && !uses(OBJECT_KEYWORDS)) {
-        for (const inner of pathsOf(value, path)) found.kept.add(inner);
+        for (const inner of pathsOf(value, path)) {
+          found.kept.add(inner);
+          found.seen.add(inner);
+        }
       }
       for (const [step, part] of Object.entries(value)) {
         const at = `${path}/${step}`;

@@ -199,6 +199,8 @@ function commonPart(value: unknown, other: unknown): unknown {
 class Branches implements Chooser {
   /** Whether it took several branches because the judge could not decide between them. */
   isAmbiguous = false;
+  /** A library takes the first alternative, so a later one adds only the properties that it names. */
+  readonly prefersFirst: boolean;
   readonly #reader: SchemaReader;
   readonly #judge: Partial<SchemaJudge>;
   readonly #shapes: Shapes;
@@ -208,6 +210,7 @@ class Branches implements Chooser {
   constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
     this.#reader = reader;
     this.#judge = judge;
+    this.prefersFirst = judge.satisfies === undefined;
     this.#shapes = new Shapes(reader);
     this.#sentShapes = new Shapes(reader, undefined, { needsWriteOnly: false });
   }
@@ -259,10 +262,8 @@ class Branches implements Chooser {
     this.isAmbiguous ||= admits === undefined && isContainer(value);
     const admitted = fitting.filter((branch) => admits?.(branch, value) ?? true);
     if (admitted.length > 0) {
-      // A library takes the first alternative, so a later one adds only the properties that it names.
-      const isLibrary = this.#judge.satisfies === undefined;
       return admitted.filter((branch, index) =>
-        index === 0 || !isLibrary || !isRecord(value) || !this.#isOpen(branch)
+        index === 0 || !this.prefersFirst || !isRecord(value) || !this.#isOpen(branch)
       );
     }
 

@@ -19,6 +19,8 @@ import { App } from "../app.ts";
 import { validate } from "./validate.ts";
 
 const CASES = 16;
+/** The last has a later alternative that would open a nested object. */
+const SEEDS = [...Array.from({ length: CASES }, (_, index) => index + 1), 487_529_559];
 const VALUES_PER_CASE = 10;
 
 const ajv = new Ajv2020(AJV_OPTIONS);
@@ -39,11 +41,19 @@ function routeOf(schema) {
 /** Sends valid values of each drawn schema, and compares what arrives with the judge's reduction. */
 async function runCases(draw) {
   const seen = { sent: 0, withheld: 0 };
-  for (const seed of drawSeeds(CASES)) {
+  for (const seed of drawSeeds(SEEDS)) {
     const random = new Random(seed);
     const { schema, source, judged, isLibrary } = draw(random);
     const judge = new Applicable(ajv, judged, { isResponse: true, isLibrary });
-    const send = routeOf(schema);
+    let send;
+    try {
+      send = routeOf(schema);
+    } catch (error) {
+      // The manual has a route refuse a property that only a condition names.
+      const hasCondition = JSON.stringify(source).includes('"if":');
+      if (hasCondition && error.message.includes('only in an "if"')) continue;
+      throw error;
+    }
 
     for (let count = 0; count < VALUES_PER_CASE; count++) {
       const value = drawValue(random, judged);
@@ -178,3 +188,14 @@ ifAllowed.test("A strict route sends what a schema of zod declares, and nothing 
     const { $schema: _, ...source } = z.toJSONSchema(schema);
     return { schema, source, judged: relaxed(source), isLibrary: true };
   }));
+
+ifAllowed.test("A later alternative of zod does not open an object inside the first", async () => {
+  const value = { user: { name: "Ada", hash: "secret" }, all: [{ name: "Ada", hash: "secret" }] };
+  const user = z.object({ name: z.string() });
+  for (const open of [z.unknown(), user.loose(), z.record(z.string(), z.string())]) {
+    const schema = z.union(
+      [user, open].map((part) => z.object({ user: part, all: z.array(part) })),
+    );
+    assertEquals(await routeOf(schema)(value), { sent: schema.parse(value) });
+  }
+});
