@@ -12,6 +12,7 @@ import { Copies } from "./tiered/copies.ts";
 import type { CacheDatabase } from "./tiered/database_tier.ts";
 import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts";
 import { type Notice, Notices } from "./tiered/notices.ts";
+import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
 import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
@@ -129,7 +130,8 @@ function copiesOf<K, V>(engine: CacheEngine<K, V>, prefix: string): Copies<K, V>
  *
  * Every process gets an equal value, the one that loaded it too. Dates, `bigint`, bytes, maps and sets
  * keep their types, and a value that would change, such as an instance of a class, is refused with a
- * `TypeError`. A `Map` and a store of your own are given the value itself.
+ * `TypeError`. What you get is read-only: plain data is frozen, and the rest is copied for each caller.
+ * A `Map` and a store of your own are given the value itself, and return it.
  *
  * A slow load never undoes a later write. If Redis refuses `EVAL` or the keys `groundwork-lease:*`, you
  * get a warning. Then, as with a store of your own, a load can undo another process's write. Within one
@@ -229,9 +231,9 @@ export class TieredCache<K, V> implements Disposable {
   async get(key: K): Promise<V | undefined> {
     const { engine, reads } = this.#copies;
     const copy = engine.get(key);
-    if (copy !== undefined) return copy;
+    if (copy !== undefined) return handOut(copy);
 
-    return await reads.runInBackground(key, async (flight) => {
+    const read = await reads.runInBackground(key, async (flight) => {
       const starting = this.#notices?.starting;
       if (starting !== undefined) await starting;
 
@@ -246,6 +248,7 @@ export class TieredCache<K, V> implements Disposable {
       if (isKept) engine.set(key, value, { ttlMs });
       return value;
     }, READ_PATIENCE_MS);
+    return handOut(read);
   }
 
   /**
@@ -269,7 +272,7 @@ export class TieredCache<K, V> implements Disposable {
     const { engine } = this.#copies;
     const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
-    if (copy !== undefined) return Promise.resolve(copy);
+    if (copy !== undefined) return Promise.resolve(handOut(copy));
 
     return this.#getOrLoadSlowly(key, loader, terms, { ...options });
   }
@@ -384,7 +387,7 @@ export class TieredCache<K, V> implements Disposable {
         // An abandoned load stores nothing, and one that never ends keeps no lease.
         if (signal.aborted) lease[Symbol.dispose]();
         else signal.addEventListener("abort", () => lease[Symbol.dispose]());
-        return loader(key, signal, stale ?? previous);
+        return loader(key, signal, handOut(stale ?? previous));
       };
       const outcome = await this.#readOrLoad({ key, lease, ...terms }, call, isReload);
       copy.ttlMs = outcome.ttlMs;
@@ -398,7 +401,7 @@ export class TieredCache<K, V> implements Disposable {
     const value = await engine.getOrLoad(key, load, copy, true);
     // Now that it has a stale copy, the local cache reloads in the background.
     if (isStale && engine.holds(key)) engine.getOrLoad(key, load, copy, true).catch(() => {});
-    return value;
+    return handOut(value);
   }
 
   /** Returns a value, and the lifetime of its copy. In a reload, the callers already have an old value. */

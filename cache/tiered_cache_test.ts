@@ -272,3 +272,61 @@ Deno.test("a `TieredCache` refuses a prefix whose keys would run into another's"
     for (const prefix of [one, "shop2", "sale1:", "sale12:", ""]) cacheOf(store, prefix);
   }
 });
+
+ifAllowed.test("a `TieredCache` refuses a key that lies under another cache's prefix", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  await using redis = await RedisClient.connect({ port: server.port });
+  for (const store of [new Map(), redis]) {
+    const prefs = over(store, { prefix: "user:prefs:" });
+    await prefs.set(7, "dark");
+
+    for (const [prefix, key] of [["user:", "prefs:7"], ["", "user:prefs:7"]]) {
+      const outer = over(store, { prefix: prefix! });
+      const calls = [
+        outer.get(key),
+        outer.getOrLoad(key, () => 1),
+        outer.set(key, 1),
+        outer.delete(key),
+      ];
+      await Promise.all(calls.map((call) => assertRejects(() => call, TypeError, '"user:prefs:"')));
+      assertEquals(await outer.getOrLoad("posts:7", () => 1), 1);
+    }
+    assertEquals(await prefs.get(7), "dark");
+  }
+});
+
+ifAllowed.test("no caller of a `TieredCache` can change what the next one gets", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  await using redis = await RedisClient.connect({ port: server.port });
+  await using db = await Database.open("db", { fileSystem: new MemoryFileSystem() });
+  const makeRow = () => ({
+    tags: ["b", "a"],
+    paid: [{ at: new Date(0) }],
+    byId: new Map([[1, { name: "Ada" }]]),
+    bytes: Uint8Array.of(1),
+  });
+
+  for (const store of [redis, db]) {
+    const rows = over(store) as TieredCache<string, ReturnType<typeof makeRow>>;
+    const loaded = makeRow();
+    await rows.set("stored", makeRow());
+
+    for (const read of [() => rows.getOrLoad("loaded", () => loaded), () => rows.get("stored")]) {
+      for (let round = 0; round < 3; round++) {
+        const row = (await read())!;
+        assertEquals(row, makeRow());
+        assertThrows(() => row.tags.sort(), TypeError);
+        assertThrows(() => row.byId.get(1)!.name = "Eve", TypeError);
+        row.paid.pop()!.at.setTime(5);
+        row.byId.clear();
+        row.bytes.fill(9);
+      }
+    }
+    assertEquals(Object.isFrozen(loaded.tags), false);
+  }
+
+  const ring: Record<string, unknown> = { at: new Date(0) };
+  ring.next = ring;
+  const copy = await over(db).getOrLoad("ring", () => ring) as typeof ring;
+  assertEquals(copy.next === copy, true);
+});

@@ -3,8 +3,9 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { BoundedCache } from "../bounded_cache.ts";
 import { LruCache } from "../lru.ts";
+import { joinKey } from "./_prefixes.ts";
 import type { CacheStore } from "./cache_store.ts";
-import { type Marks, nameOf, type Tier } from "./tier.ts";
+import type { Marks, Tier } from "./tier.ts";
 
 /** For how many keys the lifetime is remembered, if the store cannot tell it. */
 const MAX_LIFETIMES = 10_000;
@@ -26,13 +27,15 @@ function same<V>(value: V): V {
 export function mapTier<K, V>(map: Map<unknown, V>, prefix: string): Tier<K, V, V> {
   const notes = getOrInsert(notesOfMaps, map, () => ({ entries: new Map(), tokens: new Map() }));
   const tokens = getOrInsert(notes.tokens, prefix, () => new Map());
-  const keyOf = (key: K): unknown => prefix === "" ? key : prefix + nameOf(key);
+  const keyOf = (key: K): unknown =>
+    prefix === "" && typeof key !== "string" ? key : joinKey(map, prefix, key);
   const remove = (key: unknown): void => {
     map.delete(key);
     notes.entries.delete(key);
   };
 
   return {
+    holdsReferences: true,
     encode: same,
     decode: same,
     read(given) {
@@ -72,6 +75,7 @@ export function ownTier<K, V>(store: CacheStore<K, V>): Tier<K, V, V> {
     await (lifetimes ?? store).remainingMs!(key);
 
   return {
+    holdsReferences: true,
     encode: same,
     decode: same,
     async read(key) {

@@ -8,17 +8,10 @@
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { deadline } from "../../_internal/time.ts";
 import { failFastCommands } from "../redis_slots/moving_slots.ts";
+import { joinKey } from "./_prefixes.ts";
 import { fromTypedJson, toTypedJson } from "./_typed_json.ts";
 import { isRefusal, RedisLeases } from "./redis_leases.ts";
-import {
-  GENERATION,
-  hasMarks,
-  type Marks,
-  nameOf,
-  type Tier,
-  type Tokens,
-  type Written,
-} from "./tier.ts";
+import { GENERATION, hasMarks, type Marks, type Tier, type Tokens, type Written } from "./tier.ts";
 
 const WITH_HEADER = "2{";
 /** The reply of `PTTL` for a key without a lifetime. */
@@ -94,7 +87,7 @@ export function redisTier<K, V>(
   reviver?: Reviver,
 ): Tier<K, V, Json> {
   const leases = new RedisLeases(client);
-  const keyOf = (key: K): string => prefix + nameOf(key);
+  const keyOf = (key: K): string => joinKey(client, prefix, key);
   const decode = ({ text, hasTypes }: Json): V =>
     hasTypes ? fromTypedJson(text) as V : JSON.parse(text, reviver);
 

@@ -1,5 +1,6 @@
 import { callerClock } from "../../_internal/time.ts";
 import type { Lease, LocalLeases } from "./leases.ts";
+import { seal } from "./read_only.ts";
 import { type StoreGuard, UNAVAILABLE } from "./store_guard.ts";
 import type { Marks, SharedLease, Stored, Tier, Written } from "./tier.ts";
 import { Versions } from "./versions.ts";
@@ -67,6 +68,7 @@ export class SharedEntries<K, V> {
       isValid = await this.#versions!.areCurrent(stored!.tags);
     }
     const freshMs = isValid ? (stored!.remainingMs ?? ttlMs) - this.#staleMs : -Infinity;
+    if (isValid) this.#sealed(stored!.value);
     return { stored, freshMs, generation };
   }
 
@@ -84,7 +86,7 @@ export class SharedEntries<K, V> {
     try {
       const loaded = await load();
       const content = loaded === undefined ? undefined : this.#tier.encode(loaded);
-      const value = content === undefined ? loaded : this.#tier.decode(content);
+      const value = content === undefined ? loaded : this.#sealed(this.#tier.decode(content));
       if (taken === UNAVAILABLE || !lease.isHeld) return [value, ttlMs];
 
       const sinceMs = callerClock.monotonic();
@@ -133,6 +135,10 @@ export class SharedEntries<K, V> {
     }
     this.#leases.revokeAll();
     return this.#leases.fills.afterAll().then(this.#tier.clear);
+  }
+
+  #sealed(value: V): V {
+    return this.#tier.holdsReferences ? value : seal(value);
   }
 
   #entryOf(content: unknown, marks: Marks, ttlMs: number): Written<unknown> | undefined {

@@ -49,6 +49,8 @@ export const GENERATION = "";
 
 /** A store. `Content` is a value in the store's form. */
 export interface Tier<K, V, Content = unknown> {
+  /** Whether the values are the program's own objects, and not copies. */
+  readonly holdsReferences?: boolean;
   /** Fixes a value, or throws a `TypeError` if others would read something else. */
   encode(value: V): Content;
   /** Returns the value that a reader of this content gets. */
