@@ -3,13 +3,14 @@
  *
  * An entry of the log is protobuf. One without a command only moves the time on.
  *
- *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5, digest = 6 }
+ *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5, digest = 6, lead_ms = 7 }
  *
  * The database has TTLs, which run by the log's time. Its keys are:
  *
  *     "!" …       the program's namespaces
  *     0xfe ID     the outcome of the command with this id; see `_outcome.ts`
- *     0xff        the progress, protobuf { version = 1, index = 2, time_ms = 3, last_expiry_ms = 4 }
+ *     0xff        the progress, protobuf { version = 1, index = 2, time_ms = 3, last_expiry_ms = 4,
+ *                 lead_ms = 5 }
  *
  * Commands are in the `structured` encoding of `kv`. The data of a snapshot is the
  * progress up to which the database is durable. An export has all keys in order, so it ends with the
@@ -27,6 +28,8 @@ export const PROGRESS_KEY: Uint8Array = Uint8Array.of(0xff);
 
 export interface Envelope {
   timeMs: number;
+  /** How far `timeMs` is ahead of the proposer's clock; see `_log_clock.ts`. */
+  leadMs: number;
   id?: Uint8Array | undefined;
   /** 0 keeps the id for ever. */
   idTtlMs: number;
@@ -40,11 +43,13 @@ export interface Progress {
   readonly index: number;
   /** The log's time. */
   readonly timeMs: number;
+  /** The `leadMs` of the last entry. */
+  readonly leadMs: number;
   /** No entry of the program expires later than this. */
   readonly lastExpiryMs: number;
 }
 
-export const NO_PROGRESS: Progress = { index: 0, timeMs: 0, lastExpiryMs: 0 };
+export const NO_PROGRESS: Progress = { index: 0, timeMs: 0, leadMs: 0, lastExpiryMs: 0 };
 
 /** Shared, since a new buffer costs more than the rest of a small command. */
 const writer = new ProtobufWriter();
@@ -66,7 +71,9 @@ function readVersion(bytes: Uint8Array, subject: string): ProtoReader {
   throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
 }
 
-export function encodeEnvelope({ timeMs, id, idTtlMs, command, digest }: Envelope): Uint8Array {
+export function encodeEnvelope(
+  { timeMs, leadMs, id, idTtlMs, command, digest }: Envelope,
+): Uint8Array {
   const fields = begin();
   fields.uintField(2, timeMs);
   if (id !== undefined) {
@@ -75,6 +82,7 @@ export function encodeEnvelope({ timeMs, id, idTtlMs, command, digest }: Envelop
   }
   if (command !== undefined) fields.bytesField(5, command);
   if (digest !== undefined) fields.uintField(6, digest);
+  if (leadMs > 0) fields.uintField(7, leadMs);
   return fields.copy();
 }
 
@@ -82,6 +90,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
   const reader = readVersion(bytes, "The command");
   const envelope: Envelope = {
     timeMs: 0,
+    leadMs: 0,
     id: undefined,
     idTtlMs: 0,
     command: undefined,
@@ -93,16 +102,18 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     else if (field === 4) envelope.idTtlMs = reader.uint();
     else if (field === 5) envelope.command = reader.bytes();
     else if (field === 6) envelope.digest = reader.uint();
+    else if (field === 7) envelope.leadMs = reader.uint();
     else reader.skip();
   }
   return envelope;
 }
 
-export function encodeProgress({ index, timeMs, lastExpiryMs }: Progress): Uint8Array {
+export function encodeProgress({ index, timeMs, leadMs, lastExpiryMs }: Progress): Uint8Array {
   const fields = begin();
   fields.uintField(2, index);
   fields.uintField(3, timeMs);
   fields.uintField(4, lastExpiryMs);
+  if (leadMs > 0) fields.uintField(5, leadMs);
   return fields.copy();
 }
 
@@ -113,6 +124,7 @@ export function decodeProgress(bytes: Uint8Array): Progress {
     if (field === 2) progress.index = reader.uint();
     else if (field === 3) progress.timeMs = reader.uint();
     else if (field === 4) progress.lastExpiryMs = reader.uint();
+    else if (field === 5) progress.leadMs = reader.uint();
     else reader.skip();
   }
   return progress;

@@ -153,7 +153,8 @@ export class State {
 
     const envelope = tryDecodeEnvelope(data);
     const timeMs = Math.max(this.progress.timeMs, envelope?.timeMs ?? 0);
-    this.progress = { index, timeMs, lastExpiryMs: this.progress.lastExpiryMs };
+    const { leadMs } = envelope ?? this.progress;
+    this.progress = { index, timeMs, leadMs, lastExpiryMs: this.progress.lastExpiryMs };
     if (envelope === undefined) {
       const reason = "A proposal for a KvStateMachine must come from encodeCommand()";
       return this.#commit({ ok: false, error: new RaftError("invalid_argument", reason) });

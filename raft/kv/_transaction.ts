@@ -106,9 +106,8 @@ export class Scope implements NamespaceTarget {
       throw new RaftError("invalid_argument", "Give put() either ttlMs or expires, not both");
     }
 
-    const endMs = Math.ceil(
-      ttlMs === undefined ? expires ?? Infinity : this.progress.timeMs + ttlMs,
-    );
+    const { timeMs, leadMs } = this.progress;
+    const endMs = Math.ceil(ttlMs === undefined ? (expires ?? Infinity) + leadMs : timeMs + ttlMs);
     if (endMs > Number.MAX_SAFE_INTEGER) return undefined;
     this.lastExpiryMs = Math.max(this.lastExpiryMs, endMs);
     return endMs;
@@ -171,7 +170,7 @@ export class ScopedTransaction implements StoreTransaction {
 
   constructor(namespaces: Namespaces, scope: Scope) {
     this.index = scope.progress.index;
-    this.nowMs = scope.progress.timeMs;
+    this.nowMs = scope.progress.timeMs - scope.progress.leadMs;
     this.#namespaces = namespaces;
     this.#scope = scope;
   }

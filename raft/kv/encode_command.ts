@@ -35,17 +35,19 @@ export const COMMAND_RULES: OptionRules<CommandOptions> = {
   idTtlMs: { expected: "a positive number", test: (ms) => typeof ms === "number" && ms > 0 },
 };
 
-/** Encodes a command that is proposed at `nowMs`. The options are checked already. */
+/** Encodes a command that is proposed at `nowMs` of the log's time. The options are checked already. */
 export function encodeCommandAt(
   nowMs: number,
   command: unknown,
   { id, idTtlMs = DEFAULT_ID_TTL_MS }: CommandOptions,
+  leadMs = 0,
 ): Uint8Array {
   const encoded = codecs.structured.encode(command);
   checkDepth(command, encoded.length);
 
   return encodeEnvelope({
     timeMs: Math.floor(nowMs),
+    leadMs,
     id: id === undefined ? undefined : codecs.utf8.encode(id),
     idTtlMs: nowMs + idTtlMs > Number.MAX_SAFE_INTEGER ? 0 : Math.ceil(idTtlMs),
     command: encoded,

@@ -66,6 +66,8 @@ const RULES: OptionRules<KvStateMachineOptions<unknown, unknown>> = {
  */
 export class KvStateMachine<Command, Result>
   implements DurableStateMachine<CommandOutcome<Result>> {
+  /** @internal Hears of the log's time whenever it may have moved. */
+  onTime: ((timeMs: number) => void) | undefined;
   readonly #options: KvStateMachineOptions<Command, Result>;
   #folder!: StateFolder;
   /** Whether the files are real, so that workers can help with them. */
@@ -162,6 +164,7 @@ export class KvStateMachine<Command, Result>
       throw lost(`it ends at entry ${index}, but the log needs it up to ${neededIndex}`);
     }
     await folder.removeUnused();
+    this.onTime?.(this.timeMs);
     return index;
   }
 
@@ -228,7 +231,9 @@ export class KvStateMachine<Command, Result>
   apply(entries: readonly Entry[]): CommandOutcome<Result>[] {
     const state = this.#openState;
     try {
-      return state.apply(entries, this.#options.apply);
+      const outcomes = state.apply(entries, this.#options.apply);
+      this.onTime?.(state.progress.timeMs);
+      return outcomes;
     } catch (error) {
       throw this.#fail(error);
     }
@@ -253,6 +258,7 @@ export class KvStateMachine<Command, Result>
   async importState(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
     if (this.#failure !== undefined) throw this.#failure;
     await this.#install(chunks);
+    this.onTime?.(this.timeMs);
     return await this.snapshot();
   }
 

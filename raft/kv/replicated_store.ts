@@ -6,6 +6,7 @@ import { RaftNode, type ReadOptions } from "../node.ts";
 import type { RaftNodeOptions } from "../node_options.ts";
 import { DEFAULT_TIMEOUT_MS, type OperationOptions } from "../replica/deadline.ts";
 import { encodeEnvelope } from "./_format.ts";
+import { LogClock } from "./_log_clock.ts";
 import { SKIPPED } from "./_state.ts";
 import { COMMAND_RULES, type CommandOptions, encodeCommandAt } from "./encode_command.ts";
 import { KvStateMachine, type KvStateMachineOptions } from "./kv_state_machine.ts";
@@ -62,15 +63,18 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
   readonly node: RaftNode<CommandOutcome<Result>>;
   readonly #machine: KvStateMachine<Command, Result>;
   readonly #clock: Clock;
+  readonly #logClock: LogClock;
 
   private constructor(
     node: RaftNode<CommandOutcome<Result>>,
     machine: KvStateMachine<Command, Result>,
     clock: Clock,
+    logClock: LogClock,
   ) {
     this.node = node;
     this.#machine = machine;
     this.#clock = clock;
+    this.#logClock = logClock;
   }
 
   /**
@@ -107,8 +111,12 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
       apply,
       ...(memoryBytes !== undefined && { memoryBytes }),
     });
+    const clock = options.clock ?? systemClock;
+    const logClock = new LogClock(clock);
+    stateMachine.onTime = (timeMs) => logClock.observe(timeMs);
+
     const node = await RaftNode.start({ ...nodeOptions, stateMachine });
-    return new ReplicatedStore(node, stateMachine, options.clock ?? systemClock);
+    return new ReplicatedStore(node, stateMachine, clock, logClock);
   }
 
   /**
@@ -138,7 +146,8 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
   ): Promise<Result> {
     options = checkOptions("ReplicatedStore.propose()", options, PROPOSE_RULES, POLICY);
     const { id, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-    const data = encodeCommandAt(this.#clock.now(), command, options);
+    const { timeMs, leadMs } = this.#logClock.stamp();
+    const data = encodeCommandAt(timeMs, command, options, leadMs);
     const endMs = this.#clock.monotonic() + timeoutMs;
 
     for (let leftMs = timeoutMs, isRetry = false;; isRetry = true) {
@@ -187,10 +196,10 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
     await this.node.readIndex(options);
 
     const { maxStalenessMs = 0, ...operation } = options;
-    const timeMs = Math.floor(this.#clock.now());
+    const { timeMs, leadMs } = this.#logClock.stamp();
     const isLate = timeMs - this.#machine.timeMs > Math.max(MAX_TIME_LAG_MS, maxStalenessMs);
     if (isLate && this.#machine.mayExpire) {
-      await this.node.propose(encodeEnvelope({ timeMs, idTtlMs: 0 }), operation);
+      await this.node.propose(encodeEnvelope({ timeMs, leadMs, idTtlMs: 0 }), operation);
     }
     return this.#machine.read(run);
   }

@@ -90,6 +90,67 @@ Deno.test("`ReplicatedStore.read()` moves the time on only while an entry can ex
   assertEquals(store.node.status().lastIndex, lastIndex);
 });
 
+const YEAR_MS = 365 * 86_400_000;
+
+/** Returns a clock whose `wallMs` and `elapsedMs` the test moves. */
+function movableClock() {
+  const time = { wallMs: 1_000_000, elapsedMs: 0 };
+  const now = () => time.wallMs + time.elapsedMs;
+  const monotonic = () => systemClock.monotonic() + time.elapsedMs;
+  return { time, clock: { ...systemClock, now, monotonic } };
+}
+
+function hold(tx, { key, ...expiry }) {
+  tx.namespace("counts", COUNTS).put(key, 1, expiry);
+  return tx.nowMs;
+}
+
+const heldBy = (store) =>
+  store.read((tx) => [...tx.namespace("counts", COUNTS).iterator()].map(([key]) => key), PATIENT);
+
+ifAllowed.test("entries still expire after a clock was far ahead once, also after a restart", async () => {
+  using folder = temporaryFolder();
+  const { time, clock } = movableClock();
+  const options = { dataDir: folder.path, clock, apply: hold };
+  {
+    await using store = await start(options);
+    time.wallMs += YEAR_MS;
+    await store.propose({ key: "ahead", ttlMs: 3_600_000 }, PATIENT);
+    time.wallMs -= YEAR_MS;
+
+    assertEquals(await store.propose({ key: "ttl", ttlMs: 3_600_000 }, PATIENT), clock.now());
+    await store.propose({ key: "until", expires: clock.now() + 3 * 3_600_000 }, PATIENT);
+    assertEquals(await heldBy(store), ["ahead", "ttl", "until"]);
+    time.elapsedMs += 2 * 3_600_000;
+    assertEquals(await heldBy(store), ["until"]);
+  }
+
+  await using store = await start(options);
+  assertEquals(await heldBy(store), ["until"]);
+  time.elapsedMs += 2 * 3_600_000;
+  assertEquals(await heldBy(store), []);
+});
+
+Deno.test("a member whose clock is far behind, and is then set right, expires nothing early", async () => {
+  const network = new MemoryNetwork();
+  const members = new Map([[1n, ""], [2n, ""]]);
+  const [right, slow] = [movableClock(), movableClock()];
+  right.time.wallMs += YEAR_MS;
+  const join = (id, { clock }) =>
+    start({ id, members, transport: network.transport(id), clock, apply: hold });
+  await using first = await join(1n, right);
+  await using second = await join(2n, slow);
+
+  await first.read(() => {}, PATIENT);
+  await first.propose({ key: "a", ttlMs: 3_600_000 }, PATIENT);
+  await heldBy(second);
+  for (const wallMs of [slow.time.wallMs, right.time.wallMs]) {
+    slow.time.wallMs = wallMs;
+    for (const store of [second, first, second]) await store.propose({ key: "b" }, PATIENT);
+    assertEquals(await heldBy(first), ["a", "b"]);
+  }
+});
+
 ifAllowed.test("a `ReplicatedStore` rebuilds its state from a whole log, and otherwise refuses", async () => {
   using folder = temporaryFolder();
   const options = { dataDir: folder.path };

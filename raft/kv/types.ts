@@ -84,7 +84,10 @@ export interface NamespaceWriter<K, V> extends NamespaceReader<K, V> {
 export interface StoreReader {
   /** The index of the last command, or of the one that is being applied. */
   readonly index: number;
-  /** The log's time in epoch milliseconds: the latest time at which any command so far was proposed. */
+  /**
+   * The latest time at which any command so far was proposed, in epoch milliseconds. If that is over 10
+   * seconds ahead of the last proposer's clock, it is the time by that clock.
+   */
   readonly nowMs: number;
   /**
    * Returns a part of the state with its own encodings, like `Database.namespace()` of `kv`.
