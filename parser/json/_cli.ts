@@ -427,7 +427,9 @@ class Input {
 
   /** Advice for a text that is not JSON: another encoding, dialect or command. Empty if there is none. */
   async hint(error: JsonSyntaxError): Promise<string> {
-    if (error.code === "bad-utf8") return `${new TextEncodingError(this.name).message}\n`;
+    if (error.code === "bad-utf8") {
+      return `${new TextEncodingError(this.name, { line: error.line }).message}\n`;
+    }
 
     let bytes = this.#bytes;
     try {

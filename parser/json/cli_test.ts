@@ -251,7 +251,7 @@ Deno.test("`json` names a file that is not UTF-8", async () => {
     for (const command of commands) {
       const { code, err } = await run(command.split(" "), "", { f, schema: "{}" });
       assertEquals(code, 1, command);
-      assert(err.endsWith("Cannot read f: it is not UTF-8. Save it as UTF-8.\n"), err);
+      assert(err.endsWith("Cannot read f: it is not UTF-8 in line 1. Save it as UTF-8.\n"), err);
     }
   }
 });

@@ -116,7 +116,11 @@ ifAllowed.test("`loadProto()` looks in `importPaths`, and names a file that is n
   const options = { importPaths: [folder.path] };
   assertEquals((await loadProto("users/user.proto", options)).User.file.name, "users/user.proto");
   for (const name of ["wide.proto", "old.proto"]) {
-    await assertRejects(() => loadProto(name, options), Error, `${name}: it is not UTF-8. Save it`);
+    await assertRejects(
+      () => loadProto(name, options),
+      Error,
+      `${name}: it is not UTF-8 in line 1. Save it`,
+    );
   }
 });
 

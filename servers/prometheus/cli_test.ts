@@ -128,5 +128,8 @@ ifAllowed.test("`import` skips a byte order mark, and names a file that is not U
   const units = Uint16Array.from(text, (char) => char.charCodeAt(0));
   Deno.writeFileSync(path, new Uint8Array(units.buffer));
   const { code, err } = await run(...args);
-  assertEquals([code, err], [1, `Cannot read ${path}: it is not UTF-8. Save it as UTF-8.`]);
+  assertEquals([code, err], [
+    1,
+    `Cannot read ${path}: it is not UTF-8 in line 1. Save it as UTF-8.`,
+  ]);
 });

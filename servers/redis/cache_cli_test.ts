@@ -50,7 +50,7 @@ ifAllowed.test("a redis.conf in UTF-16 is refused by name", async () => {
     const units = Uint16Array.from("\ufeffport 0\nnonsense 1\n", (char) => char.charCodeAt(0));
     await Deno.writeFile(file, new Uint8Array(units.buffer));
     assertEquals(await main(["redis", file]), 1);
-    assertEquals(printed, `Cannot read ${file}: it is not UTF-8. Save it as UTF-8.`);
+    assertEquals(printed, `Cannot read ${file}: it is not UTF-8 in line 1. Save it as UTF-8.`);
   } finally {
     console.error = error;
     await Deno.remove(file);
