@@ -2,6 +2,7 @@
 import { hasMember, type Keywords } from "../../_internal/declared_properties.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
 import type { SchemaDocuments } from "./_schema_documents.ts";
+import { ENCODINGS } from "./_schema_encodings.ts";
 import { hasFormat } from "./_schema_formats.ts";
 import { KEYWORDS_BY_TYPE } from "./_schema_keywords.ts";
 import { type Finding, notAmong } from "./_schema_problems.ts";
@@ -72,6 +73,12 @@ export class Assertions {
     if (this.#strictness.checksFormats && typeof format === "string" && !hasFormat(value, format)) {
       const describe = () => `must be a valid ${format}, not ${show(value)}`;
       findings.push({ keyword: "format", describe });
+    }
+
+    const isEncoded = this.#strictness.checksFormats && ENCODINGS.get(schema.contentEncoding);
+    if (isEncoded && typeof value === "string" && !isEncoded(value)) {
+      const describe = () => `must be in ${schema.contentEncoding}, not ${show(value)}`;
+      findings.push({ keyword: "contentEncoding", describe });
     }
     return findings;
   }

@@ -1,6 +1,7 @@
 /** Finds the parts of a valid schema that look like a check, but would check nothing. */
 import { type Keywords, resolveLocalReference } from "../../_internal/declared_properties.ts";
 import { isPlainObject } from "../../_internal/records.ts";
+import { ENCODINGS } from "./_schema_encodings.ts";
 import { formatNames, isRegex, NUMBER_FORMATS } from "./_schema_formats.ts";
 import {
   isIgnoredByDraft07,
@@ -61,6 +62,12 @@ export function findIgnored(keyword: string, schema: Keywords): string | undefin
   if (keyword === "dependencies") return 'is spelt "dependentRequired" or "dependentSchemas"';
   if (!KEYWORDS.includes(keyword)) return 'is not a keyword (begin your own with "x-")';
   if (Number.isNaN(schema[keyword])) return "is NaN";
+  if (keyword === "contentSchema") return "is not checked (parse the text, and check the result)";
+  if (keyword === "contentEncoding" && !ENCODINGS.has(schema[keyword])) {
+    return `is "${schema[keyword]}", which cannot be checked (use ${
+      [...ENCODINGS.keys()].join(", ")
+    })`;
+  }
 
   const companions = COMPANIONS[keyword];
   if (companions !== undefined && !companions.some((name) => name in schema)) {

@@ -21,7 +21,7 @@ export class Defaults {
   /** The results by schema and value, since several schemas may lead to the same pair. */
   readonly #results = new Map<Schema, Map<unknown, unknown>>();
 
-  /** @param isStrict Whether to follow conditions and all members, and to leave out a default to which each call would add a level. */
+  /** @param isStrict Whether to leave out a default to which each call would add a level. */
   constructor(reader: SchemaReader, satisfies: Satisfies, isStrict: boolean) {
     this.#reader = reader;
     this.#satisfies = satisfies;
@@ -61,9 +61,7 @@ export class Defaults {
     ) {
       result = this.#add(inner, result);
     }
-    if (this.#isStrict) {
-      for (const inner of this.#conditionalsOf(keywords, result)) result = this.#add(inner, result);
-    }
+    for (const inner of this.#conditionalsOf(keywords, result)) result = this.#add(inner, result);
 
     if (opens) this.#open.delete(origin);
     if (origin !== undefined) this.#origins.set(result, origin);
@@ -82,11 +80,10 @@ export class Defaults {
     return [branch as Schema, ...dependent];
   }
 
-  /** The schemas of an object's members: those of `properties`, and in a strict schema the others too. */
+  /** The schemas of an object's members: those of `properties`, and those of the others that it has. */
   #schemasOfMembers(schema: Members, members: Members): [string, Schema][] {
     const properties = (schema.properties ?? {}) as Record<string, Schema>;
     const schemas = Object.entries(properties);
-    if (!this.#isStrict) return schemas;
 
     const patterns = Object.entries((schema.patternProperties ?? {}) as Record<string, Schema>);
     for (const name of Object.keys(members).filter((name) => hasMember(members, name))) {

@@ -57,8 +57,8 @@ export interface JsonSchemaOptions {
    */
   draft?: "2020-12" | "07";
   /**
-   * Whether a value must have its `format`. A format that {@linkcode JsonSchema.strict} does not know
-   * admits every value.
+   * Whether a value must have its `format` and `contentEncoding`. One that {@linkcode JsonSchema.strict}
+   * does not know admits every value.
    *
    * @default {false}
    */
@@ -145,8 +145,8 @@ type Instance<Source, Filled = false> = Source extends { const: infer Value } ? 
 
 /**
  * A JSON Schema of draft 2020-12, with dynamic references, unevaluated members and vocabularies, or
- * of draft-07. `format` is checked only if you set `checkFormats`, and the `content…` keywords are
- * never checked. Patterns run as JavaScript regular expressions, which can be very slow, so use
+ * of draft-07. `format` and `contentEncoding` are checked only if you set `checkFormats`, and the other
+ * `content…` keywords never are. Patterns run as JavaScript regular expressions, which can be very slow, so use
  * only trusted schemas. Apart from patterns, the work is linear in the size of the value.
  *
  * A member that is `undefined` counts as absent. Only the own properties of a class instance are
@@ -211,7 +211,7 @@ export class JsonSchema<Value = unknown, Output = Value> {
    * Unlike {@linkcode JsonSchema.strict}, it keeps undeclared properties.
    *
    * @throws {JsonSchemaError} As the constructor, and with the code `invalid` for a keyword that is unknown or has no
-   * effect, and a `format` that cannot be checked.
+   * effect, a `format` that cannot be checked, and a `default` other than `null` that breaks its schema.
    */
   static typed<const Source extends object>(
     schema: Source,
@@ -228,6 +228,8 @@ export class JsonSchema<Value = unknown, Output = Value> {
       ),
     );
     if (typed.#documents.usesDefaults) {
+      // OpenAPI's `default: null` says that there is none, and the inferred type knows that.
+      typed.#refuseBrokenDefaults(root, (value) => value !== null);
       typed.#checker = new WhenHot(() => compileChecker(typed.#documents, typed.#strictness));
     }
     return typed;
@@ -267,13 +269,17 @@ export class JsonSchema<Value = unknown, Output = Value> {
       (keyword, inner) => ignored(keyword, inner) ?? findUnsupported(keyword, inner, root),
     ));
     // Defaults can be evaluated only once the references and patterns are known to be sound.
-    const evaluation = strict.#newEvaluation();
-    refuse(audit(root, (keyword, inner) => {
-      const isBroken = keyword === "default" && !evaluation.satisfies(inner, inner.default);
-      return isBroken ? "breaks its own schema" : undefined;
-    }));
+    strict.#refuseBrokenDefaults(root, () => true);
     strict.#checker = new WhenHot(() => compileChecker(strict.#documents, strict.#strictness));
     return strict;
+  }
+
+  #refuseBrokenDefaults(root: Schema, counts: (value: unknown) => boolean): void {
+    const evaluation = this.#newEvaluation();
+    refuse(audit(root, (keyword, inner) => {
+      if (keyword !== "default" || !counts(inner.default)) return undefined;
+      return evaluation.satisfies(inner, inner.default) ? undefined : "breaks its own schema";
+    }));
   }
 
   /** Returns a source in which each `JsonSchema` is replaced by its own source. */

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { testBothWays } from "./_test_both_ways.ts";
 import { JsonSchema } from "./mod.ts";
 
@@ -17,6 +17,10 @@ testBothWays("`JsonSchema.typed()` adds defaults to a copy of the value", () => 
     [{ allOf: [{ $ref: "#/$defs/page" }], $defs: { page: PAGE } }, {}, filled],
     [{ properties: { size: { $ref: "#/$defs/n" } }, $defs: { n: { default: 20 } } }, {}, filled],
     [{ oneOf: [{ required: ["a"], properties: { b: { default: 1 } } }, PAGE] }, {}, filled],
+    [{ additionalProperties: PAGE }, { a: {} }, { a: filled }],
+    [{ patternProperties: { "^a": PAGE } }, { a: {}, b: {} }, { a: filled, b: {} }],
+    [{ if: { required: ["a"] }, then: PAGE }, { a: 1 }, { a: 1, ...filled }],
+    [{ dependentSchemas: { a: PAGE } }, { a: 1 }, { a: 1, ...filled }],
     [{ properties: { name: { type: "string", default: null } } }, {}, {}],
     [{ properties: { next: { $ref: "#", default: {} } } }, {}, { next: {} }],
   ];
@@ -44,4 +48,9 @@ testBothWays("A default does not replace a member that is not enumerable", () =>
     assertEquals(schema.parse(hiding("admin")).role, "admin");
     assertEquals(schema["~standard"].validate(hiding(5)).issues.length, 1);
   }
+});
+
+Deno.test("`JsonSchema.typed()` refuses a default that it would have to leave out", () => {
+  const source = { properties: { port: { type: "integer", default: "80" } } };
+  assertThrows(() => JsonSchema.typed(source), Error, "breaks its own schema");
 });

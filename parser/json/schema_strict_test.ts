@@ -43,7 +43,7 @@ testBothWays(
     const annotated = {
       ...{ title: "T", description: "D", deprecated: true, readOnly: true, writeOnly: false },
       ...{ $comment: "C", examples: [{ typo: 1 }], example: { typo: 1 }, "x-order": { typo: 1 } },
-      ...{ contentMediaType: "text/plain", contentEncoding: "base64", default: "" },
+      ...{ contentMediaType: "text/plain", contentEncoding: "binary", default: "" },
     };
     const value = { minlength: "a" };
     assertEquals(check({ properties: { minlength: annotated } }, value), { value });
@@ -382,4 +382,22 @@ testBothWays("`JsonSchema.strict()` leaves an object open that only a condition 
   };
   const value = { meta: { kind: "a", other: 1 } };
   assertEquals(check(schema, value), { value });
+});
+
+testBothWays("a typed or strict schema checks the keywords for content, or refuses them", () => {
+  const cases: [encoding: string, valid: string[], invalid: string[]][] = [
+    ["base64", ["", "Zg==", "Zm8=", "+/+/"], ["Zg", "Z===", "Zg==Zg==", "-_-_", "no b"]],
+    ["base64url", ["Zg", "Zg==", "-_-_"], ["Z", "Zg=", "+/+/"]],
+    ["base32", ["MY======", "MZXW6YTB"], ["MY", "M=======", "my======"]],
+    ["base16", ["66", "6F6f"], ["6", "6g"]],
+  ];
+  for (const make of [JsonSchema.typed<object>, JsonSchema.strict<object>]) {
+    for (const [contentEncoding, valid, invalid] of cases) {
+      const schema = make({ type: "string", contentEncoding });
+      assertEquals([...valid, ...invalid].filter((text) => schema.isValid(text)), valid);
+    }
+    assertThrows(() => make({ contentEncoding: "base46" }), Error, "cannot be checked");
+    assertThrows(() => make({ contentSchema: { type: "object" } }), Error, "is not checked");
+  }
+  assertEquals(new JsonSchema({ contentEncoding: "base64" }).isValid("?"), true);
 });

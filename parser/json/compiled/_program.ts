@@ -34,11 +34,11 @@ export const EACH_MEMBER = `for (const name in value) {
   const member = value[name];`;
 
 const ANNOTATION = new RegExp(
-  "^(?:x-.*|\\$(?:comment|defs|id|schema)|content(?:Encoding|MediaType)|default|definitions|" +
+  "^(?:x-.*|\\$(?:comment|defs|id|schema)|contentMediaType|default|definitions|" +
     "deprecated|description|discriminator|examples?|externalDocs|(?:read|write)Only|title|xml)$",
 );
 const PLAIN_KEYWORD =
-  /^(?:type|const|enum|format|pattern|items|(?:additionalP|p)roperties|required)$/;
+  /^(?:type|const|enum|format|contentEncoding|pattern|items|(?:additionalP|p)roperties|required)$/;
 const LIMIT =
   /^(?:(?:min|max)(?:imum|Length|Items|Properties)|exclusiveM(?:in|ax)imum|multipleOf)$/;
 /** The keywords that have no say in the output, and that the checker leaves to the validator. */

@@ -1,6 +1,7 @@
 /** Generates the conditions that strings, numbers and lists of literals put on a plain `value`. */
 import type { Keywords } from "../../../_internal/declared_properties.ts";
 import { multipleTest } from "../_decimal.ts";
+import { ENCODINGS } from "../_schema_encodings.ts";
 import { FORMATS, NUMBER_FORMATS } from "../_schema_formats.ts";
 import { literal, type Program } from "./_program.ts";
 
@@ -33,10 +34,10 @@ function countCharacters(text: string): number {
 
 function formatConditions(
   program: Program,
-  { format }: Keywords,
+  name: unknown,
   tests: ReadonlyMap<unknown, unknown>,
 ): string[] {
-  const test = program.strictness.checksFormats ? tests.get(format) : undefined;
+  const test = program.strictness.checksFormats ? tests.get(name) : undefined;
   return test === undefined ? [] : [`${program.constant(test)}(value)`];
 }
 
@@ -55,7 +56,11 @@ export function stringConditions(program: Program, keywords: Keywords): string[]
   if (typeof pattern === "string") {
     conditions.push(`${program.constant(program.documents.patternOf(pattern))}.test(value)`);
   }
-  return [...conditions, ...formatConditions(program, keywords, FORMATS)];
+  return [
+    ...conditions,
+    ...formatConditions(program, keywords.format, FORMATS),
+    ...formatConditions(program, keywords.contentEncoding, ENCODINGS),
+  ];
 }
 
 /** The conditions on a finite double, apart from the literals. */
@@ -66,5 +71,5 @@ export function numberConditions(program: Program, keywords: Keywords): string[]
   if (keywords.multipleOf !== undefined) {
     conditions.push(`${program.constant(multipleTest(keywords.multipleOf as number))}(value)`);
   }
-  return [...conditions, ...formatConditions(program, keywords, NUMBER_FORMATS)];
+  return [...conditions, ...formatConditions(program, keywords.format, NUMBER_FORMATS)];
 }

@@ -173,8 +173,6 @@ export class Checker {
     const required = requiredOf(keywords);
     const { isStrict } = this.#program.strictness;
     const others = keywords.additionalProperties as Schema | undefined;
-    // A typed schema adds no defaults to these members.
-    if (!isStrict && others !== undefined && this.#program.reaches(others, ["default"])) return "";
 
     const schemas = new Map(propertiesOf(keywords));
     for (const name of required) if (!schemas.has(name)) schemas.set(name, others ?? true);

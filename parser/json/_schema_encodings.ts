@@ -1,0 +1,23 @@
+/** The values of `contentEncoding` that can be checked: those of RFC 4648, without line breaks. */
+
+const BASE32 = /^[A-Z2-7]*(?:={6}|={4}|={3}|=)?$/;
+
+function isBase64(text: string): boolean {
+  return text.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(text);
+}
+
+/** Its padding is usually left out. */
+function isBase64Url(text: string): boolean {
+  if (!/^[\w-]*={0,2}$/.test(text)) return false;
+  return text.endsWith("=") ? text.length % 4 === 0 : text.length % 4 !== 1;
+}
+
+/** The test of each encoding. Any text is `binary` or `8bit`. */
+export const ENCODINGS: ReadonlyMap<unknown, (text: string) => boolean> = new Map([
+  ["base16", (text: string) => text.length % 2 === 0 && /^[\da-f]*$/i.test(text)],
+  ["base32", (text: string) => text.length % 8 === 0 && BASE32.test(text)],
+  ["base64", isBase64],
+  ["base64url", isBase64Url],
+  ["binary", () => true],
+  ["8bit", () => true],
+]);
