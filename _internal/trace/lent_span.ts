@@ -12,7 +12,6 @@ import type { TraceContext } from "./trace_context.ts";
 
 const ADVICE = "Use a Tracer without an exporter, whose spans OpenTelemetry's SDK records.";
 const warnOfLink = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_LINK");
-const warnOfTime = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_TIME");
 const warnOfArray = /* @__PURE__ */ warnOnce("GROUNDWORK_SPAN_ARRAY");
 
 /** The keys and values of W3C Trace Context, section 3.3.1.3, and the most members of a list. */
@@ -75,11 +74,17 @@ function isTime(value: unknown): boolean {
   return typeof value === "number" || value instanceof Date || Array.isArray(value);
 }
 
-function ignoreTime(time: unknown): void {
-  if (isTime(time)) warnOfTime(`A Tracer's span ignores the time that it is given. ${ADVICE}`);
+/** Reads a `Date`, `[seconds, nanoseconds]`, epoch milliseconds or a result of `performance.now()`. */
+function epochMsOf(time: unknown): number | undefined {
+  if (!isTime(time)) return undefined;
+
+  const ms = Array.isArray(time) ? time[0] * 1_000 + time[1] / 1_000_000 : Number(time);
+  if (!Number.isFinite(ms)) return undefined;
+  const isRelative = typeof time === "number" && ms <= performance.now();
+  return isRelative ? performance.timeOrigin + ms : ms;
 }
 
-/** OpenTelemetry's `Span`. Ours have neither links nor times that a caller chooses, which get a warning. */
+/** OpenTelemetry's `Span`. Ours have no links, so adding one gives a warning. */
 class LentSpan implements OtelSpan {
   readonly #context: TraceContext;
   readonly #span: Span | undefined;
@@ -116,8 +121,8 @@ class LentSpan implements OtelSpan {
 
   addEvent(name: string, attributesOrTime?: object, time?: unknown): this {
     if (!this.isRecording()) return this;
-    ignoreTime(time ?? attributesOrTime);
-    this.#span!.addEvent(name, isTime(attributesOrTime) ? {} : flattened(attributesOrTime ?? {}));
+    const attributes = isTime(attributesOrTime) ? {} : flattened(attributesOrTime ?? {});
+    this.#span!.addEventAt(epochMsOf(time ?? attributesOrTime), name, attributes);
     return this;
   }
 
@@ -153,7 +158,6 @@ class LentSpan implements OtelSpan {
   }
 
   end(time?: unknown): void {
-    if (this.isRecording()) ignoreTime(time);
-    this.#span?.end();
+    this.#span?.endAt(epochMsOf(time));
   }
 }

@@ -188,8 +188,17 @@ export class Span implements TraceContext, Disposable {
 
   /** Records an event at the current time. */
   addEvent(name: string, attributes: Attributes = {}): void {
+    this.addEventAt(undefined, name, attributes);
+  }
+
+  /**
+   * Records an event at a time in epoch milliseconds, or else now.
+   *
+   * @internal
+   */
+  addEventAt(timeMs: number | undefined, name: string, attributes: Attributes): void {
     if (this.#exporter === undefined || this.#events.length >= MAX_ITEMS) return;
-    const timeMs = this.#startMs + systemClock.monotonic() - this.#monotonicStartMs;
+    timeMs ??= this.#startMs + systemClock.monotonic() - this.#monotonicStartMs;
     this.#events.push({ name, timeMs, attributes: bounded(attributes) });
   }
 
@@ -219,13 +228,24 @@ export class Span implements TraceContext, Disposable {
 
   /** Ends the span and exports it. Later calls do nothing. */
   end(): void {
+    this.endAt(undefined);
+  }
+
+  /**
+   * Ends the span at a time in epoch milliseconds, or else now.
+   *
+   * @internal
+   */
+  endAt(endMs: number | undefined): void {
     const exporter = this.#exporter;
     if (exporter === undefined) return;
     this.#exporter = undefined;
     const finished = {
       ...this.#start,
       startMs: this.#startMs,
-      durationMs: systemClock.monotonic() - this.#monotonicStartMs,
+      durationMs: endMs === undefined
+        ? systemClock.monotonic() - this.#monotonicStartMs
+        : Math.max(0, endMs - this.#startMs),
       attributes: this.#attributes,
       events: this.#events,
       error: this.#error,

@@ -101,8 +101,26 @@ ifAllowed.test("our span has each method of OpenTelemetry's, and records what it
   }
 
   if (!IS_SHORT_FORM) return;
-  for (const lacking of ["links", "the time", "the array"]) {
+  for (const lacking of ["links", "the array"]) {
     assert(warnings.messages.some((message) => message.includes(lacking)), lacking);
+  }
+});
+
+ifAllowed.test("our span takes each form of a time as OpenTelemetry's SDK does", () => {
+  const sdk = new BasicTracerProvider().getTracer("test");
+  const laterMs = Date.now() + 3_600_000;
+  for (const time of [laterMs, new Date(laterMs), [Math.floor(laterMs / 1e3), 250e6]]) {
+    const exported = [];
+    const theirs = sdk.startSpan("job");
+    for (const span of [toOtelSpan(tracerInto(exported).startSpan("job")), theirs]) {
+      span.addEvent("event", time).end(time);
+    }
+
+    const [{ startMs, durationMs, events }] = exported;
+    assertEquals(
+      [events[0].timeMs, startMs + durationMs].map(Math.round),
+      [theirs.events[0].time, theirs.endTime].map(([s, ns]) => Math.round(s * 1e3 + ns / 1e6)),
+    );
   }
 });
 
