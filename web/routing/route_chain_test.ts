@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { App } from "../app.ts";
 import type { Context, Middleware } from "../context.ts";
+import { DESCEND } from "../request/request_link.ts";
 import { routeChain } from "./route_chain.ts";
 import { pathMatcher, scopes } from "./route_table.ts";
 
@@ -16,7 +17,7 @@ function isAsked(scope: string, route: string, path: string): boolean {
     return new Response();
   };
   scopes.set(entry, { method: "*", pattern: scope, inner: entry });
-  const context = { path } as Context;
+  const context = { path, [DESCEND]() {} } as Context;
   routeChain(route, [entry], () => new Response())(context);
   return wasAsked;
 }
