@@ -14,6 +14,15 @@ const OWNER_FIELD = "groundwork-cookie-owner";
 /** Spares a route without middleware a look at the headers, which ends Deno's fast path. */
 const owned = new WeakSet<Response>();
 
+/** Tells this process from the others that share a cache. */
+let processName: string | undefined;
+let ownerCount = 0;
+
+/** Returns a name for a request. */
+export function newOwner(): string {
+  return `${processName ??= crypto.randomUUID().slice(-12)}-${++ownerCount}`;
+}
+
 /** Most stand-ins have no headers yet, and asking would make them. */
 function presentFieldsOf(response: Response): Fields | undefined {
   const unread = TextResponse.unread(response);

@@ -3,7 +3,7 @@ import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.
 import { isDeno } from "../../_internal/runtime.ts";
 import { identityOf } from "../cookies.ts";
 import { isSharedField } from "../request/headers.ts";
-import { forgetOwner, hasCookies, isOwned, noteOwner, ownerOf } from "./cookie_owners.ts";
+import { forgetOwner, hasCookies, isOwned, newOwner, noteOwner, ownerOf } from "./cookie_owners.ts";
 import { copyResponse, toPlatformResponse, withKnownLength } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
 import {
@@ -131,7 +131,7 @@ export class ResponseState {
   }
 
   #claimCookies(response: Response): void {
-    noteOwner(response, this.#identity ??= crypto.randomUUID());
+    noteOwner(response, this.#identity ??= newOwner());
   }
 
   /** Forgets the values that were set for a header. */
@@ -208,10 +208,14 @@ export class ResponseState {
 
   /** Returns the final response, which later headers no longer change. */
   handOver(response: Response): Response {
-    const needsCopy = this.#hasMiddleware || this.#staged !== undefined ||
-      this.#draft !== undefined || this.exists || this.request.method === "HEAD" ||
-      isForeign(response) || isOwned(response);
-    let final = needsCopy ? this.accept(response) : response;
+    // Otherwise the program never sees the copy that gets the cookies.
+    const mayBeKept = this.#hasMiddleware || this.exists;
+    const needsCopy = this.#staged !== undefined || this.#draft !== undefined ||
+      this.request.method === "HEAD" || isForeign(response) || isOwned(response);
+    let final = response;
+    if (mayBeKept) final = this.accept(response);
+    else if (needsCopy) final = this.#adopt(response);
+
     // Another application may pass this one on, cookies included.
     if (this.#identity !== undefined) {
       final = copyResponse(final);
