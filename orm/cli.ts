@@ -52,10 +52,10 @@ const IN_MEMORY = "sqlite::memory:";
 const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
 
 /** Words a refusal to lose data with the flags that allow it. */
-function describeRefusal({ losses, migration }: LossError): string {
+function describeRefusal({ losses, migration, remedy }: LossError): string {
   const flags = losses.map((loss) => `--allow-loss-of ${shellWord(loss)}`).join(" ");
   return `Refused to ${harmOf(losses)}${migration === undefined ? "" : ` in ${migration}`}: ` +
-    `${losses.join("; ")}. To allow it, add --allow-loss or ${flags}`;
+    `${losses.join("; ")}. ${remedy ? `${remedy}. ` : ""}To allow it, add --allow-loss or ${flags}`;
 }
 
 const databaseCommand = withErrorCodes((error) =>

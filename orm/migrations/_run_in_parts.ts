@@ -24,6 +24,8 @@ import type { Migration } from "./migration.ts";
 
 /** Statements that every transaction accepts, and that must not be repeated after a kill. */
 const CHANGES_ROWS = /^(?:INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|COPY)\b/i;
+/** Statements that every transaction accepts, and that may open a way around a policy. */
+const CHANGES_ACCESS = /^(?:GRANT|ALTER\s+VIEW|ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b/i;
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
@@ -53,6 +55,8 @@ export interface StepRun {
   readonly settings: SessionSettings;
   /** Runs a part of the step's text, within a transaction. */
   apply(text: string): Promise<void>;
+  /** Throws if the open transaction lets a view bypass a policy. `apply()` does this itself. */
+  checkGuards(): Promise<void>;
 }
 
 /** Whether a text is not simply one transaction. */
@@ -167,11 +171,13 @@ export async function runInParts(run: StepRun): Promise<void> {
       await run.apply(parts[controls.slice(0, at).filter(Boolean).length]!);
       while (at + 1 < statements.length && controls[at + 1] === undefined) at++;
     } else if (
-      CHANGES_ROWS.test(statement.text) || (isPostgres && await needsAllRows(connection, statement))
+      CHANGES_ROWS.test(statement.text) || CHANGES_ACCESS.test(statement.text) ||
+      (isPostgres && await needsAllRows(connection, statement))
     ) {
       await lock.begin();
       if (isPostgres) await seeingAllRows(connection, statement.text, (run) => run(statement));
       else await runStatement(connection, statement);
+      await run.checkGuards();
       await record(at + 1);
       await connection.script("COMMIT");
     } else {

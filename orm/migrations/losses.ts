@@ -26,15 +26,20 @@ export class LossError extends DatabaseError {
   readonly losses: readonly string[];
   /** The migrations that would lose it; none for a push. */
   readonly migration: string | undefined;
+  /** A way to avoid the losses. */
+  readonly remedy: string | undefined;
 
-  constructor(losses: readonly string[], migration: string | undefined) {
-    super("bad_query", `Refused to ${harmOf(losses)} without allowLoss: ${losses.join("; ")}`);
+  constructor(losses: readonly string[], migration: string | undefined, remedy?: string) {
+    const refusal = `Refused to ${harmOf(losses)} without allowLoss: ${losses.join("; ")}`;
+    super("bad_query", remedy === undefined ? refusal : `${refusal}. ${remedy}`);
+    this.remedy = remedy;
     this.losses = losses;
     this.migration = migration;
   }
 }
 
-interface Consent {
+/** The losses that a caller allows. */
+export interface Consent {
   readonly allowLoss?: boolean | readonly string[];
 }
 

@@ -1,6 +1,7 @@
 import { consoleLog, type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either } from "../../_internal/options.ts";
 import { BAD_QUERY, guarding } from "../base/options.ts";
+import { BypassWatch } from "./_bypassing_views.ts";
 import {
   describeConflict,
   examine,
@@ -41,6 +42,7 @@ import {
 import { KINDS_VERSIONS, kindsVersion } from "../sqlite/sqlite_kinds.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import { BEFORE_BASELINE, withoutPresentTables } from "./_underscore_tables.ts";
+import { declaredIn } from "./views.ts";
 import { within } from "../adoption/unmanaged_tables.ts";
 import type { Database } from "../database.ts";
 import type { Dialect } from "../dialect.ts";
@@ -48,7 +50,7 @@ import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
 import { checkSchema, fingerprint, introspect, type IntrospectOptions } from "./introspect.ts";
 import type { Renames } from "../ddl/schema_description.ts";
-import type { TableBase } from "../table.ts";
+import { infoOf, type TableBase } from "../table.ts";
 import type { Migration } from "./migration.ts";
 import { schemaDialectOf } from "./schema_dialect.ts";
 
@@ -112,7 +114,8 @@ export interface MigrateOptions extends TrialOptions {
    *
    * On PostgreSQL, an index or constraint that was added outside the migrations and covers a
    * dropped column and another one is a further loss. So is a step that weakens a guard
-   * (`guard tickets: changed policy own`), or overwrites a view or a policy that was changed by hand.
+   * (`guard tickets: changed policy own`), or overwrites a view or a policy that was changed by hand,
+   * or that lets a role read around a policy (`guard totals: bypasses the policies of tickets`).
    *
    * @default {false}
    */
@@ -318,6 +321,7 @@ function withLock(
   return db.exclusive(async (connection) => {
     const lock = await lockMigrations(dialect, connection, options.log);
     const table = new StateTable(connection, dialect);
+    const bypasses = new BypassWatch(connection, dialect);
     const done: string[] = [];
 
     // The rebased steps stay valid as long as the database goes through exactly these steps.
@@ -396,6 +400,14 @@ function withLock(
           splitNewLabels(text).early.length > 0;
         if (commitsPartway && !options.dryRun && !await lock.extend()) continue;
 
+        const checkGuards = await bypasses.before({
+          migration: name,
+          // A down file only returns to what there was.
+          text: step.isUp ? text : "",
+          later: prepared.slice(history!.length + 1).map((later) => later.text),
+          declared: declaredIn([...history!, text]),
+          consent: options,
+        });
         const run: StepRun = {
           dialect,
           connection,
@@ -405,7 +417,11 @@ function withLock(
           step,
           progress,
           settings: await readSettings(dialect, connection, text),
-          apply: (text) => applyStep(db, connection, { ...step, text }, history!),
+          async apply(text) {
+            await applyStep(db, connection, { ...step, text }, history!);
+            await checkGuards();
+          },
+          checkGuards,
         };
         await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
         done.push(name);
@@ -913,12 +929,21 @@ export async function pushSchema(
   options: Pick<MigrateOptions, "allowLoss" | "dryRun"> = {},
 ): Promise<readonly string[]> {
   options = checkOptions("pushSchema()", options, PUSH_RULES, MIGRATE_POLICY);
-  const { statements, losses } = await checkSchema(db, tables);
+  const models = [...tables];
+  const { statements, losses } = await checkSchema(db, models);
   refuseLosses(losses, options);
   if (options.dryRun || statements.length === 0) return statements;
   await inOneStep(db, async (connection, lock) => {
     const rest = await commitNewLabels(lock, connection, migrationText({ statements, losses }));
+    const checkGuards = await new BypassWatch(connection, db.dialect).before({
+      migration: undefined,
+      text: rest,
+      later: [],
+      declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
+      consent: options,
+    });
     await schemaDialectOf(db.dialect).apply(connection, rest, []);
+    await checkGuards();
   });
   return statements;
 }

@@ -1,0 +1,177 @@
+/**
+ * Refuses a migration that gives a role a way around row-level security: a view that reads a guarded
+ * table with its owner's rights, or a materialized view, which has the same rows for everyone.
+ *
+ * The catalog is compared before and after the migration's statements, in their transaction. So it
+ * does not matter who wrote the view, the grant and the policy, or in which order they arrive.
+ *
+ * @module
+ */
+import { tableKey } from "./_guard_records.ts";
+import { statementsOf } from "./_step.ts";
+import { type Consent, guardLoss, LossError, refusedLosses } from "./losses.ts";
+import { read } from "./schema_diff.ts";
+import type { Dialect } from "../dialect.ts";
+import type { DriverConnection } from "../driver.ts";
+import { namesIn } from "../sql_text/sql_tokens.ts";
+
+/** The statements that can make a view bypass a policy. */
+const MAY_EXPOSE = /\b(?:VIEW|GRANT|OWNER\s+TO|ROW\s+LEVEL\s+SECURITY)\b/i;
+const MAY_MEND = /^(?:REVOKE|DROP\s+(?:MATERIALIZED\s+)?VIEW)\b|\bsecurity_invoker\b/i;
+
+const REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this migration " +
+  "or a later one. A materialized view can only be revoked";
+
+const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
+
+/** Whether a role is exempt from all policies. */
+const isUnlimited = (role: string) =>
+  `EXISTS (SELECT 1 FROM pg_roles WHERE oid = ${role} AND (rolsuper OR rolbypassrls))`;
+
+/** Whether a list of privileges has a role besides the view's owner to which policies apply. */
+const hasLimitedRole = (privileges: string) =>
+  `EXISTS (SELECT 1 FROM aclexplode(${privileges}) p
+    WHERE p.grantee <> v.relowner AND NOT ${isUnlimited("p.grantee")})`;
+
+/** A row for each view and each guarded table or other view that it reads. It takes no locks. */
+const SOURCES = `SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
+    coalesce(v.reloptions::text, ''),
+    ${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
+      WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}),
+    s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text END,
+    ${isUnlimited("v.relowner")}
+      OR NOT s.relforcerowsecurity AND pg_has_role(v.relowner, s.relowner, 'USAGE')
+  FROM pg_class v
+  JOIN pg_namespace n ON n.oid = v.relnamespace
+  JOIN pg_rewrite r ON r.ev_class = v.oid AND r.ev_type = '1'
+  JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid
+    AND d.refclassid = 'pg_class'::regclass AND d.refobjid <> v.oid
+  JOIN pg_class s ON s.oid = d.refobjid AND (s.relrowsecurity OR s.relkind IN ('v', 'm'))
+  WHERE nspname NOT IN ('pg_catalog', 'information_schema')
+  ORDER BY 2, 3, 8`;
+
+type SourceRow = [
+  id: string,
+  schema: string,
+  name: string,
+  isMaterialized: unknown,
+  options: string,
+  isGranted: unknown,
+  sourceId: string,
+  guardedTable: string | null,
+  isOwnerExempt: unknown,
+];
+
+/** A view that shows a role the rows which a table's policies hide from it. */
+interface Bypass {
+  readonly id: string;
+  readonly schema: string;
+  readonly name: string;
+  readonly table: string;
+}
+
+const isInvoker = (options: string) => /security_invoker=(?:t|on|y|1)/i.test(options);
+
+/** Finds the guarded table that each view bypasses, also through other views. */
+function bypassedTables(rows: readonly SourceRow[]): Map<string, string> {
+  const reached = new Map<string, string>();
+  const bypassed = new Map<string, string>();
+  for (let count = -1; count < reached.size + bypassed.size;) {
+    count = reached.size + bypassed.size;
+    for (const [id, , , isMaterialized, options, , sourceId, guarded, isOwnerExempt] of rows) {
+      const table = guarded ?? reached.get(sourceId);
+      if (table === undefined) continue;
+      reached.set(id, table);
+
+      const isOpen = guarded === null ? bypassed.has(sourceId) : isOwnerExempt;
+      if (isMaterialized || (isOpen && !isInvoker(options))) bypassed.set(id, table);
+    }
+  }
+  return bypassed;
+}
+
+async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
+  if ((await read(connection, HAS_GUARDS)).length === 0) return [];
+
+  const rows = await read(connection, SOURCES) as SourceRow[];
+  const tables = bypassedTables(rows);
+  const bypasses = new Map<string, Bypass>();
+  for (const [id, schema, name, , options, isGranted] of rows) {
+    const table = tables.get(id);
+    // A view that turns the option off is meant to cross tenants.
+    if (table === undefined || !isGranted || options.includes("security_invoker")) continue;
+    bypasses.set(id, { id, schema, name, table });
+  }
+  return [...bypasses.values()];
+}
+
+/** The circumstances of the statements that are about to run. */
+export interface BypassContext {
+  /** The migration's name; none for a push. */
+  readonly migration: string | undefined;
+  readonly text: string;
+  /** The texts of the migrations that follow in this run. */
+  readonly later: readonly string[];
+  /** The keys of the views that models declare, and so decide about. */
+  readonly declared: readonly string[];
+  readonly consent: Consent;
+}
+
+/** The names in the statements that may close a way around a policy. */
+function mendedIn(texts: readonly string[]): string[] {
+  return texts.flatMap((text) => statementsOf(text, "postgres"))
+    .filter((statement) => MAY_MEND.test(statement))
+    .flatMap((statement) => [...namesIn(statement), ...namesIn(statement.toLowerCase())]);
+}
+
+/** Checks the migrations of one run. */
+export class BypassWatch {
+  readonly #connection: DriverConnection;
+  readonly #hasPolicies: boolean;
+  /** The bypasses that this run has opened, and that a later migration of it may close. */
+  #postponed: readonly Bypass[] = [];
+
+  constructor(connection: DriverConnection, dialect: Dialect) {
+    this.#connection = connection;
+    this.#hasPolicies = dialect.name === "postgres";
+  }
+
+  /**
+   * Notes the present bypasses. Returns a function to call before each commit of the text, which
+   * throws a {@linkcode LossError} for a new one.
+   */
+  async before(context: BypassContext): Promise<() => Promise<void>> {
+    const mayHaveNew = MAY_EXPOSE.test(context.text) || this.#postponed.length > 0;
+    if (!this.#hasPolicies || !mayHaveNew) return () => Promise.resolve();
+
+    const known = (await findBypasses(this.#connection))
+      .filter((bypass) => !isAmong(bypass, this.#postponed));
+    return () => this.#check(known, context);
+  }
+
+  async #check(known: readonly Bypass[], context: BypassContext): Promise<void> {
+    const { migration, later, declared, consent } = context;
+    const isDeclared = ({ schema, name }: Bypass) =>
+      declared.includes(name) || declared.includes(`${schema}.${name}`);
+    const added = (await findBypasses(this.#connection))
+      .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass));
+
+    const mended = added.length === 0 ? [] : mendedIn(later);
+    this.#postponed = added.filter(({ name }) => mended.includes(name));
+
+    const losses = added.filter((bypass) => !this.#postponed.includes(bypass)).map(lossOf);
+    const refused = refusedLosses(losses, consent);
+    if (refused.length > 0) throw new LossError(refused, migration, REMEDY);
+  }
+}
+
+/** A view keeps its OID when it is renamed, and its name when it is created again. */
+function isAmong({ id, schema, name }: Bypass, others: readonly Bypass[]): boolean {
+  return others.some((other) =>
+    other.id === id || (other.schema === schema && other.name === name)
+  );
+}
+
+function lossOf({ schema, name, table }: Bypass): string {
+  return guardLoss(tableKey(name, schema), `bypasses the policies of ${table}`);
+}
