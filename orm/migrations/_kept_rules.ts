@@ -1,6 +1,7 @@
 /** Adds the rules that were written by hand to the models' schema, so that a diff leaves them alone. */
 import { type Origins, type Rule, rulesOf } from "./_rules.ts";
 import { ruleLoss } from "./losses.ts";
+import { isDeclarable } from "./postgres_diff.ts";
 import type { SchemaDescription, TableDescription } from "../ddl/schema_description.ts";
 
 /** The target of a diff, and the rules that it drops although a person may have written them. */
@@ -23,7 +24,14 @@ export function listingAllIndexes(schema: SchemaDescription): SchemaDescription 
 const hasName = (names: Iterable<string>, name: string) =>
   [...names].some((other) => other.toLowerCase() === name.toLowerCase());
 
-/** Whether a rule goes with a column or a table, whose loss is named already. */
+/** Whether some of a rule's columns are dropped, and others stay without the rule. */
+function isCutApart(columns: readonly string[], table: TableDescription): boolean {
+  const staying = table.columns.map(({ name }) => name);
+  const count = columns.filter((column) => hasName(staying, column)).length;
+  return count > 0 && count < columns.length;
+}
+
+/** Whether a rule goes with a column or a table. */
 function losesPart(
   { columns, parent }: Rule,
   table: TableDescription,
@@ -83,6 +91,10 @@ export function keepRules(
     const oldRules = renamed === present ? rules : rulesOf(present, oldKey);
     const added = declared.filter((rule) => !isCovered(rule, rules));
     for (const [at, rule] of rules.entries()) {
+      if (isCutApart(rule.columns, table)) {
+        hasSurplus = true;
+        if (origins(oldKey, oldRules[at]!) !== "models") losses.push(ruleLoss(key, rule.key));
+      }
       if (losesPart(rule, table, renamed, models) || isComputed(rule, table)) continue;
       // A second index of the same meaning is a rule of its own.
       const isDouble = rule.kind === "index" && !declared.some((one) => isNamesake(rule, one)) &&
@@ -103,6 +115,11 @@ export function keepRules(
       ) {
         losses.push(ruleLoss(key, rule.key));
       }
+    }
+
+    for (const [name, constraint] of renamed.tables.get(key)?.constraints ?? []) {
+      if (isDeclarable(constraint) || !isCutApart(constraint.columns, table)) continue;
+      losses.push(ruleLoss(key, `${constraint.type} ${name}`));
     }
   }
   return { target: listingAllIndexes({ ...models, tables }), losses, hasSurplus };

@@ -11,7 +11,7 @@ import { readDefinition, readDrop, readRename } from "./_definitions.ts";
 import { grantKey } from "./_grants.ts";
 import { isCovered } from "./_kept_rules.ts";
 import { hasRuleRecords, readRuleRecords, type RuleRecords } from "./_rule_records.ts";
-import { type Origins, type Rule, rulesOf } from "./_rules.ts";
+import { definitionKey, type Origins, type Rule, rulesOf } from "./_rules.ts";
 import { statementsOf } from "./_step.ts";
 import { describeHistory } from "./_trial.ts";
 import type { TrialSite } from "./_trial_site.ts";
@@ -135,7 +135,14 @@ export async function originsOf(
   if (!texts.some(hasRuleRecords)) return await unrecordedOrigins(migrations, history, site);
 
   const recorded = readRuleRecords(texts);
-  return (table, { key }) => recorded.get(table)?.has(key) ? "models" : "hand";
+  return (table, rule) => isRecorded(rule, recorded.get(table)) ? "models" : "hand";
+}
+
+/** Whether a table's records have a rule. Those without its definition go by its name. */
+function isRecorded(rule: Rule, keys: ReadonlySet<string> | undefined): boolean {
+  if (!keys?.has(rule.key)) return false;
+  const definitions = [...keys].filter((key) => key.startsWith(`${rule.key} = `));
+  return definitions.length === 0 || definitions.includes(definitionKey(rule));
 }
 
 /** The rules of a schema that the models declare, and their grants. */
@@ -151,7 +158,8 @@ export function declaredRules(schema: SchemaDescription, models: SchemaDescripti
     const own = rules.filter((rule) =>
       isNamed(rule) || (isCovered(rule, declared) && !isDouble(rule))
     );
-    records.set(table, new Set(own.map(({ key }) => key)));
+    const definitions = own.filter(({ name }) => name !== undefined).map(definitionKey);
+    records.set(table, new Set([...own.map(({ key }) => key), ...definitions]));
   }
   for (const grant of models.grants ?? []) {
     getOrInsert(records, keyOf(grant.table), () => new Set()).add(grantKey(grant));

@@ -7,6 +7,8 @@
  * -- no longer declares rules v1: ["variants","check no_oversell"]
  * ```
  *
+ * A named rule may have a second key with a digest of its definition: `index one_sku = 5f0c2b1e`.
+ *
  * @module
  */
 import { recordsIn } from "./_guard_records.ts";

@@ -57,6 +57,11 @@ export type Origins = (table: string, rule: Rule) => "models" | "hand" | "unknow
 
 const digest = (text: string) => textCrc32()(text).toString(16);
 
+/** The record of a named rule's definition, which shows whether it was replaced under its name. */
+export function definitionKey({ key, meaning }: Rule): string {
+  return `${key} = ${digest(withoutCasts(flattenCondition(meaning)))}`;
+}
+
 /** The columns of a table that some SQL names. */
 function columnsIn({ columns }: TableDescription, sql: string): string[] {
   const names = namesIn(sql.toLowerCase());

@@ -329,3 +329,52 @@ postgresTest("createTables() keeps a view within policies that were made by hand
     WHERE 'security_invoker=true' = ANY (reloptions)`);
   assertEquals(rows, [{ name: "after" }]);
 });
+
+const lossesIn = ({ up }: Migration) => up.match(/(?<=^-- loses: ).*/gm) ?? [];
+
+onBoth("Overwriting a model's rule that was replaced by hand needs consent", async (db) => {
+  const modelOf = (least: number, more = {}) =>
+    table("variants", { sku: text(), stock: integer(), ...more }, (t) => ({
+      checks: { in_stock: orm.gte(t.stock, least) },
+      indexes: [{ name: "by_sku", columns: [t.sku] }],
+    }));
+  const history: Migration[] = [];
+  await advance(db, history, [modelOf(0)]);
+  assertEquals(lossesIn(await advance(db, history, [modelOf(1)])), []);
+
+  const check = db.dialect.name === "postgres"
+    ? `ALTER TABLE variants DROP CONSTRAINT in_stock;
+       ALTER TABLE variants ADD CONSTRAINT in_stock CHECK (stock >= 5); DROP INDEX by_sku;`
+    : `DROP TABLE variants;
+       CREATE TABLE variants (sku TEXT, stock INTEGER, CONSTRAINT in_stock CHECK (stock >= 5));`;
+  history.push({ name: "0003_hand", up: `${check} CREATE UNIQUE INDEX by_sku ON variants (sku);` });
+  await migrateUp(db, history);
+
+  const next = (await generateMigration(history, [modelOf(1, { note: text() })], "note", {}, db))!;
+  assertEquals(lossesIn(next), ["rule variants: check in_stock", "rule variants: index by_sku"]);
+  history.push(next);
+  await migrateUp(db, history, { allowLoss: true });
+  assertEquals(lossesIn(await advance(db, history, [modelOf(2, { note: text() })])), []);
+});
+
+onBoth("Dropping a column names the hand-written rules that cover others too", async (db) => {
+  const before = table("variants", { sku: text(), stock: integer(), shop: text() }, (t) => ({
+    indexes: [{ columns: [t.shop, t.stock] }],
+  }));
+  const history: Migration[] = [];
+  await advance(db, history, [before]);
+
+  const isPostgres = db.dialect.name === "postgres";
+  const constraints = `ALTER TABLE variants ADD CONSTRAINT sold CHECK (stock > 0 AND shop > '');
+    ALTER TABLE variants ADD CONSTRAINT apart EXCLUDE (stock WITH =, shop WITH =);`;
+  const up = `CREATE UNIQUE INDEX one_sku ON variants (shop, sku);
+    CREATE INDEX by_shop ON variants (shop); ${isPostgres ? constraints : ""}`;
+  history.push({ name: "0002_hand", up });
+
+  const next = (await generateMigration(history, [variantsWith()], "drop", {}, db))!;
+  assertEquals(lossesIn(next).sort(), [
+    "column variants.shop",
+    ...isPostgres ? ["rule variants: check sold", "rule variants: exclusion apart"] : [],
+    "rule variants: index one_sku",
+  ]);
+});
