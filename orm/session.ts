@@ -338,9 +338,11 @@ export abstract class Session implements Executor {
    * they were added. A hook runs its own statements on the event's `session`, so that they belong
    * to the caller's transaction and tenant.
    *
-   * An upsert runs the insert hooks, and the update hooks for its `set`. Hooks do not see raw SQL,
-   * values that an expression computes, subqueries inside expressions, or the
-   * second query of a union.
+   * An upsert runs the insert hooks, and the update hooks for its `set`. A select runs the hooks of
+   * each table in its `from()`, its joins and its set operations. In a union that mixes a column
+   * with other values, a hook that changes the column fails with `bad_query`. Hooks do not see raw
+   * SQL, the tables behind a view, values that an expression computes, or subqueries inside
+   * expressions.
    *
    * @throws {DatabaseError} With code `bad_query` on a handle from `actAs()` and in its
    * transactions, since a hook applies to the whole database.

@@ -122,7 +122,7 @@ class PlanBuilder {
     const isDistinct = level.options.limit === 1 ? ALWAYS : this.#uniqueIn(name, level);
     const step = this.#step(name, level, fields, keys, placed, isDistinct)();
     const joins = [...this.#tables].map((source) => ({ source }));
-    const tables = { fields: undefined, source: joins.shift()!.source, joins };
+    const tables = { fields: undefined, source: joins.shift()!.source, joins, compounds: [] };
     const statement = compile(this.#template(draft), this.#dialect, this.#shape.arguments);
     return { statement, step, tables };
   }

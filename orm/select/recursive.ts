@@ -2,6 +2,7 @@
 import { checkOptions } from "../../_internal/options.ts";
 import { BAD_QUERY } from "../base/options.ts";
 import { join, Sql, type SqlSource } from "../sql.ts";
+import { noteSubquery } from "../statements/select_hooks.ts";
 import { makeTable, TABLE, type TableInfo } from "../table.ts";
 import { hasAmbiguousRows } from "./_equal_rows.ts";
 import { difference } from "../values/kinds.ts";
@@ -76,8 +77,8 @@ export function recursive<const N extends string, F, S extends Scope, J extends 
   }
   for (const column of first.expressions) SCALES.delete(column);
   const source = join(parts, "");
-  return makeTable({ ...info, source, recursive: true }) as unknown as Subquery<
-    N,
-    ResultOf<F, S, J>
-  >;
+  const whole: TableInfo = { ...info, source, recursive: true };
+  const compounds = [...start.state!.compounds, { operator: "UNION", ...next }];
+  noteSubquery(whole, { ...start.state!, compounds });
+  return makeTable(whole) as unknown as Subquery<N, ResultOf<F, S, J>>;
 }

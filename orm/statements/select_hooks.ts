@@ -2,6 +2,7 @@
 import { event, type Executor } from "../execution/executor.ts";
 import type { SelectionFields } from "./mapper.ts";
 import { Column } from "../column.ts";
+import { DatabaseError } from "../errors.ts";
 import { Sql } from "../sql.ts";
 import { TABLE, type TableBase, type TableInfo } from "../table.ts";
 
@@ -12,6 +13,13 @@ export interface SelectShape {
   readonly fields: SelectionFields | undefined;
   readonly source: TableInfo | undefined;
   readonly joins: readonly { readonly source: TableInfo }[];
+  readonly compounds: readonly Operand[];
+}
+
+/** A further select of a set operation. Plain SQL has no state. */
+interface Operand {
+  readonly operator: string;
+  readonly state: SelectShape | undefined;
 }
 
 /** A column in the rows of a result. */
@@ -26,13 +34,20 @@ interface Place {
 interface Reading {
   readonly table: TableInfo;
   readonly places: readonly Place[];
+  /** Which of the result's rows come from the table. A set operation may have others. */
+  readonly share: "all" | "some" | "none";
 }
 
-const SUBQUERIES = new WeakMap<TableInfo, SelectShape>();
+/** By the SQL of the subquery, which its aliases share. */
+const SUBQUERIES = new WeakMap<Sql, SelectShape>();
 
 /** Notes which select a subquery stands for, so that the hooks of its tables are found. */
 export function noteSubquery(subquery: TableInfo, shape: SelectShape): void {
-  SUBQUERIES.set(subquery, shape);
+  SUBQUERIES.set(subquery.source!, shape);
+}
+
+function selectBehind({ source }: TableInfo): SelectShape | undefined {
+  return source && SUBQUERIES.get(source);
 }
 
 function sourcesOf({ source, joins }: SelectShape): TableInfo[] {
@@ -56,23 +71,86 @@ function placesIn(fields: SelectionFields, source: TableInfo, parent: readonly s
   });
 }
 
-function readingsOf(shape: SelectShape): Reading[] {
+/** The readings of a select without its set operations. */
+function ownReadingsOf(shape: SelectShape): Reading[] {
   const { fields, joins } = shape;
-  return sourcesOf(shape).flatMap((source) => {
+  return sourcesOf(shape).flatMap((source): Reading[] => {
     const places = fields === undefined
       ? placesOfAll(source, joins.length === 0 ? [] : [source.alias])
       : placesIn(fields, source, []);
-    const inner = SUBQUERIES.get(source);
-    if (inner === undefined) return [{ table: source, places }];
+    const inner = selectBehind(source);
+    if (inner === undefined) return [{ table: source, places, share: "all" }];
 
     // A subquery's columns are named by the paths in its own rows.
     const follow = ({ key, path }: Place): Place[] =>
       places.filter((outer) => outer.key === path.join(".")).map(({ path }) => ({ key, path }));
     return readingsOf(inner).map((reading) => ({
-      table: reading.table,
+      ...reading,
       places: reading.places.flatMap(follow),
     }));
   });
+}
+
+function pathsIn(fields: SelectionFields, parent: readonly string[]): (readonly string[])[] {
+  return Object.entries(fields).flatMap(([name, field]) => {
+    const path = [...parent, name];
+    if (field instanceof Sql) return [path];
+    const whole = (field as TableBase)[TABLE] as TableInfo | undefined;
+    if (whole === undefined) return pathsIn(field as SelectionFields, path);
+    return placesOfAll(whole, path).map((place) => place.path);
+  });
+}
+
+/** The paths of all fields of a select, in their order. */
+function pathsOf(shape: SelectShape): (readonly string[])[] {
+  if (shape.fields !== undefined) return pathsIn(shape.fields, []);
+  return sourcesOf(shape)
+    .flatMap((source) => placesOfAll(source, shape.joins.length === 0 ? [] : [source.alias]))
+    .map(({ path }) => path);
+}
+
+/** The readings of an operand, with the places that its fields get in the rows of `first`. */
+function alignedReadingsOf(operand: SelectShape, first: SelectShape): Reading[] {
+  const paths = pathsOf(first);
+  const firstNames = paths.map((path) => path.join("."));
+  const ownNames = pathsOf(operand).map((path) => path.join("."));
+  const names = firstNames.every((name) => ownNames.includes(name)) ? firstNames : ownNames;
+
+  const align = ({ key, path }: Place): Place[] => {
+    const aligned = paths[names.indexOf(path.join("."))];
+    return aligned === undefined ? [] : [{ key, path: aligned }];
+  };
+  return readingsOf(operand).map((reading) => ({
+    ...reading,
+    places: reading.places.flatMap(align),
+  }));
+}
+
+/** The same for the readings that give the same columns of one table in the same places. */
+function signatureOf({ table, places, share }: Reading): string {
+  const columns = places.map(({ key, path }) => JSON.stringify([key, path])).sort();
+  return JSON.stringify([table.options.schema, table.name, share, columns]);
+}
+
+/** The readings of a union. A table gives all rows only if both sides read it alike. */
+function unite(left: readonly Reading[], right: readonly Reading[]): Reading[] {
+  const [leftKeys, rightKeys] = [left.map(signatureOf), right.map(signatureOf)];
+  const partly = (reading: Reading): Reading =>
+    reading.share === "all" ? { ...reading, share: "some" } : reading;
+  return [
+    ...left.map((reading, at) => rightKeys.includes(leftKeys[at]!) ? reading : partly(reading)),
+    ...right.filter((_, at) => !leftKeys.includes(rightKeys[at]!)).map(partly),
+  ];
+}
+
+function readingsOf(shape: SelectShape): Reading[] {
+  let readings = ownReadingsOf(shape);
+  for (const { operator, state } of shape.compounds) {
+    const others = state === undefined ? [] : alignedReadingsOf(state, shape);
+    if (operator.startsWith("UNION")) readings = unite(readings, others);
+    else readings.push(...others.map((reading): Reading => ({ ...reading, share: "none" })));
+  }
+  return readings;
 }
 
 /** Returns the object that holds a value. It is missing for the empty side of an outer join. */
@@ -107,7 +185,32 @@ function viewOf(row: unknown, places: readonly Place[]): Row {
   });
 }
 
-function rowsOf({ places }: Reading, rows: readonly unknown[]): readonly unknown[] {
+/** Returns a row that may be another table's, and that therefore refuses a change of its values. */
+function fixedViewOf(row: unknown, { table, places }: Reading): Row {
+  const refuseChange = (key: string | symbol) => {
+    if (!places.some((place) => place.key === key)) return;
+    throw new DatabaseError(
+      "bad_query",
+      `Cannot let a hook change ${table.name}.${String(key)} in a union that also has other ` +
+        "values in its place: run the selects separately",
+      { table: table.name },
+    );
+  };
+  return new Proxy<Row>({ ...viewOf(row, places) }, {
+    set(copy, key, value): boolean {
+      if (!Object.is(Reflect.get(copy, key), value)) refuseChange(key);
+      return Reflect.set(copy, key, value);
+    },
+    deleteProperty(copy, key): boolean {
+      refuseChange(key);
+      return Reflect.deleteProperty(copy, key);
+    },
+  });
+}
+
+function rowsOf(reading: Reading, rows: readonly unknown[]): readonly unknown[] {
+  const { places, share } = reading;
+  if (share === "some") return rows.map((row) => fixedViewOf(row, reading));
   if (!isLikeTable(places)) return rows.map((row) => viewOf(row, places));
   const path = places[0]?.path ?? [];
   return path.length <= 1 ? rows : rows.flatMap((row) => holderOf(row, path) ?? []);
@@ -115,8 +218,11 @@ function rowsOf({ places }: Reading, rows: readonly unknown[]): readonly unknown
 
 /** Whether any table that a select reads has a hook for it. */
 export function hasSelectHooks(executor: Executor, shape: SelectShape): boolean {
+  for (const { state } of shape.compounds) {
+    if (state !== undefined && hasSelectHooks(executor, state)) return true;
+  }
   return sourcesOf(shape).some((source) => {
-    const inner = SUBQUERIES.get(source);
+    const inner = selectBehind(source);
     if (inner !== undefined) return hasSelectHooks(executor, inner);
     return executor.hooks("before", "select", source) ?? executor.hooks("after", "select", source);
   });
@@ -137,8 +243,8 @@ export async function runAfterSelect(
   result: readonly unknown[],
 ): Promise<void> {
   for (const reading of readingsOf(shape)) {
-    const { table, places } = reading;
-    const hooks = executor.hooks("after", "select", table);
+    const { table, places, share } = reading;
+    const hooks = share === "none" ? undefined : executor.hooks("after", "select", table);
     if (hooks === undefined || places.length === 0 && table !== shape.source) continue;
 
     const rows = rowsOf(reading, result);

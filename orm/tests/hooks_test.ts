@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
-import { alias, eq, excluded, integer, memory, table, text } from "../mod.ts";
+import { alias, eq, excluded, integer, memory, recursive, sql, table, text } from "../mod.ts";
 
 const users = table("users", { id: integer().primaryKey(), pw: text() });
 const posts = table("posts", { id: integer().primaryKey(), author: integer() });
@@ -99,4 +99,47 @@ Deno.test("a hook can give its event a `session` of its own", async () => {
   });
   await db.insert(t).values({ id: 1 }).run();
   assertEquals(logged, ["web-1"]);
+});
+
+Deno.test("the hooks of a select cover each operand of a set operation", async () => {
+  await using db = await openBlog();
+  const secrets = db.select({ v: users.pw }).from(users);
+  const others = db.select({ v: sql`'post'`.reads("text") }).from(posts);
+  const mixed = [
+    others.union(secrets),
+    secrets.unionAll(others),
+    others.unionAll(others.union(secrets)),
+    db.select().from(others.union(secrets).as("both")),
+  ];
+
+  const removeMask = db.hook("after", "select", users, ({ rows }) => {
+    for (const row of rows) row.pw = `<${row.pw}>`;
+  });
+  for (const query of mixed) await assertRejects(() => query.find(), Error, "separately");
+  assertEquals(await secrets.unionAll(secrets).find(), [{ v: "<one>" }, { v: "<one>" }]);
+  assertEquals(await secrets.except(others).find(), [{ v: "<one>" }]);
+  assertEquals(await others.except(secrets).find(), [{ v: "post" }]);
+  const ids = db.select({ id: posts.id }).from(posts).union(
+    db.select({ id: users.id }).from(users),
+  );
+  assertEquals(await ids.orderBy(posts.id).find(), [{ id: 1 }, { id: 7 }, { id: 8 }]);
+  removeMask();
+
+  db.hook("before", "select", users, () => Promise.reject(new Error("private")));
+  const chain = recursive("chain", others, () => secrets);
+  const all = [...mixed, others.intersect(secrets), db.with(chain).select().from(chain)];
+  for (const query of all) {
+    await assertRejects(() => query.find(), Error, "private");
+    await assertRejects(() => query.count(), Error, "private");
+  }
+});
+
+Deno.test("the hooks of a select see the rows of a recursive query", async () => {
+  await using db = await openBlog();
+  const all = db.select({ id: users.id, pw: users.pw }).from(users);
+  const chain = recursive("chain", all, (self) => all.innerJoin(self, eq(self.id, users.id)));
+  db.hook("after", "select", users, ({ rows }) => {
+    for (const row of rows) row.pw = `<${row.pw}>`;
+  });
+  assertEquals(await db.with(chain).select().from(chain).find(), [{ id: 1, pw: "<one>" }]);
 });
