@@ -447,7 +447,7 @@ pooledTest("another client of a pooler's session sees nothing of a tenant", asyn
   await using other = open(url);
   const { role, a, as, login } = await setUp(db);
 
-  await a.run(sql`SELECT set_config('app.tenant', 'left behind', false) FROM notes`);
+  await a.script("SELECT set_config('app.tenant', 'left behind', false); SELECT 1");
   const seen = await Promise.all(
     Array.from({ length: 60 }, (_, at) => whoIs(at % 2 ? as(at) : other)),
   );

@@ -41,12 +41,18 @@ serverTest("`BEGIN`, `SET` and locks on a pool are refused before they run", asy
     ["SET ROLE postgres", "SET or LISTEN"],
     ["INSERT INTO w VALUES (1); SET search_path = other", "SET or LISTEN"],
     ["SELECT set_config('app.tenant', 'a', false)", "SET or LISTEN"],
+    ["SELECT current_user, set_config('role', 'postgres', false)", "SET or LISTEN"],
+    ["SELECT set_config('role', rolname, false) FROM pg_roles LIMIT 1", "SET or LISTEN"],
+    ["SELECT * FROM pg_catalog.set_config('role', lower('postgres'), false)", "SET or LISTEN"],
+    ["WITH r AS (SELECT set_config('role', 'postgres', false)) TABLE r", "SET or LISTEN"],
+    ["SELECT set_config('role', lower('postgres'), true) AS r FROM w", "SET or LISTEN"],
     ["LISTEN news", "SET or LISTEN"],
     ["SELECT pg_try_advisory_lock(42)", "advisory lock"],
   ];
   for (const run of ways) {
     await run("SELECT 'BEGIN; pg_advisory_lock(1)', pg_advisory_xact_lock(1)");
     await run("SELECT set_config('app.tenant', 'a', true), current_setting('app.tenant')");
+    await run("SELECT set_config('app.tenant', 'a', true), n FROM w WHERE false");
     await run("ROLLBACK");
 
     for (const [text, message] of refusals) {

@@ -39,7 +39,7 @@ export interface Effects {
   copies: boolean;
   /** Whether it takes an advisory lock for the session, and does not release it. */
   locks: boolean;
-  /** Whether it ends with a plain `SELECT set_config(…)`. */
+  /** Whether it ends with a `set_config()` that only later statements could use. */
   configures: boolean;
   /** Whether it has a literal such as `'now'`, whose value is fixed when it is parsed. */
   readsClock: boolean;
@@ -165,6 +165,37 @@ function leavesState(word: string, at: number, words: readonly string[]): boolea
   }
 }
 
+/** The position of the parenthesis that closes the one at `open`. */
+function closingOf(words: readonly string[], open: number): number {
+  let depth = 0;
+  for (let at = open; at < words.length; at++) {
+    if (words[at] === "(") depth++;
+    else if (words[at] === ")" && --depth === 0) return at;
+  }
+  return words.length;
+}
+
+/** Whether a query that calls `set_config()` does so for the statements that follow it. */
+function configuresLater(words: readonly string[], calls: readonly string[]): boolean {
+  // The words outside these calls.
+  const rest: string[] = [];
+  for (let at = 0; at < words.length; at++) {
+    if (words[at] !== "set_config" || words[at + 1] !== "(") {
+      rest.push(words[at]!);
+      continue;
+    }
+    at = closingOf(words, at + 1);
+    const isLocal = /^'?t(?:rue)?'?$/.test(words[at - 1]!);
+    if (!isLocal) return true;
+  }
+
+  // A local setting has a use if the same statement selects something else, which may read it.
+  const [list] = rest.join(" ").split(/ (?:from|where) /);
+  const isAlone = /^select(?: pg_catalog \.| as \S+| ,)*$/.test(list!);
+  const readsNothing = !rest.includes("from") && calls.every((name) => name === "set_config");
+  return words[0] === "select" && (isAlone || readsNothing);
+}
+
 function addStatement(effects: Effects, words: readonly string[]): void {
   const first = words[0]!;
   const isQuery = READS.includes(first) || WRITES.includes(first);
@@ -192,10 +223,7 @@ function addStatement(effects: Effects, words: readonly string[]): void {
     else if (name.startsWith("pg_advisory_unlock")) effects.locks = false;
   }
   effects.copies ||= first === "copy";
-  // A local setting has a use if another function of the same statement reads it.
-  const isUsed = !words.includes("false") && calls.some((name) => name !== "set_config");
-  effects.configures = first === "select" && calls[0] === "set_config" && !isUsed &&
-    !words.includes("from");
+  effects.configures = calls.includes("set_config") && configuresLater(words, calls);
 
   effects.readsClock ||= words.some((word) => word[0] === "'" && CLOCK_LITERAL.test(word));
   addUses(effects.inferred, words);

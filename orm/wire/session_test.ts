@@ -184,7 +184,7 @@ serverTest("Pipelined callers see the settings of `onConnect`, not each other's"
     onConnect: (connection) => connection.query("SET app.tenant = 'none'"),
   });
   const [, { rows }] = await Promise.all([
-    pool.query("SELECT set_config('app.tenant', '7', false) FROM (VALUES (1)) AS once"),
+    pool.query("DO $$ BEGIN PERFORM set_config('app.tenant', '7', false); END $$"),
     pool.query("SELECT current_setting('app.tenant') AS tenant"),
   ]);
   assertEquals(rows, [{ tenant: "none" }]);
