@@ -1,9 +1,11 @@
 /**
- * The settings of PostgreSQL that a migration may change only for itself. They decide where the
- * table of migrations is, who may write to it, and who owns what later migrations create.
+ * A migration changes PostgreSQL's settings only for itself. Some decide where the table of
+ * migrations is, who may write to it, and who owns what later migrations create. Behind a pooler,
+ * any of them would stay in a session that other clients get.
  *
  * @module
  */
+import { statementsOf } from "./_step.ts";
 import { read } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
@@ -18,8 +20,22 @@ const SETTINGS = [
   { name: "search_path", mention: /\bsearch_path\b|\bSET\s+SCHEMA\s+'/i },
 ];
 
-/** The values of settings by their names. */
-export type SessionSettings = ReadonlyMap<string, string>;
+const SET = /^SET\s+(?:SESSION\s+)?(?:"?(?<name>[\w.]+)"?\s*(?:=|TO\b)|TIME\s+ZONE\b)/i;
+const SET_CONFIG = /^SELECT\s+(?:pg_catalog\.)?set_config\s*\(\s*'(?<name>[\w.]+)'/i;
+/** The settings that end with their transaction, or that cannot be read. */
+const FLEETING = /^(?:transaction_(?!timeout)\w+|seed)$/;
+
+/** The values of settings by their names; `null` for one that the session does not know yet. */
+export type SessionSettings = ReadonlyMap<string, string | null>;
+
+function changedSettings(text: string): Set<string> {
+  const mentioned = SETTINGS.filter(({ mention }) => mention.test(text)).map(({ name }) => name);
+  const assigned = statementsOf(text, "postgres").flatMap((statement) => {
+    const match = SET.exec(statement) ?? SET_CONFIG.exec(statement);
+    return match === null ? [] : match.groups!.name?.toLowerCase() ?? "timezone";
+  });
+  return new Set([...mentioned, ...assigned.filter((name) => !FLEETING.test(name))]);
+}
 
 /** Reads the settings that a migration's text may change. */
 export async function readSettings(
@@ -27,12 +43,10 @@ export async function readSettings(
   connection: DriverConnection,
   text: string,
 ): Promise<SessionSettings> {
-  const settings = new Map<string, string>();
-  for (const { name, mention } of dialect.name === "postgres" ? SETTINGS : []) {
-    if (!mention.test(text)) continue;
-
-    const [[value]] = await read(connection, "SELECT current_setting($1)", name) as [[string]];
-    settings.set(name, value);
+  const settings = new Map<string, string | null>();
+  for (const name of dialect.name === "postgres" ? changedSettings(text) : []) {
+    const rows = await read(connection, "SELECT current_setting($1, true)", name);
+    settings.set(name, rows[0]![0] as string | null);
   }
   return settings;
 }
@@ -43,7 +57,7 @@ export async function restoreSettings(
   settings: SessionSettings,
 ): Promise<void> {
   for (const [name, value] of settings) {
-    if (connection.restoreSetting) await connection.restoreSetting(name, value);
+    if (connection.restoreSetting && value !== null) await connection.restoreSetting(name, value);
     else await read(connection, "SELECT set_config($1, $2, false)", name, value);
   }
 }

@@ -2,7 +2,7 @@
 /** Statements, settings and errors behind PgBouncer. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { collectWarnings } from "../../_internal/testing/warnings.ts";
-import { DatabaseError, open, sql } from "../mod.ts";
+import { DatabaseError, migrateUp, open, sql } from "../mod.ts";
 import { directAndPooledTest, outcomeOf, pooledTest } from "../postgres/_test_pooled.ts";
 import { Gate, StoppedClock, WAITS } from "../postgres/_test_waits.ts";
 import { PostgresPool } from "../postgres/mod.ts";
@@ -197,14 +197,6 @@ directAndPooledTest("a RESET returns to the URL's setting within its transaction
   }
 });
 
-pooledTest("a batch warns that it loses a setting at a RESET", async (url) => {
-  using warnings = collectWarnings();
-  await using pool = new PostgresPool(`${url}&schema=s`);
-
-  await pool.batch([{ text: "RESET search_path" }, { text: "SELECT 1" }]);
-  assertEquals(warnings.messages.filter((text) => text.includes("at a RESET")).length, 1);
-});
-
 directAndPooledTest("settings hold for each transaction of a script", async (url) => {
   await using other = new PostgresPool(url);
   await other.script(TWO_SCHEMAS);
@@ -230,7 +222,6 @@ directAndPooledTest("settings hold for each transaction of a script", async (url
 
 pooledTest("a setting that may not outlast a commit gets a warning", async (url) => {
   const calls = [
-    [1, (lease) => lease.batch([{ text: "DO 'BEGIN COMMIT; END'" }])],
     [1, (lease) => lease.script("BEGIN; SET search_path = public; COMMIT")],
     [0, (lease) => lease.script("BEGIN; SET LOCAL search_path = public; DO 'BEGIN END'; COMMIT")],
     [0, (lease) => lease.query("DO 'BEGIN COMMIT; END'")],
@@ -246,6 +237,20 @@ pooledTest("a setting that may not outlast a commit gets a warning", async (url)
   }
 });
 
+pooledTest("a batch is refused if it would go on without its schema", async (url) => {
+  await using pool = new PostgresPool(`${url}&schema=s`);
+  await using timed = new PostgresPool(`${url}&statement_timeout=5000`);
+  for (const text of ["DO 'BEGIN COMMIT; END'", "RESET ALL"]) {
+    const batch = [{ text }, { text: "SELECT 1" }];
+    const error = await assertRejects(() => pool.batch(batch), Error, "ALTER ROLE");
+    assertEquals(error.code, "bad_query");
+
+    using warnings = collectWarnings();
+    await timed.batch(batch);
+    assertEquals(warnings.messages.filter((message) => message.includes("ALTER ROLE")).length, 1);
+  }
+});
+
 pooledTest("only `schema=public` finds the tables in `public`", async (url, directUrl) => {
   await using direct = open(directUrl);
   await direct.script("CREATE SCHEMA app; CREATE TABLE public.t AS SELECT 7 AS n");
@@ -257,3 +262,16 @@ pooledTest("only `schema=public` finds the tables in `public`", async (url, dire
   await using plain = open(`${url}&pgbouncer=true&schema=public`);
   assertEquals(await plain.query(sql`SELECT n FROM t`), [{ n: 7 }]);
 }, { ignore_startup_parameters: "search_path" });
+
+pooledTest("a migration's `SET` does not stay in the pooler's session", async (url) => {
+  await using db = open(url);
+  const settings = "SELECT current_setting('statement_timeout') AS timeout, " +
+    "current_setting('app.tenant') AS tenant";
+  const up = `SET statement_timeout = '7s'; SELECT set_config('app.tenant', 'red', false);
+    CREATE TABLE t AS ${settings};`;
+  const next = { name: "0002_next", up: `INSERT INTO t ${settings}` };
+  await migrateUp(db, [{ name: "0001_t", up }, next]);
+
+  const expected = [{ timeout: "7s", tenant: "red" }, { timeout: "0", tenant: "" }];
+  assertEquals(await db.query(sql`TABLE t`), expected);
+}, { default_pool_size: "1" });

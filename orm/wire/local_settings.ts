@@ -8,7 +8,7 @@ import type { DeadlineOptions } from "../base/deadline.ts";
 import { DatabaseError } from "../errors.ts";
 import * as ANSWER from "./_answer_types.ts";
 import { writeCommand } from "./_commands.ts";
-import { effectsOf } from "./effects.ts";
+import { effectsOf, tokenize } from "./effects.ts";
 import {
   type Operation,
   QueryOperation,
@@ -34,6 +34,9 @@ import type { MessageWriter } from "./writer.ts";
 const PROBE = "SELECT current_setting($1, true), current_schemas(false)::text, " +
   "set_config($1, $2, true), current_schemas(false)::text";
 
+/** The settings without which a statement still reads and writes the same values. */
+const TUNING = /_timeout$|^(?:application_name|intervalstyle|extra_float_digits|bytea_output)$/i;
+
 const NONE: SettingValues = new Map();
 
 const noop = (): void => {};
@@ -45,6 +48,12 @@ function adviceFor(names: readonly string[]): string {
 
 function refuse(what: string, names: readonly string[]): never {
   throw new DatabaseError("bad_query", `Cannot ${what}: ${adviceFor(names)}`);
+}
+
+/** Refuses a statement that could lose one of some settings, unless none of them changes a result. */
+function refuseLoss(what: string, names: readonly string[]): void {
+  const needed = names.filter((name) => !TUNING.test(name));
+  if (needed.length > 0) refuse(what, needed);
 }
 
 /** Returns the statement that makes settings. A value of `null` resets its setting. */
@@ -123,6 +132,11 @@ export class LocalSettings {
     // A procedure cannot commit in a transaction, or in a script of several statements.
     const mayCommit = status === "I" && !this.#isForSession && operation.script === undefined;
     if (mayCommit && steps.includes("procedure") && !steps.includes("begin")) {
+      // A concurrent build is such a step too, but it has found its table before it commits.
+      const isCall = [...tokenize(operation.text)].some(([first]) =>
+        first === "call" || first === "do"
+      );
+      if (isCall) refuseLoss("call a procedure outside a transaction", this.#names);
       this.#warnOfProcedure(`A procedure loses settings if it commits: ${adviceFor(this.#names)}`);
     }
     this.#followChanges(operation.text, mayTrail);
@@ -139,6 +153,7 @@ export class LocalSettings {
       for (const command of configureBefore(text, missing)) this.#writeCommand(writer, command);
       missing = undoneSettings(text, this.#initial);
       if (missing.size > 0 && steps.length > 1) {
+        refuseLoss("run RESET in a batch", [...missing.keys()]);
         this.#warnOfReset(`A batch loses settings at a RESET: ${adviceFor([...missing.keys()])}`);
       }
     }
