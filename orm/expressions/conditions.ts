@@ -25,7 +25,14 @@ import {
   operand,
 } from "./operands.ts";
 import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { checkSameUnit, isReversed, leftInUnitOf, unrounded } from "../values/units.ts";
+import { type Rounding, ticksOf } from "../values/mapped_dates.ts";
+import {
+  checkSameUnit,
+  constantFor,
+  isReversed,
+  leftInUnitOf,
+  unrounded,
+} from "../values/units.ts";
 
 /** The operators for stored values whose mapping reverses their order. */
 const REVERSED: Readonly<Record<string, string>> = {
@@ -35,14 +42,27 @@ const REVERSED: Readonly<Record<string, string>> = {
   " >= ": " <= ",
 };
 
+/** For whole numbers, `n < 1.5` is `n < 2`, and `n <= 1.5` is `n <= 1`. */
+const ROUNDINGS: Readonly<Record<string, Rounding>> = {
+  " < ": Math.ceil,
+  " <= ": Math.floor,
+  " > ": Math.floor,
+  " >= ": Math.ceil,
+};
+
 function compare(given: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
+  if (right instanceof Sql && ticksOf(right, constantFor(right, given)) !== undefined) {
+    return compare(right, REVERSED[operator] ?? operator, given, sorts);
+  }
+
   const left = leftInUnitOf(expressionOf(given), right);
   const sign = sorts && isReversed(left) ? REVERSED[operator]! : operator;
   const enumeration = sorts ? sharedEnumeration([left, right]) : undefined;
   const key = sorts ? SORT_KEY : keyForEquality(left, [right]);
   const binding = sorts ? BINDING.order : BINDING.equality;
   const first = asOperand(leftSide(left, key, right), binding);
-  const second = asOperand(operand(left, right, key), binding + 1, "right");
+  const round = sorts ? ROUNDINGS[operator] : undefined;
+  const second = asOperand(operand(left, right, key, round), binding + 1, "right");
   return new Sql(
     [...ranked(first, enumeration).chunks, sign, ...ranked(second, enumeration).chunks],
     "boolean",
@@ -305,7 +325,8 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   if (
     right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
     !right.some((item) =>
-      item === null || item instanceof Sql || isFractionFor(left, item) || unrounded(left, item)
+      item === null || item instanceof Sql || isFractionFor(left, item) || unrounded(left, item) ||
+      ticksOf(left, item)
     )
   ) {
     const list = {
@@ -345,9 +366,10 @@ export function between<
   refuseExtra("between", arguments, 3);
   const tested = leftInUnitOf(leftInUnitOf(expressionOf(left), low), high);
   const enumeration = sharedEnumeration([tested, low, high]);
-  const [from, to] = (isReversed(tested) ? [high, low] : [low, high]).map((bound) =>
-    ranked(asOperand(operand(tested, bound, SORT_KEY), BINDING.order, "right"), enumeration)
-  );
+  const [from, to] = (isReversed(tested) ? [high, low] : [low, high]).map((bound, at) => {
+    const limit = operand(tested, bound, SORT_KEY, at === 0 ? Math.ceil : Math.floor);
+    return ranked(asOperand(limit, BINDING.order, "right"), enumeration);
+  });
   const subject = ranked(asTested(leftSide(tested, SORT_KEY, low)), enumeration);
   return sql<boolean>`${subject} BETWEEN ${from} AND ${to}`.reads("boolean");
 }

@@ -25,6 +25,7 @@ import {
   withNow,
   withoutSortKey,
 } from "../values/kinds.ts";
+import { dateOperand, type Rounding } from "../values/mapped_dates.ts";
 import { isNumberKind } from "../values/mappings.ts";
 import { asOperand, BINDING } from "../values/precedence.ts";
 import { exactWrite, inUnitOf, unrounded } from "../values/units.ts";
@@ -53,12 +54,18 @@ export function comparable(
   return keyed(expression, kind, EQUALITY_KEY);
 }
 
-/** The right side of a comparison, in the form in which it compares with `left`. */
-export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY): Sql {
+/**
+ * The right side of a comparison, in the form in which it compares with `left`. `round` says in
+ * which direction a bound may move to a value that `left` can have.
+ */
+export function operand(left: Sql, given: unknown, key: Key = EQUALITY_KEY, round?: Rounding): Sql {
   if (given === null) {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
   if (typeof given !== "object") return storedOperand(left, unrounded(left, given) ?? given, key);
+
+  const date = dateOperand(left, given, round);
+  if (date !== undefined) return date;
 
   const right = inUnitOf(left, given, true);
   if (!meetsDecimal(left, right)) return storedOperand(left, right, key);

@@ -204,7 +204,8 @@ export function exactWrite(target: Sql): Codec["write"] | undefined {
   });
 }
 
-function asDouble(number: Sql): Sql {
+/** A number as a double, so that the database does not round it to the type of what it meets. */
+export function asDouble(number: Sql): Sql {
   const type = dialectText((dialect) => dialect.castName("real"));
   return sql`CAST(${number} AS ${type})`.reads("real");
 }
