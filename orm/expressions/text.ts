@@ -63,7 +63,27 @@ export function ilike<L extends Sql<string | null>, R extends string | Sql>(
   options?: CaseOptions,
 ): NullableBy<boolean, L | R> {
   refuseExtra("ilike", arguments, 3);
-  return likeness(left, pattern, isUnicode("ilike()", options) ? "unicode" : true);
+  if (!isUnicode("ilike()", options)) return likeness(left, pattern, true);
+  if (typeof pattern === "string" && !SIGMA.test(pattern)) {
+    return likeness(left, pattern, "unicode");
+  }
+  return likenessWithSigmas(left, value(pattern, "text"));
+}
+
+/** The one capital with two small letters, which lower case does not bring together. */
+const SIGMA = /[Σσς]/;
+
+/** Matches all sigmas with each other. An index can serve the first of the two conditions. */
+function likenessWithSigmas(left: Sql, pattern: Sql): Sql<boolean> {
+  const replaced = (side: Sql, by: string) =>
+    new Sql([
+      "replace(replace(replace(CAST(",
+      ...expressionOf(side).chunks,
+      ` AS text), 'Σ', 'σ'), 'ς', 'σ'), 'σ', '${by}')`,
+    ], "text");
+  const loose = likeness(left, replaced(pattern, "_"), "unicode");
+  const exact = likeness(replaced(left, "σ"), replaced(pattern, "σ"), "unicode");
+  return new Sql(["(", ...loose.chunks, " AND ", ...exact.chunks, ")"], "boolean");
 }
 
 /** The texts of a match that ignores the case of all letters. A trigram index can serve ILIKE. */
