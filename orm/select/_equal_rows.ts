@@ -8,9 +8,10 @@ import { EQUALITY_KEY, keyed } from "../values/keys.ts";
 import { fixedScale, storedScale } from "../values/scales.ts";
 import type { Selection } from "../statements/mapper.ts";
 import { isInteger } from "../values/integer_sums.ts";
+import { codecAs } from "../values/mappings.ts";
 import { isDated } from "../values/times.ts";
 import { Column } from "../column.ts";
-import { identifier, join, raw, type Sql, sql } from "../sql.ts";
+import { identifier, join, raw, Sql, sql } from "../sql.ts";
 
 /** The name of the column that says which side a row is from. */
 const SIDE = "\u0001side";
@@ -24,6 +25,15 @@ export function leadingField(fields: Fields): Sql {
   const [first = fields[0]!] = known;
   if (!isInteger(first)) return first;
   return known.find(({ kind }) => kind === "numeric" || kind === "real") ?? first;
+}
+
+/** The first field, in the kind of the others if it has mapped integers and they have fractions. */
+export function readerOf(fields: Fields): Sql {
+  const first = fields[0]!;
+  if (first.codec === undefined || !isInteger(first)) return first;
+
+  const { kind } = leadingField(fields);
+  return kind === first.kind ? first : new Sql(first.chunks, kind, codecAs(first, kind!));
 }
 
 /** Whether the first field has a scale that another one lacks. */

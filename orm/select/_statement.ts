@@ -29,6 +29,7 @@ import {
   hasMixedScales,
   hasSeveralSpellings,
   leadingField,
+  readerOf,
 } from "./_equal_rows.ts";
 import { SELECTED_COLUMNS } from "../columns/references.ts";
 import { enumerationOf, markEnumeration } from "../values/enumerations.ts";
@@ -73,8 +74,11 @@ export function fieldsBeside({ state }: SetOperand, { names }: FirstFields): Fie
 export function subqueryOf(state: SelectState, name: string): TableBase {
   const selection = selectionOf(state);
   const { names, expressions } = selection;
+  const readers = state.compounds.length === 0
+    ? expressions
+    : fieldsOfAll(state, selection).map(readerOf);
   const columns = new Map(names.map((key, index) => {
-    const inner = expressions[index]!;
+    const inner = readers[index]!;
     if (!(inner instanceof Column)) return [key, computedColumn(name, key, inner)];
     const { kind, codec } = inner.definition;
     const column = new Column(name, key, { kind, ...(codec && { codec }) });
@@ -167,9 +171,14 @@ function inOrderOf(state: SelectState, first: FirstFields, compared: boolean): S
 export function selectionOf(state: SelectState): Selection {
   const selection = layOutSelect(state);
   if (state.compounds.length === 0) return selection;
-  return fieldsOfAll(state, selection).some(hasMixedScales)
-    ? { ...selection, mapper: (dialect) => selection.mapper(dialect, true) }
-    : selection;
+
+  const positions = fieldsOfAll(state, selection);
+  const keepsDigits = positions.some(hasMixedScales);
+  const readers = positions.map(readerOf);
+  if (!keepsDigits && readers.every((reader, at) => reader === selection.expressions[at])) {
+    return selection;
+  }
+  return { ...selection, mapper: (dialect) => selection.mapper(dialect, keepsDigits, readers) };
 }
 
 function layOutSelect(state: SelectState): Selection {

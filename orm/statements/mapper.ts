@@ -62,9 +62,13 @@ export interface Selection {
   readonly list?: Sql;
   /**
    * Makes the function that turns a driver's row into the program's. With `keepsDigits`, decimals are
-   * not brought to their columns' scales.
+   * not brought to their columns' scales. `readers` stand in for mapped expressions of another kind.
    */
-  mapper(dialect: Dialect, keepsDigits?: boolean): (rows: DriverValue[][]) => unknown[];
+  mapper(
+    dialect: Dialect,
+    keepsDigits?: boolean,
+    readers?: readonly Sql[],
+  ): (rows: DriverValue[][]) => unknown[];
 }
 
 const FIELDS = new WeakMap<TableInfo, Readonly<Record<string, Column>>>();
@@ -147,8 +151,11 @@ function layOutAnew(fields: SelectionFields): Selection {
     kind === "bigint" || kind === "dynamic" || kind === undefined
   );
   let made: { dialect: Dialect; map: (rows: DriverValue[][]) => unknown[] } | undefined;
-  const mapper = (dialect: Dialect, keepsDigits = false) => {
-    if (keepsDigits) return generate(parts, wide, dialect, expressions, () => undefined);
+  const mapper = (dialect: Dialect, keepsDigits = false, readers?: readonly Sql[]) => {
+    if (keepsDigits || readers !== undefined) {
+      const scaleOf = keepsDigits ? () => undefined : columnScale;
+      return generate(parts, wide, dialect, readers ?? expressions, scaleOf);
+    }
     if (made?.dialect !== dialect) {
       made = { dialect, map: generate(parts, wide, dialect, expressions, columnScale) };
     }
@@ -269,7 +276,7 @@ function generate(
     try {
       const expression = expressions[index]!;
       const scale = kind === "numeric" ? scaleOf(expression, cell) : undefined;
-      const stored = dialect.decode(kind, cell, scale);
+      const stored = dialect.decode(expression.kind ?? kind, cell, scale);
       return expression.codec === undefined ? stored : expression.codec.read(stored);
     } catch (error) {
       throw withColumn(error, expressions[index]);

@@ -255,3 +255,19 @@ databaseTest("a clause that would miss the second select of a union is refused",
   assertEquals(await db.select().from(named).where(eq(named.shop, "red")).count(), 2);
   assertEquals(await of("open").union(of("late")).distinct().count(), 2);
 });
+
+databaseTest("A union of cents and fractions of them is read in the program's unit", async (db) => {
+  const cents = integer().mapped({ read: (n) => n / 100, write: (n) => Math.round(n * 100) });
+  const teas = table("teas", { price: cents });
+  await db.createTables(teas);
+  await db.insert(teas).values({ price: 1.5 }).run();
+
+  const from = (v) => db.select({ v }).from(teas);
+  const mixed = from(teas.price).union(from(orm.divide(teas.price, 4)));
+  assertEquals(await valuesOf(mixed.orderBy(teas.price)), [0.375, 1.5]);
+
+  const named = mixed.as("named");
+  assertEquals(await valuesOf(db.select().from(named).orderBy(named.v)), [0.375, 1.5]);
+  assertEquals(await valuesOf(db.select().from(named).where(eq(named.v, 0.375))), [0.375]);
+  assertEquals(await valuesOf(db.select({ v: orm.sum(named.v) }).from(named)), [1.875]);
+});
