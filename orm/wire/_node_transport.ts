@@ -149,6 +149,11 @@ export class NodeTransport implements Transport {
     });
   }
 
+  holdProcess(holds: boolean): void {
+    if (holds) this.#socket.ref();
+    else this.#socket.unref();
+  }
+
   close(): void {
     this.#socket.destroy();
     this.#end();

@@ -21,6 +21,8 @@ export interface Transport {
   write(bytes: Uint8Array<ArrayBuffer>): Promise<void>;
   /** Ends both directions at once. A second call does nothing. */
   close(): void;
+  /** Sets whether a read that waits keeps the process alive, as it does at first. */
+  holdProcess(holds: boolean): void;
   /** The server's certificate in DER, with TLS only. */
   readonly peerCertificate: Uint8Array | undefined;
   /** Whether the bytes are encrypted. */
@@ -69,6 +71,13 @@ class PlainTransport implements Transport {
 
   write(bytes: Uint8Array<ArrayBuffer>): Promise<void> {
     return writeAll(this.#connection, bytes);
+  }
+
+  holdProcess(holds: boolean): void {
+    const connection = this.#connection as Partial<Pick<Socket, "ref" | "unref">>;
+    if (this.#closed || connection.ref === undefined) return;
+    if (holds) connection.ref();
+    else connection.unref?.();
   }
 
   close(): void {

@@ -214,6 +214,7 @@ export class BasicConnection implements AsyncDisposable {
   /** Whether a trailer has reset the session, and nothing has been queued since. */
   #isReset = false;
   #scheduled = false;
+  #holdsProcess = true;
   #writing = false;
   readonly #waitingToWrite: (() => void)[] = [];
   #gate: Promise<void> | undefined;
@@ -764,6 +765,21 @@ export class BasicConnection implements AsyncDisposable {
     this.#underWay.pushBack(trailer);
   }
 
+  /**
+   * Lets the process end although the connection is open, until it next sends something.
+   *
+   * @internal
+   */
+  releaseProcess(): void {
+    const isWaiting = this.pending > 0 || this.#onNotification !== undefined;
+    if (this.#holdsProcess && !isWaiting) this.#holdProcess(false);
+  }
+
+  #holdProcess(holds: boolean): void {
+    this.#holdsProcess = holds;
+    this.#transport.holdProcess(holds);
+  }
+
   /** Ends a cursor outside a transaction that its reader has left half-read. */
   endCursor(): void {
     if (this.#blocker instanceof CursorOperation) this.#blocker.abandon();
@@ -970,6 +986,7 @@ export class BasicConnection implements AsyncDisposable {
     const { writer } = this.#channel;
     if (this.#writing || writer.length === 0) return;
     this.#writing = true;
+    if (!this.#holdsProcess) this.#holdProcess(true);
     this.#transport.write(writer.take()).then(this.#written, this.#writeFailed);
   }
 
@@ -1314,6 +1331,7 @@ export class BasicConnection implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
+    if (!this.#holdsProcess) this.#holdProcess(true);
     while (this.pending > 0 && this.#lost === undefined) {
       await new Promise<void>((resolve) => this.#onIdle = resolve);
     }

@@ -36,7 +36,10 @@ export interface PoolOptions<Connection = PostgresConnection> extends Connection
   acquireTimeoutMs?: number;
   /** How many callers may wait; 100,000 by default. */
   maxWaiting?: number;
-  /** How long a connection may be idle before it is closed; 30,000 by default, 0 for no limit. */
+  /**
+   * How long a connection may be idle before it is closed; 30,000 by default, 0 for no limit. With
+   * a limit, idle connections keep the process alive for at most a second.
+   */
   idleTimeoutMs?: number;
   /**
    * The maximum age of a connection, minus up to 10% of jitter; 3,600,000 by default, 0 for no
@@ -576,12 +579,15 @@ export class ConnectionPool<Connection extends BasicConnection> {
     callListener("onClose", () => this.#options.onClose?.(slot.connection));
   }
 
-  /** Closes what was unused for too long. */
+  /** Closes what was unused for too long, and keeps other idle connections from holding the process. */
   #sweep(): void {
     const { idleTimeoutMs = 30_000 } = this.#options;
     const now = systemClock.now();
     for (const slot of [...this.#idle]) {
-      if (now - slot.usedAt < idleTimeoutMs && now < slot.expiresAt) continue;
+      if (now - slot.usedAt < idleTimeoutMs && now < slot.expiresAt) {
+        slot.connection.releaseProcess();
+        continue;
+      }
       this.#idle.splice(this.#idle.indexOf(slot), 1);
       slot.connection.close();
     }
