@@ -184,7 +184,8 @@ export class Rig implements AsyncDisposable {
 
     await this.#orm.migrateUp(db, [start!]);
     await this.#observer.script(ROWS);
-    await this.#orm.migrateUp(db, migrations);
+    // Some cases begin with a view that bypasses the policies.
+    await this.#orm.migrateUp(db, migrations, { allowLoss: true });
     await db.script(scriptOf(drawn, "hand"));
     await db.script(REFRESH);
     return migrations;
