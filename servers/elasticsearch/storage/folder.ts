@@ -36,6 +36,8 @@ const COPY = "manifest.copy";
 /** The files that an index without a manifest may have, since a crash interrupted its creation. */
 const EARLY_FILE = /^(?:lock|manifest|INVENTORY|\.|lost\+found$|\d+\.log$)/;
 const OWN_FILE = /^\d{6,}\.(?:seg|log)$/;
+/** How far a leftover's number may be ahead of the manifest. `20270105.log` is somebody else's. */
+const MAX_LEAD = 10_000;
 const encoder = new TextEncoder();
 
 export interface SegmentEntry {
@@ -289,7 +291,8 @@ export class Folder {
   sweep(manifest: Manifest, spared: Iterable<string> = []): void {
     const kept = new Set([manifest.log, ...manifest.segments.map(({ name }) => name), ...spared]);
     for (const name of this.#files.list(this.path)) {
-      if (OWN_FILE.test(name) && !kept.has(name)) this.remove(name);
+      const isOwn = OWN_FILE.test(name) && parseInt(name) < manifest.nextFile + MAX_LEAD;
+      if (isOwn && !kept.has(name)) this.remove(name);
     }
   }
 

@@ -71,3 +71,11 @@ Deno.test("An index of an unknown format is refused, and so is a folder of somet
   const folders = [["manifest.copy"], ["lock", "000001.seg"], ["lock"], ["000001.seg"]];
   assertEquals(folders.map(isIndexFolder), [true, true, false, false]);
 });
+
+Deno.test("An index keeps another program's dated log in its folder", async () => {
+  const fileSystem = await crashed();
+  write(fileSystem, "20270105.log", new TextEncoder().encode("A line\n"));
+  await using index = await SearchIndex.open("/i", { fileSystem });
+  await index.flush();
+  assertEquals(fileSystem.list("/i").includes("20270105.log"), true);
+});

@@ -28,6 +28,8 @@ import type { SegmentFiles } from "./segment.ts";
 
 const FORMAT = "groundwork logs 1\n";
 const MAX_OPEN_FILES = 32;
+/** The files that a crash leaves of a replacement. */
+const UNFINISHED = /^(?:FORMAT|INVENTORY|\d{8,}\.(?:seg|wal))\.tmp$/;
 /** A folder with only these counts as empty. */
 const HARMLESS = /^(?:LOCK.*|FORMAT\.tmp|lost\+found|\..*)$/;
 
@@ -90,7 +92,7 @@ export class Folder implements SegmentFiles {
         await folder.#replace("FORMAT", Buffer.from(FORMAT));
       }
       folder.#openInventory(repair, log);
-      for (const name of fs.list(path)) if (name.endsWith(".tmp")) fs.remove(`${path}/${name}`);
+      for (const name of fs.list(path)) if (UNFINISHED.test(name)) fs.remove(`${path}/${name}`);
     } catch (error) {
       folder.close();
       throw error;

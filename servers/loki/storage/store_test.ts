@@ -405,3 +405,14 @@ Deno.test("a log that a flush could not remove brings no deleted lines back", as
   await using after = await openStore({ fileSystem: fileSystem.crash(() => 0) }, "/logs");
   assertEquals(await texts(after), []);
 });
+
+Deno.test("opening removes the store's unfinished files, and no other program's", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await (await openStore({ fileSystem }, "/logs")).close();
+  for (const name of ["00000009.seg.tmp", "report.tmp"]) {
+    overwrite(fileSystem, `/logs/${name}`, Uint8Array.of(1));
+  }
+
+  await (await openStore({ fileSystem }, "/logs")).close();
+  assertEquals(fileSystem.list("/logs").filter((name) => name.endsWith(".tmp")), ["report.tmp"]);
+});
