@@ -17,6 +17,11 @@ const MESSAGES = [
 
 const MAX_CAUSES = 8;
 
+/** Whether a message has the words of the system or of a driver. */
+export function hasInternalWording(message: string): boolean {
+  return MESSAGES.some((pattern) => pattern.test(message));
+}
+
 /**
  * Tells whether a check of a client's input threw because something behind it failed, such as a
  * database, rather than to refuse the input. The message of such an error is not for the client.
@@ -29,7 +34,7 @@ export function isInternalFailure(thrown: unknown): boolean {
     const { name, message, code } = error as Error & { code?: unknown };
     if ("errno" in error || "syscall" in error || NAMES.test(name)) return true;
     if (typeof code === "string" && CODES.test(code)) return true;
-    if (MESSAGES.some((pattern) => pattern.test(message))) return true;
+    if (hasInternalWording(message)) return true;
     error = error.cause;
   }
   return false;

@@ -35,7 +35,11 @@ export interface EventFeedOptions<Data> {
    * @default {64 MiB}
    */
   maxBytes?: number;
-  /** The id of the last event before this feed was made, as after a restart. @default {0} */
+  /**
+   * The id of the last event before this feed was made, as after a restart, or 0 if there was none.
+   *
+   * @default {unknown: a subscriber whose id the feed has not seen counts as one that missed events}
+   */
   lastId?: number;
   /**
    * Returns the whole state after the last event. It is the first event of a new subscriber, and
@@ -97,6 +101,9 @@ export class EventFeed<Data> {
   /** Every event after this id is kept. */
   #keptAfterId: number;
   #lastId: number;
+  /** Whether the feed was told where its ids continue. */
+  #knowsStart: boolean;
+  #firstId: number | undefined;
   #closeReason: RpcError | undefined;
 
   /** Makes a feed without events. */
@@ -106,6 +113,7 @@ export class EventFeed<Data> {
     this.#maxEvents = maxEvents;
     this.#maxBytes = maxBytes;
     this.#snapshot = snapshot;
+    this.#knowsStart = options.lastId !== undefined;
     this.#keptAfterId = this.#lastId = lastId;
   }
 
@@ -139,6 +147,7 @@ export class EventFeed<Data> {
       this.#keptAfterId = event.id;
     }
 
+    this.#firstId ??= id;
     this.#lastId = id;
     this.#waiters.wake();
   }
@@ -157,13 +166,14 @@ export class EventFeed<Data> {
 
     this.#history.clear();
     this.#historyBytes = 0;
+    this.#knowsStart = true;
     this.#keptAfterId = this.#lastId = lastId;
     this.#waiters.wake();
   }
 
   /**
    * Yields the events after `lastId`, and then each new event. If `lastId` comes from a server that
-   * is further ahead, it waits for the events beyond that id.
+   * is further ahead, a feed that was given its own `lastId` waits for the events beyond that id.
    *
    * As a method's result, the stream ends with its call, and throws `unavailable` as soon as the
    * server begins to shut down. Elsewhere, and in a generator that has already awaited something,
@@ -252,15 +262,24 @@ export class EventFeed<Data> {
     while (true) {
       signal?.throwIfAborted();
       if (this.#closeReason !== undefined) throw this.#closeReason;
-      if (seenId >= this.#lastId) {
+      const hasMissed = seenId < this.#keptAfterId || this.#isOfEarlierFeed(seenId);
+      if (!hasMissed && seenId >= this.#lastId) {
         await this.#waiters.wait(signal);
         continue;
       }
 
-      const event = seenId < this.#keptAfterId ? this.#wholeState(seenId) : this.#next(seenId);
+      const event = hasMissed ? this.#wholeState(seenId) : this.#next(seenId);
       seenId = event.id;
       yield event;
     }
+  }
+
+  /** Whether an id is from before a restart, so that events after it may be lost or numbered anew. */
+  #isOfEarlierFeed(seenId: number): boolean {
+    if (this.#knowsStart || seenId === 0) return false;
+    // Without a snapshot, the first event may yet show that nothing was missed.
+    if (this.#firstId === undefined) return this.#snapshot !== undefined;
+    return seenId < this.#firstId - 1 || seenId > this.#lastId;
   }
 
   #isOverfull(): boolean {

@@ -89,3 +89,26 @@ Deno.test("the position of an `EventFeed` is not an item of its stream", async (
   assertEquals(await next(events), { id: 8, data: "first" });
   await events.return();
 });
+
+Deno.test("an `EventFeed` without `lastId` does not vouch for ids from before a restart", async () => {
+  const snapshot = () => "whole state";
+  assertEquals(await next(new EventFeed({ snapshot }).after(5)), { id: 0, data: "whole state" });
+
+  // The events 6 and 7 are lost, or the ids have started again.
+  for (const id of [8, 1]) {
+    const [plain, whole] = [new EventFeed(), new EventFeed({ snapshot })];
+    const waiting = next(plain.after(5));
+    for (const feed of [plain, whole]) feed.publish(id, "event");
+    await assertRejects(() => waiting, RpcError, "no longer kept");
+    assertEquals(await next(whole.after(5)), { id, data: "whole state" });
+  }
+});
+
+Deno.test("an `EventFeed` resumes where it can vouch for the id", async () => {
+  for (const [options, ids] of [[{}, [6]], [{ lastId: 5 }, [8]], [{ lastId: 0 }, [1, 5, 8]]]) {
+    const feed = new EventFeed(options);
+    const waiting = next(feed.after(5));
+    for (const id of ids) await feed.publish(id, "event");
+    assertEquals((await waiting).id, ids.at(-1));
+  }
+});

@@ -9,7 +9,8 @@ import type { RpcContext } from "./context.ts";
 /**
  * Runs around the methods of a server: it may look at the call, change its arguments, refuse it by throwing, and change the result
  * that `next()` gives. For a stream that result is the iterable, before its first item. The method's schema runs inside
- * `next()`, so `args` are unchecked until then.
+ * `next()`, so `args` are unchecked until then. If it calls `next()` and returns `undefined`, the
+ * result or error of `next()` stands.
  *
  * The client gets the message of a refusal by an interceptor or a schema. If either fails because
  * of the network, a file or a database, it gets only "The call failed". A `catch` here does not see
@@ -38,7 +39,8 @@ export interface RpcClientRequest {
 }
 
 /**
- * Runs around the calls of a client.
+ * Runs around the calls of a client. If it calls `next()` and returns `undefined`, the result or
+ * error of `next()` stands.
  *
  * @category Server
  */

@@ -112,8 +112,8 @@ export class RpcError extends CodedError {
 }
 
 /**
- * An error that a method threw on the server: the name of its class, its message, `code` and chain of causes. The stack stays where the error
- * was made.
+ * An error that a method threw on the server: the name of its class, its message and its `code`. The stack stays on
+ * the server, and so do the causes, unless its `errorFields` name `cause`.
  *
  * @see {@linkcode RpcError} for an example.
  *

@@ -12,9 +12,10 @@ import { readTraceContext } from "../../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../../_internal/trace/tracer.ts";
 import { forOthers } from "../../_internal/net/request_stand_in.ts";
 import type { Deadline, DeadlineKeeper } from "./deadlines.ts";
-import { describeError, type ErrorData, fieldsOf } from "./errors.ts";
+import { describeError, describeThrown, type ErrorData } from "./errors.ts";
 import type { Latencies } from "./latencies.ts";
 import { type ArgumentsSchema, issuesOf, type Method } from "./methods.ts";
+import { hasPrivateText } from "./private_text.ts";
 import type { StreamEnd, StreamReceiver, StreamSender } from "../connection/streams.ts";
 import { callAttributes } from "./trace.ts";
 import type { CodecMessage, RpcCodec } from "../codec.ts";
@@ -45,6 +46,8 @@ export interface ServerHost {
   readonly errorFields: readonly string[] | true;
   readonly endStreamsOnClose: boolean;
   logError(message: string, details: object): void;
+  /** Prints an error whose text the client does not get, unless the server has a log. */
+  reportHidden(message: string, error: unknown): void;
   find(service: string, method: string): BoundMethod | undefined;
   /** The figures of a method of an object. */
   latencies(service: string, method: string): Latencies;
@@ -353,15 +356,19 @@ export abstract class CallRunner {
 
     const { mapError, errorFields } = this.host;
     try {
-      const error = startedError(call, mapError === undefined ? thrown : mapError(thrown, call));
+      const mapped = mapError === undefined ? thrown : mapError(thrown, call);
+      const error = startedError(call, mapped);
       // A rejection that nobody handles would end the process.
       if (error instanceof Promise) error.catch(() => {});
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
       if (error === call.hiddenError) return UNDESCRIBED;
-      const data = describeError(error);
+
+      const isPrivate = mapped === thrown && hasPrivateText(error);
+      const data = describeThrown(error, isPrivate && errorFields === true ? [] : errorFields);
       if (call.started && error instanceof RpcError && !error.notStarted) data.fromMethod = true;
-      if (errorFields === true || errorFields.length > 0) {
-        data.fields = fieldsOf(error, errorFields);
+      if (isPrivate) {
+        data.message = UNDESCRIBED.message;
+        this.host.reportHidden(`${call.service}.${call.method} failed`, thrown);
       }
       return data;
     } catch {

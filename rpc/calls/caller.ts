@@ -6,6 +6,7 @@ import { CALL_RULES } from "../_options.ts";
 import { outerCall } from "../balancing/outer_call.ts";
 import { createStub } from "../connection/stub.ts";
 import type { CodecMessage, RpcCodec } from "../codec.ts";
+import { intercept } from "./intercept.ts";
 import type { RpcClientInterceptor, RpcClientRequest } from "../interceptors.ts";
 import type { Remote } from "../remote.ts";
 import type { RpcCall } from "../rpc_call.ts";
@@ -142,7 +143,7 @@ export class Caller {
       };
       try {
         return await interceptors.reduceRight<() => Promise<unknown>>(
-          (next, interceptor) => async () => await interceptor(request, next),
+          (next, interceptor) => async () => await intercept(interceptor, request, next),
           last,
         )();
       } catch (error) {

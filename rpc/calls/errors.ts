@@ -54,6 +54,17 @@ export function describeError(
   return data;
 }
 
+/** Describes what a server's code threw, with the causes and properties that its `errorFields` name. */
+export function describeThrown(error: unknown, errorFields: readonly string[] | true): ErrorData {
+  const hasCauses = errorFields !== true && errorFields.includes("cause");
+  const data = describeError(error, messageField, hasCauses ? MAX_CAUSES : 0);
+  if (errorFields === true) data.fields = fieldsOf(error, true);
+  else if (errorFields.length > 0) {
+    data.fields = fieldsOf(error, errorFields.filter((name) => name !== "cause"));
+  }
+  return data;
+}
+
 /** Under Jest, the errors of Node.js itself come from another realm, and fail `instanceof`. */
 function isError(value: unknown): value is Error {
   return value instanceof Error || ERROR_TAGS.includes(Object.prototype.toString.call(value));

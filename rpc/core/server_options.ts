@@ -48,13 +48,13 @@ export interface RpcServerOptions {
   interceptors?: readonly RpcServerInterceptor[];
   /**
    * Returns the error that the client gets in place of one that a method, its stream, a schema or
-   * an interceptor threw. Use it to hide internal errors: unlike an interceptor, it also sees
-   * errors in the middle of a stream.
+   * an interceptor threw. Unlike an interceptor, it also sees errors in the middle of a stream.
+   * The message of a new error is sent as it is.
    *
-   * @default {errors are not replaced}
+   * @default {an error of the system, a driver or a bug gets the message "The call failed"}
    */
   mapError?: (error: unknown, context: RpcContext) => unknown;
-  /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`; `true` for all its own enumerable ones. @default {none} */
+  /** The properties of a thrown error that are sent beside its name, message and `code`, such as `status` or `cause`; `true` for all its own enumerable ones but `cause`. @default {none} */
   errorFields?: readonly string[] | true;
   /**
    * Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}.
@@ -65,7 +65,7 @@ export interface RpcServerOptions {
   /**
    * Receives the events of connections, and each error that a method throws.
    *
-   * @default {nothing is logged}
+   * @default {errors whose message the client does not get go to standard error}
    */
   log?: (entry: RpcLogEntry) => void;
   /** The time for deadlines, timeouts, latencies and the log. @default {the system's clock} */

@@ -16,6 +16,7 @@ import {
 } from "../calls/methods.ts";
 import { limitsOf } from "../_options.ts";
 import { offeredCodecs } from "../codec.ts";
+import { intercept } from "../calls/intercept.ts";
 import type { RpcServerInterceptor } from "../interceptors.ts";
 import { DEFAULT_RPC_SERVER_LIMITS } from "../limits.ts";
 import { RpcError } from "../rpc_error.ts";
@@ -36,7 +37,7 @@ function chain(interceptors: readonly RpcServerInterceptor[]): ServerHost["inter
   if (interceptors.length === 0) return undefined;
   return (context, run) =>
     interceptors.reduceRight<() => unknown>(
-      (next, interceptor) => () => interceptor(context, next),
+      (next, interceptor) => () => intercept(interceptor, context, next),
       run,
     )();
 }
@@ -129,6 +130,10 @@ export class ServiceHost implements ServerHost {
       calls += latencies.calls;
     }
     return { calls, methods };
+  }
+
+  reportHidden(message: string, error: unknown): void {
+    if (this.#log === undefined) console.error(`${message}:`, error);
   }
 
   logError(message: string, details: object): void {

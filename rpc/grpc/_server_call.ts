@@ -4,6 +4,7 @@ import { bindContext, boundAbortController } from "../../_internal/async_context
 import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
+import { hasPrivateText } from "../calls/private_text.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
@@ -357,8 +358,8 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
       const failure = toGrpcError(error);
       const isUnexpected = !this.#isEnded && failure !== error && failure.code === status.UNKNOWN;
       // Only a handler's own message is for the client.
-      const isHidden = isUnexpected && this.#host.interceptors.length > 0 &&
-        error !== this.#handlerError;
+      const isInterceptors = this.#host.interceptors.length > 0 && error !== this.#handlerError;
+      const isHidden = isUnexpected && (isInterceptors || hasPrivateText(error));
       this.#sendStatus(isHidden ? new GrpcError(status.UNKNOWN, "Unknown Error") : failure);
       if (isUnexpected) this.#logError("a handler failed", { error });
     }
@@ -384,19 +385,23 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     });
   }
 
-  #intercept(index: number): Promise<void> {
+  async #intercept(index: number): Promise<void> {
     const interceptor = this.#host.interceptors[index];
     if (interceptor === undefined) {
       const handled = this.#handle();
       handled.catch((error) => this.#handlerError = error);
-      return handled;
+      return await handled;
     }
-    return interceptor(this, () => {
+
+    let running: Promise<void> | undefined;
+    await interceptor(this, () => {
       const inner = this.#intercept(index + 1);
-      // An interceptor may forget to await it.
-      callSafely(() => inner);
+      running = inner;
+      inner.catch(() => {}).then(() => running = undefined);
       return inner;
     });
+    // An interceptor that forgot to await `next()` must not end the call with OK.
+    await running;
   }
 
   #readFields(): void {

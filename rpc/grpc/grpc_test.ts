@@ -316,6 +316,22 @@ ifAllowed.test("GrpcServer runs interceptors around handlers", async () => {
   assertEquals(log, ["/test.Items/Get", "/test.Items/Get", "done"]);
 });
 
+ifAllowed.test("GrpcServer sends the handler's status if an interceptor does not await it", async () => {
+  const refuse = () => Promise.reject(new GrpcError(status.NOT_FOUND, "No such item"));
+  for (const get of [refuse, () => delay(1).then(refuse)]) {
+    await using test = await start({ ...echo, get }, {
+      interceptors: [(_, next) => Promise.resolve(void next())],
+    });
+    assertEquals((await failure(test.client.get({ text: "" }))).code, status.NOT_FOUND);
+  }
+});
+
+ifAllowed.test("GrpcServer keeps the text of a system's error from the client", async () => {
+  const get = () => Promise.reject(new Error("Cannot reach postgres://app:secret@db"));
+  await using test = await start({ ...echo, get }, { log() {} });
+  assertEquals((await failure(test.client.get({ text: "" }))).details, "Unknown Error");
+});
+
 Deno.test("GrpcServer.add() refuses handlers without a method and services given twice", () => {
   const misspelt = { gett: () => ({ text: "" }) } as ServiceHandlers<typeof Items>;
   assertThrows(() => new GrpcServer().add(Items, misspelt), TypeError, "no method gett");

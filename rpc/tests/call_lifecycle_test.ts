@@ -101,7 +101,7 @@ ifAllowed.test("an error subclass keeps its class name, and no stack travels ins
   });
   const error = await assertRejects(() => rpc.client.call("S.buy"), RemoteError);
   assertEquals(error.name, "OutOfStock");
-  assert(!(error.cause as Error).message.includes("_test.ts"));
+  assertEquals(error.cause, undefined);
 });
 
 ifAllowed.test("bad metadata, a long name or an unknown method fail one call only", async () => {

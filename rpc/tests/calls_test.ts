@@ -195,7 +195,7 @@ ifAllowed.test("RpcServer.register() takes a list of methods, plain objects and 
 });
 
 ifAllowed.test("an error keeps its class name, code and causes, and its stack stays at home", async () => {
-  await using rpc = await start();
+  await using rpc = await start({ errorFields: ["cause"] });
   const error = await assertRejects(() => rpc.remote.fail(), Error);
   const { name, message, code, cause } = error as Error & { code: string; cause: Error };
   assertEquals([name, message, code, cause.name, cause.message], [

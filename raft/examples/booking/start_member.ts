@@ -28,6 +28,7 @@ export interface BookingMember extends AsyncDisposable {
 export async function startMember(options: MemberOptions): Promise<BookingMember> {
   const { port, hostname = "127.0.0.1", ...nodeOptions } = options;
   const feed: EventFeed<SeatsChange> = new EventFeed({
+    lastId: 0, // The log is applied from its start, or from a snapshot that resets the feed.
     snapshot: (): SeatsChange => ({ kind: "all", seats: [...seats.tickets.keys()] }),
   });
   const seats = new Seats({
