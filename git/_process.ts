@@ -33,6 +33,8 @@ export interface Process {
   beforeLazyFetch?: ((ids: readonly string[]) => void) | undefined;
   /** The `http` options of the context that runs this one. Opaque, since transports build on this file. */
   http?: object | undefined;
+  /** Whether an ignored file counts as work, which only force may overwrite. Git overwrites it. */
+  keepsIgnoredFiles?: boolean | undefined;
 }
 
 function writerOf(stream: "stdout" | "stderr"): (data: Uint8Array) => void {
@@ -85,6 +87,7 @@ export interface ProcessOptions {
   execute?: Process["execute"];
   beforeLazyFetch?: Process["beforeLazyFetch"];
   http?: Process["http"];
+  keepsIgnoredFiles?: boolean;
 }
 
 /** Calls `run` in a process of its own, without starting one. */
@@ -124,6 +127,7 @@ export function withProcess<T>(options: ProcessOptions, run: () => T): T {
     execute: options.execute ?? parent.execute,
     beforeLazyFetch: options.beforeLazyFetch,
     http: options.http,
+    keepsIgnoredFiles: options.keepsIgnoredFiles ?? parent.keepsIgnoredFiles,
     isTerminal: (stream) => !redirected.has(stream) && parent.isTerminal(stream),
   }, run);
 }

@@ -70,6 +70,7 @@ import { switchBranch, switchTarget } from "./verbs/switch.ts";
 import { deleteTags, makeTag } from "./verbs/tag.ts";
 import type { CommitEditOptions, EditResult } from "./methods/commit_edit.ts";
 import { commitFiles, type CommitFilesOptions, type FileUpdate } from "./methods/commit_files.ts";
+import { refuseMarkers } from "./methods/conflict_markers.ts";
 import { blameDamage } from "./methods/damage.ts";
 import { copyChanges } from "./methods/file_changes.ts";
 import { headRefs, type LockSleep, waitForRefs } from "./methods/lock_wait.ts";
@@ -438,6 +439,7 @@ export class Git {
     let out = "", err = "";
     return this.#enter(kind, {
       cwd,
+      keepsIgnoredFiles: true,
       out: (data) => out += toByteString(data),
       err: (data) => err += toByteString(data),
     }, async () => {
@@ -614,14 +616,17 @@ export class Git {
    * ```
    */
   async stage(paths: readonly string[], options: {
-    /** Also stages ignored files. @default {false} */
+    /** Also stages ignored files, and conflicted files that still have their markers. @default {false} */
     force?: boolean;
   } = {}): Promise<void> {
     const request = checkCall("stage", arguments, options);
     paths = [...paths];
     return await this.#perform(
       "add",
-      (context) => add(context, literal(paths), request),
+      (context) => {
+        if (!request.force) refuseMarkers(context, literal(paths));
+        return add(context, literal(paths), request);
+      },
     );
   }
 
@@ -733,7 +738,8 @@ export class Git {
    * Commits the index, or with `all` every tracked change. With `paths` it commits only those
    * tracked or staged files, as they are in the worktree, and leaves the rest staged: use that when
    * several callers share a worktree. `author` is `Name <mail>`, and `date` is the author's date.
-   * With `amend`, a message that is `undefined` keeps the old one.
+   * With `amend`, a message that is `undefined` keeps the old one. A conflicted file that still has
+   * its markers is refused, with the code `conflict`.
    *
    * @example
    * ```ts
@@ -781,6 +787,7 @@ export class Git {
       await waitForRefs(context, headRefs(context), this.#sleep);
       const { author, sign, date, paths, ...rest } = request;
       checkSettings(context, "commit");
+      if (rest.all || paths) refuseMarkers(context, paths && literal(paths));
       expectSuccess(
         makeCommit(context, {
           ...rest,
@@ -1342,7 +1349,7 @@ export class Git {
 
   /**
    * Switches to a branch or commit. If the branch exists only on a remote, a local branch is
-   * created from it.
+   * created from it. Without `force`, it overwrites no local change and no untracked or ignored file.
    *
    * @example
    * ```ts

@@ -19,6 +19,7 @@ import type { Context } from "../verbs/context.ts";
 import { mergeSettings } from "../verbs/merging/merge_settings.ts";
 import { useAttributesOf } from "./_committed_attributes.ts";
 import { editTree, type FileEdit } from "./_edit_tree.ts";
+import { withSameLineEnds } from "./_line_ends.ts";
 import { applyChanges, type CopiedChange, touchedPaths } from "./file_changes.ts";
 
 /** A file as one tree has it. */
@@ -118,9 +119,12 @@ function mergeContents(context: Context, path: ByteString, file: Versions): Sett
   const { base, current, edited } = file;
   if ([base, current].some((side) => side && isGitlinkMode(side.mode))) return { ...file, path };
 
-  const treeWith = (side: Version | undefined) =>
+  const sides = base && current && edited
+    ? withSameLineEnds(objects, [base, current, edited])
+    : [base, current, edited];
+  const treeWith = (side: MergeSide | undefined) =>
     editTree(objects, undefined, side ? [{ path, blob: side.id, mode: side.mode }] : []);
-  const merge = mergeTrees(objects, treeWith(base), treeWith(current), treeWith(edited), {
+  const merge = mergeTrees(objects, treeWith(sides[0]), treeWith(sides[1]), treeWith(sides[2]), {
     ...mergeSettings(context),
     renames: false,
     base: "base",
@@ -131,7 +135,7 @@ function mergeContents(context: Context, path: ByteString, file: Versions): Sett
   if (merge.clean) return { ...file, result };
 
   const isText = ({ id, mode }: Version) => isFileMode(mode) && !looksBinary(readBlob(objects, id));
-  const hasMarkers = result?.id !== current!.id && isText(current!) && isText(edited!);
+  const hasMarkers = result?.id !== sides[1]!.id && isText(current!) && isText(edited!);
   return { ...file, path, marked: hasMarkers ? result : undefined };
 }
 

@@ -41,6 +41,7 @@ export interface CommitFilesOptions {
   branch?: string;
   /**
    * The revision that the edit began with. If one of the files has changed since, the call fails.
+   * It may be left out, but not be `undefined` or `null`.
    *
    * @default {the later version of a file wins}
    */

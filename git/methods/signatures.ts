@@ -250,7 +250,8 @@ function policyOf(
     const sentence = /[.?]$/.test(message) ? message : `${message}.`;
     return new GitError(code, `${sentence} Write ${method}(${names.join(", ")}).`);
   }
-  return { error };
+  // Without its value, a `base` would turn off the check for concurrent edits.
+  return { error, guards: ["base"] };
 }
 
 /** Checks a value of `files`: a content, or an object that sets at least one part of a change. */

@@ -302,7 +302,10 @@ const HOST_OPTIONS: OptionRules<GitHostOptions> = {
   onPacked: "function",
   signal: "signal",
 };
-const HOST_POLICY: OptionPolicy = { required: ["root"] };
+const HOST_POLICY: OptionPolicy = {
+  required: ["root"],
+  guards: ["authorize", "hideRef", "preReceive", "update"],
+};
 /** The options that have no effect unless somebody may push. */
 const PUSH_OPTIONS = ["create", "preReceive", "update", "postReceive"] as const;
 const OPEN_HOST = "To take anybody's push, pass authorize: () => true";
@@ -320,7 +323,8 @@ const OPEN_HOST = "To take anybody's push, pass authorize: () => true";
  * A bundled host packs its repositories in the main thread, so requests wait meanwhile. To avoid
  * that, set `gc.auto` to 0 and run `git gc` yourself.
  *
- * @throws {TypeError} If `create` or a callback of a push is given without `authorize`.
+ * @throws {TypeError} If `create` or a callback of a push is given without `authorize`, or if
+ * `authorize`, `hideRef`, `preReceive` or `update` is given as `undefined`.
  *
  * @example
  * ```ts

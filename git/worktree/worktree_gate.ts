@@ -19,6 +19,7 @@ import {
   stat,
   writeFile,
 } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { GitError } from "../errors.ts";
 import type { IgnoreRules } from "./ignore.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
@@ -77,7 +78,9 @@ export class WorktreeGate {
   /** `index` describes the files as they are. By default it is read when it is first needed. */
   constructor(repository: Repository, force: Force, index?: GitIndex) {
     this.repository = repository;
-    this.#force = new Set(force);
+    const isForced = force.includes("edited") || force.includes("untracked");
+    const keepsIgnored = !isForced && currentProcess().keepsIgnoredFiles;
+    this.#force = new Set(keepsIgnored ? force.filter((work) => work !== "ignored") : force);
     this.#knownIndex = index;
   }
 
