@@ -32,6 +32,8 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 /** Makes every refusal a `DatabaseOptionsError`. */
 export const POLICY: OptionPolicy = {
   aliases: ELSEWHERE,
+  // A prefix from a missing variable would select the keys of every tenant.
+  guards: ["prefix"],
   error: (message) =>
     new DatabaseOptionsError(
       /unknown option "\w*Encoding"/.test(message) && !/namespace\(|sublevel\(/.test(message)

@@ -26,6 +26,9 @@ import { openToRead } from "./recovery/read_only.ts";
 import { type ManifestState, readManifest } from "./recovery/manifest.ts";
 import { recover, refuseOrphans } from "./recovery/recovery.ts";
 import { destroy, repair, type RepairReport } from "./recovery/repair.ts";
+import { EncodingRecord } from "./engine/encoding_record.ts";
+import { listOwnFiles } from "./recovery/own_files.ts";
+import { throwIfUnhandled } from "./transactions/failed_writes.ts";
 import { decodingReaders } from "./reads/decoding_readers.ts";
 import { KeySource, PairSource, ValueSource } from "./reads/scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./recovery/version.ts";
@@ -60,6 +63,8 @@ import {
 import {
   type Encoded,
   type Encoding,
+  entryPrefixOf,
+  hasKeys,
   type Namespace,
   namespaceOf,
   type NamespaceOptions,
@@ -293,7 +298,9 @@ function lockExisting(
   const fs = fileSystem ?? new RealFileSystem();
   const path = folderOf(folder, fs);
   const known = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log))$/;
-  if (!fs.list(path).some((name) => known.test(name))) throw new DatabaseNotFoundError(path);
+  if (!listOwnFiles(fs, path).some((name) => known.test(name))) {
+    throw new DatabaseNotFoundError(path);
+  }
   const lock = fs.lock(`${path}/LOCK`);
   if (typeof lock === "number") throw new DatabaseLockedError(path, lock < 0 ? undefined : lock);
   return { fs, lock, path };
@@ -349,7 +356,13 @@ export class Database implements AsyncDisposable {
     const { clock } = engine.options;
     this.#engine = engine;
     const { path, fs } = engine.files;
-    addOwner(this, { path, fileSystem: fs instanceof RealFileSystem ? undefined : fs });
+    const encodings = new EncodingRecord({
+      fs,
+      path,
+      isWritable: () => !engine.readOnly && !engine.closing && this.failure === undefined,
+      hasEntries: (namespace) => hasKeys(this, entryPrefixOf(namespace)),
+    });
+    addOwner(this, { path, fileSystem: fs instanceof RealFileSystem ? undefined : fs, encodings });
     decodingReaders.set(this, engine);
     this.#transactions = new TransactionManager(this, clock, this.#outerWrites, (recorder) => {
       engine.recorder = recorder;
@@ -898,6 +911,7 @@ export class Database implements AsyncDisposable {
     let result: T;
     try {
       result = run(transaction);
+      throwIfUnhandled(transaction);
     } catch (error) {
       end(transaction);
       throw error;

@@ -9,6 +9,7 @@ export {
   writeFixed64,
 } from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
+export { refuseSeconds } from "./_expiry.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";

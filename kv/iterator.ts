@@ -21,8 +21,8 @@ export interface KeyRange {
   readonly lt?: Uint8Array | undefined;
   /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: Uint8Array | undefined;
-  /** Keys that begin with these bytes. @default {no bound} */
-  readonly prefix?: Uint8Array | undefined;
+  /** Keys that begin with these bytes. It may be left out, but not be `undefined`. @default {no bound} */
+  readonly prefix?: Uint8Array;
 }
 
 /**

@@ -25,6 +25,7 @@ import { ScanDecoder } from "./reads/scan_decoder.ts";
 import {
   type Codec,
   codecOf,
+  codecs,
   type CodecTypes,
   encodeBehind,
   encodePooled,
@@ -32,7 +33,10 @@ import {
 } from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
 import { putOperation } from "./engine/operations.ts";
-import { checkOwner, shareOwner } from "./engine/owners.ts";
+import { checkOwner, encodingsOf, shareOwner } from "./engine/owners.ts";
+import type { EncodingUse } from "./engine/encoding_record.ts";
+import { hasNegativeZero, throughNegativeZero, withPlainZero } from "./reads/negative_zero.ts";
+import { rejectWrite } from "./transactions/failed_writes.ts";
 import { DatabaseOptionsError, EncodingError, LimitError } from "./errors.ts";
 import {
   bareSourceOf,
@@ -97,11 +101,12 @@ export interface NamespaceRange<K> {
   /** Keys less than or equal to this one. @default {no bound} */
   readonly lte?: K | undefined;
   /**
-   * Keys that begin with this one: a text's beginning, or a tuple's first elements.
+   * Keys that begin with this one: a text's beginning, or a tuple's first elements. It may be left
+   * out, but not be `undefined`.
    *
    * @default {no bound}
    */
-  readonly prefix?: K | undefined;
+  readonly prefix?: K;
 }
 
 /**
@@ -156,6 +161,46 @@ const OPEN = 0x21;
 const ENTRIES = 0x3d;
 const MAX_NAME_BYTES = 255;
 const ENTRY_MARK = Uint8Array.of(ENTRIES);
+
+/** `bytes` and `hex` show any entry as it is, and a program's own codec may wrap any of these. */
+const RECORDED_CODECS: ReadonlySet<unknown> = new Set([
+  codecs.utf8,
+  codecs.json,
+  codecs.structured,
+  codecs.number,
+  codecs.bigint,
+  codecs.tuple,
+]);
+
+/** The encodings of a namespace that its database records. */
+function usesOf(
+  path: readonly string[],
+  key: Codec<unknown>,
+  value: Codec<unknown>,
+): EncodingUse[] {
+  const namespace = path.join("!");
+  const uses: EncodingUse[] = [];
+  if (RECORDED_CODECS.has(key)) uses.push({ namespace, option: "keyEncoding", encoding: key.name });
+  if (RECORDED_CODECS.has(value)) {
+    uses.push({ namespace, option: "valueEncoding", encoding: value.name });
+  }
+  return uses;
+}
+
+/** The beginning of the keys of a namespace's entries, by its name in an `EncodingUse`. */
+export function entryPrefixOf(namespace: string): Uint8Array {
+  return concat([...namespace.split("!").map(nameBytes), ENTRY_MARK]);
+}
+
+/** Whether any key begins with a prefix. */
+export function hasKeys(
+  target: NamespaceTarget,
+  prefix: Uint8Array,
+  options?: ReadOptions,
+): boolean {
+  using keys = target.keys({ prefix, snapshot: options?.snapshot });
+  return keys.nextSync() !== undefined;
+}
 
 function nameBytes(name: string): Uint8Array {
   const bytes = codecOf<string>("utf8").encode(name);
@@ -220,6 +265,8 @@ export class Namespace<K, V> {
   #value: Codec<V>;
   /** Set if the values' encoding keeps none of the bytes that it decodes. */
   #reader: DecodingReader | undefined;
+  /** Whether its encodings are in the database's record, or need not be. */
+  #isRecorded: boolean;
 
   /**
    * Made by `Database.namespace()` and `Database.sublevel()`; `root` is the prefix of all its keys.
@@ -241,6 +288,8 @@ export class Namespace<K, V> {
     this.#end = endOf(this.#prefix)!;
     this.#key = key;
     this.#value = value;
+    // Programs that use `level` may give one sublevel several encodings.
+    this.#isRecorded = mark.length === 0;
     this.#reader = rangeDecoderOf(value) && decodingReaders.get(target);
   }
 
@@ -275,8 +324,33 @@ export class Namespace<K, V> {
   }
 
   /** Encodes a key that the program does not get to see. */
-  #pooledKey(key: K): Uint8Array {
-    return encodeBehind(this.#prefix, this.#key, key);
+  #pooledKey(key: K, options?: ReadOptions): Uint8Array {
+    const encoded = encodeBehind(this.#prefix, this.#key, key);
+    const codec: unknown = this.#key;
+    const isNumeric = codec === codecs.number || codec === codecs.tuple;
+    // A namespace that only encodes keys has no store in which to look.
+    if (!isNumeric || !hasNegativeZero(key) || !("keys" in this.#target)) return encoded;
+
+    // Stored keys may have -0 in this place, and must stay within reach.
+    const plain = encodeBehind(this.#prefix, this.#key, withPlainZero(key) as K);
+    return hasKeys(this.#target, throughNegativeZero(encoded, plain), options) ? encoded : plain;
+  }
+
+  /** Records the encodings, before the first entry is written with them. */
+  #record(): void {
+    if (this.#isRecorded) return;
+    const record = encodingsOf(this.#target);
+    for (const use of usesOf(this.path, this.#key, this.#value)) record?.note(use);
+    this.#isRecorded = true;
+  }
+
+  /** Starts a write. A transaction learns of a failure, in case nobody waits for the result. */
+  #write<T>(start: () => Promise<T>): Promise<T> {
+    try {
+      return start();
+    } catch (error) {
+      return rejectWrite(this.#target, error);
+    }
   }
 
   /** The key of this namespace that a key of the database stands for. */
@@ -320,7 +394,7 @@ export class Namespace<K, V> {
    * ```
    */
   getSync(key: K, options?: ReadOptions): V | undefined {
-    const encoded = this.#pooledKey(key);
+    const encoded = this.#pooledKey(key, options);
     const value = this.#reader === undefined
       ? this.#target.getSync(encoded, options)
       : this.#reader.getPooled(encoded, options);
@@ -376,7 +450,7 @@ export class Namespace<K, V> {
 
   /** Whether the key has a value, which is not decoded. */
   hasSync(key: K, options?: ReadOptions): boolean {
-    return this.#target.getSync(this.#pooledKey(key), options) !== undefined;
+    return this.#target.getSync(this.#pooledKey(key, options), options) !== undefined;
   }
 
   /**
@@ -413,9 +487,16 @@ export class Namespace<K, V> {
    * assertEquals(await stock.get("tea"), 3);
    * ```
    */
-  async put(key: K, value: V, options?: PutOptions): Promise<void> {
-    const operation = putOperation(this.#pooledKey(key), encodePooled(this.#value, value), options);
-    await this.#target.write([operation], options && { sync: options.sync });
+  put(key: K, value: V, options?: PutOptions): Promise<void> {
+    return this.#write(() => {
+      const operation = putOperation(
+        this.#pooledKey(key),
+        encodePooled(this.#value, value),
+        options,
+      );
+      this.#record();
+      return this.#target.write([operation], options && { sync: options.sync });
+    });
   }
 
   /**
@@ -462,26 +543,29 @@ export class Namespace<K, V> {
     return this.#combine(key, value, options, (a, b) => a > b ? a : b);
   }
 
-  async #combine(
+  #combine(
     key: K,
     value: V & (number | bigint),
     options: WriteOptions | undefined,
     combine: (old: number | bigint, value: number | bigint) => number | bigint,
   ): Promise<V> {
-    const old = this.getSync(key);
-    if (
-      typeof value !== "number" && typeof value !== "bigint" ||
-      old !== undefined && typeof old !== typeof value
-    ) {
-      const kind = `${old === undefined ? "nothing" : `a ${typeof old}`} and a ${typeof value}`;
-      throw new EncodingError(this.#value.name, `${kind} are not two numbers of one kind`);
-    }
-    const result = (old === undefined ? value : combine(old as number | bigint, value)) as V;
-    // The read and the write are in one step: only the way to the disk is waited for.
-    const expires = this.#target.expiresSync?.(this.#pooledKey(key));
-    const lives = expires !== undefined && expires !== Infinity;
-    await this.put(key, result, { ...options, ...(lives ? { expires } : {}) });
-    return result;
+    return this.#write(() => {
+      const old = this.getSync(key);
+      if (
+        typeof value !== "number" && typeof value !== "bigint" ||
+        old !== undefined && typeof old !== typeof value
+      ) {
+        const kind = `${old === undefined ? "nothing" : `a ${typeof old}`} and a ${typeof value}`;
+        throw new EncodingError(this.#value.name, `${kind} are not two numbers of one kind`);
+      }
+      const result = (old === undefined ? value : combine(old as number | bigint, value)) as V;
+      // The read and the write are in one step: only the way to the disk is waited for.
+      const expires = this.#target.expiresSync?.(this.#pooledKey(key));
+      const lives = expires !== undefined && expires !== Infinity;
+      return this.put(key, result, { ...options, ...(lives ? { expires } : {}) }).then(() =>
+        result
+      );
+    });
   }
 
   /**
@@ -499,8 +583,8 @@ export class Namespace<K, V> {
    * assertEquals(await stock.has("tea"), false);
    * ```
    */
-  async delete(key: K, options?: WriteOptions): Promise<void> {
-    await this.#target.write([this.deleteOperation(key)], options);
+  delete(key: K, options?: WriteOptions): Promise<void> {
+    return this.#write(() => this.#target.write([this.deleteOperation(key)], options));
   }
 
   /**
@@ -519,18 +603,17 @@ export class Namespace<K, V> {
    * assertEquals([...stock.keys()], []);
    * ```
    */
-  async deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
-    await this.#target.write([this.deleteRangeOperation(range)], options);
+  deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
+    return this.#write(() => this.#target.write([this.deleteRangeOperation(range)], options));
   }
 
   /**
    * Removes all entries, including those of nested namespaces. It writes one batch, so the batch
    * size limit applies.
    */
-  async clear(options?: WriteOptions): Promise<void> {
-    await this.#target.write([
-      { type: "deleteRange", from: this.#root, to: endOf(this.#root)! },
-    ], options);
+  clear(options?: WriteOptions): Promise<void> {
+    const all: Operation = { type: "deleteRange", from: this.#root, to: endOf(this.#root)! };
+    return this.#write(() => this.#target.write([all], options));
   }
 
   /**
@@ -552,6 +635,7 @@ export class Namespace<K, V> {
     // A codec may return the caller's bytes, or a buffer that it reuses.
     const encoded = encodePooled(this.#value, value);
     const fixed = encoded instanceof Uint8Array ? new Uint8Array(encoded) : encoded;
+    this.#record();
     return shareOwner(this.#target, putOperation(encodedKey, fixed, options));
   }
 
@@ -756,12 +840,12 @@ export function namespaceOf<K, V>(
 ): Namespace<K, V> {
   options = checkOptions(`${kind}()`, options, NAMESPACE_RULES, POLICY);
   const encoding = kind === "namespace" ? "bytes" : "utf8";
-  return new Namespace<K, V>(
-    target,
-    [...path, name],
-    concat([root, nameBytes(name)]),
-    codecOf((options.keyEncoding ?? encoding) as Codec<K>),
-    codecOf((options.valueEncoding ?? encoding) as Codec<V>),
-    kind === "namespace" ? ENTRY_MARK : EMPTY,
-  );
+  const ownRoot = concat([root, nameBytes(name)]);
+  const ownPath = [...path, name];
+  const key = codecOf((options.keyEncoding ?? encoding) as Codec<K>);
+  const value = codecOf((options.valueEncoding ?? encoding) as Codec<V>);
+  if (kind === "sublevel") return new Namespace(target, ownPath, ownRoot, key, value, EMPTY);
+
+  for (const use of usesOf(ownPath, key, value)) encodingsOf(target)?.check(use);
+  return new Namespace(target, ownPath, ownRoot, key, value);
 }

@@ -23,6 +23,7 @@ import type { Namespace } from "./namespace.ts";
 import type { Operation } from "./operation.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { boundsOf, holding, joined, rangeOf, type TextRange } from "./reads/range.ts";
+import { rejectWrite, unwatchWrites, watchWrites } from "./transactions/failed_writes.ts";
 import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./transactions/write_set.ts";
 
 /**
@@ -84,6 +85,8 @@ export let hasWrites: (transaction: Transaction) => boolean;
  * began and its own writes on top; nobody else sees them before it commits. Made by
  * `Database.transaction()`, and of no use once that has returned.
  *
+ * A write that fails, and that nobody awaits or catches, makes the transaction fail with its error.
+ *
  * Iterators see the writes that came before they were made. A transaction may write 1 GiB,
  * including keys and 64 bytes for each write. If its reads are checked for conflicts, it may read
  * 2^20 individual keys. Beyond either limit, it throws `LimitError`.
@@ -127,6 +130,7 @@ export class Transaction {
     this.#clock = clock;
     this.#db = db;
     shareOwner(db, this);
+    watchWrites(this);
     this.isolation = options.isolation ?? "serializable";
     this.readOnly = options.readOnly ?? false;
     this.#tracks = this.isolation === "serializable" && !this.readOnly;
@@ -264,8 +268,16 @@ export class Transaction {
   }
 
   /** Applies the operations of a batch, such as those that a namespace makes. */
-  // deno-lint-ignore require-await -- a namespace writes to this as it does to a database
-  async write(operations: readonly Operation[]): Promise<void> {
+  write(operations: readonly Operation[]): Promise<void> {
+    try {
+      this.#apply(operations);
+      return Promise.resolve();
+    } catch (error) {
+      return rejectWrite(this, error);
+    }
+  }
+
+  #apply(operations: readonly Operation[]): void {
     this.#writable();
     checkOperations(operations);
     for (const operation of operations) {
@@ -352,6 +364,7 @@ export class Transaction {
     hasWrites = (transaction) => !transaction.#writes.isEmpty;
     end = (transaction) => {
       transaction.#ended = true;
+      unwatchWrites(transaction);
       if (transaction.#open) { for (const source of [...transaction.#open]) source.close(); }
       transaction.#snapshot[Symbol.dispose]();
       const ranges = transaction.#observed.map((observed) => observed.range())

@@ -456,7 +456,7 @@ export class Engine {
   /** Creates the next log, which starts with a durable mark. */
   createLog(): { log: LogWriter; number: number } {
     this.files.assertPresent();
-    const number = this.files.next++;
+    const number = this.files.takeLogNumber();
     const name = this.files.nameOf(number, "log");
     const log = new LogWriter(this.files.fs.create(name));
     try {

@@ -2,6 +2,7 @@
 import { BlockCache, TableCache } from "../tables/caches.ts";
 import type { TableSink } from "../compaction/compaction.ts";
 import { TableReader } from "../tables/table_reader.ts";
+import { logName } from "../recovery/losses.ts";
 import type { Table } from "../recovery/version.ts";
 import { CorruptionError } from "../errors.ts";
 import type { FileSystem, StorageFile } from "../../_internal/disk/file_system.ts";
@@ -50,6 +51,13 @@ export class DatabaseFiles {
 
   nameOf(number: number, kind: "ldb" | "log" | "sst"): string {
     return `${this.path}/${String(number).padStart(6, "0")}.${kind}`;
+  }
+
+  /** Takes the number of a new log, and passes over any that another program's log has. */
+  takeLogNumber(): number {
+    const names = this.fs.list(this.path);
+    while (names.includes(logName(this.next))) this.next++;
+    return this.next++;
   }
 
   /** The open table, from the cache or the file. */

@@ -2,6 +2,7 @@
 import { systemClock } from "../../_internal/time.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { inPlace, type Picked, scoreOf, widen } from "../compaction/compaction.ts";
+import { copyRecord } from "./encoding_record.ts";
 import type { Engine } from "./engine.ts";
 import { TRAILER_BYTES } from "../tables/internal_key.ts";
 import { writeEmptyLog } from "../write_ahead_log/log.ts";
@@ -231,6 +232,7 @@ export async function checkpoint(
       copyFile(fs, file, end, `${path}/${logName(number)}`);
     }
     writeEmptyLog(fs.create(`${path}/${logName(nextFile)}`), sequence);
+    copyRecord(fs, engine.files.path, path);
     // `CURRENT` comes last: without it the copy does not open.
     writeManifest(fs, path, nextFile + 1, {
       comparator,

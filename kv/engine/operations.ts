@@ -2,6 +2,7 @@
 import { checkOptions, checkValue } from "../../_internal/options.ts";
 import { POLICY, PUT_RULES, RANGE_RULES } from "../_arguments.ts";
 import { EMPTY, MAX_KEY, textOf } from "../_bytes.ts";
+import { refuseSeconds } from "../_expiry.ts";
 import { boundsOf, isBounded } from "../reads/range.ts";
 import type { KeyRange } from "../iterator.ts";
 import type { Engine } from "./engine.ts";
@@ -126,6 +127,7 @@ function wrapValues(operations: readonly CommittedOperation[], now: number): Com
     }
     if (expires !== undefined) {
       checkValue("an operation", "expires", expires, "number", POLICY);
+      refuseSeconds(expires, now);
       expires = Math.min(Math.max(0, Math.ceil(expires)), Number.MAX_SAFE_INTEGER);
     }
     if (operation.value.length > MAX_VALUE) {

@@ -1,11 +1,13 @@
 /** Refuses a namespace, or an operation of one, that is used with another database. */
 import { DatabaseOptionsError } from "../errors.ts";
+import type { EncodingRecord } from "./encoding_record.ts";
 
 /** A database is known by its place, so that its namespaces outlast a reopening. */
 interface Owner {
   readonly path: string;
   /** Its file system, unless that is the machine's. */
   readonly fileSystem: object | undefined;
+  readonly encodings: EncodingRecord;
 }
 
 const OWNERS = new WeakMap<object, Owner>();
@@ -13,6 +15,11 @@ const OWNERS = new WeakMap<object, Owner>();
 /** Registers a database. */
 export function addOwner(database: object, owner: Owner): void {
   OWNERS.set(database, owner);
+}
+
+/** Returns the record of encodings of a database, or of a transaction's database. */
+export function encodingsOf(target: object): EncodingRecord | undefined {
+  return OWNERS.get(target)?.encodings;
 }
 
 /** Records that `item` belongs to the same database as `source`, and returns it. */

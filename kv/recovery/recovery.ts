@@ -8,6 +8,7 @@ import { Flush, type FlushHost } from "../compaction/flush.ts";
 import { isMark, LogWriter, markedSequence, readLog, refuseLoss } from "../write_ahead_log/log.ts";
 import { logName, manifestName } from "./losses.ts";
 import { type ManifestState, writeManifest } from "./manifest.ts";
+import { listOwnFiles } from "./own_files.ts";
 import { Memtable } from "../engine/memtable.ts";
 import { MAX_FILE, type Table, Version } from "./version.ts";
 import { CorruptionError } from "../errors.ts";
@@ -47,7 +48,7 @@ const FILE = /^(?:MANIFEST-(\d+)|(\d+)\.(ldb|sst|log|dbtmp))$/;
 /** Fills an engine from its files. `state` is undefined for a database that is to be created. */
 export function recover(engine: RecoveryTarget, state: ManifestState | undefined): void {
   const { fs, path } = engine.files;
-  const names = fs.list(path);
+  const names = listOwnFiles(fs, path, state, engine.files.inventory);
   for (const name of names) {
     const [, manifest, file] = FILE.exec(name) ?? [];
     const number = Number(manifest ?? file ?? 0);
@@ -94,7 +95,7 @@ export function recover(engine: RecoveryTarget, state: ManifestState | undefined
   for (const name of engine.files.inventory!.names()) {
     if (!current.includes(name)) engine.files.inventory!.release(name);
   }
-  removeObsolete(engine);
+  removeObsolete(engine, names);
   engine.trimLogs();
 }
 
@@ -103,7 +104,8 @@ export function replayLogs(engine: RecoveryTarget, state: ManifestState): void {
   engine.sequence = state.lastSequence;
   engine.logNumber = state.logNumber;
   const replay = new Replay(engine);
-  const numbers = engine.files.fs.list(engine.files.path).filter((name) => /^\d+\.log$/.test(name))
+  const numbers = listOwnFiles(engine.files.fs, engine.files.path, state)
+    .filter((name) => /^\d+\.log$/.test(name))
     .map((name) => parseInt(name, 10)).sort((a, b) => a - b);
   for (const number of numbers) {
     if (number < state.logNumber) continue;
@@ -131,7 +133,7 @@ export function refuseMissing(files: Engine["files"], state: ManifestState): voi
 
 /** Without `CURRENT` there must be nothing that a user could miss. */
 export function refuseOrphans(fs: FileSystem, path: string): void {
-  const names = fs.list(path);
+  const names = listOwnFiles(fs, path);
   const missing = (what: string) =>
     new CorruptionError(`${path}/CURRENT`, 0, `it is missing but ${what} are there`);
   if (names.some((name) => /^\d+\.(ldb|sst)$/.test(name))) throw missing("tables");
@@ -284,10 +286,10 @@ function start(
 }
 
 /** Removes what no state needs: the rest of what a crash interrupted. */
-function removeObsolete(engine: RecoveryTarget): void {
+function removeObsolete(engine: RecoveryTarget, names: readonly string[]): void {
   const tables = new Set(engine.version.all().map((table) => table.number));
   const logs = new Set([engine.logNumber, ...engine.oldLogs.map((log) => log.number)]);
-  for (const name of engine.files.fs.list(engine.files.path)) {
+  for (const name of names) {
     const [, manifest, file, kind] = FILE.exec(name) ?? [];
     const number = Number(file);
     const keep = manifest !== undefined

@@ -3,7 +3,9 @@ import { visitBatch } from "../write_ahead_log/batch_format.ts";
 import { CompactionJob } from "../compaction/compaction.ts";
 import type { Cursor } from "../reads/cursor.ts";
 import { isMark, LOG_BLOCK, readLog, writeEmptyLog } from "../write_ahead_log/log.ts";
-import { errorOfLoss, inventoryPlace } from "./losses.ts";
+import { errorOfLoss, inventoryPlace, logName } from "./losses.ts";
+import { listOwnFiles } from "./own_files.ts";
+import { ENCODINGS_FILE } from "../engine/encoding_record.ts";
 import { Memtable } from "../engine/memtable.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { type ManifestState, readManifest, writeManifest } from "./manifest.ts";
@@ -46,7 +48,6 @@ export async function repair(
   comparator: string | undefined,
   signal: AbortSignal | undefined,
 ): Promise<RepairReport> {
-  const names = fs.list(path);
   const problems: CorruptionError[] = [];
   const note = (error: unknown) => {
     if (!(error instanceof CorruptionError)) throw error;
@@ -54,7 +55,7 @@ export async function repair(
   };
   let state: ManifestState | undefined;
   try {
-    if (names.includes("CURRENT")) state = readManifest(fs, path);
+    if (fs.list(path).includes("CURRENT")) state = readManifest(fs, path);
     else note(new CorruptionError(`${path}/CURRENT`, 0, "it is missing"));
   } catch (error) {
     note(error);
@@ -65,6 +66,7 @@ export async function repair(
     // What is left of a manifest names tables that are gone, and lacks those that took their place.
     if (loss.name === state?.name) state = undefined;
   }
+  const names = listOwnFiles(fs, path, state);
   if (!state) comparator = comparatorIn(fs, path, names) ?? comparator;
   const numbersOf = (pattern: RegExp) =>
     names.filter((name) => pattern.test(name)).map((name) => ({
@@ -129,6 +131,7 @@ export async function repair(
     sequence = Math.max(sequence, job.newest);
     const levels: Table[][] = Array.from({ length: LEVELS }, () => []);
     levels[LEVELS - 1]!.push(...job.added);
+    while (fs.list(path).includes(logName(nextFile))) nextFile++;
     const logNumber = nextFile++;
     writeEmptyLog(fs.create(`${path}/${String(logNumber).padStart(6, "0")}.log`), sequence);
     if (names.includes(UNREPAIRED_FILE)) {
@@ -219,7 +222,9 @@ function salvageLog(
 /** Removes the files of a database, and its directory where nothing else is in it. */
 export function destroy(fs: FileSystem, path: string): void {
   Inventory.discard(path, fs);
-  for (const name of fs.list(path)) if (FILE.test(name)) fs.remove(`${path}/${name}`);
+  for (const name of listOwnFiles(fs, path)) {
+    if (FILE.test(name) || name === ENCODINGS_FILE) fs.remove(`${path}/${name}`);
+  }
   if (fs.list(path).includes(LOST_FOLDER)) {
     for (const name of fs.list(`${path}/${LOST_FOLDER}`)) {
       if (FILE.test(name)) fs.remove(`${path}/${LOST_FOLDER}/${name}`);

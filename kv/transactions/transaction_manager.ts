@@ -11,6 +11,7 @@ import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { Attempt, OuterWrites } from "./outer_writes.ts";
+import { throwIfUnhandled } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
 import { TransactionConflictError } from "../errors.ts";
 import type { Database } from "../database.ts";
@@ -247,6 +248,7 @@ export class TransactionManager {
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
+      throwIfUnhandled(transaction);
 
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
         turn.end = await this.#turns.take(signal);

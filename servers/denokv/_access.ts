@@ -9,6 +9,7 @@ import {
   type PutOperation,
   type WriteOptions,
 } from "../../kv/mod.ts";
+import { refuseSeconds } from "../../kv/internal.ts";
 import { EMPTY } from "./_keys.ts";
 import { BYTES } from "./_layout.ts";
 import type { Entry, Mutation } from "./_requests.ts";
@@ -43,6 +44,7 @@ export interface Access {
 
 export const POLICY: OptionPolicy = {
   aliases: { start: "from", end: "to", expireIn: "ttlMs", expiresAt: "expires" },
+  guards: ["prefix"],
   error: (message) => new DatabaseOptionsError(message),
 };
 export const READ_RULES: OptionRules<ShardedReadOptions> = {
@@ -123,6 +125,7 @@ export function mutationOf(operation: PutOperation | DeleteOperation, nowTs: Tim
   const { type, key } = operation;
   if (type === "delete") return { type, key, value: EMPTY, expiresAt: 0, expected: undefined };
   const { value, ttlMs, expires = Infinity } = operation;
+  if (ttlMs === undefined) refuseSeconds(expires, nowTs / 1_000);
   const endMs = Math.max(1, Math.ceil(ttlMs === undefined ? expires : nowTs / 1_000 + ttlMs));
   const expiresAt = endMs > Number.MAX_SAFE_INTEGER ? 0 : endMs;
   return { type, key, value, expiresAt, expected: undefined };
