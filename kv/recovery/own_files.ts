@@ -16,7 +16,7 @@ const HEADER_BYTES = 7;
 // deno-lint-ignore no-control-regex -- text has tabs, line ends and colours, but none of these
 const NOT_TEXT = /[\0-\x08\ufffd]/;
 
-/** What is recorded about a database's files. */
+/** The numbers of files that a manifest records. */
 export interface KnownFiles {
   readonly logNumber: number;
   readonly nextFile: number;

@@ -7,6 +7,7 @@ import {
 } from "../../_internal/async_context.ts";
 import { callSafely } from "../../_internal/call_safely.ts";
 import { isInternalFailure } from "../../_internal/is_internal_failure.ts";
+import { hasPrivateText } from "../../_internal/private_text.ts";
 import type { Clock } from "../../_internal/time.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
 import { inServerSpan, type Tracer } from "../../_internal/trace/tracer.ts";
@@ -15,7 +16,6 @@ import type { Deadline, DeadlineKeeper } from "./deadlines.ts";
 import { describeError, describeThrown, type ErrorData } from "./errors.ts";
 import type { Latencies } from "./latencies.ts";
 import { type ArgumentsSchema, issuesOf, type Method } from "./methods.ts";
-import { hasPrivateText } from "./private_text.ts";
 import type { StreamEnd, StreamReceiver, StreamSender } from "../connection/streams.ts";
 import { callAttributes } from "./trace.ts";
 import type { CodecMessage, RpcCodec } from "../codec.ts";

@@ -4,7 +4,7 @@ import { bindContext, boundAbortController } from "../../_internal/async_context
 import { callSafely } from "../../_internal/call_safely.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { messageOf } from "../../_internal/message_of.ts";
-import { hasPrivateText } from "../calls/private_text.ts";
+import { hasPrivateText } from "../../_internal/private_text.ts";
 import type { Clock, Timer } from "../../_internal/time.ts";
 import type { Span } from "../../_internal/trace/span.ts";
 import { readTraceContext } from "../../_internal/trace/trace_context.ts";
@@ -359,9 +359,13 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
       const isUnexpected = !this.#isEnded && failure !== error && failure.code === status.UNKNOWN;
       // Only a handler's own message is for the client.
       const isInterceptors = this.#host.interceptors.length > 0 && error !== this.#handlerError;
-      const isHidden = isUnexpected && (isInterceptors || hasPrivateText(error));
+      const isPrivate = isUnexpected && hasPrivateText(error);
+      const isHidden = isPrivate || isUnexpected && isInterceptors;
       this.#sendStatus(isHidden ? new GrpcError(status.UNKNOWN, "Unknown Error") : failure);
       if (isUnexpected) this.#logError("a handler failed", { error });
+      if (isPrivate && this.#host.log === undefined) {
+        console.error(`${this.getPath()} failed:`, error);
+      }
     }
     this.#events?.emit("finish");
     this.#events?.emit("close");

@@ -328,7 +328,7 @@ ifAllowed.test("GrpcServer sends the handler's status if an interceptor does not
 
 ifAllowed.test("GrpcServer keeps the text of a system's error from the client", async () => {
   const get = () => Promise.reject(new Error("Cannot reach postgres://app:secret@db"));
-  await using test = await start({ ...echo, get }, { log() {} });
+  await using test = await start({ ...echo, get });
   assertEquals((await failure(test.client.get({ text: "" }))).details, "Unknown Error");
 });
 

@@ -1,6 +1,6 @@
 /** Tells the errors whose text is for a server's operator from those that a method throws on purpose. */
-import { CodedError, type ErrorKind } from "../../_internal/coded_error.ts";
-import { hasInternalWording } from "../../_internal/is_internal_failure.ts";
+import { CodedError, type ErrorKind } from "./coded_error.ts";
+import { hasInternalWording } from "./is_internal_failure.ts";
 
 /**
  * The classes of the runtime and of drivers. The list is narrower than that of
