@@ -93,6 +93,7 @@ ifAllowed.test("`Git` stops at conflicts, continues and aborts", async () => {
     await git.abort();
   }
   assertEquals((await git.rebase("main")).conflicts, ["ü"]);
+  Deno.writeTextFileSync(`${git.directory}/ü`, "both");
   await git.stage(["ü"]);
   const rebased = await git.continue();
   await save(git, "b", "more");

@@ -379,13 +379,14 @@ const CASES = {
   },
   async continue({ git }) {
     assertEquals((await git.merge("rival", { squash: true, message: "both" })).conflicts, ["a"]);
+    write(git, "a", "both");
     await git.stage(["a"]);
     await git.continue();
     assertEquals(await subjects(git), ["both", "two", "one"]);
   },
   async "abort keepWork"({ git }) {
     await git.merge("rival", { squash: true });
-    await git.stage(["a"]);
+    await git.stage(["a"], { force: true });
     await git.abort();
     assertEquals(await short(git), "");
 

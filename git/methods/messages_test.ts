@@ -14,6 +14,7 @@ ifAllowed.test("`Git.continue()` keeps a merge's subject that begins with #", as
   using place = await scene();
   const { git } = place;
   await git.merge("rival", { message: "#12 Merge" });
+  await git.restore(["a"], { source: "rival" });
   await git.stage(["a"]);
   await git.continue();
 
