@@ -93,7 +93,7 @@ ifAllowed.test("`Git` stops at conflicts, continues and aborts", async () => {
     await git.abort();
   }
   assertEquals((await git.rebase("main")).conflicts, ["ü"]);
-  Deno.writeTextFileSync(`${git.directory}/ü`, "both");
+  Deno.writeTextFileSync(`${git.directory}/ü`, "side and main");
   await git.stage(["ü"]);
   const rebased = await git.continue();
   await save(git, "b", "more");
