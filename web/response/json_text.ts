@@ -24,10 +24,10 @@ export function jsonText(value: unknown): string | undefined {
 /**
  * Like `JSON.stringify()`, for JSON within a page.
  *
- * @throws {TypeError} If the value contains itself, a `bigint`, or a collection such as a `Map`.
+ * @throws {TypeError} If the value contains itself, a `bigint`, a promise, or a collection such as a `Map`.
  */
 export function plainJsonText(value: unknown): string | undefined {
-  return needsReplacer(value, 0) ? JSON.stringify(value, refuseCollection) : JSON.stringify(value);
+  return needsReplacer(value, 0) ? JSON.stringify(value, refuseLoss) : JSON.stringify(value);
 }
 
 function placeOf(key: string): string {
@@ -52,14 +52,18 @@ function isPlain(holder: object): boolean {
   return Array.isArray(holder) || Object.getPrototypeOf(holder) === Object.prototype;
 }
 
-function replace(this: object, key: string, value: unknown): unknown {
+function refuseLoss(this: object, key: string, value: unknown): unknown {
   if (typeof (value as Partial<Promise<unknown>>)?.then === "function" && isPlain(this)) {
     throw new TypeError(
       `Cannot write JSON: ${placeOf(key)} is a promise or a query; await it first`,
     );
   }
+  return refuseCollection(key, value);
+}
+
+function replace(this: object, key: string, value: unknown): unknown {
   if (typeof value === "bigint") return String(value);
-  return value instanceof Uint8Array ? value.toBase64() : refuseCollection(key, value);
+  return value instanceof Uint8Array ? value.toBase64() : refuseLoss.call(this, key, value);
 }
 
 function needsReplacer(value: unknown, depth: number): boolean {

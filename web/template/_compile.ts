@@ -15,7 +15,13 @@ import {
 } from "./_context.ts";
 import { TemplateError, type TemplateSource } from "./_error.ts";
 import { type Escaper, escaperFor, toText } from "./_escape.ts";
-import { isTrue, lookUp, memberReader, type TemplateFunction } from "./_functions.ts";
+import {
+  isTrue,
+  lookUp,
+  memberReader,
+  refusePromise,
+  type TemplateFunction,
+} from "./_functions.ts";
 import { keepFirstNewline } from "./html_attributes.ts";
 import type {
   ActionNode,
@@ -116,6 +122,11 @@ export function compile(root: Definition, environment: Environment): (data: unkn
   const { maxOutputLength } = environment.limits;
   return (data) => {
     const state: State = { output: "", variables: [], depth: 0, iterations: 0, dropsNewlineAt: -1 };
+    try {
+      refusePromise(data, "the data");
+    } catch (error) {
+      throw executionError(error, root.source, 0);
+    }
     run(state, data);
     if (state.output.length > maxOutputLength) throw tooLong(root.source, 0, maxOutputLength);
     return state.output;
@@ -387,6 +398,11 @@ class Compiler {
         throw new TemplateError("ERR_TEMPLATE_LIMIT", message, source, offset);
       }
       if (state.output.length > maxOutputLength) throw tooLong(source, offset, maxOutputLength);
+      try {
+        refusePromise(value, "an item");
+      } catch (error) {
+        throw executionError(error, source, offset);
+      }
       if (keySlot !== undefined) state.variables[keySlot] = key;
       if (valueSlot !== undefined) state.variables[valueSlot] = value;
       return body.run(state, value);
@@ -510,7 +526,7 @@ class Compiler {
       return (state, dot) => {
         const values = evaluateArgs(state, dot);
         try {
-          return called(...values);
+          return refusePromise(called(...values), "the result");
         } catch (error) {
           throw executionError(error, source, offset, name);
         }
@@ -532,7 +548,8 @@ class Compiler {
         if (typeof method !== "function") {
           throw new TypeError(`${name ?? "this"} is not a function and cannot take arguments`);
         }
-        return Reflect.apply(method, name === undefined ? undefined : target, values);
+        const result = Reflect.apply(method, name === undefined ? undefined : target, values);
+        return refusePromise(result, "the result");
       } catch (error) {
         throw executionError(error, source, offset);
       }
@@ -564,13 +581,17 @@ class Compiler {
     for (const name of path) {
       const receiver = evaluate;
       const read = memberReader(name);
+      const label = `"${name}"`;
       evaluate = (state, dot) => {
         const target = receiver === getDot ? dot : receiver(state, dot);
         try {
           const value = read(target);
-          if (typeof value === "function") return Reflect.apply(value, target, []);
+          if (typeof value === "string") return value;
+          if (typeof value === "function") {
+            return refusePromise(Reflect.apply(value, target, []), label);
+          }
           if (value === undefined && strict) throw new TypeError(`there is no value "${name}"`);
-          return value;
+          return refusePromise(value, label);
         } catch (error) {
           throw executionError(error, source, offset);
         }

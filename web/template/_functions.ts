@@ -33,6 +33,16 @@ export function lookUp(target: unknown, name: string | number): unknown {
   return value !== undefined && value === Reflect.get(Object.prototype, name) ? undefined : value;
 }
 
+/**
+ * Returns a value that enters a template. A promise or a query that has not run is refused, since it
+ * would count as true, as an empty list, and as an object without members.
+ */
+export function refusePromise(value: unknown, label: string): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (typeof (value as Partial<PromiseLike<unknown>>).then !== "function") return value;
+  throw new TypeError(`${label} is a promise or a query: await it`);
+}
+
 type MemberReader = (target: unknown) => unknown;
 
 /** How often a name is looked up in one place before code is generated for it. */

@@ -515,3 +515,25 @@ Deno.test("a name that is read often gives what `lookUp()` gives, for every kind
     assertEquals(targets.map(read), targets.map((target) => lookUp(target, name)), name);
   }
 });
+
+Deno.test("A template refuses a promise wherever it would be looked at", () => {
+  const promise = Promise.resolve(false);
+  const data = { p: promise, query: { then() {} }, list: [promise], method: () => promise };
+  const sources = [
+    "{{if .p}}x{{end}}",
+    "{{with .query}}x{{end}}",
+    "{{range .p}}{{else}}x{{end}}",
+    "{{range .list}}{{if .}}x{{end}}{{end}}",
+    "{{if not .p.isBanned}}x{{end}}",
+    "{{if .method}}x{{end}}",
+    "{{if .method 1}}x{{end}}",
+    "{{if index .list 0}}x{{end}}",
+    "{{len .p}}",
+    "{{json .list}}",
+    "<script>{{.list}}</script>",
+  ];
+  for (const source of sources) {
+    assertStringIncludes(errorOf(source, data).message, "await it", source);
+  }
+  assertStringIncludes(errorOf("{{if .a}}x{{end}}", promise).message, "await it");
+});
