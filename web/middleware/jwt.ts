@@ -237,6 +237,7 @@ function encodeJson(value: unknown): string {
  * ```
  *
  * @throws {TypeError} If the key does not fit the algorithm, or is a secret of less than 16 bytes.
+ * Also if `exp`, `nbf` or `iat` is in milliseconds instead of seconds.
  *
  * @category Cookies and logins
  */
@@ -253,11 +254,28 @@ export async function signJwt(
 ): Promise<string> {
   refuseBareSecret("signJwt", "claims", options);
   const { algorithm, key, keyId } = checkOptions("signJwt()", options, SIGN_RULES, SIGN_POLICY);
+  refuseMilliseconds(claims);
+
   const header = { alg: algorithm, typ: "JWT", ...(keyId === undefined ? {} : { kid: keyId }) };
   const text = `${encodeJson(header)}.${encodeJson(claims)}`;
   const own = await importKey(key, algorithm, "sign");
   const signature = await crypto.subtle.sign(schemeOf(algorithm).sign, own, encoder.encode(text));
   return `${text}.${toBase64Url(new Uint8Array(signature))}`;
+}
+
+/** As milliseconds this is in 2001, and as seconds in the year 33658. */
+const MIN_EPOCH_MS = 1e12;
+
+/** A token whose `exp` is in milliseconds would never expire. */
+function refuseMilliseconds(claims: JwtClaims): void {
+  for (const name of ["exp", "nbf", "iat"] as const) {
+    const time = claims[name];
+    if (typeof time !== "number" || time < MIN_EPOCH_MS) continue;
+    throw new TypeError(
+      `Cannot sign the token: "${name}" must be in seconds, and ${time} is too large; ` +
+        "divide milliseconds by 1,000",
+    );
+  }
 }
 
 /** Hono's `sign()` and `verify()` take the secret in place of the options. */

@@ -285,3 +285,17 @@ Deno.test("`remoteKeySet()` tries again soon after a failure, but not for every 
   respond = () => publish("2");
   assertEquals(await has("1"), false);
 });
+
+Deno.test("`signJwt()` refuses a time in milliseconds", async () => {
+  const options = { algorithm: "HS256", key: "a secret of at least 16 bytes" } as const;
+  for (const name of ["exp", "nbf", "iat"]) {
+    await assertRejects(
+      () => signJwt({ [name]: 1_800_000_000_000 }, options),
+      TypeError,
+      "seconds",
+    );
+  }
+
+  const exp = Date.UTC(9999, 11, 31) / 1_000;
+  assertEquals(await verifyJwt(await signJwt({ exp }, options), options), { exp });
+});

@@ -43,7 +43,7 @@ function allMiddleware(token) {
 }
 
 ifAllowed.test("no middleware makes a stream or `Headers` for any form of `c.json()`", async () => {
-  const token = await web.signJwt({ exp: 2 ** 40 }, JWT);
+  const token = await web.signJwt({ exp: 2 ** 32 }, JWT);
   let unread;
   const app = new web.App().use(async (_, next) =>
     void (unread = TextResponse.unread(await next()))
