@@ -16,6 +16,7 @@ import { hexDigit, trimBlanks } from "./request/headers.ts";
 import { HttpError } from "./http_error.ts";
 import type { Field } from "./request/body_readers.ts";
 import { isCancellable } from "./request/cancellable_body.ts";
+import { charsetOf, checkedText } from "./request/charset.ts";
 import type { ChunkReader } from "./request/chunk_reader.ts";
 import { FieldList } from "./request/field_list.ts";
 
@@ -262,13 +263,15 @@ export class MultipartPart {
   readonly #fields: FieldList;
   #headers: Headers | undefined;
   readonly #splitter: Splitter;
+  readonly #formType: string;
   readonly #limits: MultipartLimits;
   #size = 0;
   #isDone = false;
 
   /** Made by {@linkcode readMultipart}. */
-  constructor(splitter: Splitter, head: string, limits: MultipartLimits) {
+  constructor(splitter: Splitter, head: string, limits: MultipartLimits, formType: string) {
     this.#splitter = splitter;
+    this.#formType = formType;
     this.#limits = limits;
     this.#fields = parseHeaders(head);
     const disposition = parseDisposition(head);
@@ -317,9 +320,10 @@ export class MultipartPart {
   }
 
   /**
-   * Reads the content as UTF-8.
+   * Reads the content as text: in the charset that the part or the form declares, or else as UTF-8.
    *
-   * @throws {HttpError} 413 if it is longer than the limit `fieldBytes`.
+   * @throws {HttpError} 413 if it is longer than the limit `fieldBytes`, 400 if it is not text in that
+   * charset, and 415 if the charset is unknown.
    */
   async text(): Promise<string> {
     const chunks: Uint8Array[] = [];
@@ -330,7 +334,8 @@ export class MultipartPart {
       chunks.push(chunk);
     }
     const bytes = chunks.length === 1 ? chunks[0]! : concat(chunks);
-    return decodeUtf8Loosely(bytes, 0, bytes.length);
+    const charset = charsetOf(/charset=/i.test(this.type) ? this.type : this.#formType);
+    return checkedText(bytes, decodeUtf8Loosely(bytes, 0, bytes.length), charset);
   }
 
   /** Reads the content into a file in memory. */
@@ -447,7 +452,7 @@ async function* partsOf(
     while (await splitter.next() !== undefined);
     for (let count = 1; await splitter.hasPart(); count++) {
       if (count > all.parts) throw new HttpError(413, "The form has too many parts");
-      const part = new MultipartPart(splitter, await splitter.head(all.headerBytes), all);
+      const part = new MultipartPart(splitter, await splitter.head(all.headerBytes), all, type);
       yield part;
       await part.skip();
     }
@@ -514,8 +519,10 @@ class UrlencodedDecoder {
   readonly #escape = new Uint8Array(3);
   #escapeLength = 0;
   #fieldsLeft: number;
+  readonly #charset: string | undefined;
 
-  constructor(maxFields: number) {
+  constructor(maxFields: number, charset: string | undefined) {
+    this.#charset = charset;
     this.#fieldsLeft = maxFields;
   }
 
@@ -561,9 +568,13 @@ class UrlencodedDecoder {
 
   #take(): string {
     this.#endEscape();
-    const text = decodeUtf8Loosely(this.#bytes, 0, this.#length);
+    const length = this.#length;
     this.#length = 0;
-    return text;
+
+    const text = decodeUtf8Loosely(this.#bytes, 0, length);
+    // A view for each field would slow down the usual form.
+    if (this.#charset === undefined && !text.includes("\ufffd")) return text;
+    return checkedText(this.#bytes.subarray(0, length), text, this.#charset);
   }
 
   #pair(): void {
@@ -635,7 +646,7 @@ export async function readFields(
   };
 
   if (isUrlencoded(type)) {
-    const decoder = new UrlencodedDecoder(all.urlencodedFields);
+    const decoder = new UrlencodedDecoder(all.urlencodedFields, charsetOf(type));
     const reader = open();
     try {
       for (let chunk; (chunk = (await reader?.read())?.value) !== undefined;) {

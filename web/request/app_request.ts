@@ -7,7 +7,7 @@
  */
 export interface ParseBodyOptions {
   /**
-   * Gives an array for a field that occurs several times, instead of its last value.
+   * Gives an array for a text field that occurs several times, instead of its last value.
    *
    * @default {false}
    */
@@ -78,7 +78,7 @@ export interface AppRequest<PathParameters = any> extends Request {
   header(): Record<string, string>;
   /**
    * The fields of a form; none if the body is not a form. A name that ends with `[]` gives an
-   * array.
+   * array, and so do several files with one name.
    *
    * @example
    * ```ts

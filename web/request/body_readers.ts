@@ -1,5 +1,6 @@
 /** Reading a request's body any number of times, in any form. */
 import { invalidBody } from "./body_error.ts";
+import { charsetOf, checkedText } from "./charset.ts";
 import { checkParsedSize } from "./parsed_limit.ts";
 import { requestField } from "./request_field.ts";
 
@@ -48,7 +49,8 @@ export abstract class BodyReaders {
 
     const bytes = await this[CONTENT]();
     checkParsedSize(request, bytes.length);
-    return decoder.decode(bytes);
+    const charset = charsetOf(requestField(request, "content-type"));
+    return checkedText(bytes, decoder.decode(bytes), charset);
   }
 
   async blob(): Promise<Blob> {

@@ -25,9 +25,18 @@ function byName(sent: readonly Field[], { all, omitEmpty }: ParseBodyOptions): P
     if (last === undefined) continue;
 
     // A list keeps its empty inputs, or the values after them would move to other rows.
-    fields[name] = name.endsWith("[]") || (all && list.length > 1) ? list : last;
+    if (name.endsWith("[]") || (all && list.length > 1)) fields[name] = list;
+    else fields[name] = list.length > 1 ? uploadsOf(list) ?? last : last;
   }
   return fields;
+}
+
+/** A later text overrides an earlier one, as a checkbox does its hidden input. No file is dropped. */
+function uploadsOf(list: (string | File)[]): File | (string | File)[] | undefined {
+  const files = list.filter((value): value is File =>
+    typeof value !== "string" && !isEmptyInput(value)
+  );
+  return files.length > 1 ? list : files[0];
 }
 
 /** The objects have no prototype, so that no name of a field reaches `Object.prototype`. */
