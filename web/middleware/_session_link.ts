@@ -30,6 +30,8 @@ export function checkStorable(name: string, value: unknown): void {
 export class SessionLink {
   /** The names of the values that the request has read. */
   readonly readNames: Set<string> = new Set();
+  /** Whether the request has looked for a flash message. */
+  hasReadFlash = false;
   readonly #keeper: Keeper;
   readonly #visit: Visit;
   /** The session that the request came with, until it is first saved or read again. */
@@ -103,6 +105,29 @@ export class SessionLink {
     }
   }
 
+  /**
+   * Takes back what a failed request has set and not saved. What it has removed stays removed, so
+   * that a logout holds and a one-time code is not used again.
+   */
+  async rollBack(session: Linked): Promise<void> {
+    if (this.#latest !== undefined) await this.#latest;
+    if (!this.#hasChanges(session)) return;
+
+    const content = session.toJSON() as Content;
+    const saved: Partial<Content> = this.#isDestroyed ? {} : this.#savedContent();
+    for (const part of ["values", "flashes"] as const) {
+      const before = saved[part] ?? {};
+      for (const name of Object.keys(content[part])) {
+        if (Object.hasOwn(before, name)) content[part][name] = before[name];
+        else delete content[part][name];
+      }
+    }
+  }
+
+  #savedContent(): Partial<Content> {
+    return this.#found?.original() ?? JSON.parse(this.#savedJson || "{}");
+  }
+
   /** Saves the changes of this turn in one write, unless the program calls `save()` itself. */
   #saveSoon(session: Linked): void {
     microtask(() => {
@@ -156,7 +181,7 @@ export class SessionLink {
 
   /** Flash messages do not count: a page that has only shown one has lost nothing. */
   #hasNewValues(session: Linked): boolean {
-    const before: Content = this.#found?.original() ?? JSON.parse(this.#savedJson || "{}");
+    const before = this.#savedContent();
     return JSON.stringify((session.toJSON() as Content).values) !== JSON.stringify(before.values);
   }
 

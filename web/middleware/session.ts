@@ -18,6 +18,7 @@ import {
   type SessionRedisClient,
   withTimeout,
 } from "./_session_stores.ts";
+import { listOf } from "../request/headers.ts";
 import { fieldsOf } from "../response/text_response.ts";
 
 export type { SessionCache, SessionDatabase, SessionRedisClient };
@@ -292,6 +293,7 @@ export class Session<Values extends object = Record<string, unknown>> {
       this.#content.flashes[name] = message;
       return this.#markChanged();
     }
+    if (this.#link !== undefined) this.#link.hasReadFlash = true;
     if (wasUnread) {
       delete this.#content.flashes[name];
       this.#markChanged();
@@ -491,6 +493,10 @@ export class MemorySessionStore implements CustomSessionStore {
  * nothing if another has destroyed or rotated the session meanwhile: if it has changed a value, it
  * then fails with 409. Each value is saved whole, so of two concurrent changes to it, the later wins.
  *
+ * A response to a request that has read the session gets `Vary: Cookie`, and is `private` unless its
+ * `Cache-Control` has `public` or `s-maxage`. If the handler throws anything but an `HttpError` below
+ * 500, the values that it has set are not saved. What it has deleted or destroyed stays so.
+ *
  * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
  * process keeps up to 100,000 sessions in memory. In Redis and Deno KV, processes that save a session
  * at the same time keep each other's changes to different values.
@@ -584,12 +590,32 @@ export function session<Values extends object = Record<string, unknown>>(
     let isKept: boolean;
     try {
       await next();
+    } catch (error) {
+      if (!isRefusal(error)) await link.rollBack(session);
+      throw error;
     } finally {
       isKept = await link.finish(session);
     }
     if (!isKept) throw new HttpError(409, "The session ended during the request. Try again.");
+    if (link.readNames.size > 0 || link.hasReadFlash) markPersonal(c);
     return c.res;
   };
+}
+
+/** Whether an error is a handler's way to respond, as with a 401 after counting a wrong password. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof HttpError && error.status < 500;
+}
+
+/** A shared cache must not give one visitor's page to the next, unless the handler allows it. */
+function markPersonal(c: Context): void {
+  if (c.res.status === 101) return;
+
+  const fields = fieldsOf(c.res);
+  const varied = listOf(fields.get("vary") ?? "");
+  const isShared = /\b(?:public|s-maxage)\b/i.test(fields.get("cache-control") ?? "");
+  if (!varied.includes("cookie") && !varied.includes("*")) c.header("vary", "Cookie", "append");
+  if (!isShared) keepPrivate(c);
 }
 
 /** A shared cache must not keep one visitor's cookie for the next. */

@@ -63,7 +63,7 @@ for (const [name, options] of Object.entries({ store: {}, cookie: { keys: KEYS }
     assertEquals(await (await ask("/read")).json(), ["ada", null]);
     assertEquals((await ask("/cached")).headers.get("cache-control"), "private, max-age=60");
     assertEquals((await ask("/fail")).status, 500);
-    assertEquals(await (await ask("/read")).json(), ["bob", null]);
+    assertEquals(await (await ask("/read")).json(), ["ada", null]);
     await ask("/logout", "POST");
     assertEquals([cookie(), await (await ask("/read")).json()], ["", [null, null]]);
   });
