@@ -293,6 +293,12 @@ function pointerTo(key: string): string {
   return `#/properties/${encodeURIComponent(key.replaceAll("~", "~0").replaceAll("/", "~1"))}`;
 }
 
+/** A boolean default that is computed may be true, and must not check an unchecked box either. */
+function formDefaultOf({ kind, default: given, makeDefault }: ColumnDefinition): unknown {
+  const isComputed = makeDefault !== undefined || (typeof given === "object" && given !== null);
+  return kind === "boolean" && isComputed ? true : given;
+}
+
 function rowSchema(
   table: TableBase,
   options: RowSchemaOptions<string>,
@@ -340,7 +346,13 @@ function rowSchema(
   const json = [...columns]
     .filter(([, { kind, codec }]) => (elementOf(kind) ?? kind) === "json" && codec === undefined)
     .map(([key]) => key);
-  const schema = { "~standard": standard, "~columns": { isUpdate: !isInsert, nullable, json } };
+  const defaults = new Map(
+    isInsert ? [...columns].map(([key, one]) => [key, formDefaultOf(one)]) : [],
+  );
+  const schema = {
+    "~standard": standard,
+    "~columns": { isUpdate: !isInsert, nullable, json, defaults },
+  };
   return schema;
 }
 

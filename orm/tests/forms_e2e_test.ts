@@ -130,3 +130,16 @@ Deno.test("a JSON column with a validator takes JSON, or the fields of its parts
     assertEquals(response.ok ? await response.json() : response.status, expected, body);
   }
 });
+
+Deno.test("an insert form stores an unchecked box as false, whatever the column's default", async () => {
+  const patients = orm.table("patients", {
+    consent: boolean().notNull().default(true),
+    isListed: boolean().default(sql`true`),
+    isActive: boolean().notNull().default(true),
+  });
+  const form = orm.insertSchema(patients, { omit: ["isActive"] });
+  const app = new App().post("/", validate({ form }, (c, { form }) => c.json(form)));
+
+  const response = await app.request("/", { method: "POST", body: new URLSearchParams() });
+  assertEquals(await response.json(), { consent: false, isListed: false });
+});

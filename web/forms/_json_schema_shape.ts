@@ -25,6 +25,15 @@ function stringType({ format, pattern, contentEncoding }: Keywords): ScalarType 
   return hasFormat || !takesEmpty(pattern) ? "formatted" : "text";
 }
 
+function defaultOf(root: Keywords, schema: unknown): unknown {
+  if (!isRecord(schema)) return undefined;
+  const { $ref } = schema;
+  const source = "default" in schema || typeof $ref !== "string"
+    ? schema
+    : resolveLocalReference(root, $ref);
+  return isRecord(source) ? source["default"] : undefined;
+}
+
 function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
   const shapeOf = (inner: unknown) => lazyShape(() => jsonSchemaInputs(root, inner));
   switch (type) {
@@ -35,6 +44,7 @@ function inputOfType(root: Keywords, schema: Keywords, type: unknown): Input {
         type,
         members: new Map(members.map(([name, member]) => [name, shapeOf(member)])),
         required: new Set(required as string[] | undefined),
+        defaultOf: (name) => defaultOf(root, (properties as Keywords | undefined)?.[name]),
         rest: isRecord(rest) ? shapeOf(rest) : undefined,
       };
     }

@@ -111,6 +111,33 @@ function levelOf(vendor: string, schema: object): Level {
   return "_def" in schema ? zod3Level(schema as Zod3Node) : { type: undefined };
 }
 
+/** The places in which the libraries keep a default, or a function that makes it. */
+interface Defaults {
+  default?: unknown;
+  _zod?: { def: { defaultValue?: unknown } };
+  _def?: { defaultValue?: unknown };
+  internal?: Defaults;
+  structure?: { props: { key: string; default?: unknown }[] };
+}
+
+/** ArkType keeps a member's default in the object, and the others in the member. */
+function defaultOf(
+  vendor: string,
+  object: object,
+  name: string,
+  member: object | undefined,
+): unknown {
+  const outer: Defaults = object;
+  const inner: Defaults = member ?? {};
+
+  let given: unknown;
+  if (vendor === "arktype") {
+    given = (outer.internal ?? outer).structure?.props.find(({ key }) => key === name)?.default;
+  } else if (vendor === "valibot") given = inner.default;
+  else given = (inner._zod?.def ?? inner._def)?.defaultValue;
+  return typeof given === "function" ? given() : given;
+}
+
 function stringType(checks: readonly Check[] = []): ScalarType {
   if (checks.some(({ format, local }) => format === "datetime" && !local)) return "instant";
 
@@ -194,6 +221,7 @@ export function libraryInputs(
           type: "object",
           members: new Map(entries.map(([name, member]) => [name, shapeOf(member)])),
           required: new Set(Object.keys(parts.members).filter((name) => !parts.isOptional?.(name))),
+          defaultOf: (name) => defaultOf(vendor, schema, name, parts.members[name]),
           rest: rest && shapeOf(rest),
         }];
       }

@@ -53,6 +53,17 @@ function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
   return hasEmptyInput(node) && isEmpty(node, row);
 }
 
+/** Whether a member's default would check the boxes again that the user has unchecked. */
+function isCheckedByDefault({ members, defaultOf }: ObjectInput, name: string): boolean {
+  const inputs = members.get(name)?.() ?? [];
+  if (takesBoolean(inputs)) return defaultOf(name) === true;
+  if (!has(inputs, "array")) return false;
+
+  const items = defaultOf(name);
+  return Array.isArray(items) && items.length > 0 &&
+    items.every((item) => typeof item !== "object");
+}
+
 function takesFile(inputs: readonly Input[]): boolean {
   return has(inputs, "file") || has(inputs, "base64");
 }
@@ -137,8 +148,14 @@ export class Reading {
     for (const [name, child] of node.children ?? []) read(name, child);
 
     // A form sends nothing for an unchecked box or an empty list.
-    for (const name of this.#options.isForm ? objects[0]?.required ?? [] : []) {
+    const [first] = objects;
+    if (!this.#options.isForm || first === undefined) return result;
+    for (const name of first.required) {
       if (!node.children?.has(name) && isRequired(name)) read(name, NOTHING);
+    }
+    for (const name of first.members.keys()) {
+      if (node.children?.has(name) || isRequired(name)) continue;
+      if (objects.every((object) => isCheckedByDefault(object, name))) read(name, NOTHING);
     }
     return result;
   }

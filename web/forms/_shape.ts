@@ -23,6 +23,8 @@ export interface ObjectInput {
   readonly type: "object";
   readonly members: ReadonlyMap<string, Shape>;
   readonly required: ReadonlySet<string>;
+  /** Returns the value that a member gets if it is absent. */
+  readonly defaultOf: (name: string) => unknown;
   /** The members that have no name of their own. */
   readonly rest?: Shape | undefined;
 }
@@ -100,7 +102,8 @@ function both(a: Input, b: Input): Input[] {
     const members = new Map(a.members);
     for (const [name, shape] of b.members) members.set(name, bothShapes(members.get(name), shape)!);
     const required = new Set([...a.required, ...b.required]);
-    return [{ type: "object", members, required, rest: bothShapes(a.rest, b.rest) }];
+    const defaultOf = (name: string) => a.defaultOf(name) ?? b.defaultOf(name);
+    return [{ type: "object", members, required, defaultOf, rest: bothShapes(a.rest, b.rest) }];
   }
   if (a.type === "array" && b.type === "array") {
     const items = a.items.length > 0 ? a.items : b.items;

@@ -17,6 +17,8 @@ interface RowSchema {
     readonly isUpdate: boolean;
     readonly nullable: readonly string[];
     readonly json: readonly string[];
+    /** The defaults of an insert, by column. */
+    readonly defaults: ReadonlyMap<string, unknown>;
   };
 }
 
@@ -45,8 +47,9 @@ function inputsOf(schema: StandardSchema): readonly Input[] {
 }
 
 /** The JSON Schema of a JSON column, or of one with a codec, takes anything and so says too little. */
-function withColumns(input: Input, nullable: readonly string[], json: readonly string[]): Input {
-  if (input.type !== "object") return input;
+function withColumns(input: Input, columns: RowSchema["~columns"]): Input {
+  if (input.type !== "object" || columns === undefined) return input;
+  const { nullable, json, defaults } = columns;
 
   const members = new Map(input.members);
   for (const name of nullable) {
@@ -56,7 +59,7 @@ function withColumns(input: Input, nullable: readonly string[], json: readonly s
     const shape = members.get(name)!;
     members.set(name, lazyShape(() => [...shape(), { type: "json" }]));
   }
-  return { ...input, members };
+  return { ...input, members, defaultOf: (name) => defaults.get(name) };
 }
 
 function sentKeys(root: FieldNode, path: readonly string[]): string[] {
@@ -82,12 +85,11 @@ export class FieldReader {
   readonly #isUpdate: boolean;
 
   constructor(validator: object) {
-    const { isUpdate = false, nullable = [], json = [] } = (validator as RowSchema)["~columns"] ??
-      {};
-    this.#isUpdate = isUpdate;
+    const columns = (validator as RowSchema)["~columns"];
+    this.#isUpdate = columns?.isUpdate ?? false;
     this.#shape = lazyShape(() =>
       "~standard" in validator
-        ? inputsOf(validator as StandardSchema).map((input) => withColumns(input, nullable, json))
+        ? inputsOf(validator as StandardSchema).map((input) => withColumns(input, columns))
         : ANY
     );
   }

@@ -230,3 +230,18 @@ Deno.test("a form that is saved as it was shown keeps a time of the repeated hou
     assertEquals(await read(schema, { at: value }, { timeZone }), { at });
   }
 });
+
+Deno.test("`validate()` does not let a default check an unchecked box again", async () => {
+  const schema = object({
+    consent: { ...BOOLEAN, default: true },
+    topics: { ...list(TEXT), default: ["news"] },
+    size: { ...INTEGER, default: 5 },
+    isAdmin: BOOLEAN,
+  });
+  assertEquals(await read(schema, ""), { consent: false, topics: [], size: 5 });
+  assertEquals(await read(schema, "consent=on&topics=a"), {
+    consent: true,
+    topics: ["a"],
+    size: 5,
+  });
+});

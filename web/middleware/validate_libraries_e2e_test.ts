@@ -217,3 +217,17 @@ for (const [name, form] of Object.entries(UPLOADS)) {
     assertEquals([type, format], ["string", "binary"]);
   });
 }
+
+Deno.test("An unchecked box is false in every library, also if its default is true", async () => {
+  const schemas = [
+    z.object({ a: z.boolean().default(true), b: z.boolean().optional() }),
+    z.object({ a: z.boolean().prefault(() => true) }),
+    v.object({ a: v.optional(v.boolean(), true), b: v.optional(v.boolean()) }),
+    type({ a: "boolean = true", "b?": "boolean" }),
+  ];
+  for (const form of schemas) {
+    const app = new App().post("/", validate({ form }, (c, { form }) => c.json(form)));
+    const response = await app.request("/", { method: "POST", body: new URLSearchParams() });
+    assertEquals(await response.json(), { a: false }, form["~standard"].vendor);
+  }
+});
