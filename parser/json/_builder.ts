@@ -1,5 +1,6 @@
 /** Builds values from tokens, with every option; no recursion. */
 import { setMember } from "../../_internal/records.ts";
+import { exactValue, isUnsafe, MAX_BIGINT_DIGITS } from "./_exact_integer.ts";
 import { noteKey } from "./_member_order.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 import {
@@ -22,9 +23,6 @@ export interface BuilderOptions {
   duplicateKeys?: "last" | "first" | "error" | "all";
   numbers?: "number" | "bigint" | "source";
 }
-
-/** Longest integer that `numbers: "bigint"` converts, in digits. */
-export const MAX_BIGINT_DIGITS = 100_000;
 
 type JsonObject = Record<string, unknown>;
 
@@ -55,7 +53,7 @@ export class Builder implements TokenHandler {
 
   constructor(options: BuilderOptions) {
     this.#duplicates = options.duplicateKeys ?? "last";
-    this.#numbers = options.numbers ?? "number";
+    this.#numbers = options.numbers ?? "bigint";
   }
 
   /** Gets ready for the next value. */
@@ -167,16 +165,9 @@ export class Builder implements TokenHandler {
   #convert(source: string, start: number): unknown {
     if (this.#numbers === "source") return new JsonNumber(source);
     const number = toNumber(source);
-    if (Number.isSafeInteger(number) || !/^[+-]?(?:0[xX][0-9a-fA-F]+|[0-9]+)$/.test(source)) {
-      return number;
-    }
-    if (source.length > MAX_BIGINT_DIGITS) {
+    if (!isUnsafe(number)) return number;
+    return exactValue(source, number) ??
       this.scanner.failAt("too-long", `integer of more than ${MAX_BIGINT_DIGITS} digits`, start);
-    }
-    const negative = source.startsWith("-");
-    const magnitude = BigInt(source.replace(/^[+-]/, ""));
-    const exact = negative ? -magnitude : magnitude;
-    return Number.isFinite(number) && BigInt(number) === exact ? number : exact;
   }
 }
 
@@ -188,6 +179,6 @@ function shorten(key: string): string {
 export function isPlain(options: ParseOptions): boolean {
   return (options.dialect ?? "json") === "json" &&
     (options.duplicateKeys ?? "last") === "last" &&
-    (options.numbers ?? "number") === "number" &&
+    options.numbers !== "source" &&
     (options.loneSurrogates ?? "allow") === "allow";
 }

@@ -14,6 +14,7 @@
  */
 import { compileFunction } from "../../_internal/generated_code.ts";
 import { defineMember } from "../../_internal/records.ts";
+import { exactValue, isUnsafe } from "./_exact_integer.ts";
 import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { quote } from "./_quote.ts";
 
@@ -355,8 +356,9 @@ export function parseFast(
   source: Uint8Array,
   length: number,
   maxDepth: number,
+  keepsIntegers: boolean,
 ): unknown {
-  return run(text, source, 0, 0, length, maxDepth);
+  return run(text, source, 0, 0, length, maxDepth, keepsIntegers);
 }
 
 /**
@@ -369,8 +371,9 @@ export function parsePrefix(
   position: number,
   units: number,
   maxDepth: number,
+  keepsIntegers: boolean,
 ): unknown {
-  const value = run(text, source, position, position - units, -1, maxDepth);
+  const value = run(text, source, position, position - units, -1, maxDepth, keepsIntegers);
   prefixEnd = endAt;
   prefixEndUnits = endAt - shift;
   return value;
@@ -384,6 +387,7 @@ function run(
   delta: number,
   length: number,
   maxDepth: number,
+  keepsIntegers: boolean,
 ): unknown {
   const values: unknown[] = [];
   /** Start on the value stack of each open container; objects as the complement (negative). */
@@ -495,6 +499,10 @@ function run(
         const number = readNumber(text, source, position, delta);
         if (number !== number) return FAILED;
         value = number;
+        if (isUnsafe(number) && keepsIntegers) {
+          value = exactValue(text.slice(position - delta, endAt - delta), number);
+          if (value === undefined) return FAILED;
+        }
         position = endAt;
       } else {
         value = whole;

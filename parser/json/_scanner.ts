@@ -183,7 +183,7 @@ export class Scanner {
     this.#maxDepth = options.maxDepth ?? Infinity;
     this.#maxTokenLength = options.maxTokenLength ?? Infinity;
     this.#multiple = options.multiple ?? false;
-    this.#bom = options.bom ?? "error";
+    this.#bom = options.bom ?? "skip";
     this.#loneSurrogates = options.loneSurrogates ?? "allow";
     this.#byteOffsets = options.byteOffsets ?? false;
   }

@@ -50,15 +50,15 @@ export function isContainer(value: unknown): value is object {
 }
 
 /** Throws for an object whose contents are not members, so that nothing of them would be written. */
-export function refuseOpaque(value: object): void {
-  const isOpaque = value instanceof Map || value instanceof Set || value instanceof ArrayBuffer ||
+export function refuseOpaque(value: object, action = "write"): void {
+  const isOpaque = value instanceof ArrayBuffer ||
     ArrayBuffer.isView(value) || value instanceof RegExp || value instanceof Promise ||
-    value instanceof Error;
+    value instanceof Error || Symbol.iterator in value;
   if (!isOpaque) return;
-  const { name } = value.constructor;
+  const name = value.constructor?.name || "collection";
   throw new JsonValueError(
     "not-json",
-    `Cannot write the value as JSON: it would lose what a ${name} holds`,
+    `Cannot ${action} the value as JSON: it would lose what a ${name} holds`,
   );
 }
 
@@ -74,7 +74,10 @@ export function scalar(value: unknown, nonFinite: NonFinite): string {
       if (Number.isFinite(value)) return Object.is(value, -0) ? "-0" : String(value);
       if (nonFinite === "literal") return String(value);
       if (nonFinite === "error") {
-        throw new JsonValueError("non-finite", `Cannot write ${value} as JSON: it is not finite`);
+        throw new JsonValueError(
+          "non-finite",
+          `Cannot write ${value} as JSON: it is not finite. To write null, set nonFinite: "null"`,
+        );
       }
       return "null";
     default:

@@ -144,7 +144,7 @@ export class JsonDocument {
     const { tokens } = typeof pointer === "string" ? new JsonPointer(pointer) : pointer;
     const bytes = this.#bytes;
     const marked = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-    if (marked && this.#options.bom !== "skip") {
+    if (marked && this.#options.bom === "error") {
       throw this.#errorAt(0, "unexpected byte order mark");
     }
     let at = skipSpace(bytes, marked ? 3 : 0);

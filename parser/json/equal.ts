@@ -1,10 +1,14 @@
 import { isNumeric } from "./_decimal.ts";
 import { withoutRaw } from "./_raw_json.ts";
+import { refuseOpaque } from "./_written_form.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 
 /**
  * Tells whether two JSON values are the same: members in any order, items in order, numbers by their mathematical value
  * (so -0 equals 0, 1n equals 1 and a `JsonNumber` of 1.0 equals one of 1e0). Levels are limited by memory only.
+ *
+ * @throws {JsonValueError} With the code `not-json`, if the result depends on what a `Map`, a `Set`, a
+ * promise or the like holds.
  *
  * @example
  * ```ts
@@ -48,6 +52,10 @@ export function equal(left: unknown, right: unknown): boolean {
       if (JSON.stringify(a) !== JSON.stringify(b)) return false;
       continue;
     }
+    if (keys.length === 0) {
+      refuseHidden(a);
+      refuseHidden(b);
+    }
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i]!;
       if (key !== otherKeys[i] && !Object.hasOwn(b, key)) return false;
@@ -57,6 +65,11 @@ export function equal(left: unknown, right: unknown): boolean {
     }
   }
   return true;
+}
+
+/** The items of a typed array are members, so one without members is empty. */
+function refuseHidden(value: object): void {
+  if (!ArrayBuffer.isView(value) || value instanceof DataView) refuseOpaque(value, "compare");
 }
 
 function hasJson(value: object): value is { toJSON(): unknown } {

@@ -65,7 +65,7 @@ interface Item {
  */
 export function format(text: string, options: FormatOptions = {}): string {
   options = checkOptions("format()", options, FORMAT, POLICY);
-  const { dialect = "json", bom = "error", indent = 2, keyOrder = "insertion" } = options;
+  const { dialect = "json", bom = "skip", indent = 2, keyOrder = "insertion" } = options;
   const layout: Layout = {
     unit: typeof indent === "string" ? indent : " ".repeat(Math.min(100, Math.max(0, indent))),
     compare: keyOrder === "insertion" ? undefined : keyOrder === "sorted" ? byName : keyOrder,

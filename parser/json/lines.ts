@@ -94,7 +94,8 @@ class LineParser {
 
   #parse(line: Uint8Array, controller: TransformStreamDefaultController<unknown>): void {
     if (line.length > this.#maxLineBytes) this.#tooLong();
-    if (!isBlank(line)) {
+    const isMarked = line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf;
+    if (!isBlank(isMarked && this.#options.bom !== "error" ? line.subarray(3) : line)) {
       try {
         controller.enqueue(parse(line, this.#options));
       } catch (error) {
@@ -147,7 +148,7 @@ export class JsonLinesStringifyStream extends TransformStream<unknown, Uint8Arra
   /** Makes a stream; it fails with a `JsonValueError` for a value without a JSON form. */
   constructor(options: Omit<StringifyOptions, "indent"> = {}) {
     const encoder = new TextEncoder();
-    const { keyOrder = "insertion", nonFinite = "null" } = options;
+    const { keyOrder = "insertion", nonFinite = "error" } = options;
     let text = "";
     super({
       transform(value, controller) {

@@ -32,11 +32,11 @@ export interface ParseOptions {
    */
   duplicateKeys?: "last" | "first" | "error" | "all";
   /**
-   * The type of parsed numbers: a `number` (default; the nearest double, so `1e400` is Infinity and
-   * `-0` stays -0), a `bigint` for an integer that no double holds exactly and a number otherwise,
-   * or its `source` text in a `JsonNumber`.
+   * The type of parsed numbers: a `bigint` for an integer whose digits a double would change and a
+   * number otherwise (default), always a `number` (the nearest double, as in `JSON.parse()`), or the
+   * `source` text in a `JsonNumber`. As a number, `1e400` is Infinity and `-0` stays -0.
    *
-   * @default {"number"}
+   * @default {"bigint"}
    */
   numbers?: "number" | "bigint" | "source";
   /**
@@ -47,10 +47,10 @@ export interface ParseOptions {
    */
   loneSurrogates?: "allow" | "error" | "replace";
   /**
-   * The handling of a byte order mark at the start: `error` (default) or `skip`. JSON5 always skips
+   * The handling of a byte order mark at the start: `skip` (default) or `error`. JSON5 always skips
    * it.
    *
-   * @default {"error"}
+   * @default {"skip"}
    */
   bom?: "error" | "skip";
   /**
@@ -92,7 +92,7 @@ export interface ParseOptions {
  * import { assertEquals } from "@std/assert";
  *
  * assertEquals(parse('{"key": [1, 2, 3]}'), { key: [1, 2, 3] });
- * assertEquals(parse("9007199254740993", { numbers: "bigint" }), 9007199254740993n);
+ * assertEquals(parse("9007199254740993"), 9007199254740993n);
  * assertEquals(parse("[1, 3,] // two", { dialect: "jsonc" }), [1, 3]);
  * ```
  *
@@ -108,14 +108,17 @@ function read(input: string | Uint8Array, options: ParseOptions): unknown {
   const isText = typeof input === "string";
   if (isPlain(options)) {
     const maxDepth = options.maxDepth ?? Infinity;
+    const keepsIntegers = options.numbers !== "number";
     let value: unknown = FAILED;
     if (isText) {
       const bytes = encodeInto(input);
-      value = parseFast(input, bytes, encodedLength, maxDepth);
+      value = parseFast(input, bytes, encodedLength, maxDepth, keepsIntegers);
     } else {
       checkLength(input);
       const text = decodeUtf8(input);
-      if (text !== null) value = parseFast(text, paddedCopy(input), input.length, maxDepth);
+      if (text !== null) {
+        value = parseFast(text, paddedCopy(input), input.length, maxDepth, keepsIntegers);
+      }
     }
     if (value !== FAILED) return value;
   }

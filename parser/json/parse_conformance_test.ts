@@ -57,13 +57,13 @@ const FREE: Record<string, "accept" | "reject"> = {
   "i_string_utf16BE_no_BOM.json": "reject",
   "i_string_utf16LE_no_BOM.json": "reject",
   "i_structure_500_nested_arrays.json": "accept", // no limit on depth
-  "i_structure_UTF-8_BOM_empty_object.json": "reject", // unless { bom: "skip" }
+  "i_structure_UTF-8_BOM_empty_object.json": "accept", // unless { bom: "error" }
 };
 
 /** The value as text, or the error as text. */
 function outcome(read: () => unknown): string {
   try {
-    return "value " + stringify(read());
+    return "value " + stringify(read(), { nonFinite: "literal" });
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error;
     return `${error.code} at ${error.offset}, ${error.line}:${error.column}`;

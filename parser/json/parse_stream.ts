@@ -67,6 +67,7 @@ class SelectingHandler implements TokenHandler {
   readonly #segments: readonly Segment[];
   readonly #steps: PathEvaluator | null;
   readonly #maxDepth: number;
+  readonly #keepsIntegers: boolean;
   /** First segment that needs the value it applies to in memory, such as a negative index. */
   readonly #lastStreamed: number;
   #building = false;
@@ -83,6 +84,7 @@ class SelectingHandler implements TokenHandler {
   constructor(options: JsonParseStreamOptions) {
     this.#builder = new Builder(options);
     this.#maxDepth = options.maxDepth ?? DEFAULT_MAX_DEPTH;
+    this.#keepsIntegers = options.numbers !== "number";
     const { select } = options;
     let segments: readonly Segment[] = [];
     this.#steps = null;
@@ -160,6 +162,7 @@ class SelectingHandler implements TokenHandler {
       this.#bytes,
       index,
       this.#maxDepth - scanner.depth,
+      this.#keepsIntegers,
     );
     if (value === FAILED) {
       // Where it gave up is not known; nearly always at the end of the piece.

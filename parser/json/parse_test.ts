@@ -48,7 +48,7 @@ Deno.test("`parse()` agrees with the engine on random numbers (seeded)", () => {
         if (random() < 0.3) text += `e${Math.floor(random() * 50) - 25}`;
         if (random() < 0.3) text = "-" + text;
       }
-      assert(Object.is(parse(text), Number(text)), `seed ${seed}: ${text}`);
+      assert(Object.is(parse(text, { numbers: "number" }), Number(text)), `seed ${seed}: ${text}`);
     }
   }
 });
@@ -75,7 +75,7 @@ Deno.test("`parse()` rounds like the engine halfway between two doubles", () => 
       "-0.0",
       "-0e5",
     ]
-  ) assert(Object.is(parse(text), Number(text)), text);
+  ) assert(Object.is(parse(text, { numbers: "number" }), Number(text)), text);
 });
 
 Deno.test("`parse()` keeps -0 and makes 1e400 Infinity", () => {
@@ -224,7 +224,7 @@ Deno.test("`parse()` follows the options for lone surrogates, BOM and depth", ()
   assertEquals(parse('"\\ud800x"', { loneSurrogates: "replace" }), "\ufffdx");
   assertEquals(failure('["\\ud800"]', { loneSurrogates: "error" }).offset, 1);
   assertEquals(parse('"\\ud83d\\ude00"', { loneSurrogates: "error" }), "😀");
-  assertEquals(failure("\ufeff[]").code, "byte-order-mark");
+  assertEquals(failure("\ufeff[]", { bom: "error" }).code, "byte-order-mark");
   assertEquals(parse("\ufeff[]", { bom: "skip" }), []);
   assertEquals(parse(new TextEncoder().encode("\ufeff[1]"), { bom: "skip" }), [1]);
   assertEquals(parse("[[]]", { maxDepth: 2 }), [[]]);

@@ -3,6 +3,8 @@ import { checkOptions } from "../../_internal/options.ts";
 import { setMember } from "../../_internal/records.ts";
 import { pointerOf } from "./_pointer_text.ts";
 import { isJsonObject } from "./_raw_json.ts";
+import { JsonValueError } from "./_value_error.ts";
+import { isContainer, prepare } from "./_written_form.ts";
 import { POLICY } from "../internal.ts";
 import { equal } from "./equal.ts";
 import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
@@ -220,6 +222,8 @@ class Patcher {
  * Makes a JSON Patch that turns one JSON value into another. Arrays are compared by position, except for the items that both
  * end with, so one insertion or removal is one operation; the patch is not always the shortest.
  *
+ * @throws {JsonValueError} Where {@linkcode equal} does, and for a promise.
+ *
  * @example
  * ```ts
  * import { diff } from "@groundwork/std/parser/json";
@@ -238,6 +242,8 @@ export function diff(before: unknown, after: unknown): PatchOperation[] {
     if (Array.isArray(a) && Array.isArray(b)) addItems(pending, pair, a, b);
     else if (isJsonObject(a) && isJsonObject(b)) addMembers(pending, pair, a, b);
     else if (!equal(a, b)) {
+      refusePromise(a);
+      refusePromise(b);
       const path = pathOf(pair);
       if (b === undefined) patch.push({ op: "remove", path });
       else patch.push({ op: a === undefined ? "add" : "replace", path, value: clone(b) });
@@ -301,6 +307,9 @@ function addItems(pending: Pair[], parent: Pair, before: unknown[], after: unkno
  * Applies a JSON Merge Patch (RFC 7396) to a copy of a JSON value: objects merge, `null` removes a member, and any other value
  * replaces the old one.
  *
+ * @throws {JsonValueError} With the code `not-json`, if an object to merge is not a plain one, as a
+ * promise, a `Map` or an instance of a class.
+ *
  * @example
  * ```ts
  * import { mergePatch } from "@groundwork/std/parser/json";
@@ -312,17 +321,45 @@ function addItems(pending: Pair[], parent: Pair, before: unknown[], after: unkno
  * @category JSON queries and patches
  */
 export function mergePatch(value: unknown, patch: unknown): unknown {
-  if (!isJsonObject(patch)) return clone(patch);
+  if (!isJsonObject(patch)) {
+    refuseInstance(patch);
+    return clone(patch);
+  }
+
+  refuseInstance(value);
   const root = isJsonObject(value) ? clone(value) as Members : {};
   const pending: [Members, Members][] = [[root, patch]];
   for (const [target, changes] of pending) {
     for (const [key, change] of Object.entries(changes)) {
       if (change === null) delete target[key];
       else if (isJsonObject(change)) {
+        refuseInstance(member(target, key));
         if (!isJsonObject(member(target, key))) setMember(target, key, {});
         pending.push([target[key] as Members, change]);
-      } else if (change !== undefined) setMember(target, key, clone(change));
+      } else if (change !== undefined) {
+        refusePromise(change);
+        setMember(target, key, clone(change));
+      }
     }
   }
   return root;
+}
+
+function refusePromise(value: unknown): void {
+  if (!(value instanceof Promise)) return;
+  throw new JsonValueError("not-json", "Cannot use a promise as a JSON value: await it");
+}
+
+/** Merging would take such an object for a scalar, and drop the members of one side. */
+function refuseInstance(value: unknown): void {
+  if (isJsonObject(value)) return;
+  refusePromise(value);
+
+  const written = prepare(value, "");
+  if (!isContainer(written) || Array.isArray(written)) return;
+  const name = (value as object).constructor?.name;
+  throw new JsonValueError(
+    "not-json",
+    `Cannot merge a ${name} as JSON: convert it to a plain object`,
+  );
 }

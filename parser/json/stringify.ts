@@ -29,10 +29,10 @@ export interface StringifyOptions {
    */
   keyOrder?: "insertion" | "sorted" | ((a: string, b: string) => number);
   /**
-   * The output for NaN and the infinities: `null` (default, as `JSON.stringify` does), an `error`,
+   * The output for NaN and the infinities: an `error` (default), `null` as in `JSON.stringify()`,
    * or the `literal` that JSON5 has for them.
    *
-   * @default {"null"}
+   * @default {"error"}
    */
   nonFinite?: "null" | "error" | "literal";
 }
@@ -49,7 +49,7 @@ export interface StringifyOptions {
  * @param options Layout and order.
  * @returns The text.
  * @throws {JsonValueError} For a value that contains itself, or has no JSON form, and
- * for NaN and infinities where the options say so.
+ * for NaN and infinities unless `nonFinite` allows them.
  *
  * @example
  * ```ts
@@ -68,7 +68,7 @@ export function stringify(value: unknown, options: StringifyOptions = {}): strin
     ? " ".repeat(Math.min(MAX_INDENT, Math.max(0, Math.floor(options.indent))))
     : options.indent ?? "";
   const order = options.keyOrder ?? "insertion";
-  const nonFinite = options.nonFinite ?? "null";
+  const nonFinite = options.nonFinite ?? "error";
 
   const root = prepareRoot(value);
   const isCompact = unit === "" && order === "insertion";

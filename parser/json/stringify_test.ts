@@ -18,9 +18,12 @@ Deno.test("`stringify()` agrees with `JSON.stringify`", () => {
     [1e21, 1e-7, 123456789012345680000],
   ];
   for (const value of table) {
-    assertEquals(stringify(value), JSON.stringify(value));
+    assertEquals(stringify(value, { nonFinite: "null" }), JSON.stringify(value));
     for (const indent of [1, 2, "\t", "--"]) {
-      assertEquals(stringify(value, { indent }), JSON.stringify(value, null, indent));
+      assertEquals(
+        stringify(value, { indent, nonFinite: "null" }),
+        JSON.stringify(value, null, indent),
+      );
     }
   }
 });
@@ -42,7 +45,7 @@ Deno.test("`stringify()` orders members", () => {
   );
 });
 
-Deno.test("`stringify()` refuses cycles, non-JSON and, where asked, NaN", () => {
+Deno.test("`stringify()` refuses cycles, non-JSON and NaN", () => {
   const cycle: { self?: unknown } = {};
   cycle.self = [cycle];
   assertEquals(assertThrows(() => stringify(cycle), JsonValueError).code, "cycle");

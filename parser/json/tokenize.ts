@@ -75,9 +75,9 @@ export interface TokenizeOptions {
   /** Also yields comments. @default {false} */
   comments?: boolean;
   /**
-   * The handling of a byte order mark at the start: `error` (default) or `skip`.
+   * The handling of a byte order mark at the start: `skip` (default) or `error`.
    *
-   * @default {"error"}
+   * @default {"skip"}
    */
   bom?: "error" | "skip";
   /** The maximum nesting depth; no limit by default, 1,000,000 in a stream. */

@@ -141,6 +141,7 @@ export function parseJsonText(type: MessageType, text: string): JsonValue {
   try {
     return parse(text, {
       numbers: "bigint",
+      bom: "error",
       duplicateKeys: "error",
       loneSurrogates: "error",
     }) as JsonValue;

@@ -88,7 +88,7 @@ export function parseDocument<Value = unknown>(text: string): Value {
 }
 
 export function stringifyExact(value: unknown, indent = 0): string {
-  if (!HAS_RAW_JSON) return stringify(value, { indent });
+  if (!HAS_RAW_JSON) return stringify(value, { indent, nonFinite: "null" });
   return indent === 0 ? JSON.stringify(value) : JSON.stringify(value, null, indent);
 }
 
@@ -121,7 +121,7 @@ export function stringifyDocument(document: unknown): string {
   } catch (error) {
     // Without `JSON.rawJSON()`, a `JsonNumber` refuses to be rounded. Its error has no code.
     if (!String(error).includes("Cannot keep the digits")) throw error;
-    return stringify(document);
+    return stringify(document, { nonFinite: "null" });
   }
 }
 

@@ -35,7 +35,7 @@ function revive(this: unknown, key: string, value: unknown): unknown {
 export function fromJson<Value>(bytes: Uint8Array): Value {
   const text = decoder.decode(bytes);
   if (!UNUSUAL_NUMBER.test(text)) return JSON.parse(text);
-  return parse(text, { numbers: "source", reviver: revive }) as Value;
+  return parse(text, { numbers: "source", bom: "error", reviver: revive }) as Value;
 }
 
 function isPlain(value: object): boolean {
@@ -65,7 +65,9 @@ function respell(value: unknown, depth: number): unknown {
 
 function encode(value: unknown): Uint8Array {
   const exact = respell(value, 0);
-  return encoder.encode(exact === undefined ? JSON.stringify(value ?? null) : stringify(exact));
+  return encoder.encode(
+    exact === undefined ? JSON.stringify(value ?? null) : stringify(exact, { nonFinite: "null" }),
+  );
 }
 
 /** Writes a value, and throws a `TypeError` for one that JSON would empty. */

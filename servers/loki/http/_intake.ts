@@ -60,7 +60,7 @@ export function objectOf(value: unknown, name: string): Json {
 export function toText(value: unknown): string {
   if (typeof value === "string") return value;
   if (value === null || value === undefined) return "";
-  return typeof value === "object" ? stringify(value) : String(value);
+  return typeof value === "object" ? stringify(value, { nonFinite: "null" }) : String(value);
 }
 
 /** With `keepsDigits`, which is slower, each number is a `JsonNumber`. */

@@ -166,7 +166,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   default: (...[fallback, value]) => isTrue(value) ? value : fallback,
   fromJson(value) {
     try {
-      return fromJson(parse(text(value), { numbers: "bigint" }), 0);
+      return fromJson(parse(text(value), { numbers: "bigint", bom: "error" }), 0);
     } catch {
       return undefined;
     }

@@ -38,7 +38,9 @@ function labelsOf(attributes: Attributes): LabelList {
   const labels: Record<string, string> = Object.create(null);
   for (const [key, it] of attributes.toSorted(([a], [b]) => compareText(a, b))) {
     const name = key.replace(/\W/gu, "_").replace(/^(?:(?=\d)|_(?!_))/, "key_");
-    const text = typeof it === "object" && it ? stringify(it) : String(it ?? "").toWellFormed();
+    const text = typeof it === "object" && it
+      ? stringify(it, { nonFinite: "null" })
+      : String(it ?? "").toWellFormed();
     labels[name] = labels[name] ? `${labels[name]};${text}` : text;
   }
   return toLabelList(labels);
