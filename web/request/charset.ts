@@ -6,7 +6,7 @@ const CHARSET = /;[ \t]*charset="?([^\s";]+)/i;
 /** The charset that a content type declares, unless that is UTF-8. */
 export function charsetOf(type: string | null | undefined): string | undefined {
   if (!type?.includes(";")) return undefined;
-  const charset = CHARSET.exec(type)?.[1]!.toLowerCase();
+  const charset = CHARSET.exec(type)?.[1]?.toLowerCase();
   return charset === "utf-8" ? undefined : charset;
 }
 
