@@ -14,6 +14,7 @@ import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts"
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
+import { joinTags, lacksTags } from "./tiered/requested_tags.ts";
 import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 import { nameOf } from "./tiered/tier.ts";
@@ -134,8 +135,9 @@ function copiesOf<K, V>(engine: CacheEngine<K, V>, prefix: string): Copies<K, V>
  * A `Map` and a store of your own are given the value itself, and return it.
  *
  * A slow load never undoes a later write. If Redis refuses `EVAL` or the keys `groundwork-lease:*`, you
- * get a warning. Then, as with a store of your own, a load can undo another process's write. Within one
- * process, a write waits up to a minute for a loaded value that is already on its way to such a store.
+ * get a warning, and loaded values are only cached locally. With a store of your own, a load can undo
+ * another process's write. Within one process, a write waits up to a minute for a loaded value that is
+ * already on its way to such a store.
  *
  * @example
  * ```ts
@@ -253,7 +255,8 @@ export class TieredCache<K, V> implements Disposable {
 
   /**
    * Returns the value from the first tier that has it, or loads it into both. `ttlMs` and `tags` apply
-   * to a value that this call loads. One that is too large for the store is only cached locally.
+   * to a value that this call loads, and an entry that lacks one of the `tags` is a miss. A value that is
+   * too large for the store is only cached locally.
    *
    * @example
    * ```ts
@@ -269,6 +272,8 @@ export class TieredCache<K, V> implements Disposable {
   getOrLoad(key: K, loader: Loader<K, V>, options?: LoadOptions & TieredEntryOptions): Promise<V> {
     if (options !== undefined) options = checkOptions("getOrLoad()", options, RULES);
     const terms = this.#termsOf(options);
+    if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
+
     const { engine } = this.#copies;
     const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
@@ -410,13 +415,14 @@ export class TieredCache<K, V> implements Disposable {
     load: (stale?: V) => V | Promise<V>,
     isReload: boolean,
   ): Promise<{ value: V; ttlMs: number; needsReload: boolean }> {
-    const { key, tags, ttlMs } = filling;
+    const { key, ttlMs } = filling;
     const { engine } = this.#copies;
     const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
 
     const askedMs = engine.now();
     const found = await this.#read(key, ttlMs);
-    const freshMs = found === UNAVAILABLE ? -Infinity : found.freshMs;
+    const isTagMissing = found !== UNAVAILABLE && lacksTags(found, filling.tags);
+    const freshMs = found === UNAVAILABLE || isTagMissing ? -Infinity : found.freshMs;
     const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
     const asStored = (needsReload: boolean) => (
       { value: stored as V, ttlMs: this.#lifetimeOfCopy(freshMs, askedMs), needsReload }
@@ -425,8 +431,10 @@ export class TieredCache<K, V> implements Disposable {
     if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
 
     try {
+      const tags = isTagMissing ? joinTags(found, filling.tags!) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
-      const [value, leftMs] = await this.#entries.load({ ...filling, found }, () => load(stored));
+      const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
+      const [value, leftMs] = await loading;
       return { value, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
     } catch (error) {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;

@@ -163,7 +163,7 @@ const CASES = {
     await a.invalidate("unused", "hot");
     assertEquals(await readAll(3), [3, 3, 1]);
     await a.delete("bread");
-    await a.set("soup", 0);
+    await a.set("soup", 0, { tags: ["hot"] });
     assertEquals(await readAll(4), [3, 0, 4]);
     await a.clear();
     assertEquals(await readAll(5), [5, 5, 5]);

@@ -119,7 +119,7 @@ ifAllowed.test("A lease has the slot of its key, as a cluster needs", async () =
   }
 });
 
-ifAllowed.test("`TieredCache` works, with a warning, where an ACL forbids its leases", async () => {
+ifAllowed.test("`TieredCache` keeps its loads local where an ACL forbids its leases", async () => {
   await using server = await RedisServer.start({ port: 0 });
   await using redis = await RedisClient.connect(server.url);
   for (const rules of [["~*", "+@all", "-eval"], ["resetkeys", "~k", "+@all"]]) {
@@ -130,8 +130,13 @@ ifAllowed.test("`TieredCache` works, with a warning, where an ACL forbids its le
 
     const cache = over(redis);
     await cache.delete("k");
-    await cache.getOrLoad("k", () => "loaded");
-    assertEquals(await redis.get("k"), '"loaded"');
+    await cache.getOrLoad("k", async () => {
+      // Another process has a client of its own.
+      await over({ command: (...words) => redis.command(...words) }).delete("k");
+      return "old";
+    });
+    assertEquals(await redis.get("k"), null);
+    assertEquals(await cache.getOrLoad("k", () => "not a hit"), "old");
   }
 });
 
@@ -178,5 +183,5 @@ Deno.test("`redisStore()` does without leases if a client's prefix moves them to
     redisStore({ command }),
   );
   assertEquals(await cache.getOrLoad("k", () => 1), 1);
-  assertEquals([[...values], warnings.messages.length], [[["k", "1"]], 1]);
+  assertEquals([[...values], warnings.messages.length], [[], 1]);
 });

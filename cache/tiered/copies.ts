@@ -36,6 +36,16 @@ export class Copies<K, V> {
     }
   }
 
+  /** Drops a key's copy and its running load, unless the invalidation of each of these tags would. */
+  requireTags(key: K, tags: readonly string[]): void {
+    const known = this.#tagsOf.get(key);
+    if (known !== undefined && tags.every((tag) => known.has(tag))) return;
+
+    this.reads.forget(key);
+    this.engine.delete(key);
+    this.addTags(key, tags);
+  }
+
   drop(key: K): void {
     this.#forgetTags(key);
     this.reads.forget(key);

@@ -76,14 +76,14 @@ export class RedisLeases {
     this.#send = failFastCommands.get(client) ?? ((...words) => client.command(...words));
   }
 
-  /** Returns a new lease, or nothing if there are no leases. */
-  async take(name: string): Promise<RedisLease | undefined> {
+  /** Returns a new lease. If the server gives none, filling it stores nothing. */
+  async take(name: string): Promise<RedisLease> {
     try {
       const token = crypto.randomUUID();
       // With both keys, a cluster refuses now if it would refuse to fill the value later.
       const keys = [leaseKeyOf(name), name];
       const held = await this.#send("EVAL", TAKE, 2, ...keys, token, LEASE_MS);
-      if (Number(held) !== 1) return undefined;
+      if (Number(held) !== 1) return this.#doWithout(name, `EVAL returned ${held}`);
 
       return {
         fill: (content, oldText) => this.#fill(name, token, content, oldText),
@@ -93,15 +93,22 @@ export class RedisLeases {
       if (isSlotMoving(error)) return LOCAL_ONLY;
       if (!isRefusal(error)) throw error;
 
-      this.#warn(
-        `Redis refuses the leases of a TieredCache (${
-          messageOf(error)
-        }), so a slow load can undo ` +
-          "another process's delete(). Allow EVAL and the keys groundwork-lease:*. In a cluster, " +
-          "give the prefix to redisStore(), not to the client",
-      );
-      return undefined;
+      return this.#doWithout(name, messageOf(error));
     }
+  }
+
+  /** Without a lease, a loaded value could undo a delete, so it is not stored. */
+  #doWithout(name: string, reason: string): RedisLease {
+    this.#warn(
+      `Redis refuses the leases of a TieredCache (${reason}), so loaded values are only cached ` +
+        "in this process. To share them, allow EVAL and the keys groundwork-lease:*. In a " +
+        "cluster, give the prefix to redisStore(), not to the client",
+    );
+    return {
+      ...LOCAL_ONLY,
+      // Not even a local copy is kept if the key has a new value.
+      fill: async (_, oldText) => String(await this.#send("GET", name) ?? oldText) === oldText,
+    };
   }
 
   /** Ends a lease. If it was still held, stores the content unless the key has a new value. */

@@ -123,7 +123,7 @@ export function redisTier<K, V>(
     },
     async takeLease(key) {
       const lease = await leases.take(keyOf(key));
-      return lease && {
+      return {
         fill: (entry, old) => lease.fill(argumentsOf(entry), old?.text ?? ""),
         release: lease.release,
       };

@@ -60,8 +60,8 @@ export interface Tier<K, V, Content = unknown> {
   read(key: K): Promise<Stored<V> | undefined>;
   /** Stores an entry, or removes it. */
   write(key: K, entry: Written<Content> | undefined): unknown;
-  /** Returns nothing if the server refuses leases. */
-  takeLease?(key: K): Promise<SharedLease<Content> | undefined>;
+  /** A store that only this process writes, or one of the user's own, has no leases. */
+  takeLease?(key: K): Promise<SharedLease<Content>>;
   /** A store of the user's own has none. It keeps no marks, and no entries beyond their lifetime. */
   readonly tokens?: Tokens;
   /** Removes all entries of a store without tokens. */
