@@ -1,9 +1,11 @@
 /**
- * The stored forms of a `KvStateMachine`. All are of version 1.
+ * The stored forms of a `KvStateMachine`. All are of version 1, except for an entry with an
+ * `apply_version`. That is of version 2, so that a reader of version 1 stops and does not skip the field.
  *
  * An entry of the log is protobuf. One without a command only moves the time on.
  *
- *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5, digest = 6, lead_ms = 7 }
+ *     { version = 1, time_ms = 2, id = 3, id_ttl_ms = 4, command = 5, digest = 6, lead_ms = 7,
+ *       apply_version = 8 }
  *
  * The database has TTLs, which run by the log's time. Its keys are:
  *
@@ -23,6 +25,7 @@ import { NEWER_FORMAT } from "../storage/damage.ts";
 import { ProtoReader } from "../storage/protobuf.ts";
 
 const VERSION = 1;
+const VERSION_WITH_APPLY_VERSION = 2;
 const ID_PREFIX = 0xfe;
 export const PROGRESS_KEY: Uint8Array = Uint8Array.of(0xff);
 
@@ -36,6 +39,8 @@ export interface Envelope {
   command?: Uint8Array | undefined;
   /** Tells a repetition from another command with the same id. */
   digest?: number | undefined;
+  /** The least `version` of the program that can apply the command. Default: 1. */
+  applyVersion?: number | undefined;
 }
 
 export interface Progress {
@@ -54,27 +59,27 @@ export const NO_PROGRESS: Progress = { index: 0, timeMs: 0, leadMs: 0, lastExpir
 /** Shared, since a new buffer costs more than the rest of a small command. */
 const writer = new ProtobufWriter();
 
-function begin(): ProtobufWriter {
+function begin(version = VERSION): ProtobufWriter {
   writer.length = 0;
-  writer.uintField(1, VERSION);
+  writer.uintField(1, version);
   return writer;
 }
 
 /** Returns a reader at the field after the version. */
-function readVersion(bytes: Uint8Array, subject: string): ProtoReader {
+function readVersion(bytes: Uint8Array, subject: string, newest = VERSION): ProtoReader {
   const reader = new ProtoReader(bytes);
   if (reader.next() !== 1) throw new RaftError("corrupted", `${subject} has no version`);
   const version = reader.uint();
-  if (version === VERSION) return reader;
+  if (version >= VERSION && version <= newest) return reader;
 
   const reason = `${subject} has format ${version}, which needs a newer version`;
   throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
 }
 
 export function encodeEnvelope(
-  { timeMs, leadMs, id, idTtlMs, command, digest }: Envelope,
+  { timeMs, leadMs, id, idTtlMs, command, digest, applyVersion = 1 }: Envelope,
 ): Uint8Array {
-  const fields = begin();
+  const fields = begin(applyVersion > 1 ? VERSION_WITH_APPLY_VERSION : VERSION);
   fields.uintField(2, timeMs);
   if (id !== undefined) {
     fields.bytesField(3, id);
@@ -83,11 +88,12 @@ export function encodeEnvelope(
   if (command !== undefined) fields.bytesField(5, command);
   if (digest !== undefined) fields.uintField(6, digest);
   if (leadMs > 0) fields.uintField(7, leadMs);
+  if (applyVersion > 1) fields.uintField(8, applyVersion);
   return fields.copy();
 }
 
 export function decodeEnvelope(bytes: Uint8Array): Envelope {
-  const reader = readVersion(bytes, "The command");
+  const reader = readVersion(bytes, "The command", VERSION_WITH_APPLY_VERSION);
   const envelope: Envelope = {
     timeMs: 0,
     leadMs: 0,
@@ -95,6 +101,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     idTtlMs: 0,
     command: undefined,
     digest: 0,
+    applyVersion: 1,
   };
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 2) envelope.timeMs = reader.uint();
@@ -103,6 +110,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     else if (field === 5) envelope.command = reader.bytes();
     else if (field === 6) envelope.digest = reader.uint();
     else if (field === 7) envelope.leadMs = reader.uint();
+    else if (field === 8) envelope.applyVersion = reader.uint();
     else reader.skip();
   }
   return envelope;

@@ -71,6 +71,16 @@ function tryDecodeEnvelope(data: Uint8Array): Envelope | undefined {
   }
 }
 
+/** Stops a member whose `apply` would refuse or misread a command that other members apply. */
+function refuseLaterVersion(envelope: Envelope | undefined, version: number): void {
+  const needed = envelope?.applyVersion ?? 1;
+  if (needed <= version) return;
+
+  const reason = `A command needs version ${needed} of apply(), and this member has version ` +
+    `${version}. Its state is intact: start it with the newer release`;
+  throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
+}
+
 function describeValue(bytes: Uint8Array): unknown {
   try {
     return bytes[0] === STRUCTURED_TAG ? codecs.structured.decode(bytes) : escapeBytes(bytes);
@@ -139,8 +149,9 @@ export class State {
   apply<Command, Result>(
     entries: readonly Entry[],
     run: (transaction: StoreTransaction, command: Command) => Result,
+    version: number,
   ): CommandOutcome<Result>[] {
-    const outcomes = entries.map((entry) => this.#applyEntry(entry, run));
+    const outcomes = entries.map((entry) => this.#applyEntry(entry, run, version));
     this.#database.drainSync();
     return outcomes;
   }
@@ -148,10 +159,13 @@ export class State {
   #applyEntry<Command, Result>(
     { index, data }: Entry,
     run: (transaction: StoreTransaction, command: Command) => Result,
+    version: number,
   ): CommandOutcome<Result> {
     if (index <= this.progress.index) return SKIPPED;
 
     const envelope = tryDecodeEnvelope(data);
+    refuseLaterVersion(envelope, version);
+
     const timeMs = Math.max(this.progress.timeMs, envelope?.timeMs ?? 0);
     const { leadMs } = envelope ?? this.progress;
     this.progress = { index, timeMs, leadMs, lastExpiryMs: this.progress.lastExpiryMs };

@@ -1,4 +1,4 @@
-import { checkOptions, type OptionRules } from "../../_internal/options.ts";
+import { checkOptions, integer, type OptionRules } from "../../_internal/options.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { codecs } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
@@ -22,6 +22,13 @@ export interface CommandOptions {
    * @default {seven days}
    */
   idTtlMs?: number;
+  /**
+   * The least `version` of a member that knows this command. A member with a lower one stops before
+   * the command, and applies it once it is upgraded.
+   *
+   * @default {1}
+   */
+  version?: number;
 }
 
 const MAX_ID_LENGTH = 1024;
@@ -33,13 +40,14 @@ export const COMMAND_RULES: OptionRules<CommandOptions> = {
     test: (id) => typeof id === "string" && id !== "" && id.length <= MAX_ID_LENGTH,
   },
   idTtlMs: { expected: "a positive number", test: (ms) => typeof ms === "number" && ms > 0 },
+  version: integer(1),
 };
 
 /** Encodes a command that is proposed at `nowMs` of the log's time. The options are checked already. */
 export function encodeCommandAt(
   nowMs: number,
   command: unknown,
-  { id, idTtlMs = DEFAULT_ID_TTL_MS }: CommandOptions,
+  { id, idTtlMs = DEFAULT_ID_TTL_MS, version }: CommandOptions,
   leadMs = 0,
 ): Uint8Array {
   const encoded = codecs.structured.encode(command);
@@ -52,6 +60,7 @@ export function encodeCommandAt(
     idTtlMs: nowMs + idTtlMs > Number.MAX_SAFE_INTEGER ? 0 : Math.ceil(idTtlMs),
     command: encoded,
     digest: id === undefined ? undefined : digestOf(command),
+    applyVersion: version,
   });
 }
 

@@ -26,6 +26,14 @@ export interface KvStateMachineOptions<Command, Result> {
    */
   apply: (transaction: StoreTransaction, command: Command) => Result;
   /**
+   * The version of `apply`. Raise it in a release that adds a command, and propose that command with
+   * the same `version`. A member stops before a command of a later version, with `corrupted`, as it
+   * does at any data that is too new for it.
+   *
+   * @default {1}
+   */
+  version?: number;
+  /**
    * The most memory for the caches and memtables of the database, in bytes. Reads slow down if it
    * is less than about an eighth of the state's size. During a transfer, there are two databases.
    *
@@ -36,6 +44,7 @@ export interface KvStateMachineOptions<Command, Result> {
 
 const RULES: OptionRules<KvStateMachineOptions<unknown, unknown>> = {
   apply: "function",
+  version: integer(1),
   memoryBytes: integer(1),
 };
 
@@ -104,6 +113,11 @@ export class KvStateMachine<Command, Result>
   /** @internal The state that `simulate()` compares. */
   describeForSimulation(): unknown {
     return this.#openState.describe();
+  }
+
+  /** @internal The version of `apply`. */
+  get version(): number {
+    return this.#options.version ?? 1;
   }
 
   /** @internal The log's time. */
@@ -231,7 +245,7 @@ export class KvStateMachine<Command, Result>
   apply(entries: readonly Entry[]): CommandOutcome<Result>[] {
     const state = this.#openState;
     try {
-      const outcomes = state.apply(entries, this.#options.apply);
+      const outcomes = state.apply(entries, this.#options.apply, this.version);
       this.onTime?.(state.progress.timeMs);
       return outcomes;
     } catch (error) {

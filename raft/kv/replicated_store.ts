@@ -100,22 +100,24 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
       throw new RaftError("invalid_argument", reason);
     }
 
-    const { apply, memoryBytes, inMemory = false, ...nodeOptions } = options;
+    const { apply, version, memoryBytes, dataDir, inMemory = false, ...nodeOptions } = options;
     checkValue("ReplicatedStore.start()", "inMemory", inMemory, "boolean", POLICY);
-    if (inMemory === (options.dataDir !== undefined)) {
+    if (inMemory === (dataDir !== undefined)) {
       const reason = "ReplicatedStore.start() needs either a dataDir or, for tests, inMemory: true";
       throw new RaftError("invalid_argument", reason);
     }
 
     const stateMachine = new KvStateMachine({
       apply,
+      ...(version !== undefined && { version }),
       ...(memoryBytes !== undefined && { memoryBytes }),
     });
     const clock = options.clock ?? systemClock;
     const logClock = new LogClock(clock);
     stateMachine.onTime = (timeMs) => logClock.observe(timeMs);
 
-    const node = await RaftNode.start({ ...nodeOptions, stateMachine });
+    const place = dataDir === undefined ? {} : { dataDir };
+    const node = await RaftNode.start({ ...nodeOptions, ...place, stateMachine });
     return new ReplicatedStore(node, stateMachine, clock, logClock);
   }
 
@@ -145,7 +147,13 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
     options: CommandOptions & OperationOptions = {},
   ): Promise<Result> {
     options = checkOptions("ReplicatedStore.propose()", options, PROPOSE_RULES, POLICY);
-    const { id, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { id, signal, timeoutMs = DEFAULT_TIMEOUT_MS, version = 1 } = options;
+    if (version > this.#machine.version) {
+      const reason = `Cannot propose a command of version ${version}: this member has version ` +
+        `${this.#machine.version}. Give ReplicatedStore.start() the version of its apply()`;
+      throw new RaftError("invalid_argument", reason);
+    }
+
     const { timeMs, leadMs } = this.#logClock.stamp();
     const data = encodeCommandAt(timeMs, command, options, leadMs);
     const endMs = this.#clock.monotonic() + timeoutMs;

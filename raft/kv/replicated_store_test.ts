@@ -73,6 +73,7 @@ Deno.test("`ReplicatedStore.start()` needs either a `dataDir` or `inMemory`", as
     assertEquals(error.code, "invalid_argument");
   }
   await assertRejects(() => start({ inMemory: "false" }), RaftError, "inMemory");
+  await (await start({ dataDir: undefined, inMemory: true })).close();
 });
 
 Deno.test("`ReplicatedStore.read()` moves the time on only while an entry can expire", async () => {
@@ -169,4 +170,28 @@ ifAllowed.test("a `ReplicatedStore` rebuilds its state from a whole log, and oth
 
   loseState();
   await assertRejects(() => start(options), RaftError, "restore from a backup");
+});
+
+ifAllowed.test("a member stops before a command of a later `version`, and applies it once upgraded", async () => {
+  using folder = temporaryFolder();
+  const network = new MemoryNetwork();
+  const members = new Map([[1n, ""], [2n, ""], [3n, ""]]);
+  const member = (id, options) => {
+    const dataDir = `${folder.path}/${id}`;
+    return start({ id, members, dataDir, transport: network.transport(id), log() {}, ...options });
+  };
+  await using first = await member(1n, { version: 2 });
+  await using _second = await member(2n, { version: 2 });
+  {
+    await using old = await member(3n);
+    await first.propose({ key: "a" }, { id: "known", ...PATIENT });
+    assertEquals(await countOf(old, "a"), 1);
+    await assertRejects(() => old.propose({ key: "a" }, { version: 2 }), RaftError, "version 1");
+
+    await first.propose({ key: "a" }, { id: "new", version: 2, ...PATIENT });
+    await assertRejects(() => old.node.finished, RaftError, "needs version 2");
+  }
+
+  await using upgraded = await member(3n, { version: 2 });
+  assertEquals(await countOf(upgraded, "a"), 2);
 });
