@@ -1213,7 +1213,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if (needsRoster) this.#sendRoster(from);
     if (!isAdmitted) {
       const hasQuorum = frame.kind === "greeting" && frame.purpose === "reply with quorum";
-      if (hasQuorum && this.#knownMembers().has(from)) this.#identity.yieldTo(from);
+      if (hasQuorum && this.#knownMembers().has(from)) {
+        this.#identity.yieldTo(from);
+        this.#identity.refuseSplit(from, this.#options.members.keys());
+      }
       if (frame.kind !== "request") return;
       // It may be back on the right directory, and its next message will show that.
       const error = new RaftError("proposal_dropped", "The member's history is in dispute");

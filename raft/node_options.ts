@@ -75,7 +75,8 @@ export interface RaftNodeOptions<Result> {
   /**
    * All members of a new group, this one included, and where they are: `host:port`, or `unix:` and
    * a path. After a restart, the log determines the membership, and this option only supplies
-   * addresses. An address that `changeMembership()` gave a member takes precedence.
+   * addresses. An address that `changeMembership()` gave a member takes precedence. Only
+   * `changeMembership()` adds a member.
    */
   members: ReadonlyMap<MemberId, string>;
   /**
@@ -88,7 +89,8 @@ export interface RaftNodeOptions<Result> {
   /** The state that the log replicates. */
   stateMachine: StateMachine<Result> | DurableStateMachine<Result>;
   /**
-   * The folder for the log and the snapshots, in etcd's format.
+   * The folder for the log and the snapshots, in etcd's format. An explicit `undefined`, as from an
+   * environment variable that is not set, is refused.
    *
    * @default {everything is kept in memory}
    */
@@ -178,7 +180,7 @@ export function checkNodeOptions<Result>(given: RaftNodeOptions<Result>): RaftNo
   const invalid = (reason: string): never => {
     throw new RaftError("invalid_argument", `Cannot start a node: ${reason}`);
   };
-  const policy = requiring("id", "members", "stateMachine");
+  const policy = { ...requiring("id", "members", "stateMachine"), guards: ["dataDir"] };
   const options = checkOptions("RaftNode.start()", given, RULES, policy);
   const { id, members, join, heartbeatMs = 50, electionMs = 150 } = options;
   if (options.tls !== undefined && options.transport !== undefined) {

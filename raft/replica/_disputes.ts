@@ -22,6 +22,11 @@ export class Disputes {
     return this.#disputes.has(id);
   }
 
+  /** The roster that an ignored member sent last. */
+  rosterOf(id: MemberId): Roster | undefined {
+    return this.#disputes.get(id)?.roster;
+  }
+
   end(id: MemberId): void {
     this.#disputes.delete(id);
   }

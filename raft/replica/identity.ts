@@ -34,7 +34,7 @@ export interface IdentityHost {
   changed(): void;
   /** Takes each new reason for ignoring a member, and failures to save the roster. */
   logError(message: string): void;
-  /** Takes, in place of `logError`, the reasons that mean that a restore has left two clusters. */
+  /** Takes, in place of `logError`, the reasons that mean that there are two clusters. */
   alert(message: string): void;
   /** This member has the wrong data, and must stop. */
   stop(error: RaftError): void;
@@ -217,6 +217,7 @@ export class Identity {
     if (this.#disputes.record(from, theirs, reason, host.ticks())) {
       const message = `ignoring member ${hex(from)}, whose history is not this member's: ${reason}`;
       if (isOfRestore) host.alert(`${message}. ${RESTORE_ADVICE}`);
+      else if (differ(this.roster.origin, theirs.origin)) host.alert(message);
       else host.logError(message);
     }
     if (host.hasQuorum()) return;
@@ -252,6 +253,28 @@ export class Identity {
       `Member ${hex(host.id)} cannot found a cluster with member ${hex(from)}, which ` +
       "already runs in another. To join that cluster, add this member to it, and start it on an " +
       "empty data directory as a member that joins";
+    host.stop(new RaftError("wrong_cluster", message));
+  }
+
+  /**
+   * Stops a member whose list was made longer in place of a change of membership, once `from` has a
+   * quorum in a cluster that the new members have founded by that list. The list alone proves nothing:
+   * it may name members that are about to join, or that were added while this one was down.
+   */
+  refuseSplit(from: MemberId, listed: Iterable<MemberId>): void {
+    const host = this.#host;
+    const theirs = this.#disputes.rosterOf(from);
+    if (theirs === undefined || theirs.origin !== originOf(listed)) return;
+    if (this.roster.isRestored || membersOf(host.confState()).includes(from)) return;
+
+    // A member that was recovered or removed has left that cluster on purpose.
+    const seat = theirs.seats.get(host.id);
+    if (seat !== undefined && (seat.directory !== UNKNOWN || seat.generation > 0)) return;
+
+    const message = `Member ${hex(host.id)} lists member ${hex(from)}, which was never added to ` +
+      "its cluster and has founded a second one. Stop the new members, and save what was written " +
+      "to them. Then start this member again, start them on empty data directories as members " +
+      "that join, and add them with changeMembership()";
     host.stop(new RaftError("wrong_cluster", message));
   }
 

@@ -121,3 +121,30 @@ ifAllowed.test("a malformed address in the log gives way to the one in `members`
   await eventually(() => first.propose(COMMAND));
   assertEquals(warnings.includes("ignoring the address of member 2"), true);
 });
+
+ifAllowed.test("a member stops if its longer `members` have founded a second cluster", async () => {
+  using folder = temporaryFolder();
+  using printed = stub(console, "error", () => {});
+  const start = starter();
+  const dataDir = `${folder.path}/1`;
+  {
+    await using alone = await start(IDLE, { dataDir });
+    await alone.propose(COMMAND, PATIENT);
+  }
+  const members = new Map([[1n, ""], [2n, ""], [3n, ""]]);
+  {
+    // The list alone does no harm: it may give the addresses of members that are about to join.
+    await using early = await start(IDLE, { dataDir, members });
+    await early.propose(COMMAND, PATIENT);
+  }
+
+  await using second = await start(IDLE, { id: 2n, members });
+  await using _third = await start(IDLE, { id: 3n, members });
+  await second.readIndex(PATIENT);
+  await using first = await start(IDLE, { dataDir, members });
+  await until(() => first.status().state === "stopped");
+
+  const { code, message } = first.status().error;
+  assertEquals([code, message.includes("changeMembership()")], ["wrong_cluster", true]);
+  await until(() => printed.calls.some(({ args }) => args[0].includes("ignoring member 1")));
+});

@@ -43,6 +43,7 @@ Deno.test("`RaftNode` refuses wrong options and changes of membership, and goes 
   const change = (one: object) => () => node.changeMembership([untyped(one)]);
   await assertRefused(
     [() => startNode({ datadir: "data" }), 'Did you mean "dataDir"'],
+    [() => startNode({ dataDir: undefined }), '"dataDir" is undefined'],
     [() => startNode({ heartbeatMs: "50" }), '"heartbeatMs" must be a positive number'],
     [() => startNode({ leaseReads: 0 }), '"leaseReads" must be true or false'],
     [() => startNode({ clusterId: 7 }), '"clusterId" must be a bigint'],
