@@ -3,6 +3,7 @@ import { join } from "@std/path";
 import { brotliCompressSync, gzipSync } from "node:zlib";
 import { ifAllowed } from "../_internal/testing/permissions.ts";
 import { randomIntegers } from "../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../_internal/testing/seeds.ts";
 import { App } from "./app.ts";
 import { serve } from "./server/http1.ts";
 import { HttpError } from "./http_error.ts";
@@ -238,8 +239,6 @@ ifAllowed.test("`MultipartPart.save()` leaves the folder as it was when an uploa
 });
 
 Deno.test("`formData()` reads a small upload whole as it does in any chunks (seeded)", async () => {
-  const seed = 20_260_105;
-  const random = randomIntegers(seed);
   const app = new App().post("/", async (c) => {
     const fields = [...await c.req.formData()].map(async ([name, value]) =>
       typeof value === "string" ? [name, value] : [name, value.name, value.type, await value.text()]
@@ -254,13 +253,14 @@ Deno.test("`formData()` reads a small upload whole as it does in any chunks (see
   };
 
   const statuses = new Set();
-  for (let round = 0; round < 60; round++) {
+  for (const seed of drawSeeds(60)) {
+    const random = randomIntegers(seed);
     const gap = random(FORM.length);
     const text = FORM.slice(0, gap) + FORM.slice(gap + random(3));
     const bytes = new TextEncoder().encode(text);
     const whole = await post(bytes, { "content-length": String(bytes.length) });
-    assertEquals(whole, await post(cut(text, 1 + random(40))), `seed ${seed}, round ${round}`);
+    assertEquals(whole, await post(cut(text, 1 + random(40))), `seed ${seed}`);
     statuses.add(whole[0]);
   }
-  assertEquals(statuses, new Set([200, 400]));
+  if (IS_SHORT_FORM) assertEquals(statuses, new Set([200, 400]));
 });

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
+import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
 import { App } from "../app.ts";
 import type { Context, Middleware } from "../context.ts";
 import { DESCEND } from "../request/request_link.ts";
@@ -28,8 +29,8 @@ Deno.test("`routeChain()` leaves out the middleware of other paths", () => {
   assertEquals(isAsked("/admin/*", "/:page", "/about"), true);
 });
 
-Deno.test("`routeChain()` keeps each middleware whose pattern matches the path (seeded)", () => {
-  const seed = 20_260_105;
+/** Returns how many pairs of patterns it has checked. */
+function checkPairs(seed: number): number {
   const random = randomIntegers(seed);
   const pathFrom = (segments: string[]) =>
     Array.from({ length: 1 + random(3) }, () => `/${segments[random(segments.length)]}`).join("");
@@ -53,7 +54,13 @@ Deno.test("`routeChain()` keeps each middleware whose pattern matches the path (
       pairs++;
     }
   }
-  assert(pairs > 500, `Only ${pairs} pairs matched`);
+  return pairs;
+}
+
+Deno.test("`routeChain()` keeps each middleware whose pattern matches the path (seeded)", () => {
+  let pairs = 0;
+  for (const seed of drawSeeds(2)) pairs += checkPairs(seed);
+  if (IS_SHORT_FORM) assert(pairs > 500, `Only ${pairs} pairs matched`);
 });
 
 Deno.test("a guard runs for another route's path that names its own behind encoded slashes", async () => {
