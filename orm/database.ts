@@ -24,6 +24,7 @@ import type {
 import { DatabaseError } from "./errors.ts";
 import { type DatabaseOptions, Session, type TransactionOptions } from "./session.ts";
 import type { CompiledQuery } from "./sql.ts";
+import { refuseToReplace } from "./base/sqlite_files.ts";
 import { Transaction } from "./transaction.ts";
 
 const MAX_RETRIES = 100;
@@ -315,9 +316,10 @@ export class Database extends Session implements AsyncDisposable {
   }
 
   /**
-   * Writes a consistent copy of a SQLite database to a file, replacing a database that is there.
+   * Writes a consistent copy of a SQLite database to a new file, which only its owner can read.
    *
-   * @throws {DatabaseError} With code `bad_query` on PostgreSQL.
+   * @throws {DatabaseError} With code `bad_query` on PostgreSQL, and without `replace` if the file
+   * exists and is not empty.
    *
    * @example
    * ```ts
@@ -337,11 +339,16 @@ export class Database extends Session implements AsyncDisposable {
    * await Deno.remove(folder, { recursive: true });
    * ```
    */
-  async backup(path: string): Promise<void> {
+  async backup(path: string, options: {
+    /** Replaces a database that is there, such as an earlier backup. @default {false} */
+    replace?: boolean;
+  } = {}): Promise<void> {
     this.check();
+    const { replace } = checkOptions("backup()", options, { replace: "boolean" }, BAD_QUERY);
     if (this.#driver.backup === undefined) {
       throw new DatabaseError("bad_query", "backup() is for SQLite: use pg_dump for PostgreSQL");
     }
+    if (!replace) refuseToReplace(path);
     await this.#driver.backup(path);
   }
 

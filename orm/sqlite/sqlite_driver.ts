@@ -6,6 +6,7 @@ import { GUARDS_READ_ONLY, SQLITE_RULES } from "../_options.ts";
 import { statementsIn } from "../sql_text/statements.ts";
 import type { DriverValue } from "../dialect.ts";
 import { nodeSqlite } from "./node_sqlite.ts";
+import { createPrivately, watchFile } from "../base/sqlite_files.ts";
 import { RowCursor } from "./_row_cursor.ts";
 import { addFunctions } from "./sqlite_functions.ts";
 import { parametersOf, prepareArrays, readRows, withoutLeadingBlanks } from "./sqlite_rows.ts";
@@ -81,6 +82,7 @@ export class SqliteDriver implements Driver {
   readonly dialect: typeof sqliteDialect = sqliteDialect;
   readonly #database: DatabaseSync;
   readonly #lane: Lane;
+  readonly #isFileGone: (() => boolean) | undefined;
   /** The streams whose statements are still running. */
   readonly #cursors = new Set<RowCursor>();
   /** The statements by their text, the oldest first; narrow and wide apart. */
@@ -112,6 +114,7 @@ export class SqliteDriver implements Driver {
     this.#lane = new Lane(options.waitTimeoutMs);
     if (!create && path !== ":memory:") refuseMissing(path);
     const { DatabaseSync } = nodeSqlite();
+    if (create && !readOnly) createPrivately(path);
     try {
       this.#database = new DatabaseSync(path, {
         readOnly,
@@ -122,7 +125,11 @@ export class SqliteDriver implements Driver {
       for (const [name, call] of Object.entries(options.functions ?? {})) {
         this.#database.function(name, { varargs: true }, call as () => null);
       }
-      if (!readOnly && path !== ":memory:") this.#useWal(busyTimeoutMs);
+      if (!readOnly && path !== ":memory:") {
+        this.#useWal(busyTimeoutMs);
+        const main = this.#database.prepare("PRAGMA database_list").get() as { file: string };
+        this.#isFileGone = watchFile(main.file);
+      }
     } catch (error) {
       throw new DatabaseError("connection", `Cannot open ${path}: ${messageOf(error)}`, {
         cause: error,
@@ -256,7 +263,7 @@ export class SqliteDriver implements Driver {
       // Only the start waits for a transaction: one that begins later detaches the cursor.
       if (shared) await this.#lane.acquire(signal);
       try {
-        if (mayWrite(query.text)) this.#beforeWrite();
+        if (mayWrite(query.text)) this.#beforeWrite(query.text);
         batch = read(ALL_COLUMNS.test(query.text));
         this.#cursors.add(cursor);
       } finally {
@@ -269,7 +276,19 @@ export class SqliteDriver implements Driver {
     }
   }
 
-  #beforeWrite(): void {
+  /** SQLite goes on writing to a file that has lost its name, where no restart finds the rows. */
+  #checkFile(text: string): void {
+    if (!this.#isFileGone?.() || UNDOES.test(text)) return;
+    throw new DatabaseError(
+      "other",
+      "Cannot write: the database's file was deleted, moved or replaced while it was open. " +
+        "Save its rows with backup(), and open it again",
+      { query: text },
+    );
+  }
+
+  #beforeWrite(text: string): void {
+    this.#checkFile(text);
     this.#detachCursors();
     if (!this.#owesReadOnly) return;
     this.#database.exec(REFUSE_WRITES);
@@ -288,6 +307,7 @@ export class SqliteDriver implements Driver {
   async backup(path: string): Promise<void> {
     const connection = await this.acquire();
     try {
+      createPrivately(path);
       await nodeSqlite().backup(this.#database, path);
     } catch (error) {
       throw translate(error, "");
@@ -334,6 +354,7 @@ export class SqliteDriver implements Driver {
       return true;
     }
 
+    if (text === "COMMIT" && !this.#owesReadOnly) this.#checkFile(text);
     const isReadOnly = text === BEGIN_READ_ONLY;
     const statements = this.#steeringOf(isReadOnly ? "BEGIN" : text);
     if (statements === undefined) return false;
@@ -354,7 +375,7 @@ export class SqliteDriver implements Driver {
   }
 
   #runScript(text: string): void {
-    this.#beforeWrite();
+    this.#beforeWrite(text);
     this.#noteSchemaChange(text);
     this.#refresh();
     this.#database.exec(wholeText(text));
@@ -421,7 +442,7 @@ export class SqliteDriver implements Driver {
     const cache = options.wide ? this.#wideStatements : this.#statements;
     const { text } = query;
     let prepared = cache.get(text);
-    if (prepared?.mayWrite ?? mayWrite(text)) this.#beforeWrite();
+    if (prepared?.mayWrite ?? mayWrite(text)) this.#beforeWrite(text);
     if (
       prepared?.schemaVersion !== undefined && prepared.schemaVersion !== this.#schemaVersion()
     ) {
@@ -473,6 +494,9 @@ const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;
 
 /** Statements that end a transaction, or begin one after it has ended. */
 const ENDS = /^\s*(?:PRAGMA query_only|ROLLBACK|COMMIT|END|BEGIN)\b/i;
+
+/** Statements that clean up after a transaction. */
+const UNDOES = /^\s*(?:PRAGMA query_only|ROLLBACK)\b/i;
 
 /** Whether a statement may change what a query reads; true in case of doubt. */
 function mayWrite(text: string): boolean {

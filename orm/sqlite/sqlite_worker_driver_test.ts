@@ -121,7 +121,7 @@ ifAllowed.test("With or without workers, a session sees its own state and can be
     assertEquals(await db.query(sql`SELECT * FROM t`), [{ a: 1, b: 2 }]);
     await db.script("ALTER TABLE t DROP a");
     assertEquals(await db.query(sql`SELECT * FROM t`), [{ b: 2 }]);
-    await db.backup(`${folder}/copy.db`);
+    await db.backup(`${folder}/copy.db`, { replace: true });
     await db.script("CREATE TEMP TABLE t AS SELECT 3 AS c");
     assertEquals(await db.query(sql`SELECT * FROM t`), [{ c: 3 }]);
     await db.run(sql`ATTACH ${`${folder}/copy.db`} AS copy`);
