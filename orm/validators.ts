@@ -8,6 +8,7 @@ import { checkPortable } from "./values/portable_values.ts";
 import { MOMENTS, writeInstant } from "./values/times.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { ValueKind } from "./values/value_kind.ts";
+import { hasRoundedInteger } from "./values/json_numbers.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Sql } from "./sql.ts";
 import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";
@@ -178,6 +179,9 @@ function validValue(definition: ColumnDefinition, content: unknown): unknown {
   if (codec === undefined && (elementOf(kind) ?? kind) === "numeric") {
     const decimals = [stored].flat() as string[];
     [content].flat().forEach((item, index) => checkExact(item, decimals[index]!));
+  }
+  if (codec === undefined && (elementOf(kind) ?? kind) === "json" && hasRoundedInteger(stored)) {
+    throw new DatabaseError("bad_value", "Must have its 64-bit integers as strings");
   }
   if (values !== undefined && ![stored].flat().every((one) => values.includes(one as string))) {
     throw new DatabaseError("bad_value", `Must be one of ${values.join(", ")}`);

@@ -1,5 +1,6 @@
 import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { roundDecimal, writeDecimal } from "./decimal.ts";
+import { parseExactly, stringifyExactly } from "./json_numbers.ts";
 import { temporalKindOf, temporalText } from "./temporal.ts";
 import { isFar, writeDay, writeInstant, writeInterval, writeTime } from "./times.ts";
 import type { ScalarKind, ValueKind } from "./value_kind.ts";
@@ -155,10 +156,15 @@ function writeUuid(text: string): string | undefined {
     : undefined;
 }
 
-/** JSON, or `undefined` where there is none: for functions, for cycles, for a bigint. */
+/** JSON, or `undefined` where there is none: for functions, for cycles, for a small bigint. */
 function toJson(content: unknown): string | undefined {
   try {
     return JSON.stringify(content);
+  } catch {
+    // The way with a replacer is slower, and only a bigint needs it.
+  }
+  try {
+    return stringifyExactly(content);
   } catch {
     return undefined;
   }
@@ -212,7 +218,7 @@ export function fitDecimal(content: unknown, precision: number, scale: number): 
 /** Parses the text of a JSON column. */
 export function readJson(value: unknown): unknown {
   try {
-    return JSON.parse(String(value));
+    return parseExactly(String(value));
   } catch (error) {
     throw new DatabaseError("bad_value", "Cannot read a column as JSON", { cause: error });
   }
