@@ -51,6 +51,8 @@ export interface ClaimRequest {
   readonly isSuspect: boolean;
 }
 
+type Firing = [name: string, firedMs: number, nowMs: number, schedule: string];
+
 let lastIdMs = 0;
 let idsInMs = 0;
 
@@ -341,13 +343,18 @@ export class Store {
     return changes === UPKEEP_ROWS;
   }
 
-  /** Gives a name its row. A schedule that is new or has changed counts from `ageMs` ago. */
+  /**
+   * Gives a name its row. A schedule that is new or has changed counts from `ageMs` ago, and is
+   * the name's schedule unless another has been registered or has fired since then.
+   */
   async register(db: Database, name: string, schedule: string, ageMs: number): Promise<void> {
     await this.#statements.run(
       db,
       `INSERT INTO groundwork_job_types (name, format, schedule, fired_at)
       VALUES (:name, ${FORMAT}, :schedule, ${this.#statements.phrases.now} - :ageMs)
-      ON CONFLICT (name) DO UPDATE SET schedule = excluded.schedule, fired_at = CASE
+      ON CONFLICT (name) DO UPDATE SET schedule = CASE
+        WHEN groundwork_job_types.fired_at > excluded.fired_at THEN groundwork_job_types.schedule
+        ELSE excluded.schedule END, fired_at = CASE
         WHEN groundwork_job_types.schedule = excluded.schedule
           OR groundwork_job_types.fired_at > excluded.fired_at THEN groundwork_job_types.fired_at
         ELSE excluded.fired_at END`,
@@ -355,20 +362,27 @@ export class Store {
     );
   }
 
-  /** Returns the time at which each name's schedule last fired, with the present time. */
-  async firings(db: Database): Promise<[name: string, firedMs: number, nowMs: number][]> {
+  /** Returns the time at which each name's schedule last fired, with the present time and that schedule. */
+  async firings(db: Database): Promise<Firing[]> {
     const { rows } = await this.#statements.run(
       db,
-      `SELECT name, fired_at, ${this.#statements.phrases.now} FROM groundwork_job_types`,
+      `SELECT name, fired_at, ${this.#statements.phrases.now}, schedule FROM groundwork_job_types`,
     );
-    return rows as [string, number, number][];
+    return rows as Firing[];
   }
 
   /** Queues a schedule's job, unless another worker has done so since `firedMs`. */
-  fire(db: Database, job: NewJob, firedMs: number, nowMs: number, leaseMs: number): Promise<void> {
+  fire(
+    db: Database,
+    job: NewJob & { readonly schedule: string },
+    firedMs: number,
+    nowMs: number,
+    leaseMs: number,
+  ): Promise<void> {
     const { skipLocked, limitIdling } = this.#statements.phrases;
     const values = { ...valuesOf(job), firedMs, nowMs, idleMs: String(leaseMs) };
-    const markFired = `UPDATE groundwork_job_types SET fired_at = :nowMs WHERE name = (
+    const markFired = `UPDATE groundwork_job_types SET fired_at = :nowMs, schedule = :schedule
+      WHERE name = (
         SELECT name FROM groundwork_job_types
         WHERE name = :name AND fired_at = :firedMs ${skipLocked}
       ) RETURNING ${limitIdling}`;

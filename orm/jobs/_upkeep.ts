@@ -1,6 +1,7 @@
 /** The work that time brings: delays end, leases run out, schedules fire, and old jobs are removed. */
 import type { Clock } from "../../_internal/time.ts";
 import type { Site } from "./_attempt.ts";
+import { Cron } from "./_cron.ts";
 import type { Definition } from "./_definition.ts";
 import { NO_ORIGIN } from "./_origin.ts";
 import { newJobId } from "./_store.ts";
@@ -10,6 +11,16 @@ interface Scheduled {
   /** The last firing that was read, and the time that follows from it. */
   firedMs?: number;
   nextMs?: number;
+}
+
+/** The time that follows a firing by a stored schedule, or never if this version cannot read that. */
+function nextOf(schedule: string, firedMs: number): number {
+  const zoneAt = schedule.lastIndexOf(" ");
+  try {
+    return new Cron(schedule.slice(0, zoneAt), schedule.slice(zoneAt + 1)).next(firedMs);
+  } catch {
+    return Infinity;
+  }
 }
 
 export class Upkeep {
@@ -49,7 +60,7 @@ export class Upkeep {
 
   async #fireSchedules(): Promise<void> {
     const { db, store, leaseMs } = this.#site;
-    for (const [name, firedMs, nowMs] of await store.firings(db)) {
+    for (const [name, firedMs, nowMs, stored] of await store.firings(db)) {
       const scheduled = this.#scheduled.get(name);
       if (scheduled === undefined) continue;
 
@@ -59,6 +70,14 @@ export class Upkeep {
         scheduled.nextMs = schedule!.cron.next(firedMs);
       }
       if (scheduled.nextMs! > nowMs) continue;
+      if (stored !== schedule!.cron.text && stored !== "") {
+        // Another release has the name. It is taken to be gone once either schedule has missed a time.
+        const goneMs = Math.min(
+          nextOf(stored, firedMs) + leaseMs,
+          schedule!.cron.next(scheduled.nextMs!),
+        );
+        if (goneMs > nowMs) continue;
+      }
 
       const job = {
         ...NO_ORIGIN,
@@ -67,6 +86,7 @@ export class Upkeep {
         input: schedule!.input,
         priority,
         runAtMs: scheduled.nextMs,
+        schedule: schedule!.cron.text,
       };
       await store.fire(db, job, firedMs, nowMs, leaseMs);
     }
