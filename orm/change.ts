@@ -2,7 +2,13 @@ import { refuseMembers } from "../_internal/refuse_members.ts";
 import { callerClock } from "../_internal/time.ts";
 import { warnOnce } from "../_internal/warn_once.ts";
 import { filledIn, type NamedValues, snapshot, snapshotCondition } from "./statements/arguments.ts";
-import { addOnUpdate, assignments, computed, nextVersion } from "./statements/assignments.ts";
+import {
+  addOnUpdate,
+  assignments,
+  computed,
+  nextVersion,
+  savedVersion,
+} from "./statements/assignments.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import { bounded, event, type Executor } from "./execution/executor.ts";
@@ -14,7 +20,7 @@ import { withProperties } from "./statements/violated_rules.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
-import { and, eq } from "./expressions.ts";
+import { and, eq, lte } from "./expressions.ts";
 import { type CompiledQuery, join, type Sql, sql } from "./sql.ts";
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
@@ -52,6 +58,11 @@ export function hasHooks(
   return hooks !== undefined;
 }
 
+/** Returns the promise of a write, which a transaction waits for even if the caller does not. */
+function watched<T>(executor: Executor | undefined, call: Promise<T>): Promise<T> {
+  return executor?.watch?.(call) ?? call;
+}
+
 /** Binds statements at once, and adapts them to the stored values. */
 export function bindTemplates(
   templates: readonly CheckedTemplate[],
@@ -82,22 +93,42 @@ export class PreparedChange<Row> {
     this.#preparation = preparation;
   }
 
-  #run(values: NamedValues, options: DeadlineOptions | undefined): Promise<ChangeResult> {
-    return this.#preparation.runAnew(values, options) ?? this.#runCompiled(values, options);
-  }
-
-  async #runCompiled(
+  /** A transaction need not watch a change that has succeeded at once, as most do on SQLite. */
+  #run<T>(
     values: NamedValues,
     options: DeadlineOptions | undefined,
-  ): Promise<ChangeResult> {
+    pick: (result: ChangeResult) => T,
+  ): Promise<T> {
+    try {
+      const result = this.#preparation.runAnew(values, options) ??
+        this.#runCompiled(values, options);
+      if ("then" in result) return watched(this.#executor, result.then(pick));
+      return Promise.resolve(pick(result));
+    } catch (error) {
+      return watched(this.#executor, Promise.reject(error));
+    }
+  }
+
+  #runCompiled(
+    values: NamedValues,
+    options: DeadlineOptions | undefined,
+  ): ChangeResult | Promise<ChangeResult> {
     const { templates, selection, verify } = this.#preparation;
     const executor = bounded(this.#executor, options);
-    const bound = bindTemplates(templates, values);
-    const statements = bound instanceof Promise ? await bound : bound;
+    const wide = selection?.wide ?? false;
+    const finish = ({ changes, rows }: Pick<DriverResult, "rows" | "changes">): ChangeResult => {
+      verify?.(changes);
+      return { changes, rows: selection?.mapper(executor.dialect)(rows) ?? [] };
+    };
 
-    const { changes, rows } = await runAll(executor, statements, selection?.wide ?? false);
-    verify?.(changes);
-    return { changes, rows: selection?.mapper(executor.dialect)(rows) ?? [] };
+    const bound = bindTemplates(templates, values);
+    if (bound instanceof Promise) {
+      return bound.then((all) => runAll(executor, all, wide)).then(finish);
+    }
+    const running = bound.length === 1
+      ? executor.execute(bound[0]!, wide)
+      : runAll(executor, bound, wide);
+    return "then" in running ? running.then(finish) : finish(running);
   }
 
   /**
@@ -117,19 +148,19 @@ export class PreparedChange<Row> {
    * assertEquals(await remove.run({ id: 1 }), 1);
    * ```
    */
-  async run(
+  run(
     values: Readonly<Record<string, unknown>> = {},
     options?: DeadlineOptions,
   ): Promise<number> {
-    return (await this.#run(values, options)).changes;
+    return this.#run(values, options, ({ changes }) => changes);
   }
 
   /** Runs it; returns the rows that `returning()` asked for. */
-  async find(
+  find(
     values: Readonly<Record<string, unknown>> = {},
     options?: DeadlineOptions,
   ): Promise<Row[]> {
-    return (await this.#run(values, options)).rows as Row[];
+    return this.#run(values, options, ({ rows }) => rows as Row[]);
   }
 }
 
@@ -189,11 +220,13 @@ export interface ChangeResult {
  */
 export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   readonly #table: string | undefined;
+  readonly #executor: Executor | undefined;
   #outcome: Promise<Outcome<Row>> | undefined;
 
   /** Programs call `db.insert()`, `db.update()` and `db.delete()`. */
-  constructor(table?: string) {
+  constructor(table?: string, executor?: Executor) {
     this.#table = table;
+    this.#executor = executor;
   }
 
   /** Runs it. */
@@ -202,7 +235,11 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   protected abstract returnsRows(): boolean;
 
   /** Runs it; returns how many rows were inserted, updated or deleted. */
-  async run(options?: DeadlineOptions): Promise<number> {
+  run(options?: DeadlineOptions): Promise<number> {
+    return watched(this.#executor, this.#count(options));
+  }
+
+  async #count(options: DeadlineOptions | undefined): Promise<number> {
     if (this.returnsRows()) {
       warnOfDroppedRows(
         "run() returns a count, even after returning(): write find() or first() to get the rows",
@@ -212,8 +249,9 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
   }
 
   /** Runs it; returns the rows that `returning()` asked for. */
-  async find(options?: DeadlineOptions): Promise<Row[]> {
-    return (await this.execute(options)).rows as Row[];
+  find(options?: DeadlineOptions): Promise<Row[]> {
+    const read = async () => (await this.execute(options)).rows as Row[];
+    return watched(this.#executor, read());
   }
 
   /**
@@ -233,8 +271,9 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
    * assertEquals(await change.returning().first(), { id: 1, name: "Grace" });
    * ```
    */
-  async first(options?: DeadlineOptions): Promise<Row | undefined> {
-    return (await this.execute(options)).rows[0] as Row | undefined;
+  first(options?: DeadlineOptions): Promise<Row | undefined> {
+    const read = async () => (await this.execute(options)).rows[0] as Row | undefined;
+    return watched(this.#executor, read());
   }
 
   /**
@@ -257,7 +296,11 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
    * assertEquals(await change.returning().firstOrThrow(), { id: 1 });
    * ```
    */
-  async firstOrThrow(options?: DeadlineOptions): Promise<Row> {
+  firstOrThrow(options?: DeadlineOptions): Promise<Row> {
+    return watched(this.#executor, this.#firstOrThrow(options));
+  }
+
+  async #firstOrThrow(options: DeadlineOptions | undefined): Promise<Row> {
     if (!this.returnsRows()) {
       throw new DatabaseError("bad_query", "firstOrThrow() needs a row: call returning() first");
     }
@@ -276,7 +319,7 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
       const { changes, rows } = await this.execute();
       return (this.returnsRows() ? rows : changes) as Outcome<Row>;
     };
-    return (this.#outcome ??= run()).then(onFulfilled, onRejected);
+    return (this.#outcome ??= watched(this.#executor, run())).then(onFulfilled, onRejected);
   }
 
   /** Runs it like `then()`, and handles a failure. */
@@ -348,7 +391,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     operation: "update" | "delete",
     state: ChangeState = NO_CHANGE,
   ) {
-    super(info.name);
+    super(info.name, executor);
     this.#executor = executor;
     this.#info = info;
     this.#operation = operation;
@@ -419,7 +462,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     return new PreparedChange<Row>(this.#executor, {
       templates: [template],
       selection,
-      verify: (changes) => this.#refuseStale(changes),
+      verify: (changes) => this.#refuseStale(this.#state, changes),
       runAnew: (values, options) =>
         hasHooks(this.#executor, this.#operation, this.#info)
           ? this.#change(values, options)
@@ -427,13 +470,16 @@ export abstract class RowChange<Row> extends Change<Row> {
     });
   }
 
-  #refuseStale(changes: number): void {
-    const { version } = this.#state;
-    if (version === undefined || changes > 0) return;
+  #refuseStale(state: ChangeState, changes: number): void {
+    if (changes > 0) return;
+    const version = state.version ?? savedVersion(this.#info, state.set);
+    if (version === undefined) return;
+
     const table = this.#info.name;
+    const which = typeof version === "object" ? "the given version" : `version ${version}`;
     throw new DatabaseError(
       "stale",
-      `Cannot ${this.#operation} a row of ${table}: version ${version} is no longer the current one`,
+      `Cannot ${this.#operation} a row of ${table}: ${which} is no longer the current one`,
       { table },
     );
   }
@@ -494,7 +540,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     } catch (error) {
       throw operation === "update" ? withProperties(error, info) : error;
     }
-    this.#refuseStale(result.changes);
+    this.#refuseStale(state, result.changes);
     const outcome = {
       changes: result.changes,
       rows: selection ? selection.mapper(dialect)(result.rows) : [],
@@ -516,6 +562,10 @@ export abstract class RowChange<Row> extends Change<Row> {
         throw new DatabaseError("bad_query", `Table ${info.name} has no version column`);
       }
       conditions.push(eq(version, state.version));
+    } else if (version !== undefined) {
+      // Not an equality: a program may also pass the version that the row is to get.
+      const saved = savedVersion(info, state.set);
+      if (saved !== undefined) conditions.push(lte(version, saved));
     }
     const sources = state.sources.map((source) => {
       const { softDelete: deleted } = source.options;

@@ -1,4 +1,4 @@
-import { refuseAllButOptions, refuseExtra } from "./expressions/condition_checks.ts";
+import { refuseExtra, rejectAllButOptions } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import type { Executor } from "./execution/executor.ts";
 import { fieldsOf, type SelectionFields } from "./statements/mapper.ts";
@@ -117,9 +117,8 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await db.delete(users).all().run(), 2);
    * ```
    */
-  override async run(options?: DeadlineOptions): Promise<number> {
-    refuseAllButOptions("run", arguments);
-    return await super.run(options);
+  override run(options?: DeadlineOptions): Promise<number> {
+    return rejectAllButOptions("run", arguments) ?? super.run(options);
   }
 
   /**
@@ -139,9 +138,8 @@ export class Delete<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await change.returning().find(), [{ id: 1, name: "Ada" }]);
    * ```
    */
-  override async find(options?: DeadlineOptions): Promise<Row[]> {
-    refuseAllButOptions("find", arguments);
-    return await super.find(options);
+  override find(options?: DeadlineOptions): Promise<Row[]> {
+    return rejectAllButOptions("find", arguments) ?? super.find(options);
   }
 
   /**

@@ -59,6 +59,7 @@ import {
   type InferUpdate,
   nameOf,
   type OrUndefined,
+  primaryKeyOf,
   TABLE,
   type TableBase,
   type TableInfo,
@@ -88,8 +89,9 @@ export interface ConflictOptions<T extends TableBase> {
   constraint?: string;
   /**
    * The new values of the existing row; without them the row is left alone. As in an update, the
-   * version is incremented and `onUpdateWith()` runs. A soft-deleted row is restored, unless its
-   * `softDelete` column is set here, or `where` excludes it.
+   * version is incremented and `onUpdateWith()` runs. A soft-deleted row keeps only its
+   * primary key, and takes the inserted values for the columns that are left out here. If its
+   * `softDelete` column is set here, it keeps its old values.
    *
    * @default {the existing row is left alone}
    */
@@ -161,7 +163,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /** Programs call `db.insert()`. */
   constructor(executor: Executor, info: TableInfo, state?: InsertState) {
-    super(info.name);
+    super(info.name, executor);
     this.#executor = executor;
     this.#info = info;
     this.#state = state ??
@@ -570,7 +572,18 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       const restored = sql`CASE WHEN ${old} IS NOT NULL THEN ${
         identifier("excluded", softDelete.name)
       } END`;
-      update = sql`${update}, ${identifier(softDelete.name)} = ${restored}`;
+      const terms = [sql`${identifier(softDelete.name)} = ${restored}`];
+
+      // The new row must not inherit what the deleted one held.
+      const keyNames = primaryKeyOf(info).map(({ name }) => name);
+      for (const [key, { name, definition }] of info.columns) {
+        const isKept = key === softDelete.key || keyNames.includes(name) || definition.generated;
+        if (isKept || isSet(set, key)) continue;
+        const [present, inserted] = [identifier(info.name, name), identifier("excluded", name)];
+        const value = sql`CASE WHEN ${old} IS NULL THEN ${present} ELSE ${inserted} END`;
+        terms.push(sql`${identifier(name)} = ${value}`);
+      }
+      update = sql`${update}, ${join(terms)}`;
     }
     return where === undefined ? update : sql`${update} WHERE ${where}`;
   }

@@ -229,6 +229,9 @@ export abstract class Session implements Executor {
    * transaction, even if you catch the error. To recover from a failure, run the statement in a
    * nested `transaction()`.
    *
+   * The commit waits for writes that the function has begun and not awaited. If one of them fails,
+   * the transaction rolls back with its error.
+   *
    * @throws {DatabaseError} With code `bad_query` if the function uses this session rather than
    * the one it is given.
    */
@@ -315,6 +318,15 @@ export abstract class Session implements Executor {
    */
   atomic<T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions): Promise<T> {
     return this.transaction(run, deadline);
+  }
+
+  /**
+   * Makes a transaction wait for a call before it commits. Returns the promise for the caller.
+   *
+   * @internal
+   */
+  watch<T>(call: Promise<T>): Promise<T> {
+    return call;
   }
 
   /**
@@ -531,11 +543,13 @@ export abstract class Session implements Executor {
    * assertEquals(result, [{ id: 1 }]);
    * ```
    */
-  async query<Row = Record<string, unknown>>(
+  query<Row = Record<string, unknown>>(
     statement: Sql,
     options?: DeadlineOptions,
   ): Promise<Row[]> {
-    return rowsByName(await this.run(statement, options), this.dialect) as Row[];
+    const read = async () =>
+      rowsByName(await this.#runByHand(statement, true, options), this.dialect) as Row[];
+    return this.watch(read());
   }
 
   /**
@@ -557,10 +571,18 @@ export abstract class Session implements Executor {
    * assertEquals(await db.queryAs(events, sql`SELECT * FROM events`), [{ at: new Date(0) }]);
    * ```
    */
-  async queryAs<T extends TableBase>(
+  queryAs<T extends TableBase>(
     table: T,
     statement: Sql,
     options?: DeadlineOptions,
+  ): Promise<InferSelect<T>[]> {
+    return this.watch(this.#queryAs(table, statement, options));
+  }
+
+  async #queryAs<T extends TableBase>(
+    table: T,
+    statement: Sql,
+    options: DeadlineOptions | undefined,
   ): Promise<InferSelect<T>[]> {
     const info = infoOf(table);
     const { wide, mapper } = layOutTable(info);
@@ -632,8 +654,9 @@ export abstract class Session implements Executor {
    * assertEquals((await db.run(sql`DELETE FROM users WHERE id = ${1}`)).changes, 1);
    * ```
    */
-  async run(statement: Sql, options?: DeadlineOptions): Promise<DriverResult> {
-    return await this.#runByHand(statement, true, options);
+  run(statement: Sql, options?: DeadlineOptions): Promise<DriverResult> {
+    const run = async () => await this.#runByHand(statement, true, options);
+    return this.watch(run());
   }
 
   #runByHand(

@@ -8,6 +8,7 @@ import {
   withDeadline,
 } from "./base/deadline.ts";
 import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
+import { Calls } from "./execution/calls.ts";
 import type { Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
@@ -53,6 +54,7 @@ export class Transaction extends Session {
   readonly #lane: Lane;
   readonly #signal: AbortSignal | undefined;
   readonly #afterCommit: (() => unknown)[];
+  readonly #calls = new Calls();
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -77,6 +79,15 @@ export class Transaction extends Session {
     if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
     if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
     if (this.#lane.held) refuseWithin(this);
+  }
+
+  /**
+   * Makes the commit wait for a call. Returns the promise for the caller.
+   *
+   * @internal
+   */
+  override watch<T>(call: Promise<T>): Promise<T> {
+    return this.#ended ? call : this.#calls.add(call, false);
   }
 
   /** Sends one statement, after the savepoint that is open now. */
@@ -174,9 +185,17 @@ export class Transaction extends Session {
    * });
    * ```
    */
-  override async transaction<T>(
+  override transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions = {},
+  ): Promise<T> {
+    const call = this.#nest(run, options);
+    return this.#ended ? call : this.#calls.add(call, true);
+  }
+
+  async #nest<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    options: TransactionOptions,
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);
@@ -256,6 +275,7 @@ export class Transaction extends Session {
     let result: T;
     try {
       result = await runEnclosed(outer, () => untilAborted(run(this), this.#signal));
+      if (this.#calls.needFinish) await untilAborted(this.#calls.finish(), this.#signal);
       const ending = this.#end();
       if (ending !== undefined) await ending;
       await this.#commit(commit);

@@ -1,5 +1,5 @@
 import { columnOf } from "./statements/assignments.ts";
-import { refuseAllButOptions, refuseExtra } from "./expressions/condition_checks.ts";
+import { refuseExtra, rejectAllButOptions } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
 import type { Executor } from "./execution/executor.ts";
 import { fieldsOf, type SelectionFields } from "./statements/mapper.ts";
@@ -24,7 +24,8 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
   }
 
   /**
-   * Sets the new values. Properties that are `undefined` are skipped.
+   * Sets the new values. Properties that are `undefined` are skipped. If they include the table's
+   * `version`, and the row has a later one or is gone, the update fails with code `stale`.
    *
    * @example
    * ```ts
@@ -206,15 +207,13 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
    * assertEquals(await db.update(users).set({ name: "Grace" }).all().run(), 2);
    * ```
    */
-  override async run(options?: DeadlineOptions): Promise<number> {
-    refuseAllButOptions("run", arguments);
-    return await super.run(options);
+  override run(options?: DeadlineOptions): Promise<number> {
+    return rejectAllButOptions("run", arguments) ?? super.run(options);
   }
 
   /** Runs the update; returns the updated rows that `returning()` asked for. */
-  override async find(options?: DeadlineOptions): Promise<Row[]> {
-    refuseAllButOptions("find", arguments);
-    return await super.find(options);
+  override find(options?: DeadlineOptions): Promise<Row[]> {
+    return rejectAllButOptions("find", arguments) ?? super.find(options);
   }
 
   /**

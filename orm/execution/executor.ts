@@ -86,6 +86,8 @@ export interface Executor {
     columns: readonly StoredColumn[],
     deadline?: DeadlineOptions,
   ): StoredColumn[] | Promise<StoredColumn[]>;
+  /** Makes a transaction wait for a call before it commits. Returns the promise for the caller. */
+  watch?<T>(call: Promise<T>): Promise<T>;
   /** The hooks on a table, `undefined` where there are none. */
   hooks(
     moment: HookMoment,

@@ -79,3 +79,12 @@ export function refuseAllButOptions(name: string, given: IArguments): void {
     `${name}() takes no arguments but { signal, timeoutMs }: give conditions to where()`,
   );
 }
+
+/** Like {@linkcode refuseAllButOptions}, for a method that is not `async`: returns its rejection. */
+export function rejectAllButOptions(method: string, given: IArguments): Promise<never> | undefined {
+  try {
+    refuseAllButOptions(method, given);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}

@@ -89,6 +89,11 @@ const LIST_RULES = {
   after: ID,
 } as const;
 
+/** Makes a transaction wait for a call. The call itself refuses what is not a session. */
+function watched<T>(session: Session, call: Promise<T>): Promise<T> {
+  return session instanceof Transaction ? session.watch(call) : call;
+}
+
 /** A rule of options would not say what is wrong, since it takes a key for a secret. */
 function checkKey(key: string): void {
   const refuse = (reason: string): never => {
@@ -175,7 +180,8 @@ export class JobQueue {
     this.#definitions.set(name, definition);
     return {
       name,
-      enqueue: (session, input, how) => this.#enqueue(definition, session, input, how),
+      enqueue: (session, input, how) =>
+        watched(session, this.#enqueue(definition, session, input, how)),
     };
   }
 
@@ -367,7 +373,11 @@ export class JobQueue {
    * assertEquals(await jobs.retry(db, id!), true);
    * ```
    */
-  async retry(session: Session, id: string): Promise<boolean> {
+  retry(session: Session, id: string): Promise<boolean> {
+    return watched(session, this.#retry(session, id));
+  }
+
+  async #retry(session: Session, id: string): Promise<boolean> {
     checkValue("retry()", "id", id, ID, BAD_QUERY);
     const isFound = await this.#storeOf("retry()", session).retry(session, id.toLowerCase());
     if (isFound) this.#announce(session, this.#wakeWorkers);
@@ -396,7 +406,11 @@ export class JobQueue {
    * assertEquals(await jobs.cancel(db, id!), "cancelled");
    * ```
    */
-  async cancel(session: Session, id: string): Promise<CancelResult> {
+  cancel(session: Session, id: string): Promise<CancelResult> {
+    return watched(session, this.#cancel(session, id));
+  }
+
+  async #cancel(session: Session, id: string): Promise<CancelResult> {
     checkValue("cancel()", "id", id, ID, BAD_QUERY);
     const storedId = id.toLowerCase();
     const state = await this.#storeOf("cancel()", session).cancel(session, storedId);

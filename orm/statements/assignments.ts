@@ -182,6 +182,21 @@ export function nextVersion(table: string, version: Column): Sql {
   return sql`${identifier(table, version.name)} + 1`;
 }
 
+/** The version among the values of an update, as when a whole row is saved. An expression is none. */
+export function savedVersion(
+  { options: { version } }: TableInfo,
+  set: Readonly<Record<string, unknown>>,
+): unknown {
+  if (version === undefined || !isSet(set, version.key)) return undefined;
+
+  const given = set[version.key];
+  if (given instanceof SqlSource) return undefined;
+  if (!(given instanceof Sql)) return given ?? undefined;
+  const [chunk, ...rest] = given.chunks;
+  const isPlaceholder = typeof chunk === "object" && chunk.type === "placeholder";
+  return isPlaceholder && rest.length === 0 ? given : undefined;
+}
+
 /** The terms of a SET. */
 export function assignments(info: TableInfo, set: Readonly<Record<string, unknown>>): Sql {
   const pieces: Sql[] = [];

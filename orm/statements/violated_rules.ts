@@ -2,7 +2,7 @@
 import type { Column } from "../column.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Sql } from "../sql.ts";
-import type { TableInfo } from "../table.ts";
+import { primaryKeyOf, type TableInfo } from "../table.ts";
 
 const VIOLATIONS: readonly string[] = ["unique", "check", "not_null", "foreign_key"];
 
@@ -50,6 +50,28 @@ function columnNames(error: DatabaseError & { detail?: string }, info: TableInfo
     .find((names) => [info.name, ...names].join("_") === stem) ?? [];
 }
 
+/** A soft-deleted row holds its unique values, though no query shows it. */
+function mentionDeletedRows(error: DatabaseError, info: TableInfo, properties: string[]): void {
+  const { softDelete, indexes = [] } = info.options;
+  if (softDelete === undefined) return;
+
+  const isViolated = ({ columns }: { columns: readonly object[] }) =>
+    columns.length === properties.length &&
+    columns.every((column) => properties.includes((column as Column).key));
+  const partial = indexes.filter(({ unique, where }) => unique && where !== undefined);
+  const { constraint, message } = error;
+  if (partial.some((index) => isViolated(index) || (index.name && index.name === constraint))) {
+    return;
+  }
+
+  error.message += ". A soft-deleted row may hold the value: look with withDeleted()";
+  if (!isViolated({ columns: primaryKeyOf(info) })) {
+    error.message += ". To free such values, replace the constraint by an index with " +
+      `{ unique: true, where: isNull(t.${softDelete.key}) }`;
+  }
+  if (error.stack) error.stack = error.stack.replace(message, () => error.message);
+}
+
 /** Adds `properties` to the error of a statement that has violated a rule of its table. */
 export function withProperties(error: unknown, info: TableInfo): unknown {
   if (!(error instanceof DatabaseError) || !VIOLATIONS.includes(error.code)) return error;
@@ -63,5 +85,6 @@ export function withProperties(error: unknown, info: TableInfo): unknown {
   }
 
   const properties = columns.filter(({ name }) => names.has(name)).map(({ key }) => key);
+  if (error.code === "unique") mentionDeletedRows(error, info, properties);
   return Object.assign(error, { properties });
 }

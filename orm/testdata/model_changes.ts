@@ -65,7 +65,17 @@ const upsert: MakeChange = (db, model, random, t) => {
     if (old !== undefined) {
       if (!updates || (where !== undefined && !where.of(old))) continue;
     }
-    const changed = { [copied]: row[copied], deletedAt: null, ...overrides, hooked: clock.tick };
+    const isReplaced = deletesSoftly(t) && old?.deletedAt && !("deletedAt" in overrides);
+    const fresh = isReplaced
+      ? { ...row, id: old.id, version: old.version + Number(hasVersion(t)) }
+      : {};
+    const changed = {
+      ...fresh,
+      [copied]: row[copied],
+      deletedAt: null,
+      ...overrides,
+      hooked: clock.tick,
+    };
     rows.push(old ? model.updated(t, old, changed) : row);
     model.replace(t, [...model.all(t).filter((other) => other !== old), rows.at(-1)!]);
   }

@@ -146,6 +146,7 @@ function insertInto(stored, draft) {
     } else if (conflict === undefined) return "unique";
     else if (conflict.updates && (!conflict.isPicky || old.n > 1)) {
       const shop = draft.written("z");
+      if (old.deletedAt !== null) Object.assign(old, row, { version: old.version });
       Object.assign(old, { shop, price: row.price, version: old.version + 1, deletedAt: null });
       changed.push({ ...old });
     }
