@@ -8,6 +8,7 @@ import { parseArgs } from "@std/cli";
 import { didYouMean } from "../did_you_mean.ts";
 import { messageOf } from "../message_of.ts";
 import { VERSION } from "../version.ts";
+import { suggestOption } from "./similar_option.ts";
 import { parseDuration, parseSize } from "./units.ts";
 
 export { didYouMean, VERSION };
@@ -127,7 +128,7 @@ export function readArguments<
         const option = argument.replace(/=.*$/s, "");
         const meant = /^-\.?\d/.test(option)
           ? ' Write "--" before a negative number.'
-          : didYouMean(option, known.map(dashed));
+          : suggestOption(option, known.map(dashed));
         problem ??= new UsageError(`Unknown option "${option}".${meant}`);
         return false;
       },
