@@ -3,15 +3,16 @@
  *
  * @module
  */
-import { resolve, toFileUrl } from "@std/path";
 import { readNumber, UsageError } from "../_internal/cli/command_line.ts";
 import { commandLine } from "../_internal/cli/command_name.ts";
 import type { Command, Given, Group } from "../_internal/cli/commands.ts";
+import { importPathOf } from "../_internal/cli/deno_project.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readLog } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
 import { printable } from "./shell/box.ts";
 import { withErrorCodes } from "./shell/database_command.ts";
+import { importModels, runInProject } from "./shell/load_models.ts";
 import { HISTORY_HELP, runInput, talk } from "./shell/terminal.ts";
 import { modelNotes } from "./adoption/model_notes.ts";
 import { JobQueue, type JobRecord, type JobState } from "./jobs.ts";
@@ -41,7 +42,6 @@ import {
 import { Shell } from "./shell.ts";
 import type { ValueKind } from "./values/value_kind.ts";
 import { compareGuards, compareWithModels, makesModels } from "./migrations/check_database.ts";
-import { checkModelFiles } from "./migrations/check_model_files.ts";
 import { hiddenTables, keptWithoutModel, leftOut, otherSchemas } from "./migrations/left_out.ts";
 import { harmOf, LossError } from "./migrations/losses.ts";
 import { noMigrations, scanMigrations, setAside } from "./migrations/migration_files.ts";
@@ -107,8 +107,7 @@ function openShadow({ text }: Given<typeof MIGRATE_OPTIONS>): Database | undefin
 async function readModels({ text, flags }: Given<typeof MODELS_OPTIONS>): Promise<TableBase[]> {
   const path = text.models;
   if (path === undefined) throw new UsageError("Give the module of the models with --models");
-  await checkModelFiles(path);
-  const module: Record<string, unknown> = await import(toFileUrl(resolve(path)).href);
+  const module = await importModels(path);
   const tables = Object.values(module).filter((content): content is TableBase =>
     typeof content === "object" && content !== null && TABLE in content
   );
@@ -673,7 +672,7 @@ export const COMMANDS: Group<void> = {
         const { dates, guards } = flags;
         const schema = await introspect(db, { values: true, schemas: lists.schema, views: guards });
         const options = { relations: true, dates, dateFormat, guards };
-        console.log(modelSource(schema, options).trimEnd());
+        console.log(modelSource(schema, { ...options, library: importPathOf("orm") }).trimEnd());
 
         for (const note of modelNotes(schema, options)) {
           console.error(note.split("\n").map(printable).join("\n"));
@@ -698,8 +697,8 @@ export const COMMANDS: Group<void> = {
 };
 
 /** Runs the command line; returns the exit code: 0, 1 for a failure, 2 for a wrong command line. */
-export function main(args: readonly string[]): Promise<number> {
-  return runCommands(COMMANDS, args, undefined);
+export async function main(args: readonly string[]): Promise<number> {
+  return await runInProject(args) ?? await runCommands(COMMANDS, args, undefined);
 }
 
 export { main as runProgram };

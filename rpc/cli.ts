@@ -5,6 +5,7 @@
  */
 import { printable, readDuration, UsageError } from "../_internal/cli/command_line.ts";
 import { type Command, command, type Given, type Group } from "../_internal/cli/commands.ts";
+import { importPathOf } from "../_internal/cli/deno_project.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readSecretFile, readServerFlags, serverFlags } from "../_internal/cli/server_options.ts";
 import { logEntry } from "../_internal/log.ts";
@@ -128,7 +129,7 @@ async function generate(parsed: Given<typeof GENERATE_OPTIONS>): Promise<void> {
       // The well-known types that are used need theirs too.
       for (const name of file.proto.dependency) files.add(registry.file(name)!);
       const target = `${out}/${generatedFileName(file.name)}`;
-      const types = generateTypes(file);
+      const types = generateTypes(file, { library: importPathOf("rpc/protobuf") });
       if ((outputs.get(target) ?? types) !== types) {
         throw new UsageError(
           `Two files would be written to ${target}: name their common folder with -I`,

@@ -44,10 +44,13 @@ export interface ModelSourceOptions {
    * see {@linkcode allowUnguarded}. @default {false}
    */
   guards?: boolean;
+  /** Where the models import this library from. @default {"@groundwork/std/orm"} */
+  library?: string;
 }
 
 const SOURCE_RULES = {
   guards: "boolean",
+  library: "string",
   relations: "boolean",
   dates: "boolean",
   dateFormat: oneOf(...TIMESTAMP_FORMATS),
@@ -460,7 +463,8 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
 
   const bare = (name: string) => name.replace("type ", "").toLowerCase();
   const names = [...used].sort((a, b) => bare(a) < bare(b) ? -1 : 1).join(", ");
-  return `import { ${names} } from "@groundwork/std/orm";\n\n${tables.join("\n")}`;
+  const library = JSON.stringify(choices.library ?? "@groundwork/std/orm");
+  return `import { ${names} } from ${library};\n\n${tables.join("\n")}`;
 }
 
 /** The foreign key that is declared with a column; any further one is declared with the table. */
