@@ -6,6 +6,7 @@
  */
 import { noteIgnoredSignals } from "../_internal/cli/ignored_signals.ts";
 import { systemClock } from "../_internal/time.ts";
+import { denoCommand } from "./_deno_command.ts";
 import { installedName } from "./_installed_name.ts";
 import { main } from "./_main.ts";
 
@@ -36,5 +37,7 @@ if (import.meta.main) {
   noteIgnoredSignals();
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
-  Deno.exit(await main(Deno.args, typed ?? installedName(import.meta.url)));
+
+  const program = typed ?? installedName(import.meta.url) ?? denoCommand(import.meta.url);
+  Deno.exit(await main(Deno.args, program));
 }
