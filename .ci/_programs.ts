@@ -46,3 +46,10 @@ export async function findNode(version: string): Promise<string> {
   }
   return printed.trim().replace(/^v[\d.]+/, "");
 }
+
+/** Returns the path of an exact version of Deno, from npm. */
+export async function findDeno(version: string): Promise<string> {
+  const print = ["eval", "console.log(Deno.execPath())"];
+  const npx = [NPX, "-y", "--prefer-offline", pinned("deno", version)];
+  return (await run(tmpdir(), [...npx, ...print])).trim();
+}

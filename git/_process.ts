@@ -160,6 +160,11 @@ function importMapFlags(): string[] {
   const isClone = /^file:.*\/_process\.ts$/.test(import.meta.url);
   if (!isClone) return [];
 
+  // Where a link stands in for JSR, only the packages that are loaded resolve to its files.
+  if (import.meta.resolve("@std/bytes").endsWith("/.ci/std/bytes.ts")) {
+    return [`--import-map=${import.meta.url.replace(/git\/_process\.ts$/, "import_map.json")}`];
+  }
+
   const imports = Object.fromEntries(PACKAGES.map((name) => [name, import.meta.resolve(name)]));
   return [`--import-map=data:application/json,${encodeURIComponent(JSON.stringify({ imports }))}`];
 }

@@ -43,8 +43,8 @@ export function listOfEntries(name: string, docs: ReadonlyMap<string, string>): 
 }
 
 const CLONE_SET_UP = /^The package is not on JSR yet.*$/m;
-/** The clone's import map, or its folder at the start of a path. */
-const OF_THE_CLONE = /--import-map=\S+ |\.\.\/groundwork\//g;
+/** The clone's folder at the start of a path. */
+const OF_THE_CLONE = /\.\.\/groundwork\//g;
 const BEFORE_ENTRY_POINT = /(?<=^deno run (?:-\S+ )*)(?=@)/gm;
 
 /** Replaces the commands that use a clone with those that use a package on JSR. */

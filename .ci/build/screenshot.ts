@@ -1,4 +1,4 @@
-/** Makes the README's picture of the console, `docs/console.png`. Needs Chromium. */
+/** Makes the manual's picture of the console, `docs/console.png`. Needs Chromium. */
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { loadServices, Stack } from "../../cloud/mod.ts";

@@ -60,15 +60,6 @@ async function runTests(cwd: string, flags: string[]): Promise<string> {
   return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
 }
 
-ifAllowed.test("The README's test passes without permissions", async () => {
-  const readme = Deno.readTextFileSync(join(ROOT, "README.md"));
-  const { code } = /^```ts ignore\n(?<code>[^]*?)^```/m.exec(readme)!.groups!;
-  using folder = temporaryFolder();
-  Deno.writeTextFileSync(join(folder.path, "hello_test.ts"), code!);
-
-  assertMatch(await runTests(folder.path, []), /ok \| 1 passed/);
-});
-
 ifAllowed.test("The guide to `Deno.test` passes with sanitizers on", async () => {
   const page = Deno.readTextFileSync(join(ROOT, PROJECT_PAGE));
   using folder = temporaryFolder();

@@ -23,11 +23,6 @@ const typed = listFiles().filter((path) =>
   /\.(?:ts|md)$/.test(path) && !TEST_FILE.test(path) && !path.startsWith(BROWSER_FOLDER) &&
   !path.startsWith(DENO_APP_FOLDER)
 ).filter((path) => !path.endsWith(".md") || !hasSetup(Deno.readTextFileSync(`${ROOT}/${path}`)));
-/** A program that imports a clone checks its source with Deno's default options, not with ours. */
-const AS_A_USER = [
-  "--import-map=import_map.json",
-  ...["web", "cache", "orm", "rpc", "kv", "raft", "git", "parser"].map((name) => `${name}/mod.ts`),
-];
 /** Windows takes command lines of 32,767 characters. */
 const FILES_PER_CHECK = Deno.build.os === "windows" ? 600 : Infinity;
 
@@ -47,6 +42,18 @@ async function checkTypes(): Promise<boolean> {
   return success;
 }
 
+/** A project that links a clone checks its source with Deno's default options, not with ours. */
+async function checkAsUser(): Promise<boolean> {
+  using folder = temporaryFolder();
+  const { name, exports } = readConfig();
+  const imports = Object.keys(exports).map((entry) => `import "${name}${entry.slice(1)}";\n`);
+  Deno.writeTextFileSync(join(folder.path, "main.ts"), imports.join(""));
+
+  const links = std.length === 0 ? [ROOT] : [ROOT, join(ROOT, ".ci", "without_jsr")];
+  Deno.writeTextFileSync(join(folder.path, "deno.json"), JSON.stringify({ links }));
+  return await deno(["check", "--quiet", "main.ts"], { cwd: folder.path });
+}
+
 /** Together, an entry point may name a type that only another one exports. A `mod.ts` may not. */
 async function checkDocs(): Promise<boolean> {
   const alone = entries.filter((path) => path.endsWith("/mod.ts")).map((path) => [path]);
@@ -63,7 +70,7 @@ const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
   ["check", checkTypes],
-  ["default options", () => deno(["check", "--quiet", "--no-config", ...AS_A_USER])],
+  ["default options", checkAsUser],
   ["browser", () => deno(["check", "--quiet", "."], { cwd: `${ROOT}/${BROWSER_FOLDER}` })],
   ["doc", checkDocs],
   ["examples", () => deno(["run", "-A", ...std, ".ci/check/examples.ts", ...std])],

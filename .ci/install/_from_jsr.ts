@@ -5,6 +5,7 @@ import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
 import { run } from "../_programs.ts";
 import { checkDenoApp } from "./_deno_app.ts";
 import { checkJsxFromJsr } from "./_jsx_examples.ts";
+import { followFromJsr } from "./_readme_app.ts";
 import { checkReadmes } from "./_readmes.ts";
 import { readConfig, ROOT } from "../_project.ts";
 import { REAL_STD_VARIABLE, realStdPackages } from "../build/real_std.ts";
@@ -305,7 +306,8 @@ export async function fromJsr(folder: string): Promise<void> {
   await checkTestHelpers(project);
   await checkJsxFromJsr(folder, project.env);
   await checkDenoApp(folder, project.env);
-  console.log("ok     JSR: the examples of JSX, and the Deno application");
+  await followFromJsr(folder, project.env);
+  console.log("ok     JSR: the examples of JSX, the Deno application, and that of the README");
   if (Deno.args.includes("--brief")) {
     return console.log("skipped the commands, paths and READMEs of JSR: --brief");
   }

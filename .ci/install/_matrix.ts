@@ -20,18 +20,19 @@ const ALL_CELLS = MANAGERS.flatMap((manager) =>
   RUNTIMES.map((runtime): Cell => [manager, runtime])
 );
 
-/** The README's first example uses it. */
+const PAGE = join(ROOT, "docs", "reference", "node.md");
+/** An example of that page uses it. */
 const DRIVER = { pg: "8.16.3" };
 const EXAMPLE = /^```js\b.*\n(?<code>[^]*?)^```/gm;
 
 /** Writes the programs that each cell runs, and returns their names. */
 function writePrograms(folder: string): string[] {
-  const readme = Deno.readTextFileSync(join(ROOT, "README.md"));
-  const examples = [...readme.matchAll(EXAMPLE)].map(({ groups }, index) => {
-    writeFile(join(folder, `readme_${index}.mjs`), groups!["code"]!);
-    return `readme_${index}.mjs`;
+  const page = Deno.readTextFileSync(PAGE);
+  const examples = [...page.matchAll(EXAMPLE)].map(({ groups }, index) => {
+    writeFile(join(folder, `example_${index}.mjs`), groups!["code"]!);
+    return `example_${index}.mjs`;
   });
-  if (examples.length === 0) throw new Error("The README has no example");
+  if (examples.length === 0) throw new Error(`${PAGE} has no example`);
   for (const name of ["install_helpers.mjs", "install_commands.mjs"]) {
     Deno.copyFileSync(join(ROOT, ".ci", "install", name), join(folder, name));
   }
@@ -111,7 +112,7 @@ function formatTable(outcomes: ReadonlyMap<string, string>): string {
 }
 
 /**
- * Runs the README's examples, all test helpers and the commands, for two pairs of a package manager and a
+ * Runs the page's examples, all test helpers and the commands, for two pairs of a package manager and a
  * runtime. With `isWhole` it tries every pair, and prints their table.
  */
 export async function checkMatrix(root: string, tarball: string, isWhole: boolean): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * A new user's first steps, on any system: the README's examples, a parallel run, a Compose project, and a test with
+ * A new user's first steps, on any system: two small programs, a parallel run, a Compose project, and a test with
  * Testcontainers. It runs on Node.js, in a folder that has the package, `pg` and `@testcontainers/postgresql`.
  */
 import assert from "node:assert/strict";

@@ -2,28 +2,33 @@
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
  * git URL, as a clone that Deno imports, and from a stand-in for JSR. Runs an example a module on Deno and
  * on Node.js, and the stack with all its pages. With `--jsr` it installs only from that stand-in.
+ * With `--clone` it only follows the README beside the clone, on this Deno and on the lowest version.
  * With `--cores` it only weighs small programs, and runs the cores' cases on each runtime.
  * With `--all` it only tries the tarball with every package manager on every runtime, and prints a table.
  * With `--first-use` it only takes a new user's first steps, which work on every system.
- * With `--brief` it leaves out the git URL, which builds the package again, the other package managers,
+ * With `--brief` it leaves out the git URL, which builds the package again, the other package managers, the clone on this Deno,
  * half of the settings of `tsc`, the cores on Node.js 22 and Bun, and all of JSR but the libraries, the test helpers, JSX and the Deno application.
  * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertRejects, assertStringIncludes } from "@std/assert";
 import { join, resolve, toFileUrl } from "@std/path";
+import { LOWEST_DENO_VERSION } from "../../_internal/runtime.ts";
 import { CACHE } from "../build/compile.ts";
 import { checkCores } from "../cores/runtimes.ts";
 import { checkImportWork, checkWeights } from "../cores/weights.ts";
 import { checkPages, checkWorkers, EXAMPLES, withStack } from "./_installed.ts";
-import { findNode, NODE_VERSIONS, NPM, NPX, run } from "../_programs.ts";
+import { findDeno, findNode, NODE_VERSIONS, NPM, NPX, run } from "../_programs.ts";
 import { checkWithoutDocker } from "./_without_docker.ts";
 import { checkJsxFromNpm } from "./_jsx_examples.ts";
 import { checkMatrix } from "./_matrix.ts";
 import { checkOnNode, checkWithNodeAlone } from "./_on_node.ts";
+import { followBesideClone, followOnNode } from "./_readme_app.ts";
 import { fromJsr } from "./_from_jsr.ts";
 import { readConfig, ROOT } from "../_project.ts";
 
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
+/** The release before the lowest version. */
+const TOO_OLD_DENO = "2.8.1";
 const GIT_URL = `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`;
 const config = readConfig();
 const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));
@@ -52,6 +57,8 @@ async function installAndUse(folder: string, source: string): Promise<void> {
     await checkWorkers(url);
   });
   console.log("ok     the command lines, and the stack with its pages and workers");
+  await followOnNode(folder);
+  console.log("ok     the README's application on Node.js");
 }
 
 let packed: Promise<string> | undefined;
@@ -100,14 +107,16 @@ async function fromGitWithoutScripts(folder: string): Promise<void> {
   }
 }
 
-async function fromClone(folder: string): Promise<void> {
-  await Deno.writeTextFile(
-    join(folder, "main.ts"),
-    'import { parse } from "@groundwork/std/parser/json";\nconsole.log(parse("[1, 2]"));\n',
-  );
-  const map = join(ROOT, "import_map.json");
-  const printed = await run(folder, [...DENO_RUN, `--import-map=${map}`, "main.ts"]);
-  if (printed.trim() !== "[ 1, 2 ]") throw new Error(`The clone's parser printed ${printed}`);
+function fromClone(folder: string): Promise<void> {
+  return followBesideClone(folder, Deno.execPath());
+}
+
+async function onLowestDeno(folder: string): Promise<void> {
+  await followBesideClone(folder, await findDeno(LOWEST_DENO_VERSION));
+
+  const map = `--import-map=${join(ROOT, "import_map.json")}`;
+  const command = [await findDeno(TOO_OLD_DENO), "run", "-A", map, "@groundwork/std/cli", "status"];
+  await assertRejects(() => run(folder, command), Error, `needs ${LOWEST_DENO_VERSION} or newer`);
 }
 
 type Step = [name: string, run: (folder: string) => Promise<void>];
@@ -117,19 +126,24 @@ const FIRST_USE: Step = [
   async (folder) => await checkWithoutDocker(folder, await findTarball()),
 ];
 const FROM_JSR: Step = ["from JSR's stand-in", fromJsr];
+const AS_CLONE: Step = ["as a clone", fromClone];
+const ON_LOWEST_DENO: Step = [`as a clone on Deno ${LOWEST_DENO_VERSION}`, onLowestDeno];
 const CORES: Step = ["for bundlers and other hosts", forOtherHosts];
 const BY_OTHERS: Step = ["by other package managers", byOtherManagers];
 
 function chooseSteps(): Step[] {
   if (Deno.args.includes("--jsr")) return [FROM_JSR];
+  if (Deno.args.includes("--clone")) return [AS_CLONE, ON_LOWEST_DENO];
   if (Deno.args.includes("--first-use")) return [FIRST_USE];
   if (Deno.args.includes("--cores")) return [CORES];
   if (Deno.args.includes("--all")) return [BY_OTHERS];
 
-  const longSteps: Step[] = [BY_OTHERS, ["from a git URL", fromGit], [
-    "from a git URL without scripts",
-    fromGitWithoutScripts,
-  ]];
+  const longSteps: Step[] = [
+    BY_OTHERS,
+    ["from a git URL", fromGit],
+    ["from a git URL without scripts", fromGitWithoutScripts],
+    AS_CLONE,
+  ];
   const isBrief = Deno.args.includes("--brief");
   for (const [name] of isBrief ? longSteps : []) console.log(`skipped installing ${name}: --brief`);
   return [
@@ -137,7 +151,7 @@ function chooseSteps(): Step[] {
     FIRST_USE,
     CORES,
     ...isBrief ? [] : longSteps,
-    ["as a clone", fromClone],
+    ON_LOWEST_DENO,
     FROM_JSR,
   ];
 }

@@ -7,6 +7,7 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "ava": ["5.3.1", "6.4.1", "7.0.0", "8.6.0"],
   "axios": ["1.23.0"],
   "dayjs": ["1.11.23"],
+  "deno": ["2.8.2", "2.8.1"],
   "dotenv": ["18.0.10"],
   "dotenv-cli": ["8.0.0"],
   "i18next": ["27.2.17"],
@@ -41,7 +42,7 @@ const COMPANION = /^@?(?<leader>node(?=-(?:linux|win)-)|vitest(?=\/))/;
 /** Returns the pinned version of a package's major version, and throws if it has none. */
 export function pinnedVersion(name: string, major: number | string): string {
   const versions = VERSIONS[COMPANION.exec(name)?.groups?.["leader"] ?? name];
-  const version = versions?.find((candidate) => candidate.startsWith(`${major}.`));
+  const version = versions?.find((candidate) => `${candidate}.`.startsWith(`${major}.`));
   if (version !== undefined) return version;
   throw new Error(`Cannot install ${name} ${major}: add it to _internal/testing/pinned.ts`);
 }
