@@ -10,7 +10,8 @@ const OWN_TASK =
   /"(?<name>[\w:-]+)"\s*:\s*"deno run [^"]*(?:@groundwork\/(?:std|cloud)[^"\s/]*\/cli|cloud\/groundwork\.ts)"/;
 
 function findTask(): string | undefined {
-  if (!optionalVariable("npm_config_user_agent")?.startsWith("deno/")) return undefined;
+  // Every task has this variable.
+  if (optionalVariable("INIT_CWD") === undefined) return undefined;
   const [config] = listDenoConfigs();
   return OWN_TASK.exec(config?.text ?? "")?.groups?.name;
 }

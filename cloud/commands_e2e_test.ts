@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Walks all commands of `groundwork`, and checks what `docs/reference/conventions.md` promises of them. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { readdirSync } from "node:fs";
 import { isUnderGroundwork, setProgramName } from "../_internal/cli/command_name.ts";
 import { aliasesOf, optionsOf, shownEntries, walkCommands } from "../_internal/cli/commands.ts";
 import { formatCompletions } from "../_internal/cli/completions.ts";
@@ -131,6 +132,39 @@ ifAllowed.test("every command has its own help, with examples that it accepts", 
     const lists = /^(?:List|Show)\b/.test(entry.summary) && !name.startsWith("git ");
     check(!lists || optionsOf(entry).some(({ name }) => name === "json"), "no --json");
   }
+  assertEquals(problems, []);
+});
+
+/** Lists the start of each command that the source advises, up to its first placeholder. */
+function listAdvisedCommands() {
+  const root = new URL("../", import.meta.url);
+  const paths = ["web", "cache", "orm", "rpc", "kv", "raft", "git", "parser", "servers", "cloud"]
+    .flatMap((top) =>
+      readdirSync(new URL(top, root), { recursive: true }).map((p) => `${top}/${p}`)
+    )
+    .filter((path) => path.endsWith(".ts") && !/_test[._]|testdata/.test(path));
+  return paths.flatMap((path) => {
+    const source = Deno.readTextFileSync(new URL(path, root));
+    return source.match(/(?<=\b(?:commandLine|portableCommandLine)\(\[?["`])[^"`$]+/g) ?? [];
+  });
+}
+
+ifAllowed.test("each command that a message advises exists, with its options (Deno)", async () => {
+  const entries = await allEntries();
+  const lines = new Set(listAdvisedCommands());
+  assert(lines.size > 40);
+
+  const problems = [...lines].filter((line) => {
+    const words = line.trim().split(" ");
+    const { entry, path } = entries.findLast(({ name }) => `${line} `.startsWith(`${name} `)) ?? {};
+    if (entry === undefined) return true;
+    const rest = words.slice(path.length);
+    if (entry.commands) return rest.length > 0;
+
+    const known = [...optionsOf(entry).map(({ name }) => name), ...Object.keys(aliasesOf(entry))];
+    return rest.filter((word) => word.startsWith("-") && word !== "--help")
+      .some((word) => !known.includes(word.replace(/^-+/, "")));
+  });
   assertEquals(problems, []);
 });
 

@@ -39,10 +39,9 @@ async function openProject(config: object = CONFIG) {
     PATH: [join(root, "bin"), dirname(Deno.execPath()), Deno.env.get("PATH")].join(":"),
     GROUNDWORK_HOME: join(root, "home"),
     NO_COLOR: "1",
-    npm_config_user_agent: "",
   };
   const shell = async (line: string) => {
-    const args = ["-c", `exec 2>&1; ${line}`];
+    const args = ["-c", `exec 2>&1; unset INIT_CWD npm_config_user_agent; ${line}`];
     const { code, stdout } = await new Deno.Command("sh", { args, cwd: path, env, stdin: "null" })
       .output();
     return { code, text: new TextDecoder().decode(stdout) };
@@ -55,7 +54,8 @@ async function openProject(config: object = CONFIG) {
 
   const flags = ["-gA", "--unstable-lazy-dynamic-imports", "--root", root, "-n", "groundwork", MAP];
   await ok(`deno install ${[...flags, ENTRY].map(shellWord).join(" ")}`);
-  return Object.assign(resources.move(), { write, shell, ok });
+  const uninstall = () => Deno.removeSync(join(root, "bin"), { recursive: true });
+  return Object.assign(resources.move(), { write, shell, ok, uninstall });
 }
 
 /** Lists the commands in an output that begin with these words. */
@@ -68,20 +68,24 @@ function listAdvised(program: string, output: string): string[] {
 
 ifAllowed.test("advice begins with the words that were typed, and runs", async () => {
   using project = await openProject();
-  const programs = ["groundwork", "deno task gw"];
-  if (Deno.build.os === "linux") {
-    programs.push(`${RUN} @groundwork/std/cli`, `${RUN} ${shellWord(MAP)} ${shellWord(ENTRY)}`);
-  }
-
-  for (const program of programs) {
+  const check = async (program: string) => {
     const { text } = await project.shell(`${program} kv gte`);
     assertEquals(listAdvised(program, text), [`${program} kv --help`]);
     assertStringIncludes(await project.ok(`${program} kv --help`), `Usage: ${program} kv`);
-  }
+  };
+  await check("groundwork");
+  await check("deno task gw");
+  if (Deno.build.os !== "linux") return;
+
+  project.uninstall();
+  await check(`${RUN} @groundwork/std/cli`);
+  await check(`${RUN} ${shellWord(MAP)} ${shellWord(ENTRY)}`);
 });
 
 ifAllowed.test("the installed command's advice for `run` and `start` runs", async () => {
   using project = await openProject();
+  // The project's own copy also has to start its background process.
+  await project.ok("deno task gw start --detach redis --redis-port 0 && deno task gw stop");
   const situations = [
     "groundwork strat",
     "groundwork run -- true",
@@ -116,7 +120,9 @@ ifAllowed.test("the installed command loads models with the project's imports", 
 
 ifAllowed.test("a project that lacks the package is told to add it", async () => {
   using project = await openProject({ imports: CONFIG.imports });
-  const { code, text } = await project.shell("groundwork orm migrate generate a --models models.ts");
+  const { code, text } = await project.shell(
+    "groundwork orm migrate generate a --models models.ts",
+  );
   assertEquals(code, 1);
   assertStringIncludes(text, 'name its clone in "links"');
 });
