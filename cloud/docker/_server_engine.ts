@@ -239,7 +239,9 @@ export class ServerEngine implements ApiEngine {
     const { spec } = hosted;
     const { project } = spec;
     const Name = project === undefined ? spec.networks?.[0] ?? "bridge" : `${project}_default`;
-    const Labels = project === undefined ? {} : { "com.docker.compose.project": project };
+    const Labels: Record<string, string> = project === undefined
+      ? {}
+      : { "com.docker.compose.project": project };
     const network = this.networks.find(Name) ?? this.networks.create({ Name, Labels });
 
     const request = requestOf(spec, dataVolumeOf(spec));

@@ -23,7 +23,9 @@ export function dataVolumeOf({ server, project }: ContainerSpec): string | undef
 }
 
 function describe({ name, folder, project }: StoredVolume): Volume {
-  const ofProject = project === undefined ? {} : { "com.docker.compose.project": project };
+  const ofProject: Record<string, string> = project === undefined
+    ? {}
+    : { "com.docker.compose.project": project };
   return {
     Name: name,
     Driver: "local",

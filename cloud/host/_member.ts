@@ -163,7 +163,7 @@ export class Member implements Service {
     const loginUrl = describeAddress(this.#definition, this.server, port).url;
     const main = {
       label: this.title,
-      ...at(port)[0],
+      ...at(port).at(0),
       url: withoutLogin(loginUrl),
       loginUrl,
     };

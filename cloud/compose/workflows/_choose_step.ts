@@ -187,7 +187,7 @@ export class StepChooser {
           };
         })
       ).filter(({ likeness }) => likeness > LIKENESS.none);
-      const [best] = bestOf(pairs, (pair) => [pair.closeness, pair.isTest, pair.likeness]);
+      const best = bestOf(pairs, (pair) => [pair.closeness, pair.isTest, pair.likeness]).at(0);
 
       return {
         step,

@@ -62,7 +62,9 @@ export const ETCD = {
     driver: () => new URL("./driver.ts", import.meta.url),
     describe({ address, settings: { password } }) {
       const url = `http://${address}`;
-      const login = password === undefined ? {} : { ETCDCTL_USER: `root:${password}` };
+      const login: Record<string, string> = password === undefined
+        ? {}
+        : { ETCDCTL_USER: `root:${password}` };
       return { url, env: { ETCD_ENDPOINTS: url, ETCDCTL_ENDPOINTS: url, ...login } };
     },
   },
