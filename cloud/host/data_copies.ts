@@ -20,11 +20,12 @@ export interface SnapshotUse {
 }
 
 /** Where a container's programs expect the data of its server. */
-export interface DataPath extends Required<SnapshotUse> {
+export interface DataPath extends Required<Omit<SnapshotUse, "snapshotMarks">> {
   readonly kind: string;
   /** A stored container may lack it. */
   readonly dataPath: string | undefined;
   readonly snapshotFile: string | undefined;
+  readonly snapshotMarks: string | undefined;
 }
 
 interface Rule {

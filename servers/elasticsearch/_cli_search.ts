@@ -58,7 +58,7 @@ function hitLines({ id, score, document, highlights = {}, explanation }: Hit): s
 }
 
 function facetLine(name: string, result: FacetResult): string {
-  const buckets = "buckets" in result ? result.buckets : [];
+  const buckets = result.buckets ?? [];
   return `${name}: ${buckets.map(({ key, count }) => `${key} (${count})`).join(", ")}`;
 }
 

@@ -18,7 +18,7 @@ function readFunction(
     if (pivot !== undefined && pivot <= 0) throw illegal(`pivot must be > 0, got: ${pivot}`);
     return pivot;
   };
-  const [given, second] = [
+  const [given, ...others] = [
     reader.inner("linear", () => (value: number) => value),
     reader.inner("log", (options) => {
       const scaling = options.number("scaling_factor") ?? options.missing("scaling_factor");
@@ -37,7 +37,9 @@ function readFunction(
       return (value: number, guess: () => number) => value / (value + (pivot ?? guess()));
     }),
   ].filter((one) => one !== undefined);
-  if (second) throw illegal("Can only specify one of [log], [saturation], [sigmoid] and [linear]");
+  if (others.length > 0) {
+    throw illegal("Can only specify one of [log], [saturation], [sigmoid] and [linear]");
+  }
   return given ?? ((value, guess) => value / (value + guess()));
 }
 
