@@ -32,7 +32,7 @@ function findBlock(page: string, text: string): string {
 function writeFiles(folder: string, alias: string, port: number): void {
   writeFile(join(folder, "src", "own.ts"), "export {};\n");
   for (const code of blocksOf(README)) {
-    const name = FILE_NAME.exec(code)?.groups!["name"];
+    const name = FILE_NAME.exec(code)?.groups?.["name"];
     if (name === undefined) continue;
     writeFile(join(folder, name), `import "${alias}";\n${code.replace(PORT, String(port))}`);
   }
