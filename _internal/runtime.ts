@@ -4,7 +4,7 @@
 export const DENO_VERSION = "2.9.6";
 
 /** The lowest version of Deno on which the command, its preload and the libraries work. */
-export const LOWEST_DENO_VERSION = "2.8.2";
+export const LOWEST_DENO_VERSION = "2.9.0";
 
 /** Tells whether a version, such as `2.10.1`, comes before another. */
 export function isOlder(version: string, other: string): boolean {

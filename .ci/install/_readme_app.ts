@@ -11,7 +11,6 @@ import { writeFile } from "../build/compile.ts";
 
 const README = Deno.readTextFileSync(join(ROOT, "README.md"));
 const GETTING_STARTED = Deno.readTextFileSync(join(ROOT, "docs", "getting_started.md"));
-const DENO_GUIDE = Deno.readTextFileSync(join(ROOT, "docs", "guides", "deno.md"));
 
 const BLOCK = /^```\w+.*\n(?<code>[^]*?)^```$/gm;
 const FILE_NAME = /^\/\/ (?<name>\w+\.ts)\n/;
@@ -89,10 +88,6 @@ function readDenoConfig(): { links: string[]; imports: Record<string, string> } 
 export async function followBesideClone(parent: string, deno: string): Promise<void> {
   Deno.symlinkSync(ROOT, join(parent, "groundwork"), { type: "junction" });
   const config = readDenoConfig();
-  if ((await run(parent, [deno, "--version"])).startsWith("deno 2.8.")) {
-    const more = JSON.parse(findBlock(DENO_GUIDE, '"nodeModulesDir"'));
-    Object.assign(config, more, { imports: { ...config.imports, ...more.imports } });
-  }
   const hasJsr = !Deno.args.some((argument) => argument.startsWith("--import-map="));
   if (!hasJsr) config.links.push(SECOND_LINK.exec(README)![0]);
 

@@ -27,8 +27,8 @@ import { fromJsr } from "./_from_jsr.ts";
 import { readConfig, ROOT } from "../_project.ts";
 
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
-/** The release before the lowest version. */
-const TOO_OLD_DENO = "2.8.1";
+/** A release below the lowest version. */
+const TOO_OLD_DENO = "2.8.2";
 const GIT_URL = `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`;
 const config = readConfig();
 const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));

@@ -7,7 +7,7 @@ const VERSIONS: Readonly<Record<string, readonly string[]>> = {
   "ava": ["5.3.1", "6.4.1", "7.0.0", "8.6.0"],
   "axios": ["1.23.0"],
   "dayjs": ["1.11.23"],
-  "deno": ["2.8.2", "2.8.1"],
+  "deno": ["2.9.0", "2.8.2"],
   "dotenv": ["18.0.10"],
   "dotenv-cli": ["8.0.0"],
   "i18next": ["27.2.17"],

@@ -325,7 +325,7 @@ ifAllowed.test("a Deno below the lowest version stops the run, even while all po
   const guard = (command: string) =>
     guardPorts({ wanted: [], overriding: {}, command }, () => Promise.resolve([]))
       .then(() => "runs", (error: Error) => error.message);
-  const message = "they use Deno 2.8.1, and groundwork needs 2.8.2 or newer";
+  const message = "they use Deno 2.8.1, and groundwork needs 2.9.0 or newer";
   for (const command of ["old/deno test", "PATH=old deno run a.ts", "old/deno task unit"]) {
     assertStringIncludes(await guard(command), message);
   }
