@@ -60,6 +60,8 @@ Deno.test("The random grammars use all that `TokenStream` has for parsing, on ri
   const members = Object.getOwnPropertyNames(TokenStream.prototype);
   assertEquals(members.filter((name) => !used.has(name)), [
     "constructor",
+    "completions",
+    "~offer",
     "commentsBefore",
     "commentsAfter",
   ]);
