@@ -7,6 +7,8 @@ export type Kind = "unit" | "e2e" | "conformance" | "soak" | "file";
 export const E2E_FILE = /_(?:e2e|browser)_test\.ts$/;
 /** In the name of a single test that does. */
 export const E2E_MARK = "(e2e)";
+/** A file that tests a whole system in one process. Quick runs leave it to `e2e`. */
+export const SYSTEM_FILE = /(?:^|\/)tests\/.*_test\.ts$|(?:contract|cases|cluster|cli)_test\.ts$/;
 export const CONFORMANCE_FILE = /_conformance_test\.ts$/;
 
 /** In the name of a test that only `soak` runs, unless its file is named. */

@@ -9,7 +9,7 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { isInstalled } from "../../_internal/testing/programs.ts";
 import { deno, ROOT } from "../_project.ts";
 import { printTimings, saveTimings } from "./_durations.ts";
-import { CONFORMANCE_FILE, type Kind } from "./kinds.ts";
+import { CONFORMANCE_FILE, type Kind, SYSTEM_FILE } from "./kinds.ts";
 import { hasQuickTests, planTests, selectFiles } from "./_plan.ts";
 import { count, describeSkips, line } from "./_report.ts";
 import { type Results, runBatches } from "./_run_batches.ts";
@@ -39,6 +39,7 @@ ${SOAK_USAGE}`;
 const OWN_FLAG = /^--(?:skip|shard|stalls|package|runtime)=/;
 const OWN_SWITCH = /^--(?:source|stalls|quick|verbose|times|save-times|check-arguments)$/;
 const FILE_NAME = /\.(?:ts|md)$/;
+const QUICK_SHARE = { share: "quick" } as const;
 
 const [kind = "unit", ...args] = joinValues(Deno.args) as [Kind?, ...string[]];
 const flags = args.filter((argument) => argument.startsWith("--"))
@@ -48,6 +49,7 @@ const targets = args.filter((argument) => !argument.startsWith("--"));
 const isFiltered = flags.some((argument) => argument.startsWith("--filter="));
 const isQuick = kind === "unit" && !args.includes("--save-times") &&
   (targets.length === 0 || args.includes("--quick"));
+const isWholeE2e = kind === "e2e" && targets.length === 0;
 
 function flag(name: string): string | undefined {
   return args.find((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
@@ -69,11 +71,18 @@ async function findPackage(): Promise<string | undefined> {
 function chooseFiles(): Map<Kind, string[]> {
   const files = selectFiles(targets);
   // Times are recorded by kind, also those of a file that is named.
-  if (kind !== "unit" || args.includes("--save-times")) return new Map([[kind, files]]);
+  if (args.includes("--save-times")) return new Map([[kind, files]]);
+
+  if (isWholeE2e) {
+    const systems = files.filter((path) => SYSTEM_FILE.test(path) && hasQuickTests(path));
+    return new Map([[kind, files], ["unit", systems]]);
+  }
+  if (kind !== "unit") return new Map([[kind, files]]);
 
   if (isQuick) {
     console.log("Leaving out the slow tests; `deno task test .` runs them too.");
-    return new Map([[kind, files.filter(hasQuickTests)]]);
+    const quick = files.filter((path) => !SYSTEM_FILE.test(path) && hasQuickTests(path));
+    return new Map([[kind, quick]]);
   }
   const names = targets.filter((target) => FILE_NAME.test(target));
   const named = names.length > 0 ? selectFiles(names) : [];
@@ -86,13 +95,14 @@ async function runFiles(filesByKind: Map<Kind, string[]>): Promise<Results> {
   const standIn = root && writeStandIn(folder.path, flag("runtime") ?? "node", root);
   const isVerbose = args.includes("--verbose") ||
     (targets.length === 1 && FILE_NAME.test(targets[0]!));
-  const share = isQuick ? "quick" : undefined;
+  const commands = { standIn, root };
   await using _stalls = stallSeed === undefined ? undefined : injectStalls(Number(stallSeed));
 
   const all: Results = { cases: [], timings: [] };
   for (const [kind, files] of filesByKind) {
     const chosen = shard ? filesOfShard(kind, files, shard) : files;
-    const options = { kind, flags, standIn, root, isVerbose, share } as const;
+    const isQuickShare = kind === "unit" && (isQuick || isWholeE2e);
+    const options = { kind, flags, isVerbose, ...isQuickShare ? QUICK_SHARE : commands };
     const results = kind === "soak"
       ? await new FullSizeRun(readSoakOptions(args), options).run(chosen)
       : await runBatches(planTests(kind, chosen), options);
