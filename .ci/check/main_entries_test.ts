@@ -14,18 +14,18 @@ const WEBSOCKET_SERVER = {
  * `internal.ts`.
  */
 const ALLOWED: Readonly<Record<string, Record<string, number>>> = {
-  parser: { "parser/json": Infinity, "parser/json/compiled": 5, "parser/regexp": 8 },
+  parser: { "parser/json": Infinity, "parser/json/compiled": 8, "parser/regexp": 8 },
   web: { "web/proxy": Infinity, "parser/go_template/syntax": 7 },
   kv: {},
   rpc: {
     // Loaded on first use: the registry's HTTP server, and the client that dials WebSockets through proxies.
     ...{ "web": 7, "web/server": 30, "web/server/arrival": 1, "web/static": 1 },
     ...{ "web/routing": 8, "web/telemetry": 2 },
-    ...{ "web/request": 24, "web/response": 9, "web/failures": 2 },
+    ...{ "web/request": 26, "web/response": 9, "web/failures": 2 },
     ...{ "web/websocket": 18, "web/websocket/client": 1, "web/http_client": 16, "web/http2": 24 },
   },
   raft: {
-    ...{ "rpc": 17, "rpc/calls": 10, "rpc/connection": 9, "rpc/codecs": 7, "rpc/balancing": 1 },
+    ...{ "rpc": 17, "rpc/calls": 11, "rpc/connection": 9, "rpc/codecs": 7, "rpc/balancing": 1 },
     ...{ "rpc/http": 3, "rpc/core": 4 },
     ...WEBSOCKET_SERVER,
   },

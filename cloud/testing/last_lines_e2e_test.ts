@@ -155,8 +155,8 @@ test("a refused password leads to its flag, and not to --real or a serial run", 
   const login = "PGPASSWORD=mine psql -c ''";
   const cases = [
     // The end of this test has this flag of PostgreSQL too.
-    ...IS_SOAK ? [["postgres --database shop", login, "--password"]] : [],
-    ["postgres redis --postgres-database shop", login, "--postgres-password"],
+    ...IS_SOAK ? [["postgres --user app", login, "--password"]] : [],
+    ["postgres redis --postgres-user app", login, "--postgres-password"],
     ["redis --password x", "redis-cli -p $REDIS_PORT AUTH mine | grep OK", "--password"],
   ];
   for (const [options, script, flag] of cases) {
@@ -182,7 +182,7 @@ test("a refused password leads to its flag, and not to --real or a serial run", 
 
   // The tests may have tried a wrong one on purpose.
   const script = `psql -c ''; ${login}`;
-  const { output } = await runProject({ options: "postgres --database shop", script });
+  const { output } = await runProject({ options: "postgres --user app", script });
   assertMatch(output, /add --password PASSWORD\n.*add --real/);
 });
 
