@@ -7,9 +7,9 @@ import { hasInternalWording } from "./is_internal_failure.ts";
  * `isInternalFailure()`, since a method's own `ConnectionLimitError` must reach its caller.
  */
 const NAMES =
-  /^(?:NotCapable|(?:Reference|Assertion|Database|Git|Reply|Axios|QueryFailed)Error)$|^(?:Postgres|Sqlite|SQLite|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka)/;
-/** The codes of SQLite, MySQL, undici, and this package's Redis client and key-value store. */
-const CODES = /^(?:(?:ERR_)?SQLITE_|ER_|UND_ERR_|ERR_REDIS_|KV_)/;
+  /^(?:NotCapable|(?:Reference|Assertion|Database|Git|Reply|Axios|QueryFailed|JsonSyntax)Error)$|^(?:Postgres|Sqlite|SQLite|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka)/;
+/** The codes of imports, SQLite, MySQL, undici, and this package's Redis client and store. */
+const CODES = /^(?:(?:ERR_)?(?:MODULE_NOT_FOUND|SQLITE_)|ER_|UND_ERR_|ERR_REDIS_|KV_)/;
 /** A store names its files in these errors. */
 const KINDS: readonly ErrorKind[] = ["corrupt", "disk_full"];
 
@@ -21,10 +21,19 @@ const BUG_MESSAGES = [
   / is not (?:a function|a constructor|(?:async )?iterable)/,
   / is not valid JSON$| JSON at position \d/,
 ];
+/** Or the first frame of its stack does, which is in the runtime or in a built-in function. */
+const FIRST_FRAME = /^ {4}at .*/m;
+const RUNTIME_FRAME = /[ (](?:ext|node):|\(<anonymous>\)$/;
+
+function isBug(error: Error): boolean {
+  if (!BUG_NAMES.includes(error.name)) return false;
+  return BUG_MESSAGES.some((words) => words.test(error.message)) ||
+    RUNTIME_FRAME.test(FIRST_FRAME.exec(String(error.stack))?.[0] ?? "");
+}
 
 /** Whether an error is one of the system, a driver or a bug. Its causes do not count. */
 export function hasPrivateText(error: unknown): boolean {
-  const { name, message, code, errno, syscall, issues } = Object(error);
+  const { name, message, code, errno, syscall, issues, expose, stderr } = Object(error);
   // The verdict of a schema may quote the input.
   if (typeof message !== "string" || issues !== undefined) return false;
   if (name === "RpcError" && (error as Error).cause === undefined) return false;
@@ -32,7 +41,8 @@ export function hasPrivateText(error: unknown): boolean {
   if (errno !== undefined || syscall !== undefined || NAMES.test(String(name))) return true;
   if (typeof code === "string" && CODES.test(code)) return true;
   if (error instanceof CodedError && KINDS.includes(error.kind)) return true;
-  if (BUG_NAMES.includes(name) && BUG_MESSAGES.some((words) => words.test(message))) return true;
+  // An HTTP error that its server would hide, or the failure of a child process.
+  if (expose === false || stderr !== undefined || isBug(error as Error)) return true;
   // The `pg` driver calls its errors "error".
   return name === "error" && "severity" in (error as object) || hasInternalWording(message);
 }

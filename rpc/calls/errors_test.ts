@@ -2,6 +2,8 @@
 import { inspect } from "node:util";
 import { runInNewContext } from "node:vm";
 import { assertEquals, assertFalse } from "@std/assert";
+import { parse } from "../../parser/json/mod.ts";
+import { HttpError } from "../../web/internal.ts";
 import { RpcClient, RpcServer } from "../mod.ts";
 
 /** Returns the client's errors for a value that a method and a stream throw. */
@@ -82,6 +84,12 @@ Deno.test("the text of an error of the system, a driver or a bug stays on the se
     thrownBy(() => ({}).SECRET()),
     thrownBy(() => SECRET),
     thrownBy(() => JSON.parse("SECRET")),
+    thrownBy(() => parse('{"SECRET",}')),
+    thrownBy(() => new Headers({ authorization: "SECRET\nline" })),
+    thrownBy(() => BigInt("SECRET")),
+    new HttpError(500, "The password SECRET was refused"),
+    Object.assign(new Error("Command failed: git SECRET"), { code: 1, signal: null, stderr: "" }),
+    Object.assign(new Error("Cannot find module '/SECRET'"), { code: "ERR_MODULE_NOT_FOUND" }),
   ];
   for (const thrown of errors) {
     const logged = [];
@@ -101,6 +109,7 @@ Deno.test("an error that a method throws on purpose arrives, without its cause",
     new Error("Sync failed", { cause }),
     new TypeError("The name is not a string"),
     new RangeError("negative"),
+    new HttpError(404, "No such order"),
     new Deno.errors.NotFound("No such user"),
     new ConnectionLimitError("Too many devices"),
     Object.assign(new Error("The coupon has expired"), { code: "EXPIRED" }),
