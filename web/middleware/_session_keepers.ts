@@ -28,6 +28,8 @@ interface Kept {
   cookieAt?: number | undefined;
   /** In a cookie only. A cookie without it is named by its hash. */
   id?: string;
+  /** In a store only: tells a conditional write from an equal one by another process. */
+  nonce?: number | undefined;
 }
 
 /** One request's hold on the session that it came with. */
@@ -163,6 +165,7 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
   const needsMarks = isShared && store.compareAndSet === undefined;
   const markOf = (id: string) => hashOf(`ended ${id}`);
   const textOf = (kept: Omit<Kept, "at">) => JSON.stringify({ at: callerClock.now(), ...kept });
+  const newNonce = () => store.compareAndSet && crypto.getRandomValues(new Uint32Array(1))[0];
 
   async function end(id: string): Promise<void> {
     try {
@@ -190,14 +193,19 @@ export function inStore(store: CustomSessionStore, lifetime: Lifetime, isShared:
 
   /** Returns the session's id, or `undefined` if it has ended or was left as it is. */
   async function update(id: string, isNewId: boolean, revise: Revision) {
+    let text: string | undefined;
     for (let attempt = 0; attempt < RETRIES.attempts; attempt++) {
       const stored = await store.get(id);
+      // A client that sends a write again after a lost reply reports a conflict with that write.
+      if (text !== undefined && stored === text) return id;
+
       const current = parse(stored);
       const revised = current && revise(current);
       if (revised === undefined) return undefined;
 
       const savedId = isNewId ? newId() : id;
-      if (await replace(id, stored!, savedId, textOf(revised))) return savedId;
+      text = textOf({ ...revised, nonce: newNonce() });
+      if (await replace(id, stored!, savedId, text)) return savedId;
       if (needsMarks) return undefined;
       if (attempt > 0) await sleep(backoffMs(attempt, RETRIES));
     }
@@ -337,7 +345,7 @@ export function inCookie(signer: Signer, name: string, lifetime: Lifetime): Keep
           return hasExpired(kept, isSlow ? Math.max(ttlMs / 2, renewAfterMs) : renewAfterMs);
         },
         save,
-        renew: () => save(kept.content, false),
+        renew: () => save(original(), false),
         end() {
           shared.hasEnded = true;
         },

@@ -1,4 +1,5 @@
 /** Joins the changes that concurrent requests have made to one session. */
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isPlainObject, setMember } from "../../_internal/records.ts";
 
 /** A session's values and its unread flash messages. */
@@ -11,6 +12,16 @@ export interface Content {
 export interface Draft extends Content {
   /** The values that it has made from their old ones. It has replaced any other as a whole. */
   readonly derived?: ReadonlySet<string>;
+  /** Whether a write that failed may have stored some of these changes already. */
+  readonly isRepeated?: boolean;
+}
+
+/** The items that a request has added to a list, or removed from it. */
+interface ListEdit {
+  /** The new items, by the index of the old item that follows them. */
+  readonly added: Map<number, unknown[]>;
+  /** The indexes of the old items that are gone. */
+  readonly removed: Set<number>;
 }
 
 /** The result for two changes that cannot both hold. */
@@ -38,38 +49,99 @@ export function merge(before: Content, after: Draft, current: Content): Content 
       const value = memberOf(after[part], name);
       if (isSame(value, old.get(name))) continue;
 
-      // Half of each change could be a state that neither request meant, such as a wrong total.
       const isDerived = part === "values" && after.derived?.has(name);
-      const joined = isDerived ? join(old.get(name), value, merged[part][name], 0) : CONFLICT;
-      merged[part][name] = joined === CONFLICT ? value : joined;
+      merged[part][name] = isDerived
+        ? mergeValue(old.get(name), value, merged[part][name], after.isRepeated === true)
+        : value;
     }
   }
   return merged;
 }
 
-/** Returns a value with both changes of `old`, or `CONFLICT`. */
-function join(old: unknown, ours: unknown, theirs: unknown, depth: number): unknown {
-  if (isSame(theirs, old) || isSame(theirs, ours)) return ours;
-  if (isSame(ours, old)) return theirs;
-  if (Array.isArray(old)) return joinLists(old, ours, theirs);
+/** Returns what to keep of a value that this request has read as `old`, and changed to `ours`. */
+function mergeValue(old: unknown, ours: unknown, theirs: unknown, isRepeated: boolean): unknown {
+  if (isSame(theirs, old)) return ours;
+  // To bring back a deleted value could undo a logout.
+  if (theirs === undefined) return undefined;
 
-  const base = old ?? {};
-  if (depth >= MAX_DEPTH || !isPlainObject(base)) return CONFLICT;
+  const joined = join(old === undefined ? {} : old, ours, theirs, isRepeated, 0);
+  return joined === CONFLICT ? ours : joined;
+}
+
+/**
+ * Returns a value with both changes of `old` if they only add or remove members and items, or else
+ * `CONFLICT`. Members may belong together: one request's `id` with another's `role` is a privilege
+ * that nobody gave.
+ */
+function join(
+  old: unknown,
+  ours: unknown,
+  theirs: unknown,
+  isRepeated: boolean,
+  depth: number,
+): unknown {
+  if (old === undefined) {
+    if (ours === undefined) return theirs;
+    return theirs === undefined || isSame(ours, theirs) ? ours : CONFLICT;
+  }
+  if (ours === undefined || theirs === undefined) {
+    const other = ours === undefined ? theirs : ours;
+    const isChanged = other !== undefined && join(old, other, old, isRepeated, depth) === CONFLICT;
+    return isChanged ? CONFLICT : undefined;
+  }
+  if (isSame(ours, old) && isSame(theirs, old)) return old;
+  if (Array.isArray(old)) return joinLists(old, ours, theirs, isRepeated);
+
+  if (depth >= MAX_DEPTH || !isPlainObject(old)) return CONFLICT;
   if (!isPlainObject(ours) || !isPlainObject(theirs)) return CONFLICT;
 
   const joined: Record<string, unknown> = {};
   for (const name of new Set([...Object.keys(theirs), ...Object.keys(ours)])) {
-    const [was, left, right] = [base, ours, theirs].map((object) => memberOf(object, name));
-    const member = join(was, left, right, depth + 1);
+    const [was, left, right] = [old, ours, theirs].map((object) => memberOf(object, name));
+    const member = join(was, left, right, isRepeated, depth + 1);
     if (member === CONFLICT) return CONFLICT;
     setMember(joined, name, member);
   }
   return joined;
 }
 
-/** Items have no names, so only those that were added at the end can be told apart. */
-function joinLists(old: unknown[], ours: unknown, theirs: unknown): unknown {
-  const extendsOld = (list: unknown): list is unknown[] =>
-    Array.isArray(list) && isSame(list.slice(0, old.length), old);
-  return extendsOld(ours) && extendsOld(theirs) ? [...theirs, ...ours.slice(old.length)] : CONFLICT;
+function joinLists(old: unknown[], ours: unknown, theirs: unknown, isRepeated: boolean): unknown {
+  const ourEdit = editOf(old, ours);
+  const theirEdit = editOf(old, theirs);
+  if (ourEdit === undefined || theirEdit === undefined) return CONFLICT;
+
+  // An item that is new in the store may be this request's own, from the write that failed.
+  const stored = isRepeated ? [...theirEdit.added.values()].flat() : [];
+  const joined: unknown[] = [];
+  for (let index = 0; index <= old.length; index++) {
+    for (const item of theirEdit.added.get(index) ?? []) joined.push(item);
+    for (const item of ourEdit.added.get(index) ?? []) {
+      const match = stored.findIndex((other) => isSame(other, item));
+      if (match < 0) joined.push(item);
+      else stored.splice(match, 1);
+    }
+    const isRemoved = ourEdit.removed.has(index) || theirEdit.removed.has(index);
+    if (index < old.length && !isRemoved) joined.push(old[index]);
+  }
+  return joined;
+}
+
+/**
+ * Returns `undefined` unless a list has only gained items or only lost some. Items have no names,
+ * so a changed item looks like one that is removed and one that is added.
+ */
+function editOf(old: unknown[], list: unknown): ListEdit | undefined {
+  if (!Array.isArray(list)) return undefined;
+
+  const hasGrown = list.length > old.length;
+  const [shorter, longer] = hasGrown ? [old, list] : [list, old];
+  const wanted = shorter.map((item) => JSON.stringify(item));
+  const edit: ListEdit = { added: new Map(), removed: new Set() };
+  let matched = 0;
+  for (const [index, item] of longer.entries()) {
+    if (JSON.stringify(item) === wanted[matched]) matched++;
+    else if (hasGrown) getOrInsert(edit.added, matched, () => []).push(item);
+    else edit.removed.add(index);
+  }
+  return matched === shorter.length ? edit : undefined;
 }
