@@ -24,7 +24,7 @@ import { connectionOf, HostConnection, testConnection } from "./request/connecti
 import { forwarded } from "./request/forwarded.ts";
 import { inflated } from "./request/inflate.ts";
 import { requestIds } from "./request/request_labels.ts";
-import { CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
+import { CALL_WATCHER, CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
 import { trackConnections } from "./request/running_requests.ts";
 import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
 import { finishUpgrade } from "./request/request_origin.ts";
@@ -535,7 +535,11 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
   }
 
   #finish(result: Response, context: Context): Response | Promise<Response> {
-    const response = context[HAND_OVER](responseOf(context, result));
+    const checked = responseOf(context, result);
+    const watched = context[CALL_WATCHER](checked);
+    if (watched !== undefined) return watched.then((response) => this.#finish(response, context));
+
+    const response = context[HAND_OVER](checked);
     context[CLEAR_DEADLINE]();
     // An application that mounts this one upgrades, once its own middleware has let the response pass.
     if (response.status === 101) {

@@ -11,7 +11,14 @@ import { closerDeadline, type Deadline } from "./request/deadline.ts";
 import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
 import type { Fields } from "./request/headers.ts";
 import { requestField } from "./request/request_field.ts";
-import { ACCEPT, CLEAR_DEADLINE, DESCEND, HAND_OVER } from "./request/request_link.ts";
+import {
+  ACCEPT,
+  CALL_WATCHER,
+  CLEAR_DEADLINE,
+  DESCEND,
+  HAND_OVER,
+  WATCH,
+} from "./request/request_link.ts";
 import { linkRequest, middlewareParams } from "./request/request_members.ts";
 import { markReplacement } from "./request/request_origin.ts";
 import type { StreamSource } from "./response/body_writer.ts";
@@ -22,7 +29,7 @@ import { ResponseState } from "./response/response_state.ts";
 import { IMPLICIT_TYPE } from "./response/staged_headers.ts";
 import { eventResponse, type Exchange, streamedBody } from "./response/streamed.ts";
 import { fieldsOf, TextResponse } from "./response/text_response.ts";
-import type { HeaderMode, JsonResponse } from "./response/types.ts";
+import type { HeaderMode, JsonResponse, ResponseWatcher } from "./response/types.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
@@ -969,6 +976,24 @@ export class Context<
   }
 
   /**
+   * Lets middleware see the final response. Returns false if that has been handed over.
+   *
+   * @internal
+   */
+  [WATCH](watcher: ResponseWatcher): boolean {
+    return this.#response.watch(watcher);
+  }
+
+  /**
+   * Gives the final response to the next watcher, if one is left; the application calls it.
+   *
+   * @internal
+   */
+  [CALL_WATCHER](response: Response): Promise<Response> | undefined {
+    return this.#response.callWatcher(response);
+  }
+
+  /**
    * Returns the final response in the form to send; the application calls it.
    *
    * @internal
@@ -1004,7 +1029,7 @@ export class Context<
 
   /** Makes the response that the application gives for an error, as if nothing had caught it. */
   errorResponse(error: unknown): Promise<Response> {
-    this.#response.discard();
+    this.#response.discard(error);
     this.#failure = { error };
     return this.#host.errorResponse(error, this);
   }

@@ -8,10 +8,13 @@ import type { Content } from "./_session_merge.ts";
 /** The changes that a session tells its link of. */
 export type Change = "changed" | "rotated" | "destroyed";
 
+/** The key of the method that returns a session's content, without counting as a read. */
+export const CONTENT: unique symbol = Symbol("content");
+
 /** The part of a `Session` that a link reads. */
-interface Linked {
+export interface Linked {
   readonly state: "same" | Change;
-  toJSON(): unknown;
+  [CONTENT](): Content;
 }
 
 /** The request's side of a link. */
@@ -22,16 +25,31 @@ export interface Visit {
   waitUntil(work: Promise<unknown>): void;
 }
 
+const EMPTY_JSON = '{"values":{},"flashes":{}}';
+
 /** Throws if a value would not come back from JSON as it is. */
 export function checkStorable(name: string, value: unknown): void {
-  stringifyWhole(`keep "${name}" in the session`, value, { refusesText: true });
+  const action = `keep "${name}" in the session`;
+  try {
+    stringifyWhole(action, value, { refusesText: true });
+  } catch (error) {
+    // The platform's error for a bigint names neither its place nor a remedy.
+    JSON.stringify(value, (key, member) => {
+      if (typeof member !== "bigint") return member;
+      throw new TypeError(
+        `Cannot ${action}: ${key === "" ? "it" : `"${key}"`} is a bigint. ` +
+          "Store String(value), and read it with BigInt()",
+      );
+    });
+    throw error;
+  }
 }
 
 export class SessionLink {
   /** The names of the values that the request has read. */
   readonly readNames: Set<string> = new Set();
-  /** Whether the request has looked for a flash message. */
-  hasReadFlash = false;
+  /** Whether the request has looked at a value or a flash message. */
+  isRead = false;
   readonly #keeper: Keeper;
   readonly #visit: Visit;
   /** The session that the request came with, until it is first saved or read again. */
@@ -40,16 +58,26 @@ export class SessionLink {
   #cookie: string | undefined;
   /** The content as it was last saved or read again, in JSON. */
   #savedJson: string | undefined;
+  /** The content before the save at the middleware's end, which a later failure takes back. */
+  #undoJson: string | undefined;
   #isRotated = false;
   #isDestroyed = false;
   #isUnsaved = false;
+  /** Whether the request has failed, so that only `save()` can store a value after its response. */
+  #hasFailed = false;
+  /** Whether the last write has thrown. It may still have reached the store. */
+  #isInDoubt = false;
+  /** How the save at the middleware's end went. */
+  #settling: "due" | "done" | "failed" = "due";
   /** Whether the last save that can set a cookie has begun. */
   #isLate = false;
   #hasResponded = false;
-  /** Whether `save()` has told the program that the session has ended. */
+  /** Whether `save()` or a 409 has told the program that the session has ended. */
   #isEndReported = false;
   /** The latest save or reload. They run one after another. */
   #latest: Promise<unknown> | undefined;
+  /** How many of them have not ended. */
+  #running = 0;
 
   /** `cookie` without `found` stands for a session that the store has failed to read. */
   constructor(keeper: Keeper, visit: Visit, cookie: string | undefined, found: Found | undefined) {
@@ -80,41 +108,76 @@ export class SessionLink {
   }
 
   /**
-   * Saves or renews the session at the end of its request. Resolves to false if changed values are
-   * lost without the program's knowledge, because the session has ended meanwhile.
+   * Saves or renews the session at the end of its middleware, so that outer middleware sees the
+   * cookie or the error.
+   *
+   * @throws {HttpError} With 409, if changed values are lost because the session has ended meanwhile.
    */
-  async finish(session: Linked): Promise<boolean> {
-    if (this.#latest !== undefined) await this.#latest;
+  async settle(session: Linked): Promise<void> {
+    if (this.#running > 0) await this.#latest;
+    if (this.#isLate) return;
+
     this.#isUnsaved = false;
     try {
-      let isSaved = true;
-      if (this.#hasChanges(session)) isSaved = await this.#inTurn(() => this.#commit(session));
-      else await this.#renew(this.#found);
-
-      // A stream may have changed it meanwhile.
-      this.#isLate = true;
-      if (this.#isUnsaved) {
-        this.#isUnsaved = false;
-        isSaved = await this.#inTurn(() => this.#commit(session));
+      if (this.#hasChanges(session)) {
+        this.#undoJson = JSON.stringify(this.#isDestroyed ? {} : this.#savedContent());
+        await this.#commitOrRefuse(session);
+      } else if (this.#found?.needsRenewal()) {
+        await this.#inTurn(() => this.#renew(this.#found));
       }
-      return isSaved || this.#isEndReported || !this.#hasNewValues(session);
-    } finally {
-      this.#isLate = this.#hasResponded = true;
-      this.#found?.noteResponse?.();
-      if (this.#isUnsaved) this.#saveSoon(session);
+      this.#settling = "done";
+    } catch (error) {
+      this.#settling = "failed";
+      throw error;
     }
   }
 
   /**
-   * Takes back what a failed request has set and not saved. What it has removed stays removed, so
-   * that a logout holds and a one-time code is not used again.
+   * Saves what has changed since {@linkcode settle}, once the status of the response is final.
+   * It throws as that does.
    */
-  async rollBack(session: Linked): Promise<void> {
-    if (this.#latest !== undefined) await this.#latest;
-    if (!this.#hasChanges(session)) return;
+  async finish(session: Linked, status: number): Promise<void> {
+    if (status >= 500) this.rollBack(session);
+    // A timeout has ended the request, and must not wait for the store.
+    if (this.#settling === "due" && this.#running > 0) {
+      this.#isUnsaved ||= this.#hasFailed;
+      return;
+    }
 
-    const content = session.toJSON() as Content;
-    const saved: Partial<Content> = this.#isDestroyed ? {} : this.#savedContent();
+    if (this.#running > 0) await this.#latest;
+    const isDue = this.#isUnsaved || this.#settling !== "failed";
+    this.#isUnsaved = false;
+    this.#isLate = true;
+    if (status >= 500) this.rollBack(session);
+    try {
+      if (isDue && this.#hasChanges(session)) await this.#commitOrRefuse(session);
+    } catch (error) {
+      // `onError` runs next, and a change that it tries must not hide this error.
+      this.#isLate = false;
+      throw error;
+    }
+  }
+
+  /** Notes that the response can carry no cookie any more. Later changes are saved in the background. */
+  close(session: Linked): void {
+    this.#isLate = this.#hasResponded = true;
+    this.#found?.noteResponse?.();
+    if (this.#isUnsaved) this.#saveSoon(session);
+  }
+
+  /**
+   * Takes back what a failed request has set, unless `save()` has stored it. What it has removed
+   * stays removed, so that a logout holds and a one-time code is not used again.
+   */
+  rollBack(session: Linked): void {
+    this.#hasFailed = true;
+    const content = session[CONTENT]();
+    const saved: Partial<Content> = this.#isDestroyed
+      ? {}
+      : this.#undoJson === undefined
+      ? this.#savedContent()
+      : JSON.parse(this.#undoJson);
+
     for (const part of ["values", "flashes"] as const) {
       const before = saved[part] ?? {};
       for (const name of Object.keys(content[part])) {
@@ -124,14 +187,24 @@ export class SessionLink {
     }
   }
 
-  #savedContent(): Partial<Content> {
-    return this.#found?.original() ?? JSON.parse(this.#savedJson || "{}");
+  #savedContent(): Content {
+    return this.#found?.original() ?? JSON.parse(this.#savedJson || EMPTY_JSON);
+  }
+
+  async #commitOrRefuse(session: Linked): Promise<void> {
+    const isSaved = await this.#inTurn(() => this.#commit(session));
+    if (isSaved || this.#isEndReported || !this.#hasNewValues(session)) return;
+
+    this.#isEndReported = true;
+    throw new HttpError(409, "The session ended during the request. Try again.");
   }
 
   /** Saves the changes of this turn in one write, unless the program calls `save()` itself. */
   #saveSoon(session: Linked): void {
     microtask(() => {
-      if (this.#isUnsaved) this.#visit.waitUntil(this.save(session));
+      if (!this.#isUnsaved) return;
+      if (this.#hasFailed) this.rollBack(session);
+      this.#visit.waitUntil(this.save(session));
     });
   }
 
@@ -139,6 +212,7 @@ export class SessionLink {
   save(session: Linked): Promise<void> {
     this.#isUnsaved = false;
     return this.#inTurn(async () => {
+      this.#undoJson = undefined;
       if (this.#hasChanges(session)) {
         if (await this.#commit(session)) return;
         this.#isEndReported = true;
@@ -160,7 +234,7 @@ export class SessionLink {
     return await this.#inTurn(async () => {
       using found = await this.#load();
       this.#savedJson = JSON.stringify(replace(found?.content));
-      this.#found = undefined;
+      this.#found = this.#undoJson = undefined;
       this.#isRotated = this.#isDestroyed = this.#isUnsaved = false;
       await this.#renew(found);
       return found !== undefined;
@@ -169,20 +243,23 @@ export class SessionLink {
 
   #inTurn<Result>(run: () => Promise<Result>): Promise<Result> {
     const result = this.#latest === undefined ? run() : this.#latest.then(run);
-    this.#latest = result.catch(() => {});
+    const onEnd = () => this.#running--;
+    this.#running++;
+    this.#latest = result.then(onEnd, onEnd);
     return result;
   }
 
   #hasChanges(session: Linked): boolean {
     if (this.#isRotated || this.#isDestroyed) return true;
-    if (this.#savedJson === undefined) return session.state !== "same";
-    return JSON.stringify(session) !== this.#savedJson;
+    if (this.#savedJson !== undefined) return jsonOf(session) !== this.#savedJson;
+    if (this.#hasFailed) return jsonOf(session) !== JSON.stringify(this.#savedContent());
+    return session.state !== "same";
   }
 
   /** Flash messages do not count: a page that has only shown one has lost nothing. */
   #hasNewValues(session: Linked): boolean {
     const before = this.#savedContent();
-    return JSON.stringify((session.toJSON() as Content).values) !== JSON.stringify(before.values);
+    return JSON.stringify(session[CONTENT]().values) !== JSON.stringify(before.values);
   }
 
   async #load(): Promise<Found | undefined> {
@@ -213,7 +290,7 @@ export class SessionLink {
     if (isLoggedOut && !this.#hasResponded) this.#visit.deleteCookie();
     this.#found = this.#cookie = undefined;
     this.#isDestroyed = false;
-    this.#savedJson = session.state === "destroyed" ? JSON.stringify(session) : "";
+    this.#savedJson = session.state === "destroyed" ? jsonOf(session) : "";
   }
 
   /** Writes the changes. Resolves to false if the session has ended meanwhile. */
@@ -225,14 +302,17 @@ export class SessionLink {
     if (needsCookie && this.#hasResponded) throw tooLate();
 
     // Values may have been changed in place since they were set.
-    const { values, flashes } = session.toJSON() as Content;
+    const { values, flashes } = session[CONTENT]();
     for (const [name, value] of [...Object.entries(values), ...Object.entries(flashes)]) {
       checkStorable(name, value);
     }
 
-    const json = JSON.stringify(session);
+    const json = jsonOf(session);
     const isRotated = this.#isRotated;
-    const cookie = await this.#write(JSON.parse(json), isRotated);
+    const isRepeated = this.#isInDoubt;
+    this.#isInDoubt = true;
+    const cookie = await this.#write(JSON.parse(json), isRotated, isRepeated);
+    this.#isInDoubt = false;
     if (cookie === undefined) return false;
 
     if (isRotated) this.#isRotated = false;
@@ -243,9 +323,13 @@ export class SessionLink {
     return true;
   }
 
-  async #write(content: Content, isNewId: boolean): Promise<string | undefined> {
+  async #write(
+    content: Content,
+    isNewId: boolean,
+    isRepeated: boolean,
+  ): Promise<string | undefined> {
     // After a login, a value may be another user's, and must get no part of the old one.
-    const draft = isNewId ? content : { ...content, derived: this.readNames };
+    const draft = isNewId ? content : { ...content, derived: this.readNames, isRepeated };
     if (this.#found !== undefined) return await this.#found.save(draft, isNewId);
     if (this.#cookie === undefined) return await this.#keeper.create(content);
 
@@ -258,6 +342,10 @@ export class SessionLink {
     using found = await this.#load();
     return await found?.save(draft, isNewId, JSON.parse(this.#savedJson));
   }
+}
+
+function jsonOf(session: Linked): string {
+  return JSON.stringify(session[CONTENT]());
 }
 
 function tooLate(): Error {

@@ -4,12 +4,11 @@ import { detach } from "../../_internal/detach.ts";
 import { isDenial } from "../../_internal/permissions.ts";
 import { callerClock } from "../../_internal/time.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
-import type { Context, MiddlewareWith } from "../context.ts";
+import type { MiddlewareWith } from "../context.ts";
 import { checkCookieOptions, type CookieOptions } from "../cookies.ts";
-import { HttpError } from "../http_error.ts";
 import { Signer } from "../_signer.ts";
 import { type Found, inCookie, inStore } from "./_session_keepers.ts";
-import { type Change, checkStorable, SessionLink, type Visit } from "./_session_link.ts";
+import { type Change, checkStorable, CONTENT, SessionLink } from "./_session_link.ts";
 import type { Content } from "./_session_merge.ts";
 import {
   openStore,
@@ -18,8 +17,7 @@ import {
   type SessionRedisClient,
   withTimeout,
 } from "./_session_stores.ts";
-import { listOf } from "../request/headers.ts";
-import { fieldsOf } from "../response/text_response.ts";
+import { SessionVisit } from "./_session_visit.ts";
 
 export type { SessionCache, SessionDatabase, SessionRedisClient };
 
@@ -217,6 +215,7 @@ export class Session<Values extends object = Record<string, unknown>> {
    * ```
    */
   get<Name extends keyof Values & string>(name: Name): Values[Name] | undefined {
+    this.#noteRead();
     this.#link?.readNames.add(name);
     const value = this.#content.values[name];
     const isObject = typeof value === "object" && value !== null;
@@ -229,7 +228,8 @@ export class Session<Values extends object = Record<string, unknown>> {
   /**
    * Sets a value.
    *
-   * @throws {TypeError} If it would not come back from JSON, as a `Set`, a `Date`, bytes or `NaN`.
+   * @throws {TypeError} If it would not come back from JSON, as a `Set`, a `Date`, bytes, `NaN` or a
+   * `bigint`.
    *
    * @example
    * ```ts
@@ -293,7 +293,7 @@ export class Session<Values extends object = Record<string, unknown>> {
       this.#content.flashes[name] = message;
       return this.#markChanged();
     }
-    if (this.#link !== undefined) this.#link.hasReadFlash = true;
+    this.#noteRead();
     if (wasUnread) {
       delete this.#content.flashes[name];
       this.#markChanged();
@@ -413,7 +413,21 @@ export class Session<Values extends object = Record<string, unknown>> {
 
   /** The contents, as they are kept. */
   toJSON(): unknown {
+    this.#noteRead();
     return this.#content;
+  }
+
+  /**
+   * Returns the contents for a save.
+   *
+   * @internal
+   */
+  [CONTENT](): Content {
+    return this.#content;
+  }
+
+  #noteRead(): void {
+    if (this.#link !== undefined) this.#link.isRead = true;
   }
 
   #markChanged(): void {
@@ -491,11 +505,14 @@ export class MemorySessionStore implements CustomSessionStore {
  * lives on while it is used, and its cookie keeps scripts and other sites away by default. Responses
  * that set the cookie are marked `private`. A request saves only the values that it has changed, and
  * nothing if another has destroyed or rotated the session meanwhile: if it has changed a value, it
- * then fails with 409. Each value is saved whole, so of two concurrent changes to it, the later wins.
+ * then fails with 409. Of two concurrent changes to one value, the later wins, unless both only add or
+ * remove members or items. A deleted value is not brought back by a request that had read it.
  *
- * A response to a request that has read the session gets `Vary: Cookie`, and is `private` unless its
- * `Cache-Control` has `public` or `s-maxage`. If the handler throws anything but an `HttpError` below
- * 500, the values that it has set are not saved. What it has deleted or destroyed stays so.
+ * A response gets `Vary: Cookie` if its request has read the session, or if its body is a stream that
+ * still could. It is then `private`, unless its `Cache-Control` has `public` or `s-maxage`.
+ *
+ * The values that a request has set are not kept if its status is 500 or more, or if it throws anything
+ * but an `HttpError` or a `Response` below 500. What it has deleted or destroyed stays so.
  *
  * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
  * process keeps up to 100,000 sessions in memory. In Redis and Deno KV, processes that save a session
@@ -560,15 +577,7 @@ export function session<Values extends object = Record<string, unknown>>(
     ? inStore(limited, lifetime, isShared)
     : inCookie(new Signer("session()", keys), name, lifetime);
   const cookie: CookieOptions = checkCookieOptions({ ...options.cookie });
-
-  const visitOf = (c: Context): Visit => ({
-    setCookie(value) {
-      c.setCookie(name, value, { ...cookie, maxAgeSeconds: Math.ceil(ttlMs / 1_000) });
-      keepPrivate(c);
-    },
-    deleteCookie: () => c.deleteCookie(name, cookie),
-    waitUntil: (work) => c.waitUntil(work),
-  });
+  const sessionCookie = { name, options: { ...cookie, maxAgeSeconds: Math.ceil(ttlMs / 1_000) } };
 
   return async (c, next) => {
     const value = c.cookie(name, cookie);
@@ -582,46 +591,12 @@ export function session<Values extends object = Record<string, unknown>>(
       isUnread = true;
     }
 
-    using found = loaded;
     // A session that could not be read keeps its id, so that a logout still has to reach the store.
-    const link = new SessionLink(keeper, visitOf(c), found || isUnread ? value : undefined, found);
-    const session = new Session(found?.content, link);
+    const known = loaded || isUnread ? value : undefined;
+    const visit = new SessionVisit(c, sessionCookie, loaded);
+    const link = new SessionLink(keeper, visit, known, loaded);
+    const session = new Session(loaded?.content, link);
     c.set("session", session);
-    let isKept: boolean;
-    try {
-      await next();
-    } catch (error) {
-      if (!isRefusal(error)) await link.rollBack(session);
-      throw error;
-    } finally {
-      isKept = await link.finish(session);
-    }
-    if (!isKept) throw new HttpError(409, "The session ended during the request. Try again.");
-    if (link.readNames.size > 0 || link.hasReadFlash) markPersonal(c);
-    return c.res;
+    return await visit.run(link, session, next);
   };
-}
-
-/** Whether an error is a handler's way to respond, as with a 401 after counting a wrong password. */
-function isRefusal(error: unknown): boolean {
-  return error instanceof HttpError && error.status < 500;
-}
-
-/** A shared cache must not give one visitor's page to the next, unless the handler allows it. */
-function markPersonal(c: Context): void {
-  if (c.res.status === 101) return;
-
-  const fields = fieldsOf(c.res);
-  const varied = listOf(fields.get("vary") ?? "");
-  const isShared = /\b(?:public|s-maxage)\b/i.test(fields.get("cache-control") ?? "");
-  if (!varied.includes("cookie") && !varied.includes("*")) c.header("vary", "Cookie", "append");
-  if (!isShared) keepPrivate(c);
-}
-
-/** A shared cache must not keep one visitor's cookie for the next. */
-function keepPrivate(c: Context): void {
-  const rule = c.hasRes ? fieldsOf(c.res).get("cache-control") : null;
-  if (rule !== null && /\b(?:private|no-store)\b/i.test(rule)) return;
-  const rest = rule?.replace(/\bpublic\b[ \t]*,?[ \t]*|\bs-maxage=\d+[ \t]*,?[ \t]*/gi, "") ?? "";
-  c.header("cache-control", rest === "" ? "private" : `private, ${rest}`);
 }

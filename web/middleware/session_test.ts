@@ -304,6 +304,8 @@ Deno.test("`Session.set()` and `flash()` refuse what would not come back", async
       assertThrows(() => session.set("seen", value), TypeError);
       assertThrows(() => session.flash("seen", value), TypeError);
     }
+    const message = 'Cannot keep "user" in the session: "id" is a bigint. Store String(value)';
+    assertThrows(() => session.set("user", { id: 2n ** 60n }), TypeError, message);
     return session.state;
   });
 

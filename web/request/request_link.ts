@@ -8,6 +8,8 @@ export const CONTEXT = Symbol("context");
 // The keys of the methods of `Context` that only this package calls.
 export const ACCEPT: unique symbol = Symbol("accept");
 export const DESCEND: unique symbol = Symbol("descend");
+export const WATCH: unique symbol = Symbol("watch");
+export const CALL_WATCHER: unique symbol = Symbol("callWatcher");
 export const HAND_OVER: unique symbol = Symbol("handOver");
 export const CLEAR_DEADLINE: unique symbol = Symbol("clearDeadline");
 

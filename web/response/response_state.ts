@@ -17,7 +17,7 @@ import {
   withHeaders,
 } from "./staged_headers.ts";
 import { fieldsOf, TAKES_TEXT } from "./text_response.ts";
-import type { HeaderMode } from "./types.ts";
+import type { HeaderMode, ResponseWatcher } from "./types.ts";
 
 /** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
 const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
@@ -42,6 +42,8 @@ export class ResponseState {
   /** Stands for this request as the owner of cookies, once a response has had some. */
   #identity: string | undefined;
   #hasMiddleware = false;
+  /** Those that have not seen the final response yet, the innermost last. */
+  #watchers: ResponseWatcher[] | undefined;
 
   constructor(request: Request) {
     this.request = request;
@@ -181,7 +183,8 @@ export class ResponseState {
   }
 
   /** Drops the response after an error, with the headers that do not fit an error. */
-  discard(): void {
+  discard(error: unknown): void {
+    for (const watcher of this.#watchers ?? []) watcher.onError(error);
     this.#takeDraft();
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = this.#assigned = undefined;
@@ -204,6 +207,18 @@ export class ResponseState {
   /** Notes that the response will pass through middleware. */
   expectCopies(): void {
     this.#hasMiddleware = true;
+  }
+
+  /** Adds a watcher, and tells whether that was in time. */
+  watch(watcher: ResponseWatcher): boolean {
+    if (this.#isHandedOver) return false;
+    (this.#watchers ??= []).push(watcher);
+    return true;
+  }
+
+  /** Gives the final response to the next watcher, if one is left. */
+  callWatcher(response: Response): Promise<Response> | undefined {
+    return this.#watchers?.pop()?.onResponse(response);
   }
 
   /** Returns the final response, which later headers no longer change. */

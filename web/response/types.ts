@@ -16,3 +16,15 @@ export interface JsonResponse<Value> extends Response {
  * @category Application
  */
 export type HeaderMode = "set" | "append" | "default";
+
+/**
+ * Follows a request after its middleware has returned, through outer middleware and `onError`.
+ *
+ * @internal
+ */
+export interface ResponseWatcher {
+  /** Called before the application makes the response for an error. */
+  onError(error: unknown): void;
+  /** Called once with the final response. Resolves to the response to send. */
+  onResponse(response: Response): Promise<Response>;
+}

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { App, session } from "../mod.ts";
+import { App, MemorySessionStore, session } from "../mod.ts";
 
 const cookieOf = (response) => ({ cookie: response.headers.getSetCookie()[0].split(";")[0] });
 
@@ -21,7 +21,7 @@ async function afterRace(options, initial, earlier, later) {
       await mayEnd.promise;
       return c.text("");
     })
-    .get("/", (c) => c.json(c.get("session").get("v")));
+    .get("/", (c) => c.json(c.get("session").get("v") ?? null));
 
   const headers = cookieOf(await app.request("/start"));
   const slow = app.request("/later", { headers });
@@ -40,9 +40,19 @@ Deno.test("concurrent requests keep each other's changes inside a session's valu
   const cases = [
     [{ a: 1 }, add({ b: 2 }), add({ c: 3 }), { a: 1, b: 2, c: 3 }],
     [undefined, add({ b: 2 }), add({ constructor: 3 }), { b: 2, constructor: 3 }],
-    [{ a: 1, b: 2 }, remove("a"), add({ b: 3 }), { b: 3 }],
-    [{ a: 1, b: 2 }, add({ b: 3 }), remove("a"), { b: 3 }],
+    [{ a: 1 }, remove("a"), add({ b: 3 }), { b: 3 }],
+    [{ a: 1 }, add({ b: 3 }), remove("a"), { b: 3 }],
+    [{ a: 1, b: 2 }, remove("a"), remove("b"), {}],
+    [{ a: 1 }, add({ b: 2 }), add({ b: 2, c: 3 }), { a: 1, b: 2, c: 3 }],
     [{ items: [1] }, push(2), push(3), { items: [1, 2, 3] }],
+    [{ items: [1] }, push(2), push(2), { items: [1, 2, 2] }],
+    [{ items: [1] }, push(1), push(1), { items: [1, 1, 1] }],
+    [{ items: [1, 2] }, add({ items: [2] }), push(3), { items: [2, 3] }],
+    [{ items: [1, 2] }, push(3), add({ items: [2] }), { items: [2, 3] }],
+    [{ items: [1, 2] }, add({ items: [2] }), add({ items: [2] }), { items: [2] }],
+    [{ items: [1] }, add({ items: [0, 1] }), push(2), { items: [0, 1, 2] }],
+    [{ items: [1] }, remove("items"), push(2), {}],
+    [{ items: [1] }, push(2), remove("items"), {}],
   ];
   for (const options of [{}, { keys: ["sixteen characters"] }]) {
     for (const [initial, earlier, later, expected] of cases) {
@@ -52,6 +62,7 @@ Deno.test("concurrent requests keep each other's changes inside a session's valu
 });
 
 Deno.test("a session's value is never a mixture of changes that exclude each other", async () => {
+  const member = { id: 1, role: "member" };
   const logIn = (session) => (session.rotate(), add({ id: 2 })(session));
   const cases = [
     [{ total: 0 }, add({ a: 1, total: 1 }), add({ b: 2, total: 2 }), { b: 2, total: 2 }],
@@ -59,8 +70,62 @@ Deno.test("a session's value is never a mixture of changes that exclude each oth
     [{ id: 1 }, add({ isAdmin: true }), logIn, { id: 2 }],
     [{}, add({ at: [1, 2] }), add({ at: [3, 4] }), { at: [3, 4] }],
     [{ items: [1] }, push(2), add({ items: [3] }), { items: [3] }],
+    [member, add({ id: 2 }), add({ role: "admin" }), { id: 1, role: "admin" }],
+    [member, add({ role: "admin" }), add({ id: 2 }), { id: 2, role: "member" }],
+    [{ id: 1 }, add({ isAdmin: true }), add({ id: 2 }), { id: 2 }],
+    [{ id: 1 }, add({ id: 2 }), add({ isAdmin: true }), { id: 1, isAdmin: true }],
+    [{ id: 1, items: [] }, add({ id: 2 }), push("admin"), { id: 1, items: ["admin"] }],
+    [{ a: { id: 1 } }, add({ a: { id: 2 } }), add({ b: 1 }), { a: { id: 1 }, b: 1 }],
+    [{ a: [{ id: 1 }] }, add({ a: [{ id: 2 }] }), add({ b: 1 }), { a: [{ id: 1 }], b: 1 }],
+    [{ a: null }, add({ a: { id: 2 } }), add({ a: { b: 1 } }), { a: { b: 1 } }],
+    [{}, add({ a: { id: 2 } }), add({ a: { b: 1 } }), { a: { b: 1 } }],
+    [{ total: 0 }, add({ a: 1, total: 1 }), add({ b: 1, total: 1 }), { b: 1, total: 1 }],
   ];
   for (const [initial, earlier, later, expected] of cases) {
     assertEquals(await afterRace({}, initial, earlier, later), expected);
+  }
+});
+
+Deno.test("a deleted session value is not brought back by a change to it", async () => {
+  const drop = (session) => session.delete("v");
+  const count = (session) => session.set("v", session.get("v") + 1);
+  const cases = [
+    [{ seen: 0 }, drop, add({ seen: 1 }), null],
+    [{ seen: 0 }, add({ seen: 1 }), drop, null],
+    [{ items: [] }, drop, push(1), null],
+    [1, drop, count, null],
+    [{ id: 1 }, drop, replace({ id: 2 }), { id: 2 }],
+  ];
+  for (const options of [{}, { keys: ["sixteen characters"] }]) {
+    for (const [initial, earlier, later, expected] of cases) {
+      assertEquals(await afterRace(options, initial, earlier, later), expected);
+    }
+  }
+});
+
+Deno.test("a save that is repeated after its reply was lost adds an item once", async () => {
+  const lostReplies = [() => false, () => Promise.reject(new Error("Connection reset"))];
+  for (let lostReply of lostReplies) {
+    const store = new MemorySessionStore();
+    store.compareAndSet = (id, expected, data, ttlMs) => {
+      if (store.get(id) !== expected) return false;
+      store.set(id, data, ttlMs);
+      const reply = lostReply?.() ?? true;
+      lostReply = undefined;
+      return reply;
+    };
+    const app = new App().use(session({ store }))
+      .get("/start", (c) => (c.get("session").set("v", { items: [1] }), c.text("")))
+      .get("/add", async (c) => {
+        push(2)(c.get("session"));
+        await c.get("session").save().catch(() => {});
+        push(3)(c.get("session"));
+        return c.text("");
+      })
+      .get("/", (c) => c.json(c.get("session").get("v")));
+
+    const headers = cookieOf(await app.request("/start"));
+    await app.request("/add", { headers });
+    assertEquals(await (await app.request("/", { headers })).json(), { items: [1, 2, 3] });
   }
 });

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { App, HttpClient, serve, session } from "../mod.ts";
+import { App, HttpClient, HttpError, serve, session } from "../mod.ts";
 
 /** Logs in whoever sends a name. */
 function createApp() {
@@ -26,7 +26,7 @@ Deno.test("a constant response is never changed, however it is given", async () 
     createApp().use(() => constant),
     createApp().notFound(() => constant),
     createApp().mount("/", () => constant),
-    createApp().onError(() => constant).get("/", () => Promise.reject(new Error())),
+    createApp().onError(() => constant).get("/", () => Promise.reject(new HttpError(404))),
   ];
 
   for (const app of apps) {
