@@ -6,11 +6,17 @@ export const DENO_VERSION = "2.9.6";
 /** The lowest version of Deno on which the command, its preload and the libraries work. */
 export const LOWEST_DENO_VERSION = "2.9.0";
 
-/** Tells whether a version, such as `2.10.1`, comes before another. */
+/**
+ * Tells whether a version, such as `2.10.1`, comes before another. A preload gets this function's
+ * text, so it calls no method that the build redirects to a helper, such as `find()`.
+ */
 export function isOlder(version: string, other: string): boolean {
-  const parts = version.split(".").map((part) => parseInt(part));
-  const differences = other.split(".").map((part, index) => parts[index]! - parseInt(part));
-  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+  const parts = version.split(".");
+  for (const [index, part] of other.split(".").entries()) {
+    const difference = parseInt(parts[index]!) - parseInt(part);
+    if (difference !== 0) return difference < 0;
+  }
+  return false;
 }
 
 /** Whether this is Deno, and not Node.js or Bun. */

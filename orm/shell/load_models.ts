@@ -27,13 +27,15 @@ function findModelsOption(args: readonly string[]): string | undefined {
 
 /** Whether a module exists, and imports something that this process cannot find. */
 async function lacksImport(path: string): Promise<boolean> {
+  // The process would remember the failed import, even once the file is there.
+  if (!await Deno.stat(path).then(() => true, () => false)) return false;
+
   try {
     await importModels(path);
     return false;
   } catch (error) {
     // The command meets any other error again, and reports it.
-    if ((error as { code?: string } | undefined)?.code !== "ERR_MODULE_NOT_FOUND") return false;
-    return await Deno.stat(path).then(() => true, () => false);
+    return (error as { code?: string } | undefined)?.code === "ERR_MODULE_NOT_FOUND";
   }
 }
 

@@ -28,6 +28,9 @@ export interface Session {
   readonly end: number;
 }
 
+/** The part of a transport that a login uses. */
+type LoginTransport = Omit<Transport, "holdProcess">;
+
 /** The longest message before we know who the server is; also how much may come at once. */
 const MAX_STARTUP_BYTES = 64 * 1024;
 /** How many messages the login may take. */
@@ -51,10 +54,10 @@ class MessageStream {
   readonly bytes = allocate(MAX_STARTUP_BYTES);
   start = 0;
   end = 0;
-  readonly #transport: Transport;
+  readonly #transport: LoginTransport;
   #count = 0;
 
-  constructor(transport: Transport) {
+  constructor(transport: LoginTransport) {
     this.#transport = transport;
   }
 
@@ -89,7 +92,7 @@ class MessageStream {
 
 /** Sends the startup message, proves who we are, and waits until the server is ready. */
 export async function startSession(
-  transport: Transport,
+  transport: LoginTransport,
   options: ConnectionOptions,
 ): Promise<Session> {
   const { user = "postgres" } = options;
@@ -174,7 +177,7 @@ async function authenticate(
   stream: MessageStream,
   writer: MessageWriter,
   send: () => Promise<void>,
-  transport: Transport,
+  transport: LoginTransport,
   options: ConnectionOptions,
   user: string,
 ): Promise<boolean> {
@@ -299,7 +302,7 @@ async function authenticate(
 /** Whether and how SCRAM is bound to the channel. */
 function chooseBinding(
   mechanisms: readonly string[],
-  transport: Transport,
+  transport: LoginTransport,
   wanted: "disable" | "prefer" | "require",
 ): ScramBinding {
   const offered = mechanisms.includes("SCRAM-SHA-256-PLUS");

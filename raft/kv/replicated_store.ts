@@ -215,7 +215,14 @@ export class ReplicatedStore<Command, Result> implements AsyncDisposable {
   /**
    * Stops the member, like `RaftNode.close()`.
    *
-   * @see {@linkcode ReplicatedStore} for an example.
+   * @example
+   * ```ts
+   * import { ReplicatedStore } from "@groundwork/std/raft/kv";
+   *
+   * const members = new Map([[1n, "127.0.0.1:0"]]);
+   * const store = await ReplicatedStore.start({ id: 1n, members, inMemory: true, apply() {} });
+   * await store.close();
+   * ```
    */
   close(): Promise<void> {
     return this.node.close();
