@@ -1,6 +1,6 @@
 /** Builds values from tokens, with every option; no recursion. */
 import { setMember } from "../../_internal/records.ts";
-import { exactValue, isUnsafe, MAX_BIGINT_DIGITS } from "./_exact_integer.ts";
+import { exactValue, isUnsafe, MAX_BIGINT_DIGITS } from "../../_internal/exact_integer.ts";
 import { noteKey } from "./_member_order.ts";
 import { JsonNumber, RepeatedMembers } from "./value.ts";
 import {

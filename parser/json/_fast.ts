@@ -14,7 +14,7 @@
  */
 import { compileFunction } from "../../_internal/generated_code.ts";
 import { defineMember } from "../../_internal/records.ts";
-import { exactValue, isUnsafe } from "./_exact_integer.ts";
+import { exactValue, isUnsafe } from "../../_internal/exact_integer.ts";
 import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { quote } from "./_quote.ts";
 

@@ -1,4 +1,4 @@
-/** Integers beyond the safe range of a double, for both parsers. */
+/** Integers beyond the safe range of a double, for every reader of JSON. */
 
 /** Longest integer that becomes a `bigint`, in digits. */
 export const MAX_BIGINT_DIGITS = 100_000;
