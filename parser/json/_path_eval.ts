@@ -1,4 +1,5 @@
 /** Evaluates a compiled JSONPath: for `JsonPath` and for the streams. */
+import { exactValue, isUnsafe } from "../../_internal/exact_integer.ts";
 import { countCodePoints } from "../../_internal/code_points.ts";
 import { keysOf } from "./_member_order.ts";
 import { decimalOf, isNumeric } from "./_decimal.ts";
@@ -335,12 +336,17 @@ function sliceBounds(
 }
 
 /**
- * Gives a number in the query the precision of the value it is compared with. A document that was read
- * into doubles has lost digits, and the query must lose the same ones to match it.
+ * Gives a number in the query the precision of the value it is compared with. An integer is never
+ * rounded, since it would then match its neighbours.
  */
 function asPrecise(item: Comparable, value: unknown, other: unknown): unknown {
   if (item.kind !== "literal" || item.exact === undefined) return value;
-  return typeof other === "bigint" || other instanceof JsonNumber ? item.exact : value;
+  if (typeof other === "bigint" || other instanceof JsonNumber) return item.exact;
+  if (value !== other || !isUnsafe(value as number)) return value;
+
+  // A double also matches the digits that JavaScript writes for it, as it does for a `JsonNumber`.
+  const exact = exactValue(item.exact.source, value as number);
+  return exact == value || !Number.isFinite(value) ? value : item.exact;
 }
 
 function compare(operator: Operator, left: unknown, right: unknown): boolean {

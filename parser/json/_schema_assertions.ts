@@ -1,5 +1,6 @@
 /** The keywords that look at one value alone: the validation vocabulary, and `format`. */
 import { hasMember, type Keywords } from "../../_internal/declared_properties.ts";
+import { isUnsafe } from "../../_internal/exact_integer.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
 import type { SchemaDocuments } from "./_schema_documents.ts";
 import { ENCODINGS } from "./_schema_encodings.ts";
@@ -96,6 +97,10 @@ export class Assertions {
       const isTooLarge = this.#strictness.isStrict ? isInexact(value, types) : !isFinite(value);
       if (Number.isNaN(value)) fail(() => "must be a number, not NaN");
       else if (isTooLarge) fail(() => "is too large to keep its digits");
+    } else if (typeof value === "bigint" && this.#strictness.isStrict && types.length > 0) {
+      // The inferred type is `number`.
+      if (isUnsafe(Number(value))) fail(() => "is too large to keep its digits");
+      else fail(() => "must be a number, not a bigint");
     }
   }
 

@@ -167,7 +167,7 @@ Deno.test("`IRegexp` takes linear time where backtracking explodes", () => {
   assertThrows(() => new IRegexp("(".repeat(10_000)), IRegexpError);
 });
 
-Deno.test("`JsonPath` filters compare numbers as exactly as the document was read", () => {
+Deno.test("`JsonPath` filters compare numbers with all of their digits", () => {
   const text = "[9007199254740992, 9007199254740993, 9007199254740994, 0.5]";
   const select = (filter: string, document: unknown) =>
     new JsonPath(`$[?${filter}]`).nodes(document).map(({ path }) => Number(path.slice(2, -1)));
@@ -180,5 +180,10 @@ Deno.test("`JsonPath` filters compare numbers as exactly as the document was rea
     assertEquals(select("@ > $[0]", document), [1, 2]);
     assertEquals(select("@ == 0.50", document), [3]);
   }
-  assertEquals(select("@ == 9007199254740993", JSON.parse(text)), [0, 1]);
+  assertEquals(select("@ == 9007199254740993", parse(text)), [1]);
+  assertEquals(select("@ < 9007199254740993", parse(text)), [0, 3]);
+  // A number matches both its exact digits and those that JavaScript writes for it.
+  for (const digits of ["1152921504606846976", "1152921504606847000", "1.152921504606847e18"]) {
+    assertEquals(select(`@ == ${digits}`, [2 ** 60]), [0]);
+  }
 });

@@ -192,6 +192,12 @@ testBothWays("`JsonSchema.strict()` refuses numbers that have lost their digits"
     [isValid("number", "1e999"), isValid("integer", "9007199254740993"), isValid("number", "1e99")],
     [false, false, true],
   );
+  for (const type of ["integer", "number"]) {
+    const schema = JsonSchema.strict({ type });
+    assertThrows(() => schema.parse(9007199254740993n), Error, "too large");
+    assertThrows(() => schema.parse(1n), Error, "not a bigint");
+  }
+  assertEquals(JsonSchema.strict({}).parse(9007199254740993n), 9007199254740993n);
   assertThrows(() => JsonSchema.strict({ type: "string", maxLength: NaN }), Error, "maxLength");
 });
 
@@ -283,7 +289,7 @@ testBothWays("`JsonSchema.strict()` explains a union by the alternative that was
 testBothWays("`JsonSchema.strict()` knows the formats of OpenAPI 3.1", () => {
   const cases: [type: string, format: string, valid: unknown, invalid: unknown][] = [
     ["integer", "int32", -(2 ** 31), 2 ** 31],
-    ["integer", "int64", 2n ** 63n - 1n, 2n ** 63n],
+    ["integer", "int64", 2 ** 53 - 1, 2n ** 63n],
     ["number", "float", 0.1, 1e39],
     ["number", "double", 1e39, 10n ** 309n],
     ["string", "password", "", 1],
