@@ -1,6 +1,7 @@
 /** Reading a request's body any number of times, in any form. */
 import { invalidBody } from "./body_error.ts";
 import { charsetOf, checkedText } from "./charset.ts";
+import { parseJson } from "./parse_json.ts";
 import { checkParsedSize } from "./parsed_limit.ts";
 import { requestField } from "./request_field.ts";
 
@@ -61,7 +62,7 @@ export abstract class BodyReaders {
   async json(): Promise<unknown> {
     const text = await this.text();
     try {
-      return JSON.parse(text);
+      return parseJson(text);
     } catch (error) {
       throw invalidBody(error);
     }
