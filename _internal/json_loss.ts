@@ -89,10 +89,14 @@ export function findJsonLoss(value: unknown, options: JsonLossOptions = {}): str
  * Writes JSON that loses nothing, by the rule of {@linkcode findJsonLoss}.
  *
  * @param action Completes the error's "Cannot …".
- * @throws {TypeError} For a loss, a cycle or a `bigint`.
+ * @throws {TypeError} For a loss, a cycle, or a `bigint` that no replacer converts.
  */
-export function stringifyWhole(action: string, value: unknown, options?: JsonLossOptions): string {
-  const text = JSON.stringify(value);
+export function stringifyWhole(
+  action: string,
+  value: unknown,
+  options?: JsonLossOptions & { readonly replacer?: (key: string, value: unknown) => unknown },
+): string {
+  const text = JSON.stringify(value, options?.replacer);
   const loss = findJsonLoss(value, options);
   if (loss !== undefined) throw new TypeError(`Cannot ${action}: ${loss}, which JSON cannot hold`);
   return text;

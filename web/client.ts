@@ -5,7 +5,7 @@
  * @module
  */
 import { HEADERS } from "./_options.ts";
-import { stringifyWhole } from "../_internal/json_loss.ts";
+import { sentJson } from "./_sent_json.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../_internal/options.ts";
 import type { StandardSchema } from "../_internal/standard_schema.ts";
 import type { Jsonified } from "./response/jsonified.ts";
@@ -322,7 +322,7 @@ function headersOf(init: HeadersInit = {}): Headers {
 
 function bodyOf({ json, form }: AnyRequest): BodyInit | null {
   if (json !== undefined && form !== undefined) throw new TypeError("Cannot send json and form");
-  if (json !== undefined) return stringifyWhole("send the JSON", json);
+  if (json !== undefined) return sentJson("send the JSON", json);
   if (form === undefined || form instanceof FormData) return form ?? null;
   const body = new FormData();
   for (const [key, value] of pairsOf(form)) {

@@ -216,7 +216,7 @@ export class FormState {
     if (AS_SENT in this.#values || this.#isPassword(name)) return this.value(name);
 
     const value = this.#at(name);
-    return value === null || value === undefined ? "" : JSON.stringify(value);
+    return value === null || value === undefined ? "" : editableJson(value);
   }
 
   /**
@@ -408,4 +408,15 @@ export class FormState {
     }
     return timeInputText(type, formatLocalTime(instantMs, this.#zone ?? UTC));
   }
+}
+
+/** Writes a `bigint` as a bare integer, which is read as the same value when the form is saved. */
+function editableJson(value: unknown): string {
+  // Node.js 20 has no `JSON.rawJSON()`.
+  let mark: string | undefined;
+  const text = JSON.stringify(
+    value,
+    (_key, part) => typeof part === "bigint" ? `${mark ??= crypto.randomUUID()}${part}` : part,
+  );
+  return mark === undefined ? text : text.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1");
 }

@@ -1,9 +1,10 @@
 import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
 import { toBase64Url, viewBase64Loosely } from "../../_internal/bytes/base64.ts";
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
-import { stringifyWhole } from "../../_internal/json_loss.ts";
+import { isRecord } from "../../_internal/records.ts";
 import { callerClock, timeoutSignal } from "../../_internal/time.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
+import { sentJson } from "../_sent_json.ts";
 import type { Context, Middleware, MiddlewareWith } from "../context.ts";
 import { HttpError } from "../http_error.ts";
 import {
@@ -15,6 +16,7 @@ import {
   verifierOf,
 } from "./_jwt_key.ts";
 import { withEffects } from "./effects.ts";
+import { parseJson } from "../request/parse_json.ts";
 import { requestField } from "../request/request_field.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
@@ -219,7 +221,7 @@ const KEY_SET_RULES: OptionRules<RemoteKeySetOptions> = {
 const encoder = new TextEncoder();
 
 function encodeJson(value: unknown): string {
-  return toBase64Url(stringifyWhole("sign the token", value));
+  return toBase64Url(sentJson("sign the token", value));
 }
 
 /**
@@ -237,7 +239,7 @@ function encodeJson(value: unknown): string {
  * ```
  *
  * @throws {TypeError} If the key does not fit the algorithm, or is a secret of less than 16 bytes.
- * Also if `exp`, `nbf` or `iat` is in milliseconds instead of seconds.
+ * Also if `exp`, `nbf` or `iat` is not a number, or is in milliseconds instead of seconds.
  *
  * @category Cookies and logins
  */
@@ -254,7 +256,7 @@ export async function signJwt(
 ): Promise<string> {
   refuseBareSecret("signJwt", "claims", options);
   const { algorithm, key, keyId } = checkOptions("signJwt()", options, SIGN_RULES, SIGN_POLICY);
-  refuseMilliseconds(claims);
+  checkTimes(claims);
 
   const header = { alg: algorithm, typ: "JWT", ...(keyId === undefined ? {} : { kid: keyId }) };
   const text = `${encodeJson(header)}.${encodeJson(claims)}`;
@@ -263,14 +265,24 @@ export async function signJwt(
   return `${text}.${toBase64Url(new Uint8Array(signature))}`;
 }
 
+const TIME_CLAIMS = ["exp", "nbf", "iat"] as const;
+
 /** As milliseconds this is in 2001, and as seconds in the year 33658. */
 const MIN_EPOCH_MS = 1e12;
 
-/** A token whose `exp` is in milliseconds would never expire. */
-function refuseMilliseconds(claims: JwtClaims): void {
-  for (const name of ["exp", "nbf", "iat"] as const) {
+/** A token whose `exp` is in milliseconds would never expire, and a text is refused by verifiers. */
+function checkTimes(claims: JwtClaims): void {
+  for (const name of TIME_CLAIMS) {
     const time = claims[name];
-    if (typeof time !== "number" || time < MIN_EPOCH_MS) continue;
+    if (time === undefined) continue;
+    if (typeof time !== "number") {
+      throw new TypeError(
+        `Cannot sign the token: "${name}" must be a number of seconds since 1970, ` +
+          "such as Math.floor(date.getTime() / 1000)",
+      );
+    }
+
+    if (time < MIN_EPOCH_MS) continue;
     throw new TypeError(
       `Cannot sign the token: "${name}" must be in seconds, and ${time} is too large; ` +
         "divide milliseconds by 1,000",
@@ -290,8 +302,8 @@ function decodeJson(part: string): Record<string, unknown> {
   try {
     if (!/^[\w-]+$/.test(part)) throw new JwtError("malformed");
     const bytes = viewBase64Loosely(part);
-    const value = JSON.parse(decodeUtf8Loosely(bytes, 0, bytes.length));
-    if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
+    const value = parseJson(decodeUtf8Loosely(bytes, 0, bytes.length));
+    if (isRecord(value)) return value;
   } catch {
     // Thrown below.
   }
@@ -340,6 +352,10 @@ async function verify(
   const isGood = typeof verdict === "boolean" ? verdict : await verdict;
   if (!isGood) throw new JwtError("bad_signature");
   const claims: JwtClaims = decodeJson(body);
+  // Some issuers write the largest 64-bit integer for "never".
+  for (const name of TIME_CLAIMS) {
+    if (typeof claims[name] === "bigint") claims[name] = Number(claims[name]);
+  }
   checkClaims(claims, options);
   return claims;
 }

@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { stub } from "@std/testing/mock";
-import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
+import { Buffer } from "node:buffer";
+import { createHmac, createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { App } from "../app.ts";
 import {
@@ -298,4 +299,24 @@ Deno.test("`signJwt()` refuses a time in milliseconds", async () => {
 
   const exp = Date.UTC(9999, 11, 31) / 1_000;
   assertEquals(await verifyJwt(await signJwt({ exp }, options), options), { exp });
+});
+
+Deno.test("`signJwt()` refuses a time that is not a number", async () => {
+  const options = { algorithm: "HS256", key: "a secret of at least 16 bytes" } as const;
+  for (const name of ["exp", "nbf", "iat"]) {
+    for (const time of [new Date(), "1800000000000", "1h", null, 1n]) {
+      await assertRejects(() => signJwt({ [name]: time }, options), TypeError, "seconds");
+    }
+  }
+});
+
+Deno.test("A 64-bit id in a token keeps its digits", async () => {
+  const options = { algorithm: "HS256", key: "a secret of at least 16 bytes" } as const;
+  const signed = await signJwt({ id: 9007199254740993n, exp: 1e11 }, options);
+  assertEquals((await verifyJwt(signed, options)).id, "9007199254740993");
+
+  const text = ['{"alg":"HS256"}', '{"id":9007199254740993,"exp":9223372036854775807}']
+    .map((part) => Buffer.from(part).toString("base64url")).join(".");
+  const token = `${text}.${createHmac("sha256", options.key).update(text).digest("base64url")}`;
+  assertEquals(await verifyJwt(token, options), { id: 9007199254740993n, exp: 2 ** 63 });
 });

@@ -22,12 +22,12 @@ export function jsonText(value: unknown): string | undefined {
 }
 
 /**
- * Like `JSON.stringify()`, for JSON within a page.
+ * Like `JSON.stringify()`, for JSON within a page. It writes a `bigint` as a string of digits.
  *
- * @throws {TypeError} If the value contains itself, a `bigint`, a promise, or a collection such as a `Map`.
+ * @throws {TypeError} If the value contains itself, a promise, or a collection such as a `Map`.
  */
 export function plainJsonText(value: unknown): string | undefined {
-  return needsReplacer(value, 0) ? JSON.stringify(value, refuseLoss) : JSON.stringify(value);
+  return needsReplacer(value, 0) ? JSON.stringify(value, replacePlain) : JSON.stringify(value);
 }
 
 function placeOf(key: string): string {
@@ -61,9 +61,12 @@ function refuseLoss(this: object, key: string, value: unknown): unknown {
   return refuseCollection(key, value);
 }
 
+function replacePlain(this: object, key: string, value: unknown): unknown {
+  return typeof value === "bigint" ? String(value) : refuseLoss.call(this, key, value);
+}
+
 function replace(this: object, key: string, value: unknown): unknown {
-  if (typeof value === "bigint") return String(value);
-  return value instanceof Uint8Array ? value.toBase64() : refuseLoss.call(this, key, value);
+  return value instanceof Uint8Array ? value.toBase64() : replacePlain.call(this, key, value);
 }
 
 function needsReplacer(value: unknown, depth: number): boolean {

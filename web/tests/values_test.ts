@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { JsonSchema } from "../../parser/json/mod.ts";
-import { App, cors, type Middleware, validate } from "../mod.ts";
+import { JsonSchema, parse } from "../../parser/json/mod.ts";
+import { App, client, cors, FormState, type Middleware, TemplateSet, validate } from "../mod.ts";
 import { formatSseEvent } from "../sse.ts";
 
 const showTeam: Middleware = (c, next) => {
@@ -131,4 +131,45 @@ Deno.test("`c.json()` refuses a promise that was not awaited", async () => {
     "TypeError: Cannot write JSON: the value is a promise or a query; await it first",
   ]);
   assertEquals(await (await app.request("/instance")).json(), { done: {} });
+});
+
+Deno.test("`c.req.json()` gives a bigint for an integer that a number would change", async () => {
+  let got: unknown;
+  const app = new App().post("/", async (c) => {
+    got = await c.req.json();
+    assertEquals(await c.req.clone().json(), got);
+    return c.text("");
+  });
+
+  const texts = [
+    "9007199254740993",
+    '{"id":-9007199254740993,"list":[1,\n18446744073709551615,{"a":1152921504606847000}]}',
+    "[9007199254740992,0.30000000000000004,12345678901234567.5,12345678901234567e3,1e21]",
+    String.raw`["a: 9007199254740993","\" 9007199254740993 \\",9007199254740993]`,
+    '{"__proto__":9007199254740993,"a":9007199254740993,"a":"9007199254740993"}',
+  ];
+  for (const body of texts) {
+    assertEquals((await app.request("/", { method: "POST", body })).status, 200, body);
+    assertEquals(got, parse(body), body);
+  }
+
+  for (const body of ["[09007199254740993]", "{ 9007199254740993:1}", "9".repeat(100_001)]) {
+    assertEquals((await app.request("/", { method: "POST", body })).status, 400);
+  }
+});
+
+Deno.test("The client, templates and forms write a bigint's digits", async () => {
+  const json = { id: 9007199254740993n };
+  const written = '{"id":"9007199254740993"}';
+  const app = new App().post("/", async (c) => c.text(await c.req.text()));
+  const api = client<typeof app>("http://localhost", { fetch: app.request });
+  assertEquals(await (await api.post("/", { json })).text(), written);
+
+  const templates = new TemplateSet();
+  templates.add("page", "<script>x={{.}}</script>");
+  assertEquals(String(templates.render("page", json)), `<script>x=${written}</script>`);
+
+  // The text is read again when the form is saved, so a number must stay a number.
+  const meta = { ...json, list: ["1", 2n] };
+  assertEquals(new FormState({ meta }).json("meta"), '{"id":9007199254740993,"list":["1",2]}');
 });
