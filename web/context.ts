@@ -10,6 +10,7 @@ import { readCookie, writeCookie } from "./request/cookie_jar.ts";
 import { closerDeadline, type Deadline } from "./request/deadline.ts";
 import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
 import type { Fields } from "./request/headers.ts";
+import { checkQueryText, mayBeDamaged } from "./request/query_text.ts";
 import { requestField } from "./request/request_field.ts";
 import { ACCEPT, CLEAR_DEADLINE, DESCEND, HAND_OVER } from "./request/request_link.ts";
 import { linkRequest, middlewareParams } from "./request/request_members.ts";
@@ -475,7 +476,10 @@ export class Context<
       const value = plainQueryValue(this.#request.url, name);
       if (value !== false) return value ?? defaultValue;
     }
-    return this.#searchParams().get(name) ?? defaultValue;
+
+    const value = this.#searchParams().get(name);
+    if (value !== null && mayBeDamaged(value)) this.#checkQuery(name);
+    return value ?? defaultValue;
   }
 
   /**
@@ -564,7 +568,13 @@ export class Context<
    * ```
    */
   queries(name: string): string[] {
-    return this.#searchParams().getAll(name);
+    const values = this.#searchParams().getAll(name);
+    if (values.some(mayBeDamaged)) this.#checkQuery(name);
+    return values;
+  }
+
+  #checkQuery(name: string): void {
+    checkQueryText(this.#request.url, (sent) => sent === name);
   }
 
   #searchParams(): URLSearchParams {

@@ -1,7 +1,9 @@
 /** Decodes the text of a request's body without damaging it. */
+import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { HttpError } from "../http_error.ts";
 
 const CHARSET = /;[ \t]*charset="?([^\s";]+)/i;
+const UTF_16 = /^(?:utf-16|ucs-2|unicode$)/;
 
 /** The charset that a content type declares, unless that is UTF-8. */
 export function charsetOf(type: string | null | undefined): string | undefined {
@@ -22,7 +24,7 @@ export function checkedText(
 ): string {
   if (charset === undefined && !asUtf8.includes("\ufffd")) return asUtf8;
 
-  const decoder = decoderOf(charset ?? "utf-8");
+  const decoder = decoderOf(markedUtf16(bytes, charset) ?? charset ?? "utf-8");
   // Some clients declare Latin-1 or ASCII whatever they send, and such text is hardly ever valid UTF-8.
   const mayBeUtf8 = decoder === undefined || decoder.encoding === "windows-1252";
   if (mayBeUtf8 && !asUtf8.includes("\ufffd")) return asUtf8;
@@ -38,9 +40,18 @@ export function checkedText(
   }
 }
 
+/** The byte order that a text in UTF-16 marks. `TextDecoder` would go by the charset's name alone. */
+function markedUtf16(bytes: Uint8Array, charset: string | undefined): string | undefined {
+  if (charset === undefined || !UTF_16.test(charset)) return undefined;
+  // floor-ignore: the client has declared this encoding
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return "utf-16be";
+  // floor-ignore: the client has declared this encoding
+  return bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : undefined;
+}
+
 function decoderOf(charset: string): TextDecoder | undefined {
   try {
-    return new TextDecoder(charset, { fatal: true });
+    return textDecoderFor(charset, { fatal: true });
   } catch {
     return undefined;
   }

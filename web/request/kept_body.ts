@@ -3,7 +3,7 @@ import { invalidBody } from "./body_error.ts";
 import { BodyReaders, CONTENT } from "./body_readers.ts";
 import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";
-import { parsedLimitOf } from "./parsed_limit.ts";
+import { parsedLimitOf, raiseParsedLimit } from "./parsed_limit.ts";
 
 /** How the body is read, if not by the platform's own methods. */
 interface Reading {
@@ -29,12 +29,13 @@ type Keeping = Request & { [KEPT]: Kept };
 class KeptBody {
   [CONTENT](this: Keeping): Promise<Uint8Array<ArrayBuffer>> {
     const kept = this[KEPT];
-    return kept.content ??=
-      (kept.readsClone ? this.clone().arrayBuffer() : kept.base.arrayBuffer.call(this))
-        .then(
-          (buffer) => kept.bytes = new Uint8Array(buffer),
-          (error) => Promise.reject(bodyFailures.get(this) ?? error),
-        );
+    return kept.content ??= kept.base.arrayBuffer.call(
+      kept.readsClone ? kept.base.clone.call(this) : this,
+    )
+      .then(
+        (buffer) => kept.bytes = new Uint8Array(buffer),
+        (error) => Promise.reject(bodyFailures.get(this) ?? error),
+      );
   }
 
   get bodyUsed(): boolean {
@@ -43,9 +44,11 @@ class KeptBody {
   }
 
   clone(this: Keeping): Request {
-    const { base, bytes } = this[KEPT];
-    if (bytes === undefined) return base.clone.call(this);
-    return copyRequest(this, this.url, this.headers, bytes);
+    const { base, bytes, readForm } = this[KEPT];
+    const clone = bytes === undefined
+      ? base.clone.call(this)
+      : copyRequest(this, this.url, this.headers, bytes);
+    return keepClone(clone, this, readForm && { readForm });
   }
 
   async formData(this: Keeping): Promise<FormData> {
@@ -65,4 +68,10 @@ export function keepBody(request: Request, reading?: Reading): Request {
   (request as Keeping)[KEPT] = { ...reading, base: Object.getPrototypeOf(request) };
   mixIn(request);
   return request;
+}
+
+/** Returns a clone that decodes its body as the original does, and up to the same limit. */
+export function keepClone(clone: Request, original: Request, reading?: Reading): Request {
+  raiseParsedLimit(clone, parsedLimitOf(original));
+  return keepBody(clone, reading);
 }

@@ -7,6 +7,7 @@ import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts"
 import type { Context } from "../context.ts";
 import type { Params } from "../routing/route_tree.ts";
 import { parseBody } from "./parse_body.ts";
+import { queryFields } from "./query_text.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";
 
@@ -48,13 +49,14 @@ export class RequestMembers {
   query(name?: string): unknown {
     if (name !== undefined) return this[CONTEXT].query(name);
     const first: Record<string, string> = Object.create(null);
-    for (const [key, value] of this[CONTEXT].url.searchParams) first[key] ??= value;
+    for (const [key, value] of queryFields(this[CONTEXT].url, () => true)) first[key] ??= value;
     return first;
   }
 
   queries(name?: string): unknown {
     const all: Record<string, string[]> = Object.create(null);
-    for (const [key, value] of this[CONTEXT].url.searchParams) (all[key] ??= []).push(value);
+    const fields = queryFields(this[CONTEXT].url, (sent) => name === undefined || sent === name);
+    for (const [key, value] of fields) (all[key] ??= []).push(value);
     return name === undefined ? all : all[name];
   }
 

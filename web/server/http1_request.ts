@@ -20,7 +20,7 @@ import { readerOf } from "../request/chunk_reader.ts";
 import { BodyReaders, bytesOf, CONTENT, type Field, FIELDS } from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
-import { keepBody } from "../request/kept_body.ts";
+import { keepBody, keepClone } from "../request/kept_body.ts";
 import { parsedLimitOf } from "../request/parsed_limit.ts";
 import { RecordedBody } from "../request/recorded_body.ts";
 import { copyMembers } from "../request/mix_in.ts";
@@ -213,7 +213,7 @@ export class LazyRequest {
   }
 
   clone(): Request {
-    return LazyRequest.real(this).clone();
+    return keepClone(LazyRequest.real(this).clone(), this as unknown as Request, { readForm });
   }
 
   [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
