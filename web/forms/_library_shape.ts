@@ -111,13 +111,45 @@ function levelOf(vendor: string, schema: object): Level {
   return "_def" in schema ? zod3Level(schema as Zod3Node) : { type: undefined };
 }
 
+/** A schema of zod around another. */
+interface ZodWrapper {
+  type?: string;
+  typeName?: string;
+  defaultValue?: unknown;
+  innerType?: Defaults;
+  /** The first schema of a pipe, and of a refinement or a transform in zod 3. */
+  in?: Defaults;
+  schema?: Defaults;
+  out?: ZodNode;
+  reverseTransform?(value: unknown, context: object): unknown;
+}
+
 /** The places in which the libraries keep a default, or a function that makes it. */
 interface Defaults {
   default?: unknown;
-  _zod?: { def: { defaultValue?: unknown } };
-  _def?: { defaultValue?: unknown };
+  _zod?: { def: ZodWrapper };
+  _def?: ZodWrapper;
   internal?: Defaults;
   structure?: { props: { key: string; default?: unknown }[] };
+}
+
+/** Returns the wrappers of a schema of zod from the outside in, up to the one with a default. */
+function zodWrappers(schema: Defaults | undefined): ZodWrapper[] {
+  const def = schema?._zod?.def ?? schema?._def;
+  // In zod 3, an optional schema does not ask the one in it for a default.
+  if (def === undefined || def.typeName === "ZodOptional") return [];
+  return "defaultValue" in def
+    ? [def]
+    : [def, ...zodWrappers(def.innerType ?? def.in ?? def.schema)];
+}
+
+/** Returns the input of a `z.stringbool()` for an unchecked box. */
+function checkboxInputs(schema: object): Input[] {
+  const def = (schema as Defaults)._zod?.def;
+  if (def?.out?._zod.def.type !== "boolean") return [];
+
+  const unchecked = def.reverseTransform?.(false, { value: false, issues: [] });
+  return typeof unchecked === "string" ? [{ type: "checkbox", unchecked }] : [];
 }
 
 /** ArkType keeps a member's default in the object, and the others in the member. */
@@ -134,7 +166,7 @@ function defaultOf(
   if (vendor === "arktype") {
     given = (outer.internal ?? outer).structure?.props.find(({ key }) => key === name)?.default;
   } else if (vendor === "valibot") given = inner.default;
-  else given = (inner._zod?.def ?? inner._def)?.defaultValue;
+  else given = zodWrappers(inner).at(-1)?.defaultValue;
   return typeof given === "function" ? given() : given;
 }
 
@@ -195,8 +227,6 @@ export function libraryInputs(
   tree: SchemaTree,
   vendor: string,
 ): (schema: StandardSchema) => readonly Input[] {
-  const shapeOf = (schema: StandardSchema) => lazyShape(() => inputsOf(schema));
-
   /** Whether a string goes straight into a schema for strings that refuses an empty one. */
   function isPipedIntoFormat(
     { input, stages: [next] }: Extract<ReturnType<SchemaTree["partsOf"]>, { kind: "transform" }>,
@@ -210,9 +240,16 @@ export function libraryInputs(
       inputs.some(({ type }) => type === "formatted" || type === "instant" || type === "literal");
   }
 
-  function composedInputs(schema: StandardSchema, outer: StandardSchema[]): readonly Input[] {
+  /** `isTransformed` says that the value may be in another place in the schema's output. */
+  function composedInputs(
+    schema: StandardSchema,
+    outer: StandardSchema[],
+    isTransformed: boolean,
+  ): readonly Input[] {
     const parts = tree.partsOf(schema);
-    const descend = (inner: StandardSchema) => inputsOf(inner, [...outer, schema]);
+    const shapeOf = (part: StandardSchema) => lazyShape(() => inputsOf(part, [], isTransformed));
+    const isReplaced = isTransformed || parts.kind === "transform" || parts.kind === "fallback";
+    const descend = (inner: StandardSchema) => inputsOf(inner, [...outer, schema], isReplaced);
     switch (parts.kind) {
       case "object": {
         const entries = Object.entries(parts.members);
@@ -222,6 +259,9 @@ export function libraryInputs(
           members: new Map(entries.map(([name, member]) => [name, shapeOf(member)])),
           required: new Set(Object.keys(parts.members).filter((name) => !parts.isOptional?.(name))),
           defaultOf: (name) => defaultOf(vendor, schema, name, parts.members[name]),
+          isPartial: (name) =>
+            zodWrappers(parts.members[name] as Defaults).some(({ type }) => type === "optional"),
+          isTransformed,
           rest: rest && shapeOf(rest),
         }];
       }
@@ -236,16 +276,20 @@ export function libraryInputs(
         return intersect(parts.inner.map(descend));
       case "transform":
         if (isPipedIntoFormat(parts, descend)) return [{ type: "formatted" }];
-        return parts.input ? descend(parts.input) : ANY;
+        return parts.input ? [...descend(parts.input), ...checkboxInputs(schema)] : ANY;
       default:
         return parts.kind === "never" ? [] : ANY;
     }
   }
 
-  function inputsOf(schema: StandardSchema, outer: StandardSchema[] = []): readonly Input[] {
+  function inputsOf(
+    schema: StandardSchema,
+    outer: StandardSchema[] = [],
+    isTransformed = false,
+  ): readonly Input[] {
     if (outer.includes(schema)) return [];
     const level = levelOf(vendor, schema);
-    const inputs = scalarInputs(level) ?? composedInputs(schema, outer);
+    const inputs = scalarInputs(level) ?? composedInputs(schema, outer, isTransformed);
 
     const { type = "" } = level;
     const kept = inputs.filter((input) => !REMOVED[type]?.includes(input.type));

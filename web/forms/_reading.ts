@@ -3,6 +3,7 @@ import { setMember } from "../../_internal/records.ts";
 import type { SchemaIssue } from "../../_internal/standard_schema.ts";
 import type { TimeZone } from "../../_internal/time_zone.ts";
 import { isEmptyFile, isEmptyInput } from "../request/empty_input.ts";
+import { isBox, isCheckedByDefault, MAX_GROUP_DEPTH, maySendNothing } from "./_checked_defaults.ts";
 import { BOOLEANS, readJson, readText, Unreadable } from "./_scalars.ts";
 import {
   ANY,
@@ -53,17 +54,6 @@ function isBlank(node: FieldNode, row: readonly Input[] = []): boolean {
   return hasEmptyInput(node) && isEmpty(node, row);
 }
 
-/** Whether a member's default would check the boxes again that the user has unchecked. */
-function isCheckedByDefault({ members, defaultOf }: ObjectInput, name: string): boolean {
-  const inputs = members.get(name)?.() ?? [];
-  if (takesBoolean(inputs)) return defaultOf(name) === true;
-  if (!has(inputs, "array")) return false;
-
-  const items = defaultOf(name);
-  return Array.isArray(items) && items.length > 0 &&
-    items.every((item) => typeof item !== "object");
-}
-
 function takesFile(inputs: readonly Input[]): boolean {
   return has(inputs, "file") || has(inputs, "base64");
 }
@@ -106,6 +96,8 @@ function fitting(objects: readonly ObjectInput[], node: FieldNode): readonly Obj
 export class Reading {
   /** The fields that have no value to give to the schema. */
   readonly issues: SchemaIssue[] = [];
+  /** The boxes that the form lacks, which the schema's default must not check. */
+  readonly unchanged: Path[] = [];
   /** The files whose content is still to be put in their place. */
   readonly uploads: (() => Promise<void>)[] = [];
   readonly #options: ReadingOptions;
@@ -129,13 +121,20 @@ export class Reading {
     const objects = fitting(inputs.filter((input) => input.type === "object"), node);
     const isRequired = (name: string) =>
       objects.length > 0 && objects.every(({ required }) => required.has(name));
+    const isChecked = (name: string) =>
+      this.#options.isForm && objects.length > 0 &&
+      objects.every((object) => isCheckedByDefault(object, name));
     const result: Record<string, unknown> = {};
 
     const read = (name: string, child: FieldNode) => {
       const shapes = objects.flatMap(({ members, rest }) => members.get(name) ?? rest ?? []);
       const member = shapes.length === 1 ? shapes[0]!() : shapes.flatMap((shape) => shape());
-      const absence = isRequired(name) ? "required" : ifOptional;
-      const value = this.#value(member.length > 0 ? member : ANY, child, [...path, name], absence);
+      // A group that is left out would get its default, and so have its boxes checked again.
+      const isGroup = has(member, "object") && !isBox(member) && isChecked(name);
+      const absence = isGroup || isRequired(name) ? "required" : ifOptional;
+      const value = isGroup && child.children === undefined && child.values.length === 0
+        ? this.#object(member, NOTHING, [...path, name], "optional")
+        : this.#value(member.length > 0 ? member : ANY, child, [...path, name], absence);
       if (value === undefined) return;
 
       setMember(result, name, value);
@@ -153,9 +152,18 @@ export class Reading {
     for (const name of first.required) {
       if (!node.children?.has(name) && isRequired(name)) read(name, NOTHING);
     }
-    for (const name of first.members.keys()) {
-      if (node.children?.has(name) || isRequired(name)) continue;
-      if (objects.every((object) => isCheckedByDefault(object, name))) read(name, NOTHING);
+    for (const [name, shape] of first.members) {
+      if (node.children?.has(name) || isRequired(name) || !isChecked(name)) continue;
+
+      if (objects.some(({ isPartial }) => isPartial?.(name))) {
+        if (!objects.some(({ isTransformed }) => isTransformed)) {
+          this.unchanged.push([...path, name]);
+        }
+        continue;
+      }
+
+      const isTooDeep = node === NOTHING && path.length >= MAX_GROUP_DEPTH;
+      if (isTooDeep ? isBox(shape()) : maySendNothing(shape())) read(name, NOTHING);
     }
     return result;
   }
@@ -212,12 +220,14 @@ export class Reading {
   /** The value of a control that was on the form, or had to be, and has sent nothing. */
   #unsent(inputs: readonly Input[], node: FieldNode, path: Path, absence: Absence): unknown {
     if (takesBoolean(inputs)) return false;
+    const checkbox = inputs.find((input) => input.type === "checkbox");
+    if (checkbox !== undefined) return checkbox.unchecked;
     if (has(inputs, "array")) return [];
     if (node !== NOTHING) return has(inputs, "null") ? null : undefined;
 
     // The error then names the missing members, and an object of checkboxes is whole. The depth ends
     // a schema that requires itself.
-    const isGroup = absence === "required" && inputs.length === 1 && path.length < 4;
+    const isGroup = absence === "required" && inputs.length === 1 && path.length < MAX_GROUP_DEPTH;
     return isGroup && has(inputs, "object")
       ? this.#object(inputs, node, path, "optional")
       : undefined;
@@ -226,6 +236,7 @@ export class Reading {
   #scalar(inputs: readonly Input[], { values }: FieldNode, absence: Absence): unknown {
     if (values.length > 1) {
       // A hidden `false` comes before the checkbox that overrides it.
+      if (has(inputs, "checkbox") && values.length === 2) return values[1];
       const isCheckbox = takesBoolean(inputs) && values.every((value) => BOOLEANS.has(value));
       return isCheckbox ? BOOLEANS.get(values.at(-1)) : values;
     }
@@ -267,9 +278,11 @@ export class Reading {
     }
 
     const holdsEmpty = has(first, "null") || (takesEmptyText(first) && !this.#options.omitEmpty);
-    if (!holdsEmpty && absence !== "required" && isBlank(node)) {
-      // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
-      const isCleared = absence === "unchanged" || (this.#options.isForm && node.isList);
+    // Rails puts an empty `tags[]` before a list's boxes, so that unchecking all clears the list.
+    const mayBeCleared = this.#options.isForm && node.isList;
+    const isPlaceholder = mayBeCleared && items.length === 1 && !isTuple && !has(first, "null");
+    if ((!holdsEmpty || isPlaceholder) && absence !== "required" && isBlank(node)) {
+      const isCleared = absence === "unchanged" || mayBeCleared;
       return has(inputs, "null") ? null : isCleared ? [] : undefined;
     }
     return items.map((item, index) =>

@@ -1,5 +1,7 @@
 /** Reads the text of one field as a type that its schema takes. */
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
+import { mayHaveBigInt, parseJson } from "../request/parse_json.ts";
+import { fitIntegers, keepsDigits, takesOnlyDoubles, TOO_LARGE } from "./_long_integers.ts";
 import { has, type Input } from "./_shape.ts";
 import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
 
@@ -107,7 +109,11 @@ export function readJson(inputs: readonly Input[], text: string): unknown {
   if (!needsJson && (takesList || !text.startsWith('"'))) return undefined;
 
   try {
-    return JSON.parse(text);
+    const value = parseJson(text);
+    if (!mayHaveBigInt(value)) return value;
+
+    const fitted = fitIntegers(value, inputs);
+    return fitted.issue === undefined ? fitted.value : new Unreadable(TOO_LARGE);
   } catch {
     return needsJson ? new Unreadable("is not valid JSON") : undefined;
   }
@@ -125,5 +131,9 @@ export function readText(inputs: readonly Input[], text: string, zone?: TimeZone
     if (typeof value === "boolean") asBoolean = value;
     else if (value !== undefined) return value;
   }
-  return asBoolean ?? text;
+
+  // A schema that coerces would round the text.
+  const isRounded = /^-?\d{16,}$/.test(text) && !keepsDigits(text) && takesOnlyDoubles(inputs) &&
+    !has(inputs, "formatted") && !has(inputs, "decimal");
+  return isRounded ? new Unreadable(TOO_LARGE) : asBoolean ?? text;
 }

@@ -25,6 +25,10 @@ export interface ObjectInput {
   readonly required: ReadonlySet<string>;
   /** Returns the value that a member gets if it is absent. */
   readonly defaultOf: (name: string) => unknown;
+  /** Whether a member is optional around its default, as after `partial()`. */
+  readonly isPartial?: (name: string) => boolean;
+  /** Whether a transform may move the members to other places in the output. */
+  readonly isTransformed?: boolean | undefined;
   /** The members that have no name of their own. */
   readonly rest?: Shape | undefined;
 }
@@ -40,6 +44,8 @@ export interface ArrayInput {
 export type Input =
   | { readonly type: ScalarType }
   | { readonly type: "literal"; readonly value: unknown }
+  // A text that the schema turns into a boolean.
+  | { readonly type: "checkbox"; readonly unchecked: string }
   | ObjectInput
   | ArrayInput;
 
@@ -103,7 +109,10 @@ function both(a: Input, b: Input): Input[] {
     for (const [name, shape] of b.members) members.set(name, bothShapes(members.get(name), shape)!);
     const required = new Set([...a.required, ...b.required]);
     const defaultOf = (name: string) => a.defaultOf(name) ?? b.defaultOf(name);
-    return [{ type: "object", members, required, defaultOf, rest: bothShapes(a.rest, b.rest) }];
+    const isPartial = (name: string) => Boolean(a.isPartial?.(name) || b.isPartial?.(name));
+    const isTransformed = a.isTransformed || b.isTransformed;
+    const rest = bothShapes(a.rest, b.rest);
+    return [{ type: "object", members, required, defaultOf, isPartial, isTransformed, rest }];
   }
   if (a.type === "array" && b.type === "array") {
     const items = a.items.length > 0 ? a.items : b.items;

@@ -1,11 +1,14 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
-import type { SchemaIssue, StandardSchema } from "../../_internal/standard_schema.ts";
+import type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import { HttpError } from "../http_error.ts";
 import { SchemaTree } from "../middleware/schemas/schema_tree.ts";
 import type { Field } from "../request/body_readers.ts";
+import { mayHaveBigInt } from "../request/parse_json.ts";
+import { withoutMember } from "./_checked_defaults.ts";
 import { jsonSchemaInputs } from "./_json_schema_shape.ts";
 import { libraryInputs } from "./_library_shape.ts";
+import { fitIntegers } from "./_long_integers.ts";
 import { Reading, type ReadingOptions } from "./_reading.ts";
 import { ANY, has, type Input, lazyShape, type Shape } from "./_shape.ts";
 import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";
@@ -27,6 +30,8 @@ export interface ReadFields {
   readonly value: Record<string, unknown>;
   /** The fields that have no value to give to the schema. */
   readonly issues: readonly SchemaIssue[];
+  /** Removes from the schema's output the boxes that the form lacks and a default has checked. */
+  withoutUnsent(output: unknown): unknown;
   /** The shape by which the fields were read. */
   readonly shape: Shape;
   /** Returns the keys under which a part of the value was sent. Rows may have other numbers there. */
@@ -113,9 +118,26 @@ export class FieldReader {
     return {
       value,
       issues: reading.issues,
+      withoutUnsent: (output) => reading.unchanged.reduce(withoutMember, output),
       shape: this.#shape,
       sentKeys: (path) => sentKeys(root, path),
     };
+  }
+
+  /** Gives each integer beyond 2^53 in a JSON body the type that the schema takes. */
+  readJson(value: unknown): SchemaResult<unknown> {
+    if (!mayHaveBigInt(value)) return { value };
+
+    const fitted = fitIntegers(value, this.#shape());
+    return fitted.issue === undefined ? { value: fitted.value } : { issues: [fitted.issue] };
+  }
+
+  /** Whether the schema declares a field, or takes fields of any name. */
+  takes(name: string): boolean {
+    const key = this.#split(name)[0]!;
+    return this.#shape().some((input) =>
+      input.type !== "object" || input.members.has(key) || input.rest !== undefined
+    );
   }
 
   #declares(name: string): boolean {

@@ -213,6 +213,10 @@ Deno.test("an empty `tags[]` alone, as Rails sends it, clears an optional list",
   const schema = object({ tags: list({ enum: ["a", "b"] }) });
   assertEquals(await read(schema, "tags[]="), { tags: [] });
   assertEquals(await read(schema, "tags="), {});
+
+  const texts = object({ tags: list(TEXT) });
+  assertEquals(await read(texts, "tags[]="), { tags: [] });
+  assertEquals(await read(texts, "tags[]=&tags[]="), { tags: ["", ""] });
 });
 
 Deno.test("a form that is saved as it was shown keeps a time of the repeated hour", async () => {
@@ -244,4 +248,26 @@ Deno.test("`validate()` does not let a default check an unchecked box again", as
     topics: ["a"],
     size: 5,
   });
+});
+
+Deno.test("`validate()` does not let a group's default check its boxes again", async () => {
+  const mail = { ...BOOLEAN, default: true };
+  const group = (properties, required, value = {}) => ({
+    ...object(properties, required),
+    default: value,
+  });
+  const schema = object({ g: group({ mail, note: TEXT }) });
+  assertEquals(await read(schema, ""), { g: { mail: false } });
+  assertEquals(await read(schema, "_fields=g"), { g: { mail: false } });
+  assertEquals(await read(schema, "g[note]="), { g: { mail: false, note: "" } });
+  assertEquals(await read(object({ o: group({ g: group({ mail }) }) }), ""), {
+    o: { g: { mail: false } },
+  });
+
+  // A form with this group would have sent its text input.
+  const stored = { mail: true, to: "ada" };
+  assertEquals(await read(object({ g: group({ mail, to: TEXT }, ["to"], stored) }), ""), {
+    g: stored,
+  });
+  assertEquals(await read(object({ g: object({ mail }) }), ""), {});
 });

@@ -21,6 +21,7 @@ import type { FormOptions } from "../forms/form_options.ts";
 import { zoneNamed } from "../forms/local_time.ts";
 import { type Complaint, refusedForm, violationsOf } from "../forms/refused_form.ts";
 import { type Field, fieldsOf } from "../request/body_readers.ts";
+import { queryFields } from "../request/query_text.ts";
 import { mayBeOptional } from "./optional_body.ts";
 import type {
   RequestValidators,
@@ -190,10 +191,10 @@ type Parts = Record<string, unknown>;
 type Part = keyof RequestValidators;
 
 /** Each returns the JSON, or a list of fields. */
-const READERS: Readonly<Record<Part, (c: Context) => unknown>> = {
+const READERS: Readonly<Record<Part, (c: Context, reader: FieldReader) => unknown>> = {
   json: (c) => c.lazyReq.json(),
   form: (c) => fieldsOf(c.lazyReq),
-  query: (c) => [...new URL(c.lazyReq.url).searchParams],
+  query: (c, reader) => queryFields(new URL(c.lazyReq.url), (name) => reader.takes(name)),
   params: (c) => Object.entries(c.params).filter(([, value]) => value !== undefined),
   headers: (c) => [...c.lazyReq.headers],
 };
@@ -202,10 +203,12 @@ const READERS: Readonly<Record<Part, (c: Context) => unknown>> = {
 async function read(
   part: keyof RequestValidators,
   validator: Validator,
+  reader: FieldReader,
   c: Context,
 ): Promise<SchemaResult<unknown>> {
   try {
-    return { value: await READERS[part](c) };
+    const value = await READERS[part](c, reader);
+    return part === "json" ? reader.readJson(value) : { value };
   } catch (thrown) {
     const error = toBodyError(thrown) ?? thrown;
     if (!(error instanceof HttpError) || error.status !== 400) throw thrown;
@@ -276,8 +279,11 @@ function withSpellings(headers: readonly Field[], names: readonly string[]): Fie
 }
 
 /** Adds the fields that could not be read. The schema's issues for those would only mislead. */
-function withUnread(result: SchemaResult<unknown>, { issues }: ReadFields): SchemaResult<unknown> {
-  if (issues.length === 0) return result;
+function withUnread(
+  result: SchemaResult<unknown>,
+  { issues, withoutUnsent }: ReadFields,
+): SchemaResult<unknown> {
+  if (issues.length === 0) return result.issues ? result : { value: withoutUnsent(result.value) };
 
   const paths = new Set(issues.map(({ path }) => describePath(path)));
   const others = [...result.issues ?? []].filter(({ path }) => !paths.has(describePath(path)));
@@ -433,13 +439,14 @@ export function validate(
     const valid: Parts = {};
     const issues: ValidationIssue[] = [];
     for (const [part, validator] of entries) {
-      let result = await read(part, validator, c);
+      const reader = readers.get(part)!;
+      let result = await read(part, validator, reader, c);
       if (result.issues === undefined && part === "json") {
         result = await check(part, validator, result.value);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
         const fields = part === "headers" ? withSpellings(sent, headerNames) : sent;
-        const read = await readers.get(part)!.read(fields, {
+        const read = await reader.read(fields, {
           isForm: part === "form",
           omitEmpty: omitEmpty && (part === "form" || part === "query"),
           zone: zoneName === undefined ? undefined : zoneNamed(zoneName),

@@ -231,3 +231,85 @@ Deno.test("An unchecked box is false in every library, also if its default is tr
     assertEquals(await response.json(), { a: false }, form["~standard"].vendor);
   }
 });
+
+/** Returns what a handler gets for a body, or the status. */
+async function received(validators, body) {
+  let got;
+  const handler = validate(validators, (c, { form, json }) => {
+    got = form ?? json;
+    return c.text("");
+  });
+  const init = { method: "POST", body: validators.form ? new URLSearchParams(body) : body };
+  const response = await new App().post("/", handler).request("/", init);
+  return response.ok ? got : response.status;
+}
+
+const CHECKED = z.boolean().default(true);
+
+Deno.test("A box can be unchecked through wrappers, and as a `stringbool()`", async () => {
+  const boxes = [
+    z.stringbool(),
+    z.stringbool().default(true),
+    z.stringbool().prefault("yes"),
+    z.stringbool({ truthy: ["on"], falsy: ["nein"] }).default(true),
+    CHECKED.nullable(),
+    CHECKED.readonly(),
+    CHECKED.transform((isChecked) => isChecked),
+  ];
+  for (const [index, a] of boxes.entries()) {
+    const form = z.object({ a });
+    assertEquals(await received({ form }, ""), { a: false }, `box ${index}`);
+    assertEquals(await received({ form }, "_fields=a"), { a: false }, `box ${index}`);
+    assertEquals(await received({ form }, "a=on"), { a: true }, `box ${index}`);
+    assertEquals(await received({ form }, "a=false&a=on"), { a: true }, `box ${index}`);
+  }
+  assertEquals(await received({ form: z.object({ a: z.stringbool().optional() }) }, ""), {});
+});
+
+Deno.test("Under `partial()`, a box changes only if the form has it", async () => {
+  const form = z.object({
+    a: CHECKED,
+    tags: z.array(z.string()).default(["x"]),
+    group: z.object({ b: CHECKED }).default({ b: true }),
+  }).partial();
+  assertEquals(await received({ form }, ""), {});
+  assertEquals(await received({ form }, "a=on"), { a: true });
+  assertEquals(await received({ form }, "_fields=a&_fields=tags&_fields=group[b]"), {
+    a: false,
+    tags: [],
+    group: { b: false },
+  });
+
+  const rows = z.object({ l: z.array(z.object({ n: z.string(), a: CHECKED }).partial()) });
+  assertEquals(await received({ form: rows }, "l[3][n]=x"), { l: [{ n: "x" }] });
+  const frozen = z.object({ a: CHECKED }).partial().readonly();
+  assertEquals(await received({ form: frozen }, ""), {});
+});
+
+Deno.test("A group's default does not check its boxes again", async () => {
+  const schemas = [
+    z.object({ g: z.object({ a: CHECKED }).default({ a: true }) }),
+    z.object({ g: z.object({ a: z.boolean() }).default({ a: true }) }),
+    z.object({ g: z.object({ a: CHECKED }).prefault({}) }),
+    v.object({ g: v.optional(v.object({ a: v.boolean() }), { a: true }) }),
+    type({ g: type({ a: "boolean" }).default(() => ({ a: true })) }),
+  ];
+  for (const form of schemas) assertEquals(await received({ form }, ""), { g: { a: false } });
+});
+
+Deno.test("A 64-bit id in a request keeps its digits, or gets a 400", async () => {
+  const id = (schema, digits) => received({ json: z.object({ id: schema }) }, `{"id":${digits}}`);
+  // The second one is what JavaScript writes for 2^60.
+  for (const digits of ["9007199254740993", "1152921504606847000"]) {
+    for (const schema of [z.bigint(), z.coerce.bigint(), z.unknown()]) {
+      assertEquals(await id(schema, digits), { id: BigInt(digits) });
+    }
+  }
+  for (const schema of [z.number(), z.coerce.number()]) {
+    assertEquals(await id(schema, "9007199254740993"), 400);
+    assertEquals(await received({ form: z.object({ id: schema }) }, "id=9007199254740993"), 400);
+    for (const number of [2 ** 60, 1.2345678901234567e20, 1e300, 0.1 + 0.2]) {
+      assertEquals(await id(schema, JSON.stringify(number)), { id: number });
+    }
+  }
+});
