@@ -147,7 +147,8 @@ function revive(kind: ValueKind, content: unknown): unknown {
     }
     return content.map((one) => revive(element, one));
   }
-  if (typeof content === "number" && (kind === "bigint" || kind === "numeric")) {
+  const isNumber = typeof content === "number" || typeof content === "bigint";
+  if (isNumber && (kind === "bigint" || kind === "numeric")) {
     return check(kind, content);
   }
   if (typeof content !== "string") return content;

@@ -106,3 +106,10 @@ databaseTest("A column may be named like a member of `Object.prototype`", async 
   await db.update(cars).set("constructor", "y").all();
   assertEquals(await read(), [[1, "y", "changed"], [2, "y", "changed"]]);
 });
+
+Deno.test("`insertSchema()` makes a decimal of a request's long integer", () => {
+  const schema = insertSchema(table("sums", { total: numeric() }));
+  assertEquals(schema["~standard"].validate({ total: 9007199254740993n }), {
+    value: { total: "9007199254740993" },
+  });
+});
