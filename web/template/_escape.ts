@@ -118,6 +118,9 @@ function escapeJsRegexp(value: unknown): string {
   return escaped === "" ? "(?:)" : escaped;
 }
 
+/** The sign of an exponent, as in `1e+21`, may be outside a string, where an escape is an error. */
+const ESCAPED_IN_JSON = /[<>&'`=\u2028\u2029\u007f\ufeff]|\+(?:(?<!\de\+)|(?!\d))/g;
+
 function jsValue(isJson: boolean): Escaper {
   return (value) => {
     if (value instanceof SafeContent) {
@@ -125,7 +128,7 @@ function jsValue(isJson: boolean): Escaper {
       value = value.text;
     }
     if (typeof value === "bigint") return ` ${value}${isJson ? "" : "n"} `;
-    const json = toJson(value).replace(/[<>&'`=+\u2028\u2029\u007f\ufeff]/g, unicodeEscape);
+    const json = toJson(value).replace(ESCAPED_IN_JSON, unicodeEscape);
     const first = json.charCodeAt(0);
     // Spaces keep numbers and words from joining what is around them.
     return first === 0x22 || first === 0x5b || first === 0x7b ? json : ` ${json} `;

@@ -168,6 +168,10 @@ Deno.test("The client, templates and forms write a bigint's digits", async () =>
   const templates = new TemplateSet();
   templates.add("page", "<script>x={{.}}</script>");
   assertEquals(String(templates.render("page", json)), `<script>x=${written}</script>`);
+  assertEquals(
+    String(templates.render("page", [1e21, "+1"])),
+    '<script>x=[1e+21,"\\u002b1"]</script>',
+  );
 
   // The text is read again when the form is saved, so a number must stay a number.
   const meta = { ...json, list: ["1", 2n] };
