@@ -166,7 +166,12 @@ function defaultOf(
   if (vendor === "arktype") {
     given = (outer.internal ?? outer).structure?.props.find(({ key }) => key === name)?.default;
   } else if (vendor === "valibot") given = inner.default;
-  else given = zodWrappers(inner).at(-1)?.defaultValue;
+  else {
+    const wrappers = zodWrappers(inner);
+    // The function of `catch()` is for errors and must not be called here. It may check a box.
+    const isCaught = wrappers.some((wrapper) => "catchValue" in wrapper);
+    given = wrappers.at(-1)?.defaultValue ?? (isCaught || undefined);
+  }
   return typeof given === "function" ? given() : given;
 }
 

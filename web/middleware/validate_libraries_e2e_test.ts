@@ -252,6 +252,7 @@ Deno.test("A box can be unchecked through wrappers, and as a `stringbool()`", as
     z.stringbool().default(true),
     z.stringbool().prefault("yes"),
     z.stringbool({ truthy: ["on"], falsy: ["nein"] }).default(true),
+    z.boolean().catch(true),
     CHECKED.nullable(),
     CHECKED.readonly(),
     CHECKED.transform((isChecked) => isChecked),
