@@ -1,4 +1,5 @@
 /** Integers beyond the safe range of a double, for every reader of JSON. */
+import { setMember } from "./records.ts";
 
 /** Longest integer that becomes a `bigint`, in digits. */
 export const MAX_BIGINT_DIGITS = 100_000;
@@ -22,4 +23,68 @@ export function exactValue(source: string, number: number): number | bigint | un
   const exact = source.startsWith("-") ? -magnitude : magnitude;
   const isHeld = Number.isFinite(number) && BigInt(number) === exact;
   return isHeld && String(number) === String(exact) ? number : exact;
+}
+
+/** Most texts fail this simple test, which spares them the next one. */
+const LONG_DIGITS = /\d{16}/;
+const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16,}(?![\d.eE])/;
+
+/** An escape, a quote or a number. A pattern for a whole string would overflow on a long one. */
+const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g;
+
+type Members = Record<string, unknown>;
+
+const slowResults = /* @__PURE__ */ new WeakSet<object>();
+
+/** Whether a text may hold an integer beyond 2^53. */
+function mayHaveLongInteger(text: string): boolean {
+  return LONG_DIGITS.test(text) && LONG_INTEGER.test(text);
+}
+
+/**
+ * Like `JSON.parse()`, but an integer whose digits a number would change becomes a `bigint`.
+ *
+ * @throws {SyntaxError} If the text is not JSON.
+ * @throws {RangeError} If an integer is too long to convert.
+ */
+export function parseJson(text: string): unknown {
+  const value = JSON.parse(text);
+  if (!mayHaveLongInteger(text)) return value;
+
+  // A reviver would recurse, and gets no source text on Node.js 20.
+  const root = { value };
+  const open: [Members, Members][] = [[root, { value: JSON.parse(quoteLongNumbers(text)) }]];
+  while (open.length > 0) {
+    const [members, sources] = open.pop()!;
+    for (const key of Object.keys(members)) {
+      const member = members[key];
+      if (typeof member === "object" && member !== null) {
+        open.push([member as Members, sources[key] as Members]);
+      } else if (typeof member === "number" && typeof sources[key] === "string") {
+        setMember(members, key, exactNumber(sources[key], member));
+      }
+    }
+  }
+  if (typeof value === "object") slowResults.add(value);
+  return root.value;
+}
+
+/** Whether a result of {@linkcode parseJson} may hold a `bigint`. This takes constant time. */
+export function mayHaveBigInt(value: unknown): boolean {
+  return typeof value === "bigint" || slowResults.has(value as object);
+}
+
+/** Turns each number beyond 2^53 in valid JSON into a string. */
+function quoteLongNumbers(text: string): string {
+  let isInString = false;
+  return text.replace(TOKEN, (token) => {
+    if (token === '"') isInString = !isInString;
+    return !isInString && isUnsafe(Number(token)) ? `"${token}"` : token;
+  });
+}
+
+function exactNumber(source: string, rounded: number): number | bigint {
+  const exact = exactValue(source, rounded);
+  if (exact !== undefined) return exact;
+  throw new RangeError(`it has an integer of more than ${MAX_BIGINT_DIGITS} digits`);
 }

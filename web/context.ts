@@ -6,11 +6,11 @@ import { type CookieOptions, parseCookies } from "./cookies.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import type { AppRequest } from "./request/app_request.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
+import { checkQueryText, mayBeDamaged } from "./request/charset.ts";
 import { readCookie, writeCookie } from "./request/cookie_jar.ts";
 import { closerDeadline, type Deadline } from "./request/deadline.ts";
 import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
 import type { Fields } from "./request/headers.ts";
-import { checkQueryText, mayBeDamaged } from "./request/query_text.ts";
 import { requestField } from "./request/request_field.ts";
 import { ACCEPT, CLEAR_DEADLINE, DESCEND, HAND_OVER } from "./request/request_link.ts";
 import { linkRequest, middlewareParams } from "./request/request_members.ts";
@@ -574,7 +574,7 @@ export class Context<
   }
 
   #checkQuery(name: string): void {
-    checkQueryText(this.#request.url, (sent) => sent === name);
+    checkQueryText(queryOf(this.#request.url), (sent) => sent === name);
   }
 
   #searchParams(): URLSearchParams {

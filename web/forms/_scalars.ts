@@ -1,6 +1,6 @@
 /** Reads the text of one field as a type that its schema takes. */
+import { mayHaveBigInt, parseJson } from "../../_internal/exact_integer.ts";
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
-import { mayHaveBigInt, parseJson } from "../request/parse_json.ts";
 import { fitIntegers, keepsDigits, takesOnlyDoubles, TOO_LARGE } from "./_long_integers.ts";
 import { has, type Input } from "./_shape.ts";
 import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";

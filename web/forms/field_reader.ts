@@ -1,10 +1,10 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
+import { mayHaveBigInt } from "../../_internal/exact_integer.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import { HttpError } from "../http_error.ts";
 import { SchemaTree } from "../middleware/schemas/schema_tree.ts";
 import type { Field } from "../request/body_readers.ts";
-import { mayHaveBigInt } from "../request/parse_json.ts";
 import { withoutMember } from "./_checked_defaults.ts";
 import { jsonSchemaInputs } from "./_json_schema_shape.ts";
 import { libraryInputs } from "./_library_shape.ts";

@@ -1,3 +1,4 @@
+import { parseJson } from "../../_internal/exact_integer.ts";
 import { type RequestWork, watchRequestWork } from "../../_internal/sync/request_work.ts";
 import { toBase64Url, viewBase64Loosely } from "../../_internal/bytes/base64.ts";
 import { decodeUtf8Loosely } from "../../_internal/bytes/utf8.ts";
@@ -16,7 +17,6 @@ import {
   verifierOf,
 } from "./_jwt_key.ts";
 import { withEffects } from "./effects.ts";
-import { parseJson } from "../request/parse_json.ts";
 import { requestField } from "../request/request_field.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 

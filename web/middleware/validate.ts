@@ -21,7 +21,7 @@ import type { FormOptions } from "../forms/form_options.ts";
 import { zoneNamed } from "../forms/local_time.ts";
 import { type Complaint, refusedForm, violationsOf } from "../forms/refused_form.ts";
 import { type Field, fieldsOf } from "../request/body_readers.ts";
-import { queryFields } from "../request/query_text.ts";
+import { queryFields } from "../request/charset.ts";
 import { mayBeOptional } from "./optional_body.ts";
 import type {
   RequestValidators,

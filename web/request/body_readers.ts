@@ -1,7 +1,7 @@
 /** Reading a request's body any number of times, in any form. */
+import { parseJson } from "../../_internal/exact_integer.ts";
 import { invalidBody } from "./body_error.ts";
 import { charsetOf, checkedText } from "./charset.ts";
-import { parseJson } from "./parse_json.ts";
 import { checkParsedSize } from "./parsed_limit.ts";
 import { requestField } from "./request_field.ts";
 

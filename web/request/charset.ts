@@ -1,8 +1,9 @@
-/** Decodes the text of a request's body without damaging it. */
+/** Decodes the text of a request's body and query without damaging it. */
 import { textDecoderFor } from "../../_internal/decode_text.ts";
 import { HttpError } from "../http_error.ts";
 
 const CHARSET = /;[ \t]*charset="?([^\s";]+)/i;
+const ESCAPES = /(?:%[\da-f]{2})+/gi;
 const UTF_16 = /^(?:utf-16|ucs-2|unicode$)/;
 
 /** The charset that a content type declares, unless that is UTF-8. */
@@ -55,4 +56,39 @@ function decoderOf(charset: string): TextDecoder | undefined {
   } catch {
     return undefined;
   }
+}
+
+function isUtf8(pair: string): boolean {
+  try {
+    pair.replace(ESCAPES, decodeURIComponent);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Whether `URLSearchParams` may have replaced bytes that are not UTF-8. */
+export function mayBeDamaged(text: string): boolean {
+  return text.includes("\ufffd");
+}
+
+/**
+ * Checks the parameters of a query that the application reads. Others, such as those that an
+ * advertiser adds to a link, do no harm.
+ *
+ * @throws {HttpError} 400 if one is not UTF-8.
+ */
+export function checkQueryText(query: string, isRead: (name: string) => boolean): void {
+  for (const pair of query.split("&")) {
+    const [name = ""] = new URLSearchParams(pair).keys();
+    if (!isRead(name) || isUtf8(pair)) continue;
+    throw new HttpError(400, `Cannot read the query parameter "${name}": it is not UTF-8`);
+  }
+}
+
+/** Returns the names and values of a URL's query, after {@linkcode checkQueryText}. */
+export function queryFields(url: URL, isRead: (name: string) => boolean): [string, string][] {
+  const fields = [...url.searchParams];
+  if (fields.some((field) => field.some(mayBeDamaged))) checkQueryText(url.search.slice(1), isRead);
+  return fields;
 }

@@ -7,7 +7,7 @@ import type { AppRequest, ParseBodyOptions, ParsedBody } from "./app_request.ts"
 import type { Context } from "../context.ts";
 import type { Params } from "../routing/route_tree.ts";
 import { parseBody } from "./parse_body.ts";
-import { queryFields } from "./query_text.ts";
+import { queryFields } from "./charset.ts";
 import { FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers, mixerOf } from "./mix_in.ts";
 
