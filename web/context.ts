@@ -6,6 +6,7 @@ import { type CookieOptions, parseCookies } from "./cookies.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "./handler.ts";
 import type { AppRequest } from "./request/app_request.ts";
 import { bindUnlessNative } from "./request/bound_stream.ts";
+import { checkQueryText, mayBeDamaged } from "./request/charset.ts";
 import { readCookie, writeCookie } from "./request/cookie_jar.ts";
 import { closerDeadline, type Deadline } from "./request/deadline.ts";
 import { DisconnectWatch, isOfDenoServe } from "./request/disconnect.ts";
@@ -482,7 +483,10 @@ export class Context<
       const value = plainQueryValue(this.#request.url, name);
       if (value !== false) return value ?? defaultValue;
     }
-    return this.#searchParams().get(name) ?? defaultValue;
+
+    const value = this.#searchParams().get(name);
+    if (value !== null && mayBeDamaged(value)) this.#checkQuery(name);
+    return value ?? defaultValue;
   }
 
   /**
@@ -571,7 +575,13 @@ export class Context<
    * ```
    */
   queries(name: string): string[] {
-    return this.#searchParams().getAll(name);
+    const values = this.#searchParams().getAll(name);
+    if (values.some(mayBeDamaged)) this.#checkQuery(name);
+    return values;
+  }
+
+  #checkQuery(name: string): void {
+    checkQueryText(queryOf(this.#request.url), (sent) => sent === name);
   }
 
   #searchParams(): URLSearchParams {

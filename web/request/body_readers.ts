@@ -1,4 +1,5 @@
 /** Reading a request's body any number of times, in any form. */
+import { parseJson } from "../../_internal/exact_integer.ts";
 import { invalidBody } from "./body_error.ts";
 import { charsetOf, checkedText } from "./charset.ts";
 import { checkParsedSize } from "./parsed_limit.ts";
@@ -61,7 +62,7 @@ export abstract class BodyReaders {
   async json(): Promise<unknown> {
     const text = await this.text();
     try {
-      return JSON.parse(text);
+      return parseJson(text);
     } catch (error) {
       throw invalidBody(error);
     }
