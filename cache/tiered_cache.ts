@@ -14,7 +14,7 @@ import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts"
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
-import { joinTags, lacksTags } from "./tiered/requested_tags.ts";
+import { joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
 import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
 import { nameOf } from "./tiered/tier.ts";
@@ -247,7 +247,7 @@ export class TieredCache<K, V> implements Disposable {
       const { value } = found.stored!;
       const ttlMs = this.#lifetimeOfCopy(found.freshMs, askedMs);
       const isKept = ttlMs > 0 && lease.isHeld && !flight.forgotten && !this.#notices?.isClosed;
-      if (isKept) engine.set(key, value, { ttlMs });
+      if (isKept) this.#copies.keep(key, value, ttlMs, tagsOf(found));
       return value;
     }, READ_PATIENCE_MS);
     return handOut(read);
@@ -384,22 +384,31 @@ export class TieredCache<K, V> implements Disposable {
     let isStale = false;
     const load: Loader<K, V> = async (_, signal, previous) => {
       const isReload = engine.freshMs(key) > -(engine.options.staleWhileRevalidateMs ?? 0);
+      using running = this.#copies.beginLoad(key, terms.tags);
       const starting = this.#notices?.starting;
       if (starting !== undefined) await starting;
 
-      using lease = this.#leases.take(key);
+      using lease = running.lease = this.#leases.take(key);
+      if (running.isReplaced) lease[Symbol.dispose]();
+      const abandon = (): void => {
+        lease[Symbol.dispose]();
+        running[Symbol.dispose]();
+      };
       const call = (stale?: V): V | Promise<V> => {
         // An abandoned load stores nothing, and one that never ends keeps no lease.
-        if (signal.aborted) lease[Symbol.dispose]();
-        else signal.addEventListener("abort", () => lease[Symbol.dispose]());
+        if (signal.aborted) abandon();
+        else signal.addEventListener("abort", abandon);
         return loader(key, signal, handOut(stale ?? previous));
       };
-      const outcome = await this.#readOrLoad({ key, lease, ...terms }, call, isReload);
+      const filling = { key, lease, ttlMs: terms.ttlMs, tags: running.tags };
+      const outcome = await this.#readOrLoad(filling, call, isReload);
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;
+      if (running.isReplaced || signal.aborted) return outcome.value;
 
       // This makes the local cache keep nothing of a load that was overtaken.
-      if ((!lease.isHeld || this.#notices?.isClosed) && !signal.aborted) engine.delete(key);
+      if (!lease.isHeld || this.#notices?.isClosed) engine.delete(key);
+      else if (this.#copies.isLatest(key, running)) this.#copies.setEntryTags(key, outcome.tags);
       return outcome.value;
     };
 
@@ -409,33 +418,38 @@ export class TieredCache<K, V> implements Disposable {
     return handOut(value);
   }
 
-  /** Returns a value, and the lifetime of its copy. In a reload, the callers already have an old value. */
+  /** Returns a value, its tags and the lifetime of its copy. In a reload, the callers already have an old value. */
   async #readOrLoad(
     filling: Terms & { key: K; lease: Lease },
     load: (stale?: V) => V | Promise<V>,
     isReload: boolean,
-  ): Promise<{ value: V; ttlMs: number; needsReload: boolean }> {
+  ): Promise<{ value: V; tags: Tags; ttlMs: number; needsReload: boolean }> {
     const { key, ttlMs } = filling;
     const { engine } = this.#copies;
     const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
 
     const askedMs = engine.now();
     const found = await this.#read(key, ttlMs);
-    const isTagMissing = found !== UNAVAILABLE && lacksTags(found, filling.tags);
-    const freshMs = found === UNAVAILABLE || isTagMissing ? -Infinity : found.freshMs;
+    const isValid = found !== UNAVAILABLE && found.freshMs > -Infinity;
+    const storedTags = isValid ? tagsOf(found) : undefined;
+    const isTagMissing = lacksTags(storedTags, filling.tags);
+    const freshMs = !isValid || isTagMissing ? -Infinity : found.freshMs;
     const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
-    const asStored = (needsReload: boolean) => (
-      { value: stored as V, ttlMs: this.#lifetimeOfCopy(freshMs, askedMs), needsReload }
-    );
+    const asStored = (needsReload: boolean) => ({
+      value: stored as V,
+      tags: storedTags,
+      ttlMs: this.#lifetimeOfCopy(freshMs, askedMs),
+      needsReload,
+    });
     if (freshMs > refreshAheadMs) return asStored(false);
     if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
 
     try {
-      const tags = isTagMissing ? joinTags(found, filling.tags!) : filling.tags;
+      const tags = isTagMissing ? joinTags(storedTags, filling.tags) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
       const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
       const [value, leftMs] = await loading;
-      return { value, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
+      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
     } catch (error) {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;
       return asStored(false);

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** `getOrLoad()` returns only values that its tags can invalidate. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
+import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { over } from "./_test_tiers.ts";
 
 const TAGGED = { tags: ["seller:7"] };
@@ -43,4 +44,41 @@ Deno.test("callers with different tags come to share one entry", async () => {
     await over(store).getOrLoad("k", () => ++loads, { tags: [tag] });
   }
   assertEquals(loads, 2);
+});
+
+Deno.test("concurrent loads leave an entry with the tags of all their callers", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem(), ttl: true });
+  for (const store of [new Map(), db]) {
+    for (const invalidated of ["shop", "seller"]) {
+      for (const order of ["at once", "first ends first", "first ends last"]) {
+        const cache = over(store, { prefix: `${invalidated} ${order}:` });
+        const [shop, seller, started] = [0, 1, 2].map(() => Promise.withResolvers());
+        const first = cache.getOrLoad("k", () => {
+          started.resolve();
+          return shop.promise;
+        }, { tags: ["shop"] });
+        if (order !== "at once") await started.promise;
+        const second = cache.getOrLoad("k", () => seller.promise, { tags: ["seller"] });
+
+        const loads = [[shop, first], [seller, second]];
+        for (const [loader, result] of order === "first ends last" ? loads.reverse() : loads) {
+          loader.resolve("old");
+          await result;
+        }
+        assertEquals(await cache.getOrLoad("k", () => "not a hit", { tags: ["shop"] }), "old");
+        await cache.invalidate(invalidated);
+        assertEquals(await cache.get("k"), undefined, `${invalidated}, ${order}`);
+      }
+    }
+  }
+});
+
+Deno.test("the tags of a load that failed are not taken for those of a later entry", async () => {
+  const cache = over(new Map());
+  await assertRejects(() => cache.getOrLoad("k", () => Promise.reject(new Error("down")), TAGGED));
+  await cache.getOrLoad("k", () => "old");
+  await cache.getOrLoad("k", () => "old", TAGGED);
+
+  await cache.invalidate("seller:7");
+  assertEquals(await cache.get("k"), undefined);
 });

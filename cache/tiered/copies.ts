@@ -1,11 +1,22 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { CacheEngine } from "../engine/cache_engine.ts";
 import { Flights } from "../engine/flights.ts";
+import type { Lease } from "./leases.ts";
+import { joinTags, lacksTags, type Tags } from "./requested_tags.ts";
 
 /** How many keys keep their tags beyond twice the number of copies. */
 const SPARE_KEYS = 1_000;
 /** How many tags of its earlier values a key may collect. */
 const SPARE_TAGS = 64;
+
+/** A load of `getOrLoad()`, until it ends or is abandoned. */
+export interface RunningLoad extends Disposable {
+  /** The tags that its value is sure to have. */
+  readonly tags: Tags;
+  lease: Lease | undefined;
+  /** Whether a load with more tags has taken its place. */
+  isReplaced: boolean;
+}
 
 /**
  * The first tier: the local copies, the reads and loads that will make more, and their tags. To drop a
@@ -15,6 +26,10 @@ export class Copies<K, V> {
   readonly engine: CacheEngine<K, V>;
   /** The reads of `get()`, which must not stand in for a load. */
   readonly reads: Flights<K, V | undefined> = new Flights();
+  readonly #loads = new Map<K, RunningLoad>();
+  /** The tags of each copy's entry in the store. */
+  readonly #entryTags = new Map<K, Tags>();
+  /** The tags whose invalidation drops a key, which include those of its earlier values. */
   readonly #tagsOf = new Map<K, Set<string>>();
   readonly #keysOf = new Map<string, Set<K>>();
   /** The number of keys with tags at which those without a copy are forgotten. */
@@ -36,18 +51,58 @@ export class Copies<K, V> {
     }
   }
 
-  /** Drops a key's copy and its running load, unless the invalidation of each of these tags would. */
+  /** Notes the tags that the entry behind a key's new copy has in the store. */
+  setEntryTags(key: K, tags: Tags): void {
+    if (tags !== undefined && this.#tagsOf.has(key)) this.#entryTags.set(key, tags);
+    else this.#entryTags.delete(key);
+  }
+
+  /** Drops a key's copy and its running load, if the caller would get a value without these tags. */
   requireTags(key: K, tags: readonly string[]): void {
-    const known = this.#tagsOf.get(key);
-    if (known !== undefined && tags.every((tag) => known.has(tag))) return;
+    const freshMs = this.engine.freshMs(key);
+    const isCopyUnfit = freshMs > -Infinity && lacksTags(this.#entryTags.get(key), tags);
+    const load = freshMs > 0 ? undefined : this.#loads.get(key);
+    if (!isCopyUnfit && (load === undefined || !lacksTags(load.tags, tags))) return;
 
     this.reads.forget(key);
     this.engine.delete(key);
-    this.addTags(key, tags);
+  }
+
+  /** Begins a load. It takes over the tags of the one before it, which stores nothing if it lacks some. */
+  beginLoad(key: K, requested: Tags): RunningLoad {
+    const earlier = this.#loads.get(key);
+    const tags = joinTags(earlier?.tags, requested);
+    if (earlier !== undefined && lacksTags(earlier.tags, tags)) {
+      earlier.isReplaced = true;
+      earlier.lease?.[Symbol.dispose]();
+    }
+
+    if (tags !== undefined) this.addTags(key, tags);
+    const load: RunningLoad = {
+      tags,
+      lease: undefined,
+      isReplaced: false,
+      [Symbol.dispose]: () => void (this.isLatest(key, load) && this.#loads.delete(key)),
+    };
+    this.#loads.set(key, load);
+    return load;
+  }
+
+  /** Whether a load's value may become the key's copy. */
+  isLatest(key: K, load: RunningLoad): boolean {
+    return this.#loads.get(key) === load;
+  }
+
+  /** Keeps a value that `get()` has read, in place of the result of a running load. */
+  keep(key: K, value: V, ttlMs: number, tags: Tags): void {
+    this.#loads.delete(key);
+    this.setEntryTags(key, tags);
+    this.engine.set(key, value, { ttlMs });
   }
 
   drop(key: K): void {
     this.#forgetTags(key);
+    this.#loads.delete(key);
     this.reads.forget(key);
     this.engine.delete(key);
   }
@@ -57,6 +112,8 @@ export class Copies<K, V> {
   }
 
   dropAll(): void {
+    this.#loads.clear();
+    this.#entryTags.clear();
     this.#tagsOf.clear();
     this.#keysOf.clear();
     this.reads.forgetAll();
@@ -69,6 +126,7 @@ export class Copies<K, V> {
       if (keys.delete(key) && keys.size === 0) this.#keysOf.delete(tag);
     }
     this.#tagsOf.delete(key);
+    this.#entryTags.delete(key);
   }
 
   #sweep(): void {

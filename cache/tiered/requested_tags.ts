@@ -1,22 +1,26 @@
 /** How the tags that `getOrLoad()` requests relate to those of the entry that it finds. */
 import type { Found } from "./shared_entries.ts";
 
+export type Tags = readonly string[] | undefined;
+
 /** Bounds the tags of a key that is requested with ever new ones. */
 const MAX_KEPT_TAGS = 32;
 
-/** Whether a valid entry would outlive the invalidation of one of the tags. */
-export function lacksTags(
-  { stored, freshMs }: Found<unknown>,
-  tags: readonly string[] | undefined,
-): boolean {
-  if (tags === undefined || freshMs === -Infinity) return false;
-
-  const present = new Set(stored!.tags?.map(([tag]) => tag));
-  return tags.some((tag) => !present.has(tag));
+/** Returns the tags of the entry that a read has found. */
+export function tagsOf({ stored }: Found<unknown>): Tags {
+  return stored?.tags?.map(([tag]) => tag);
 }
 
-/** Returns the tags for an entry's replacement. It keeps the old ones, or callers with different tags would replace it in turn. */
-export function joinTags({ stored }: Found<unknown>, tags: readonly string[]): string[] {
-  const kept = stored!.tags?.slice(-MAX_KEPT_TAGS).map(([tag]) => tag) ?? [];
-  return [...new Set([...kept, ...tags])];
+/** Whether a value with the `present` tags would outlive the invalidation of a `requested` one. */
+export function lacksTags(present: Tags, requested: Tags): boolean {
+  if (requested === undefined) return false;
+  if (present === undefined) return true;
+  if (present.length <= MAX_KEPT_TAGS) return requested.some((tag) => !present.includes(tag));
+  return !new Set(present).isSupersetOf(new Set(requested));
+}
+
+/** Returns the tags for the replacement of an entry or a load. It keeps the old ones, or callers with different tags would replace it in turn. */
+export function joinTags(old: Tags, tags: Tags): Tags {
+  if (old === undefined) return tags;
+  return [...new Set([...old.slice(-MAX_KEPT_TAGS), ...tags ?? []])];
 }
