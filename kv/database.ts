@@ -21,7 +21,7 @@ import {
   type VerifyReport,
 } from "./engine/maintenance.ts";
 import { OuterWrites } from "./transactions/outer_writes.ts";
-import { addOwner, checkOwner } from "./engine/owners.ts";
+import { addOwner, admitOperations, notePendingUses } from "./engine/owners.ts";
 import { openToRead } from "./recovery/read_only.ts";
 import { type ManifestState, readManifest } from "./recovery/manifest.ts";
 import { recover, refuseOrphans } from "./recovery/recovery.ts";
@@ -610,7 +610,7 @@ export class Database implements AsyncDisposable {
   #write(operations: readonly Operation[], options: WriteOptions | undefined): Promise<void> {
     try {
       this.#outerWrites.check();
-      if (Array.isArray(operations)) operations.forEach((item) => checkOwner(this, item));
+      if (Array.isArray(operations)) admitOperations(this, operations);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -912,6 +912,7 @@ export class Database implements AsyncDisposable {
     try {
       result = run(transaction);
       throwIfUnhandled(transaction);
+      notePendingUses(transaction);
     } catch (error) {
       end(transaction);
       throw error;

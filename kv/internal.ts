@@ -9,7 +9,21 @@ export {
   writeFixed64,
 } from "./_bytes.ts";
 export { BATCH_HEADER, isMark, LogWriter, provesLoss, readLog } from "./write_ahead_log/log.ts";
-export { refuseSeconds } from "./_expiry.ts";
+export { isInSeconds, refuseSeconds } from "./_expiry.ts";
+export {
+  type EncodingUse,
+  otherEncodingError,
+  refuseMixed,
+  usesOf,
+} from "./engine/encoding_use.ts";
+export { hasNegativeZero, withPlainZero } from "./reads/negative_zero.ts";
+export {
+  awaitRejections,
+  noteFailure,
+  throwIfUnhandled,
+  unwatchWrites,
+  watchWrites,
+} from "./transactions/failed_writes.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";

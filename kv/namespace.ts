@@ -33,8 +33,9 @@ import {
 } from "./codec.ts";
 import type { WatchEvent, WatchOptions } from "./changes.ts";
 import { putOperation } from "./engine/operations.ts";
-import { checkOwner, encodingsOf, shareOwner } from "./engine/owners.ts";
-import type { EncodingUse } from "./engine/encoding_record.ts";
+import { checkOwner, encodingsOf, noteUses, ownPut, shareOwner } from "./engine/owners.ts";
+import type { EncodingRecord } from "./engine/encoding_record.ts";
+import { type EncodingUse, usesOf } from "./engine/encoding_use.ts";
 import { hasNegativeZero, throughNegativeZero, withPlainZero } from "./reads/negative_zero.ts";
 import { rejectWrite } from "./transactions/failed_writes.ts";
 import { DatabaseOptionsError, EncodingError, LimitError } from "./errors.ts";
@@ -162,31 +163,6 @@ const ENTRIES = 0x3d;
 const MAX_NAME_BYTES = 255;
 const ENTRY_MARK = Uint8Array.of(ENTRIES);
 
-/** `bytes` and `hex` show any entry as it is, and a program's own codec may wrap any of these. */
-const RECORDED_CODECS: ReadonlySet<unknown> = new Set([
-  codecs.utf8,
-  codecs.json,
-  codecs.structured,
-  codecs.number,
-  codecs.bigint,
-  codecs.tuple,
-]);
-
-/** The encodings of a namespace that its database records. */
-function usesOf(
-  path: readonly string[],
-  key: Codec<unknown>,
-  value: Codec<unknown>,
-): EncodingUse[] {
-  const namespace = path.join("!");
-  const uses: EncodingUse[] = [];
-  if (RECORDED_CODECS.has(key)) uses.push({ namespace, option: "keyEncoding", encoding: key.name });
-  if (RECORDED_CODECS.has(value)) {
-    uses.push({ namespace, option: "valueEncoding", encoding: value.name });
-  }
-  return uses;
-}
-
 /** The beginning of the keys of a namespace's entries, by its name in an `EncodingUse`. */
 export function entryPrefixOf(namespace: string): Uint8Array {
   return concat([...namespace.split("!").map(nameBytes), ENTRY_MARK]);
@@ -265,8 +241,12 @@ export class Namespace<K, V> {
   #value: Codec<V>;
   /** Set if the values' encoding keeps none of the bytes that it decodes. */
   #reader: DecodingReader | undefined;
-  /** Whether its encodings are in the database's record, or need not be. */
-  #isRecorded: boolean;
+  /** The database's record of encodings, if it applies. */
+  #record: EncodingRecord | undefined;
+  #knownUses: readonly EncodingUse[] | undefined;
+  /** The revisions of the record at which it last allowed a read and a write. */
+  #checkedRevision = -1;
+  #notedRevision = -1;
 
   /**
    * Made by `Database.namespace()` and `Database.sublevel()`; `root` is the prefix of all its keys.
@@ -289,7 +269,7 @@ export class Namespace<K, V> {
     this.#key = key;
     this.#value = value;
     // Programs that use `level` may give one sublevel several encodings.
-    this.#isRecorded = mark.length === 0;
+    this.#record = mark.length === 0 ? undefined : encodingsOf(target);
     this.#reader = rangeDecoderOf(value) && decodingReaders.get(target);
   }
 
@@ -315,7 +295,9 @@ export class Namespace<K, V> {
    */
   within(target: NamespaceTarget): Namespace<K, V> {
     checkOwner(target, this.#target);
-    return new Namespace(target, this.path, this.#root, this.#key, this.#value, this.#mark);
+    const view = new Namespace(target, this.path, this.#root, this.#key, this.#value, this.#mark);
+    view.#knownUses = this.#uses;
+    return view;
   }
 
   /** The key of the database that stands for a key of this namespace. */
@@ -336,12 +318,29 @@ export class Namespace<K, V> {
     return hasKeys(this.#target, throughNegativeZero(encoded, plain), options) ? encoded : plain;
   }
 
-  /** Records the encodings, before the first entry is written with them. */
-  #record(): void {
-    if (this.#isRecorded) return;
-    const record = encodingsOf(this.#target);
-    for (const use of usesOf(this.path, this.#key, this.#value)) record?.note(use);
-    this.#isRecorded = true;
+  /** Its encodings that the database records. */
+  get #uses(): readonly EncodingUse[] {
+    return this.#knownUses ??= usesOf(this.path, this.#key, this.#value);
+  }
+
+  /** Refuses a read if the namespace has been written with other encodings since it was opened. */
+  #checkEncodings(options?: ReadOptions): void {
+    const record = this.#record;
+    if (record === undefined || record.revision === this.#checkedRevision) return;
+    // A snapshot may be older than the record.
+    if (options?.snapshot !== undefined) return;
+
+    let isRecorded = true;
+    for (const use of this.#uses) isRecorded = record.check(use) && isRecorded;
+    if (isRecorded) this.#checkedRevision = record.revision;
+  }
+
+  /** Records the encodings, before an entry is written with them. */
+  #noteEncodings(): void {
+    const record = this.#record;
+    if (record === undefined || record.revision === this.#notedRevision) return;
+    noteUses(this.#target, this.#uses);
+    this.#notedRevision = record.revision;
   }
 
   /** Starts a write. A transaction learns of a failure, in case nobody waits for the result. */
@@ -394,6 +393,7 @@ export class Namespace<K, V> {
    * ```
    */
   getSync(key: K, options?: ReadOptions): V | undefined {
+    this.#checkEncodings(options);
     const encoded = this.#pooledKey(key, options);
     const value = this.#reader === undefined
       ? this.#target.getSync(encoded, options)
@@ -450,6 +450,7 @@ export class Namespace<K, V> {
 
   /** Whether the key has a value, which is not decoded. */
   hasSync(key: K, options?: ReadOptions): boolean {
+    this.#checkEncodings(options);
     return this.#target.getSync(this.#pooledKey(key, options), options) !== undefined;
   }
 
@@ -494,7 +495,7 @@ export class Namespace<K, V> {
         encodePooled(this.#value, value),
         options,
       );
-      this.#record();
+      this.#noteEncodings();
       return this.#target.write([operation], options && { sync: options.sync });
     });
   }
@@ -635,8 +636,10 @@ export class Namespace<K, V> {
     // A codec may return the caller's bytes, or a buffer that it reuses.
     const encoded = encodePooled(this.#value, value);
     const fixed = encoded instanceof Uint8Array ? new Uint8Array(encoded) : encoded;
-    this.#record();
-    return shareOwner(this.#target, putOperation(encodedKey, fixed, options));
+    this.#noteEncodings();
+    const operation = putOperation(encodedKey, fixed, options);
+    if (this.#record === undefined) return shareOwner(this.#target, operation);
+    return ownPut(this.#target, operation, this.#uses);
   }
 
   /**
@@ -655,6 +658,7 @@ export class Namespace<K, V> {
    * ```
    */
   deleteOperation(key: K): DeleteOperation {
+    this.#checkEncodings();
     return shareOwner(this.#target, { type: "delete", key: this.encodeKey(key) });
   }
 
@@ -667,6 +671,7 @@ export class Namespace<K, V> {
         "Every bound of the range to delete is undefined; for all keys there is `deleteRange({})`",
       );
     }
+    this.#checkEncodings();
     return shareOwner(this.#target, { type: "deleteRange", ...this.#boundsOf(range ?? {}) });
   }
 
@@ -697,6 +702,7 @@ export class Namespace<K, V> {
   }
 
   #options(options: NamespaceIteratorOptions<K>): IteratorOptions {
+    this.#checkEncodings(options);
     const { snapshot, reverse } = options;
     return { ...this.#boundsOf(options), snapshot, reverse };
   }
@@ -801,6 +807,7 @@ export class Namespace<K, V> {
   ): AsyncIterableIterator<NamespaceEvent<K, V>> & AsyncDisposable {
     if (!this.#target.watch) throw new TypeError("A transaction cannot be watched");
     options = checkOptions("watch()", options, WATCH_RULES, POLICY);
+    this.#checkEncodings();
     const { signal } = options;
     const events = this.#target.watch({
       ...this.#boundsOf(options),

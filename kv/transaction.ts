@@ -14,7 +14,7 @@ import { checkOptions } from "../_internal/options.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
 import { checkBytes, checkOperations, ITERATOR_RULES, POLICY } from "./_arguments.ts";
 import { putOperation, rangeOperation } from "./engine/operations.ts";
-import { checkOwner, shareOwner } from "./engine/owners.ts";
+import { addTransaction, admitOperations } from "./engine/owners.ts";
 import { textOf } from "./_bytes.ts";
 import { DatabaseClosedError, LimitError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -23,7 +23,12 @@ import type { Namespace } from "./namespace.ts";
 import type { Operation } from "./operation.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { boundsOf, holding, joined, rangeOf, type TextRange } from "./reads/range.ts";
-import { rejectWrite, unwatchWrites, watchWrites } from "./transactions/failed_writes.ts";
+import {
+  noteFailure,
+  rejectWrite,
+  unwatchWrites,
+  watchWrites,
+} from "./transactions/failed_writes.ts";
 import { copyOf, mapped, MergedSource, ObservedRange, WriteSet } from "./transactions/write_set.ts";
 
 /**
@@ -85,7 +90,7 @@ export let hasWrites: (transaction: Transaction) => boolean;
  * began and its own writes on top; nobody else sees them before it commits. Made by
  * `Database.transaction()`, and of no use once that has returned.
  *
- * A write that fails, and that nobody awaits or catches, makes the transaction fail with its error.
+ * A write that fails makes the transaction fail with its error, unless the program catches that.
  *
  * Iterators see the writes that came before they were made. A transaction may write 1 GiB,
  * including keys and 64 bytes for each write. If its reads are checked for conflicts, it may read
@@ -129,7 +134,7 @@ export class Transaction {
   constructor(db: Database, options: TransactionOptions, clock: Clock = callerClock) {
     this.#clock = clock;
     this.#db = db;
-    shareOwner(db, this);
+    addTransaction(db, this);
     watchWrites(this);
     this.isolation = options.isolation ?? "serializable";
     this.readOnly = options.readOnly ?? false;
@@ -229,27 +234,35 @@ export class Transaction {
       readonly expires?: number | undefined;
     },
   ): void {
-    this.#writable();
-    checkBytes("key", key);
-    checkBytes("value", value);
-    this.#writes.set({
-      text: textOf(key),
-      key: copyOf(key),
-      value: copyOf(value),
-      lifetime: options && putOperation(key, value, options),
-    });
+    try {
+      this.#writable();
+      checkBytes("key", key);
+      checkBytes("value", value);
+      this.#writes.set({
+        text: textOf(key),
+        key: copyOf(key),
+        value: copyOf(value),
+        lifetime: options && putOperation(key, value, options),
+      });
+    } catch (error) {
+      throw noteFailure(this, error);
+    }
   }
 
   /** Removes a key, if it is there. */
   delete(key: Uint8Array): void {
-    this.#writable();
-    checkBytes("key", key);
-    this.#writes.set({
-      text: textOf(key),
-      key: copyOf(key),
-      value: undefined,
-      lifetime: undefined,
-    });
+    try {
+      this.#writable();
+      checkBytes("key", key);
+      this.#writes.set({
+        text: textOf(key),
+        key: copyOf(key),
+        value: undefined,
+        lifetime: undefined,
+      });
+    } catch (error) {
+      throw noteFailure(this, error);
+    }
   }
 
   /**
@@ -260,11 +273,15 @@ export class Transaction {
   /** Removes the keys of a range that has a bound. */
   deleteRange(range: KeyRange): void;
   deleteRange(first: Uint8Array | KeyRange, end?: Uint8Array): void {
-    this.#writable();
-    const { from, to } = rangeOperation(first, end);
-    checkBytes("beginning of the range", from);
-    checkBytes("end of the range", to);
-    this.#writes.deleteRange(from, to);
+    try {
+      this.#writable();
+      const { from, to } = rangeOperation(first, end);
+      checkBytes("beginning of the range", from);
+      checkBytes("end of the range", to);
+      this.#writes.deleteRange(from, to);
+    } catch (error) {
+      throw noteFailure(this, error);
+    }
   }
 
   /** Applies the operations of a batch, such as those that a namespace makes. */
@@ -280,8 +297,8 @@ export class Transaction {
   #apply(operations: readonly Operation[]): void {
     this.#writable();
     checkOperations(operations);
+    admitOperations(this, operations);
     for (const operation of operations) {
-      checkOwner(this.#db, operation);
       if (operation.type === "put") {
         const { key, value, ttlMs, expires } = operation;
         this.put(

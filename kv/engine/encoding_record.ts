@@ -10,19 +10,11 @@
  * in scans, changes and exports, and for LevelDB.
  */
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
-import { DatabaseOptionsError } from "../errors.ts";
+import { type EncodingUse, otherEncodingError, refuseMixed } from "./encoding_use.ts";
 
 /** The name of the file in a database's folder. */
 export const ENCODINGS_FILE = "ENCODINGS";
 const VERSION = 1;
-
-/** An encoding that a namespace was opened with. */
-export interface EncodingUse {
-  /** The names of the namespace and of those around it, joined by `!`. */
-  readonly namespace: string;
-  readonly option: "keyEncoding" | "valueEncoding";
-  readonly encoding: string;
-}
 
 /** The parts of a database that the record needs. */
 export interface RecordHost {
@@ -34,6 +26,8 @@ export interface RecordHost {
 
 /** The record of one database. It is read on first use. */
 export class EncodingRecord {
+  /** Counts the changes, after each of which a namespace has to check its encodings again. */
+  revision = 0;
   readonly #host: RecordHost;
   #loaded: Record<EncodingUse["option"], Map<string, string>> | undefined;
 
@@ -52,16 +46,24 @@ export class EncodingRecord {
     return this.#loaded = loaded;
   }
 
-  /** @throws {DatabaseOptionsError} If the namespace has entries in another encoding. */
-  check({ namespace, option, encoding }: EncodingUse): void {
-    const recorded = this.#encodings[option].get(namespace);
-    if (recorded === undefined || recorded === encoding) return;
-    if (!this.#host.hasEntries(namespace)) return;
+  /**
+   * Tells whether an encoding is the recorded one, or none is. Otherwise the namespace is empty.
+   *
+   * @throws {DatabaseOptionsError} If the namespace has entries in another encoding.
+   */
+  check(use: EncodingUse): boolean {
+    const recorded = this.#encodings[use.option].get(use.namespace);
+    if (recorded === undefined || recorded === use.encoding) return true;
+    if (this.#host.hasEntries(use.namespace)) throw otherEncodingError(use, recorded);
+    return false;
+  }
 
-    throw new DatabaseOptionsError(
-      `Cannot use the namespace "${namespace}" with \`${option}: "${encoding}"\`: its entries ` +
-        `were written with "${recorded}". Copy them to a new namespace, or clear this one`,
-    );
+  /** Checks and records the encodings of a batch or a transaction, right before it is written. */
+  noteAll(groups: ReadonlySet<readonly EncodingUse[]>): void {
+    const { revision } = this;
+    for (const uses of groups) for (const use of uses) this.note(use);
+    // In an empty namespace, each encoding has replaced the one before it.
+    if (this.revision !== revision) refuseMixed([...groups].flat());
   }
 
   /** Checks and records an encoding, before a write with it. */
@@ -79,6 +81,7 @@ export class EncodingRecord {
       if (recorded !== undefined) throw error;
     }
     this.#encodings[option].set(namespace, encoding);
+    this.revision++;
   }
 
   #append({ namespace, option, encoding }: EncodingUse, { sync }: { sync: boolean }): void {

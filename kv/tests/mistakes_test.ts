@@ -116,3 +116,89 @@ Deno.test("-0 and 0 are one key, but a stored -0 is still found", async () => {
     assertEquals([...offsets.keys()], []);
   }
 });
+
+Deno.test("a transaction fails with a write whose error ended in an unhandled rejection", async () => {
+  await using db = await open();
+  const counts = db.namespace("counts", NUMBER_BY_TEXT);
+  const slips = [
+    async (tx) => void await tx.namespace(counts).put("b", "x"),
+    async (tx) => void await tx.namespace(counts).sum("a", 1n),
+    (tx) => tx.namespace(counts).put("b", "x").finally(() => {}),
+    (tx) => Promise.resolve().then(() => tx.put("b", "x")),
+    (tx) =>
+      tx.namespace(counts).put("b", "x").catch((cause) => Promise.reject(Error("", { cause }))),
+  ];
+  const endings = [
+    () => {},
+    () => Promise.resolve(),
+    () => new Promise((end) => setTimeout(end, 2)),
+  ];
+  for (const slip of slips) {
+    for (const ending of endings) {
+      const run = async (tx) => {
+        await tx.namespace(counts).put("a", 1);
+        [tx, tx].forEach(slip);
+        await ending();
+      };
+      await assertRejects(() => db.transaction(run), Error, "", `${slip} ${ending}`);
+      assertEquals([...counts.keys()], []);
+    }
+  }
+
+  await db.transaction((tx) => {
+    [1, "x"].forEach(async (value) => {
+      try {
+        await tx.namespace(counts).put(`${value}`, value);
+      } catch { /* The program has chosen to go on. */ }
+    });
+  });
+  assertEquals([...counts.keys()], ["1"]);
+});
+
+Deno.test("an older handle of a namespace is refused after a change of encodings", async () => {
+  await using db = await open();
+  const json = db.namespace("a", JSON_BY_TEXT);
+  await json.put("k", 12345678);
+  const prepared = json.putOperation("p", 1);
+  const batch = db.batch().add(prepared);
+  await json.clear();
+  const numbers = db.namespace("a", NUMBER_BY_TEXT);
+  await numbers.put("k", 1);
+
+  const uses = [
+    () => json.put("n", 2),
+    () => json.get("k"),
+    () => json.delete("k"),
+    () => json.values(),
+    () => db.write([prepared]),
+    () => batch.write(),
+    () => db.transaction((tx) => tx.write([prepared])),
+    () => db.transaction((tx) => tx.namespace(json).get("k")),
+  ];
+  for (const use of uses) {
+    await assertRejects(async () => await use(), DatabaseOptionsError, "number", String(use));
+  }
+  assertEquals([...numbers.iterator()], [["k", 1]]);
+
+  await numbers.clear();
+  await db.write([prepared]);
+  assertThrows(() => numbers.getSync("p"), DatabaseOptionsError, "json");
+});
+
+Deno.test("writes that are not yet committed cannot mix encodings in an empty namespace", async () => {
+  await using db = await open();
+  const [json, numbers] = [db.namespace("a", JSON_BY_TEXT), db.namespace("a", NUMBER_BY_TEXT)];
+  const both = () => [json.putOperation("j", 1), numbers.putOperation("n", 1)];
+  await assertRejects(() => db.write(both()), DatabaseOptionsError);
+  await assertRejects(() => db.transaction((tx) => tx.write(both())), DatabaseOptionsError);
+
+  const written = Promise.withResolvers();
+  const slow = db.transaction(async (tx) => {
+    await tx.namespace(json).put("j", 1);
+    await written.promise;
+  });
+  await numbers.put("n", 1);
+  written.resolve();
+  await assertRejects(() => slow, DatabaseOptionsError, "number");
+  assertEquals([...numbers.iterator()], [["n", 1]]);
+});

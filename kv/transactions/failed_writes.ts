@@ -1,4 +1,13 @@
-/** Notices a write that failed in a transaction while nobody was waiting for it. */
+/**
+ * Notices a write that failed in a transaction, and whose error the program did not catch.
+ *
+ * A promise can tell that nobody has awaited it. But the callback of `forEach(async …)` does await
+ * it, and rejects in turn. Only the runtime can tell that from a caught error, by `unhandledrejection`.
+ */
+import { turn } from "../../_internal/event_loop.ts";
+
+/** How far to follow the `cause` of a rejection, in search of a write's error. */
+const MAX_CAUSES = 8;
 
 /** The rejection of a write, which knows whether it was awaited or caught. */
 class FailedWrite extends Promise<never> {
@@ -26,32 +35,78 @@ class FailedWrite extends Promise<never> {
   }
 }
 
-/** The failed writes of each open transaction. */
-const FAILED = new WeakMap<object, FailedWrite[]>();
+/** The failed writes of one transaction. */
+class Failures {
+  readonly errors = new Set<unknown>();
+  readonly writes: FailedWrite[] = [];
+  /** The first unhandled rejection that one of the errors has caused. */
+  uncaught: { reason: unknown } | undefined;
+
+  /** Takes the event `unhandledrejection`. */
+  handleEvent(event: Event): void {
+    const { reason } = event as PromiseRejectionEvent;
+    let error = reason;
+    for (let depth = 0; !this.errors.has(error); depth++) {
+      if (depth === MAX_CAUSES || !(error instanceof Error)) return;
+      error = error.cause;
+    }
+
+    this.uncaught ??= { reason };
+    // The transaction reports it, so it must not end the process as well.
+    event.preventDefault();
+  }
+}
+
+/** The open transactions, each with its failures once it has any. */
+const WATCHED = new WeakMap<object, Failures | undefined>();
 
 /** Begins to note the failed writes of a transaction. */
 export function watchWrites(transaction: object): void {
-  FAILED.set(transaction, []);
+  WATCHED.set(transaction, undefined);
 }
 
 /** Ends {@linkcode watchWrites}. Later failures are plain rejections. */
 export function unwatchWrites(transaction: object): void {
-  FAILED.delete(transaction);
+  const failures = WATCHED.get(transaction);
+  if (failures !== undefined) globalThis.removeEventListener?.("unhandledrejection", failures);
+  WATCHED.delete(transaction);
+}
+
+/** Notes the error of a write, if the target is an open transaction, and returns it. */
+export function noteFailure(target: object, error: unknown): unknown {
+  if (!WATCHED.has(target)) return error;
+
+  const failures = WATCHED.get(target) ?? new Failures();
+  if (failures.errors.size === 0) globalThis.addEventListener?.("unhandledrejection", failures);
+  failures.errors.add(error);
+  WATCHED.set(target, failures);
+  return error;
 }
 
 /** Returns the result of a write to a database or a transaction that has failed. */
 export function rejectWrite(target: object, error: unknown): Promise<never> {
-  const failed = FAILED.get(target);
-  if (failed === undefined) return Promise.reject(error);
+  noteFailure(target, error);
+  const failures = WATCHED.get(target);
+  if (failures === undefined) return Promise.reject(error);
 
   const write = new FailedWrite(error);
-  failed.push(write);
+  failures.writes.push(write);
   return write;
 }
 
-/** Throws the error of the first failed write that nobody has awaited or caught. */
+/** If a write has failed, returns a promise for the time by which the runtime has reported its rejection. */
+export function awaitRejections(transaction: object): Promise<void> | undefined {
+  // The first turn may be one that is about to end.
+  return WATCHED.get(transaction) && turn().then(turn);
+}
+
+/** Throws the error of the first failed write that is known not to be caught. */
 export function throwIfUnhandled(transaction: object): void {
-  for (const write of FAILED.get(transaction) ?? []) {
+  const failures = WATCHED.get(transaction);
+  if (failures === undefined) return;
+
+  if (failures.uncaught !== undefined) throw failures.uncaught.reason;
+  for (const write of failures.writes) {
     if (!write.isHandled) throw write.error;
   }
 }

@@ -11,7 +11,8 @@ import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { Attempt, OuterWrites } from "./outer_writes.ts";
-import { throwIfUnhandled } from "./failed_writes.ts";
+import { notePendingUses } from "../engine/owners.ts";
+import { awaitRejections, throwIfUnhandled } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
 import { TransactionConflictError } from "../errors.ts";
 import type { Database } from "../database.ts";
@@ -248,6 +249,8 @@ export class TransactionManager {
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
+      const reported = awaitRejections(transaction);
+      if (reported) await reported;
       throwIfUnhandled(transaction);
 
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
@@ -282,6 +285,7 @@ export class TransactionManager {
     try {
       if (writes.isEmpty) return undefined;
       if (this.#db.sequence !== sequence) this.#records.check(sequence, use);
+      notePendingUses(transaction);
       this.#open.delete(transaction);
       if (this.#open.size === 0) this.#setRecorder(undefined);
       // The keys are at hand as texts, unless the database is to look up those of a range.
