@@ -1,6 +1,11 @@
 /**
- * The stored forms of a `KvStateMachine`. All are of version 1, except for an entry with an
- * `apply_version`. That is of version 2, so that a reader of version 1 stops and does not skip the field.
+ * The stored forms of a `KvStateMachine`. All are of version 1, except for an entry with a command.
+ * Its version decides how it is applied, so that a replay gives the same state, and an older reader
+ * stops before an entry that it would apply differently:
+ *
+ *     1   no `apply_version`
+ *     2   with an `apply_version`
+ *     3   guarded: an `expires` in seconds and a change of encodings are refused
  *
  * An entry of the log is protobuf. One without a command only moves the time on.
  *
@@ -10,6 +15,8 @@
  * The database has TTLs, which run by the log's time. Its keys are:
  *
  *     "!" …       the program's namespaces
+ *     0xfd NAME   the encodings of a namespace, protobuf { version = 1, key_encoding = 2,
+ *                 value_encoding = 3 }; only a guarded command writes them
  *     0xfe ID     the outcome of the command with this id; see `_outcome.ts`
  *     0xff        the progress, protobuf { version = 1, index = 2, time_ms = 3, last_expiry_ms = 4,
  *                 lead_ms = 5 }
@@ -19,13 +26,14 @@
  * progress. Each of its chunks is protobuf { (key = 1, expires_ms = 2, value = 3)… }.
  */
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
-import type { PutOperation } from "../../kv/mod.ts";
+import { codecs, type PutOperation } from "../../kv/mod.ts";
 import { RaftError } from "../errors.ts";
 import { NEWER_FORMAT } from "../storage/damage.ts";
 import { ProtoReader } from "../storage/protobuf.ts";
 
 const VERSION = 1;
-const VERSION_WITH_APPLY_VERSION = 2;
+const GUARDED_VERSION = 3;
+const ENCODINGS_PREFIX = 0xfd;
 const ID_PREFIX = 0xfe;
 export const PROGRESS_KEY: Uint8Array = Uint8Array.of(0xff);
 
@@ -41,6 +49,14 @@ export interface Envelope {
   digest?: number | undefined;
   /** The least `version` of the program that can apply the command. Default: 1. */
   applyVersion?: number | undefined;
+  /** Whether an entry that was read is of version 3. Every new command is. */
+  isGuarded?: boolean;
+}
+
+/** The names of the encodings with which a namespace was written. */
+export interface Encodings {
+  keyEncoding?: string;
+  valueEncoding?: string;
 }
 
 export interface Progress {
@@ -65,12 +81,16 @@ function begin(version = VERSION): ProtobufWriter {
   return writer;
 }
 
-/** Returns a reader at the field after the version. */
-function readVersion(bytes: Uint8Array, subject: string, newest = VERSION): ProtoReader {
+/** Returns the version, and a reader at the field after it. */
+function readVersion(
+  bytes: Uint8Array,
+  subject: string,
+  newest = VERSION,
+): { version: number; reader: ProtoReader } {
   const reader = new ProtoReader(bytes);
   if (reader.next() !== 1) throw new RaftError("corrupted", `${subject} has no version`);
   const version = reader.uint();
-  if (version >= VERSION && version <= newest) return reader;
+  if (version >= VERSION && version <= newest) return { version, reader };
 
   const reason = `${subject} has format ${version}, which needs a newer version`;
   throw new RaftError("corrupted", reason, { cause: NEWER_FORMAT });
@@ -79,7 +99,7 @@ function readVersion(bytes: Uint8Array, subject: string, newest = VERSION): Prot
 export function encodeEnvelope(
   { timeMs, leadMs, id, idTtlMs, command, digest, applyVersion = 1 }: Envelope,
 ): Uint8Array {
-  const fields = begin(applyVersion > 1 ? VERSION_WITH_APPLY_VERSION : VERSION);
+  const fields = begin(command === undefined ? VERSION : GUARDED_VERSION);
   fields.uintField(2, timeMs);
   if (id !== undefined) {
     fields.bytesField(3, id);
@@ -93,7 +113,7 @@ export function encodeEnvelope(
 }
 
 export function decodeEnvelope(bytes: Uint8Array): Envelope {
-  const reader = readVersion(bytes, "The command", VERSION_WITH_APPLY_VERSION);
+  const { version, reader } = readVersion(bytes, "The command", GUARDED_VERSION);
   const envelope: Envelope = {
     timeMs: 0,
     leadMs: 0,
@@ -102,6 +122,7 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     command: undefined,
     digest: 0,
     applyVersion: 1,
+    isGuarded: version >= GUARDED_VERSION,
   };
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 2) envelope.timeMs = reader.uint();
@@ -126,7 +147,7 @@ export function encodeProgress({ index, timeMs, leadMs, lastExpiryMs }: Progress
 }
 
 export function decodeProgress(bytes: Uint8Array): Progress {
-  const reader = readVersion(bytes, "The state");
+  const { reader } = readVersion(bytes, "The state");
   const progress = { ...NO_PROGRESS };
   for (let field = reader.next(); field !== 0; field = reader.next()) {
     if (field === 2) progress.index = reader.uint();
@@ -138,11 +159,37 @@ export function decodeProgress(bytes: Uint8Array): Progress {
   return progress;
 }
 
-export function keyOfId(id: Uint8Array): Uint8Array {
-  const key = new Uint8Array(1 + id.length);
-  key[0] = ID_PREFIX;
-  key.set(id, 1);
+export function encodeEncodings({ keyEncoding, valueEncoding }: Encodings): Uint8Array {
+  const fields = begin();
+  if (keyEncoding !== undefined) fields.bytesField(2, codecs.utf8.encode(keyEncoding));
+  if (valueEncoding !== undefined) fields.bytesField(3, codecs.utf8.encode(valueEncoding));
+  return fields.copy();
+}
+
+export function decodeEncodings(bytes: Uint8Array): Encodings {
+  const { reader } = readVersion(bytes, "The record of encodings");
+  const encodings: Encodings = {};
+  for (let field = reader.next(); field !== 0; field = reader.next()) {
+    if (field === 2) encodings.keyEncoding = codecs.utf8.decode(reader.bytes());
+    else if (field === 3) encodings.valueEncoding = codecs.utf8.decode(reader.bytes());
+    else reader.skip();
+  }
+  return encodings;
+}
+
+function keyOf(prefix: number, name: Uint8Array): Uint8Array {
+  const key = new Uint8Array(1 + name.length);
+  key[0] = prefix;
+  key.set(name, 1);
   return key;
+}
+
+export function keyOfId(id: Uint8Array): Uint8Array {
+  return keyOf(ID_PREFIX, id);
+}
+
+export function keyOfEncodings(namespace: string): Uint8Array {
+  return keyOf(ENCODINGS_PREFIX, codecs.utf8.encode(namespace));
 }
 
 /** Adds an entry to a chunk of an export. */

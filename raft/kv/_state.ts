@@ -36,6 +36,8 @@ const CHUNK_BYTES = 256 * 1024;
 /** The first byte of V8's serialization. */
 const STRUCTURED_TAG = 0xff;
 
+const READING = { isReadOnly: true, isGuarded: true };
+
 /** The outcome of an entry that the state has already. It is shared, since a start skips thousands. */
 export const SKIPPED: { readonly ok: false; readonly error: RaftError } = {
   ok: false,
@@ -217,7 +219,10 @@ export class State {
   ): CommandOutcome<Result> {
     const command = codecs.structured.decode(envelope.command!);
     return this.#database.transactionSync((transaction) => {
-      const scope = new Scope(transaction, this.progress, false);
+      const scope = new Scope(transaction, this.progress, {
+        isReadOnly: false,
+        isGuarded: envelope.isGuarded!,
+      });
       const outcome = this.#within(scope, (scoped) => {
         const outcome = { ok: true, result: run(scoped, command) } as const;
         refuseDeferred("apply()", outcome.result);
@@ -250,7 +255,7 @@ export class State {
   read<Result>(run: (reader: StoreTransaction) => Result): Result {
     try {
       const result = this.#database.transactionSync((transaction) =>
-        this.#within(new Scope(transaction, this.progress, true), run)
+        this.#within(new Scope(transaction, this.progress, READING), run)
       );
       refuseDeferred("The function of read()", result);
       return result;

@@ -5,7 +5,7 @@
  * A failed read is not. It is recorded here, where the function cannot swallow it, and stops the member.
  */
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import { MAX_KEY } from "../../kv/internal.ts";
+import { type EncodingUse, MAX_KEY, refuseSeconds } from "../../kv/internal.ts";
 import {
   DatabaseIterator,
   type Encoded,
@@ -19,8 +19,9 @@ import {
 } from "../../kv/mod.ts";
 import { POLICY } from "../_options.ts";
 import { RaftError } from "../errors.ts";
-import type { Progress } from "./_format.ts";
-import type { Namespaces } from "./_namespaces.ts";
+import type { EncodingRecords, RecordStore } from "./_encodings.ts";
+import { decodeEncodings, type Encodings, keyOfEncodings, type Progress } from "./_format.ts";
+import type { Namespaces, Opened } from "./_namespaces.ts";
 import type { Expiry, NamespaceWriter, ScanOptions, StoreTransaction } from "./types.ts";
 
 const EXPIRY_RULES: OptionRules<Expiry> = { ttlMs: "positive", expires: "number" };
@@ -31,17 +32,24 @@ function isStackOverflow(error: unknown): boolean {
 }
 
 /** The shared part of one transaction's namespaces. */
-export class Scope implements NamespaceTarget {
+export class Scope implements NamespaceTarget, RecordStore {
   /** The first read that has failed. */
   failure: { cause: unknown } | undefined;
   /** The latest expiry so far. */
   lastExpiryMs: number;
   isOver = false;
   readonly progress: Progress;
+  /** False for a command of an older format, which must apply as it did when it was new. */
+  readonly isGuarded: boolean;
   readonly #transaction: Transaction;
   readonly #isReadOnly: boolean;
 
-  constructor(transaction: Transaction, progress: Progress, isReadOnly: boolean) {
+  constructor(
+    transaction: Transaction,
+    progress: Progress,
+    { isReadOnly, isGuarded }: { isReadOnly: boolean; isGuarded: boolean },
+  ) {
+    this.isGuarded = isGuarded;
     this.#transaction = transaction;
     this.progress = progress;
     this.lastExpiryMs = progress.lastExpiryMs;
@@ -77,6 +85,13 @@ export class Scope implements NamespaceTarget {
     return this.#read(() => this.#transaction.getSync(key));
   }
 
+  readEncodings(namespace: string): Encodings {
+    return this.#read(() => {
+      const stored = this.#transaction.getSync(keyOfEncodings(namespace));
+      return stored === undefined ? {} : decodeEncodings(stored);
+    });
+  }
+
   iterator(options = {}): DatabaseIterator {
     return this.#guarded(() => this.#transaction.iterator(options));
   }
@@ -107,6 +122,7 @@ export class Scope implements NamespaceTarget {
     }
 
     const { timeMs, leadMs } = this.progress;
+    if (this.isGuarded && expires !== undefined) refuseSeconds(expires, timeMs - leadMs);
     const endMs = Math.ceil(ttlMs === undefined ? (expires ?? Infinity) + leadMs : timeMs + ttlMs);
     if (endMs > Number.MAX_SAFE_INTEGER) return undefined;
     this.lastExpiryMs = Math.max(this.lastExpiryMs, endMs);
@@ -117,35 +133,57 @@ export class Scope implements NamespaceTarget {
 class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
   readonly #scope: Scope;
   readonly #namespace: Namespace<K, V>;
+  readonly #records: EncodingRecords;
+  readonly #uses: readonly EncodingUse[];
 
-  constructor(scope: Scope, namespace: Namespace<K, V>) {
+  constructor(scope: Scope, records: EncodingRecords, { namespace, uses }: Opened<K, V>) {
     this.#scope = scope;
     this.#namespace = namespace.within(scope);
+    this.#records = records;
+    this.#uses = scope.isGuarded ? uses : [];
+    this.#check();
   }
 
+  /** Runs before each use, since the command may have opened the namespace with other encodings too. */
+  #check(): void {
+    this.#records.check(this.#scope, this.#uses, this.#isEmpty);
+  }
+
+  readonly #isEmpty = (): boolean => {
+    const { from, to } = this.#namespace.deleteRangeOperation();
+    using keys = this.#scope.keys({ from, to });
+    return keys.nextSync() === undefined;
+  };
+
   get(key: K): V | undefined {
+    this.#check();
     return this.#namespace.getSync(key);
   }
 
   has(key: K): boolean {
+    this.#check();
     return this.#namespace.hasSync(key);
   }
 
   iterator(options?: ScanOptions<K>): IterableIterator<[K, V]> {
+    this.#check();
     return this.#namespace.iterator(options)[Symbol.iterator]();
   }
 
   put(key: K, value: V, expiry?: Expiry): void {
+    this.#check();
     const operation = this.#namespace.putOperation(key, value);
     const transaction = this.#scope.writable(operation.key);
     const expires = expiry && this.#scope.expiryOf(expiry);
 
+    this.#records.note(this.#scope, this.#uses);
     if (expires === undefined) transaction.put(operation.key, operation.value);
     else if (expires <= this.#scope.progress.timeMs) transaction.delete(operation.key);
     else transaction.put(operation.key, operation.value, { expires });
   }
 
   delete(key: K): void {
+    this.#check();
     const encoded = this.#namespace.encodeKey(key);
     this.#scope.writable(encoded).delete(encoded);
   }
@@ -155,6 +193,7 @@ class ScopedNamespace<K, V> implements NamespaceWriter<K, V> {
       throw new RaftError("invalid_argument", "deleteRange() needs a range; `{}` means all keys");
     }
 
+    this.#check();
     // Key by key, so that a range too large for one batch fails the command, and not its commit.
     const { from, to } = this.#namespace.deleteRangeOperation(range);
     const transaction = this.#scope.writable();
@@ -179,6 +218,7 @@ export class ScopedTransaction implements StoreTransaction {
     name: string,
     options?: NamespaceOptions<KE, VE>,
   ): NamespaceWriter<Encoded<KE>, Encoded<VE>> {
-    return new ScopedNamespace(this.#scope, this.#namespaces.open(name, options as never));
+    const opened = this.#namespaces.open(name, options as never);
+    return new ScopedNamespace(this.#scope, this.#namespaces.encodings, opened);
   }
 }

@@ -343,7 +343,8 @@ Deno.test("commands and exports of format 1 are read, and a later format is refu
   const EXPORT =
     "0a0a21636f756e7473213d6110dc0b1a08bff00000000000000a02fe7810e88fb2a0021a1aff0f41034e20764bcb175ee3422206726573756c7449022400030a01ff1a0a0801100418e80720dc0b";
   const command = { key: "a", ttlMs: 500 };
-  assertEquals(encodeHex(encodeCommandAt(1000, command, { id: "x" })), COMMAND);
+  const current = COMMAND.replace(/^0801/, "0803");
+  assertEquals(encodeHex(encodeCommandAt(1000, command, { id: "x" })), current);
   await using member = await open();
   member.machine.apply([{ index: 4, data: decodeHex(COMMAND) }]);
   assertEquals(encodeHex(exportOf(member.machine)[0]), EXPORT);
@@ -351,8 +352,88 @@ Deno.test("commands and exports of format 1 are read, and a later format is refu
   await using copy = await open();
   await copy.machine.importState(ReadableStream.from([decodeHex(EXPORT)]));
   assertEquals(countsOf(copy.machine), [["a", 1]]);
-  const data = decodeHex(COMMAND.replace(/^0801/, "0803"));
+  const data = decodeHex(COMMAND.replace(/^0801/, "0804"));
   assertThrows(() => copy.machine.apply([{ index: 5, data }]), RaftError, "newer version");
+});
+
+const NOW = { timeMs: 1_800_000_000_000 };
+const IN_SECONDS = NOW.timeMs / 1000 + 3600;
+
+function putName(tx, { key = "a", encoding = "json", expires, clears }) {
+  if (clears) tx.namespace("names").deleteRange({});
+  tx.namespace("names", { keyEncoding: "utf8", valueEncoding: encoding }).put(key, "Ada", {
+    expires,
+  });
+}
+
+const namesOf = (machine, valueEncoding) =>
+  machine.read((
+    tx,
+  ) => [...tx.namespace("names", { keyEncoding: "utf8", valueEncoding }).iterator()]);
+
+Deno.test("`expires` in seconds is refused, and a past time in milliseconds is not", async () => {
+  await using member = await open({ apply: putName });
+  member.run({}, NOW);
+  assertStringIncludes(member.run({ expires: IN_SECONDS }, NOW) ?? "", "in seconds");
+  assertEquals(namesOf(member.machine, "json"), [["a", "Ada"]]);
+  member.run({ expires: NOW.timeMs - 1 }, NOW);
+  assertEquals(namesOf(member.machine, "json"), []);
+});
+
+Deno.test("a namespace refuses other encodings, also after a transfer and a restart", async () => {
+  await using member = await open({ apply: putName });
+  member.run({ encoding: "utf8", expires: "never" });
+  member.run({});
+  const fileSystem = new MemoryFileSystem();
+  {
+    await using copy = await open({ apply: putName, fileSystem });
+    await copy.machine.importState(ReadableStream.from(exportOf(member.machine)));
+  }
+
+  await using restarted = await open({ apply: putName, fileSystem });
+  for (const each of [member, restarted]) {
+    assertThrows(() => namesOf(each.machine, "utf8"), Error, 'written with "json"');
+    assertStringIncludes(each.run({ key: "b", encoding: "utf8" }), "DatabaseOptionsError");
+    each.run({ encoding: "utf8", clears: true, expires: "never" });
+    assertEquals(namesOf(each.machine, "json"), [["a", "Ada"]]);
+
+    each.run({ key: "b", encoding: "utf8", clears: true });
+    assertEquals(namesOf(each.machine, "utf8"), [["b", "Ada"]]);
+    assertThrows(() => namesOf(each.machine, "json"), Error, 'written with "utf8"');
+  }
+});
+
+Deno.test("one command cannot write a namespace with two encodings", async () => {
+  await using member = await open({
+    apply(tx) {
+      const handles = ["json", "utf8"].map((valueEncoding) =>
+        tx.namespace("names", { keyEncoding: "utf8", valueEncoding })
+      );
+      for (const names of handles) names.put("a", "Ada");
+    },
+  });
+  assertStringIncludes(member.run({}) ?? "", 'written with "json"');
+});
+
+Deno.test("commands of formats 1 and 2 apply without the checks of format 3", async () => {
+  for (const format of [1, 2]) {
+    await using member = await open({ apply: putName, version: format });
+    const commands = [{}, { key: "b" }, { key: "c", encoding: "utf8" }, { expires: IN_SECONDS }];
+    const entries = commands.map((command, at) => {
+      const data = encodeCommandAt(NOW.timeMs, command, { version: format });
+      return { index: at + 1, data: data.with(1, format) };
+    });
+    assert(member.machine.apply(entries).every(({ ok }) => ok));
+    assertEquals(namesOf(member.machine, "utf8"), [["b", '"Ada"'], ["c", "Ada"]]);
+  }
+});
+
+Deno.test("-0 and 0 are one key", async () => {
+  const offsets = (tx) => tx.namespace("offsets", { keyEncoding: "number", valueEncoding: "utf8" });
+  await using member = await open({ apply: (tx, [key, name]) => offsets(tx).put(key, name) });
+  member.run([0, "first"]);
+  member.run([-0, "second"]);
+  assertEquals(member.machine.read((tx) => [...offsets(tx).iterator()]), [[0, "second"]]);
 });
 
 /** Every third command repeats an earlier id, and the key `temporary` expires. */
