@@ -9,9 +9,10 @@ import {
   type PutOperation,
   type WriteOptions,
 } from "../../kv/mod.ts";
-import { refuseSeconds } from "../../kv/internal.ts";
+import { isInSeconds, refuseSeconds } from "../../kv/internal.ts";
+import type { EncodingRecords } from "./_encodings.ts";
 import { EMPTY } from "./_keys.ts";
-import { BYTES } from "./_layout.ts";
+import { BYTES, type Origin, ORIGINS } from "./_layout.ts";
 import type { Entry, Mutation } from "./_requests.ts";
 import type { Page } from "./_snapshot.ts";
 import { SHARDED_LIMITS } from "./limits.ts";
@@ -34,12 +35,17 @@ export interface PageSource {
 }
 
 export interface Access {
+  readonly encodings: EncodingRecords;
   getMany(keys: readonly Uint8Array[], options: ShardedReadOptions): Promise<(Entry | undefined)[]>;
   pages(options: ShardedReadOptions): Promise<PageSource>;
   /** In a transaction it throws at once, and has taken effect when it returns. */
   write(operations: readonly Operation[]): Promise<void>;
   /** Replaces a value atomically, and keeps its expiry. */
-  update(key: Uint8Array, change: (old: Uint8Array | undefined) => Uint8Array): Promise<void>;
+  update(
+    key: Uint8Array,
+    change: (old: Uint8Array | undefined) => Uint8Array,
+    origin?: Origin,
+  ): Promise<void>;
 }
 
 export const POLICY: OptionPolicy = {
@@ -74,29 +80,43 @@ export function checkWriteOptions(options: WriteOptions | undefined): void {
   checkOptions("a write", options, { sync: "boolean" }, POLICY);
 }
 
-/** Returns copies, since the caller may reuse its buffers while a write is on its way. */
+/**
+ * Returns copies, since the caller may reuse its buffers while a write is on its way. The deletion
+ * of a key's old form with -0 is added.
+ */
 export function copyOperations(operations: readonly Operation[]): Operation[] {
   if (!Array.isArray(operations)) throw new DatabaseOptionsError("A batch is a list of operations");
-  return operations.map((given: Operation): Operation => {
-    if (!Object.hasOwn(OPERATION_RULES, given?.type)) {
-      throw new DatabaseOptionsError(
-        `The type of an operation is "put", "delete" or "deleteRange"`,
-      );
-    }
-    const { rules, policy } = OPERATION_RULES[given.type];
-    const operation = checkOptions<object>("an operation", given, rules, policy) as Operation;
-    if (operation.type === "deleteRange") {
-      return {
-        ...operation,
-        from: new Uint8Array(operation.from),
-        to: new Uint8Array(operation.to),
-      };
-    }
-    const key = new Uint8Array(operation.key);
-    return operation.type === "put"
-      ? { ...operation, key, value: new Uint8Array(operation.value) }
-      : { type: "delete", key };
-  });
+
+  const copies: Operation[] = [];
+  for (const given of operations) {
+    const copy = copyOperation(given);
+    const { encodings, signedKey } = ORIGINS.get(given) ?? {};
+    if (encodings !== undefined) ORIGINS.set(copy, { encodings });
+    copies.push(copy);
+    if (signedKey !== undefined) copies.push({ type: "delete", key: signedKey });
+  }
+  return copies;
+}
+
+function copyOperation(given: Operation): Operation {
+  if (!Object.hasOwn(OPERATION_RULES, given?.type)) {
+    throw new DatabaseOptionsError(
+      `The type of an operation is "put", "delete" or "deleteRange"`,
+    );
+  }
+  const { rules, policy } = OPERATION_RULES[given.type];
+  const operation = checkOptions<object>("an operation", given, rules, policy) as Operation;
+  if (operation.type === "deleteRange") {
+    return {
+      ...operation,
+      from: new Uint8Array(operation.from),
+      to: new Uint8Array(operation.to),
+    };
+  }
+  const key = new Uint8Array(operation.key);
+  return operation.type === "put"
+    ? { ...operation, key, value: new Uint8Array(operation.value) }
+    : { type: "delete", key };
 }
 
 export function rangeOperation(
@@ -116,8 +136,10 @@ export function rangeOperation(
   };
 }
 
-export function hasTtl(operation: Operation): boolean {
-  return operation.type === "put" && operation.ttlMs !== undefined;
+/** Whether it takes the cluster's time to count a TTL from, or to refuse an `expires` in seconds. */
+export function needsTime(operation: Operation): boolean {
+  if (operation.type !== "put") return false;
+  return operation.ttlMs !== undefined || isInSeconds(operation.expires ?? Infinity);
 }
 
 /** A TTL counts from `nowTs`: the cluster's time, not the client's. */

@@ -10,15 +10,17 @@ import {
 import {
   type Access,
   copyOperations,
-  hasTtl,
   mutationOf,
+  needsTime,
   type PageSource,
   POLICY,
   type ShardedReadOptions,
 } from "./_access.ts";
 import { Coordinator } from "./_coordinator.ts";
 import { Draft } from "./_draft.ts";
+import { EncodingRecords, type Replace, WrittenEncodings } from "./_encodings.ts";
 import { textOf } from "./_keys.ts";
+import { type Origin, ORIGINS } from "./_layout.ts";
 import { pause } from "./_region_calls.ts";
 import type { Entry, Mutation } from "./_requests.ts";
 import { ShardedTransaction } from "./sharded_transaction.ts";
@@ -42,12 +44,17 @@ function traced<T>(name: string, run: () => Promise<T>): Promise<T> {
 /** Reads, writes and transactions on a whole cluster. */
 export class ClusterAccess implements Access {
   readonly coordinator: Coordinator;
+  readonly encodings: EncodingRecords;
   #isClosed = false;
   #running = 0;
   #onIdle: (() => void) | undefined;
 
   constructor(regions: Regions, lockTtlMs?: number) {
     this.coordinator = new Coordinator(regions, lockTtlMs);
+    this.encodings = new EncodingRecords(
+      this.coordinator,
+      (key, change) => this.#replace(key, change),
+    );
   }
 
   #usable(): void {
@@ -90,17 +97,26 @@ export class ClusterAccess implements Access {
       return this.#retry({}, (draft) => draft.write(operations));
     }
     return this.#finishing(async () => {
-      const nowTs = operations.some(hasTtl) ? await this.coordinator.regions.timestamp() : 0;
+      const nowTs = operations.some(needsTime) ? await this.coordinator.regions.timestamp() : 0;
       const mutations = new Map<string, Mutation>();
+      const written = new WrittenEncodings();
       for (const operation of operations as Exclude<Operation, { type: "deleteRange" }>[]) {
         mutations.set(textOf(operation.key), mutationOf(operation, nowTs));
+        written.add(operation, ORIGINS.get(operation)?.encodings);
       }
+
+      const admitted = this.encodings.admit(written);
+      if (admitted) await admitted;
       if (mutations.size > 0) await this.coordinator.write([...mutations.values()]);
     });
   }
 
-  update(key: Uint8Array, change: (old: Uint8Array | undefined) => Uint8Array): Promise<void> {
-    return this.#retry({}, (draft) => draft.update(key, change));
+  update(
+    key: Uint8Array,
+    change: (old: Uint8Array | undefined) => Uint8Array,
+    origin?: Origin,
+  ): Promise<void> {
+    return this.#retry({}, (draft) => draft.update(key, change, origin));
   }
 
   async transaction<T>(
@@ -118,17 +134,35 @@ export class ClusterAccess implements Access {
     );
   }
 
-  async #retry<T>(options: TransactionOptions, run: (draft: Draft) => T | Promise<T>): Promise<T> {
-    const { isolation, readOnly = false, retries = DEFAULT_RETRIES, signal } = options;
+  async #begin({ isolation, readOnly = false, signal }: TransactionOptions): Promise<Draft> {
     const settings = { isSerializable: isolation !== "snapshot", readOnly, signal };
+    const snapshot = await this.coordinator.snapshot({ signal });
+    return new Draft(this.coordinator, this.encodings, snapshot, settings);
+  }
+
+  /** Changes a record of encodings. Unlike `#retry()`, it goes on while `close()` waits for the write that needs it. */
+  async #replace(...[key, change]: Parameters<Replace>): Promise<void> {
+    for (let attempt = 0;; attempt++) {
+      const draft = await this.#begin({});
+      const value = await change(draft);
+      if (value === undefined) return;
+
+      await draft.write([{ type: "put", key, value }]);
+      try {
+        return await draft.commit();
+      } catch (error) {
+        if (!(error instanceof TransactionConflictError) || attempt >= DEFAULT_RETRIES) throw error;
+      }
+      await pause(this.coordinator.regions, attempt);
+    }
+  }
+
+  async #retry<T>(options: TransactionOptions, run: (draft: Draft) => T | Promise<T>): Promise<T> {
+    const { retries = DEFAULT_RETRIES, signal } = options;
     for (let attempt = 0;; attempt++) {
       this.#usable();
       signal?.throwIfAborted();
-      const draft = new Draft(
-        this.coordinator,
-        await this.coordinator.snapshot({ signal }),
-        settings,
-      );
+      const draft = await this.#begin(options);
       let result: T;
       try {
         result = await run(draft);
@@ -140,6 +174,7 @@ export class ClusterAccess implements Access {
         await this.#finishing(() => draft.commit());
         return result;
       } catch (error) {
+        draft.end();
         if (!(error instanceof TransactionConflictError) || attempt >= retries) throw error;
       }
       await pause(this.coordinator.regions, attempt, signal);

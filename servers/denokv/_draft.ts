@@ -6,16 +6,24 @@ import {
   type PutOperation,
 } from "../../kv/mod.ts";
 import {
+  awaitRejections,
+  noteFailure,
+  throwIfUnhandled,
+  unwatchWrites,
+  watchWrites,
+} from "../../kv/internal.ts";
+import {
   type Access,
   copyOperations,
-  hasTtl,
   mutationOf,
+  needsTime,
   type PageSource,
   type ShardedReadOptions,
 } from "./_access.ts";
 import { checkLimit, checkSizes, conflictOf, type Coordinator } from "./_coordinator.ts";
+import { type EncodingRecords, isRecordKey, WrittenEncodings } from "./_encodings.ts";
 import { compare, holds, isEmpty, textOf } from "./_keys.ts";
-import { spanOf } from "./_layout.ts";
+import { type Origin, ORIGINS, spanOf } from "./_layout.ts";
 import type { Entry } from "./_requests.ts";
 import type { Page, Snapshot } from "./_snapshot.ts";
 import { SHARDED_LIMITS } from "./limits.ts";
@@ -29,6 +37,7 @@ export interface DraftOptions {
 
 /** A transaction before its commit: a snapshot, the writes on top of it, and what it has read. */
 export class Draft implements Access, PageSource {
+  readonly encodings: EncodingRecords;
   readonly #coordinator: Coordinator;
   readonly #snapshot: Snapshot;
   readonly #options: DraftOptions;
@@ -39,9 +48,18 @@ export class Draft implements Access, PageSource {
   readonly #readSpans: Span[] = [];
   /** Calls of `update()` that the caller may not have awaited. */
   readonly #updates: Promise<void>[] = [];
+  readonly #written = new WrittenEncodings();
+  #deletesRecords = false;
   #hasEnded = false;
 
-  constructor(coordinator: Coordinator, snapshot: Snapshot, options: DraftOptions) {
+  constructor(
+    coordinator: Coordinator,
+    encodings: EncodingRecords,
+    snapshot: Snapshot,
+    options: DraftOptions,
+  ) {
+    watchWrites(this);
+    this.encodings = encodings;
     this.#coordinator = coordinator;
     this.#snapshot = snapshot;
     this.#options = options;
@@ -74,7 +92,7 @@ export class Draft implements Access, PageSource {
 
   async getMany(
     keys: readonly Uint8Array[],
-    options: ShardedReadOptions,
+    options: ShardedReadOptions = {},
   ): Promise<(Entry | undefined)[]> {
     this.#usable(options);
     const own = keys.map((key) => this.#isOwn(key) ? { entry: this.#own(key) } : undefined);
@@ -107,7 +125,7 @@ export class Draft implements Access, PageSource {
   }
 
   #set(operation: PutOperation | DeleteOperation): void {
-    checkSizes([mutationOf(operation, 0)]);
+    checkSizes([mutationOf(operation, this.#snapshot.readTs)]);
     const { size } = this.#writes.set(textOf(operation.key), operation);
     checkLimit("number of keys in a transaction", size, SHARDED_LIMITS.transactionKeys);
   }
@@ -116,6 +134,7 @@ export class Draft implements Access, PageSource {
     this.#usable();
     if (this.#options.readOnly) throw new TypeError("Cannot write: the transaction is read-only");
     for (const operation of copyOperations(operations)) {
+      this.#written.add(operation, ORIGINS.get(operation)?.encodings);
       if (operation.type !== "deleteRange") this.#set(operation);
       else {
         const span = spanOf(operation.from, operation.to);
@@ -126,30 +145,41 @@ export class Draft implements Access, PageSource {
     return Promise.resolve();
   }
 
-  update(key: Uint8Array, change: (old: Uint8Array | undefined) => Uint8Array): Promise<void> {
-    const updated = this.getMany([key], {}).then(([stored]) => {
-      const old = this.#isOwn(key) ? this.#own(key) : stored;
-      return this.write([{
-        type: "put",
-        key,
-        value: change(old?.value),
-        expires: old?.expiresAt || undefined,
-      }]);
-    });
+  update(
+    key: Uint8Array,
+    change: (old: Uint8Array | undefined) => Uint8Array,
+    origin: Origin = { encodings: undefined },
+  ): Promise<void> {
+    const keys = origin.signedKey === undefined ? [key] : [origin.signedKey, key];
+    const reading = [this.getMany(keys, {}), this.encodings.check(origin.encodings)] as const;
+    const updated = Promise.all(reading).then(([stored]) => {
+      const current = keys.map((key, at) => this.#isOwn(key) ? this.#own(key) : stored[at]);
+      const old = current.find((entry) => entry !== undefined);
+      const expires = old?.expiresAt || undefined;
+      const put: PutOperation = { type: "put", key, value: change(old?.value), expires };
+      ORIGINS.set(put, origin);
+      return this.write([put]);
+    }).catch((error) => Promise.reject(noteFailure(this, error)));
     this.#updates.push(updated);
     return updated;
   }
 
   end(): void {
     this.#hasEnded = true;
+    unwatchWrites(this);
   }
 
   /** Turns the ranges to delete into the keys that the snapshot has in them. */
   async #expandRanges(): Promise<void> {
+    // A namespace that is cleared and filled again keeps its record.
+    const needed = new Set([...this.#written.puts].map(({ recordKey }) => textOf(recordKey)));
     for (const span of this.#cleared) {
       for await (const entries of this.#snapshot.pages(span)) {
         for (const { key } of entries) {
-          if (!this.#writes.has(textOf(key))) this.#set({ type: "delete", key: key.slice() });
+          const text = textOf(key);
+          if (this.#writes.has(text) || needed.has(text)) continue;
+          this.#deletesRecords ||= isRecordKey(key);
+          this.#set({ type: "delete", key: key.slice() });
         }
       }
       // At either level, a key that appears meanwhile must not outlive the deletion.
@@ -157,15 +187,30 @@ export class Draft implements Access, PageSource {
     }
   }
 
+  /** Ends the transaction, and throws the error of a failed write that the program has not caught. */
+  async #settle(): Promise<void> {
+    try {
+      if (this.#updates.length > 0) await Promise.allSettled(this.#updates);
+      // Nothing may be added from here on: an update would not be waited for.
+      this.#hasEnded = true;
+      await awaitRejections(this);
+      throwIfUnhandled(this);
+    } finally {
+      this.end();
+    }
+  }
+
   /** @throws {TransactionConflictError} If another attempt may succeed. */
   async commit(): Promise<void> {
-    if (this.#updates.length > 0) await Promise.allSettled(this.#updates);
-    this.end();
+    await this.#settle();
+    await this.encodings.admit(this.#written);
     if (this.#cleared.length > 0) await this.#expandRanges();
     if (this.#writes.size === 0) return;
     const operations = [...this.#writes.values()];
     const startTs = this.#snapshot.readTs;
-    const nowTs = operations.some(hasTtl) ? await this.#coordinator.regions.timestamp() : startTs;
+    const nowTs = operations.some(needsTime)
+      ? await this.#coordinator.regions.timestamp()
+      : startTs;
     const keys = [...this.#readKeys].flatMap(([text, key]) => this.#writes.has(text) ? [] : [key]);
     const outcome = await this.#coordinator.commit({
       startTs,
@@ -177,5 +222,6 @@ export class Draft implements Access, PageSource {
       signal: this.#options.signal,
     });
     if (typeof outcome !== "number") throw conflictOf(outcome, operations[0]!.key);
+    if (this.#deletesRecords) this.encodings.forget();
   }
 }

@@ -1,7 +1,9 @@
 /** Moves entries between a cluster and files. */
 import type { Saved } from "./_backup.ts";
 import type { Coordinator } from "./_coordinator.ts";
-import type { Entry } from "./_requests.ts";
+import { isRecordKey } from "./_encodings.ts";
+import { EMPTY } from "./_keys.ts";
+import type { Entry, Mutation } from "./_requests.ts";
 import { tooOld } from "./_snapshot.ts";
 import type { Span } from "./store/contract.ts";
 import { inDoubt, ShardedError } from "./store/sharded_error.ts";
@@ -34,7 +36,8 @@ export class Transfer {
     this.#options = options;
   }
 
-  #count(entries: readonly Saved[]): void {
+  #count(page: readonly Saved[]): void {
+    const entries = page.filter(({ key }) => !isRecordKey(key));
     this.progress.entries += entries.length;
     for (const { key, value } of entries) this.progress.sizeBytes += key.length + value.length;
     // Nobody waits for an async callback, so its rejection would end the process.
@@ -63,6 +66,29 @@ export class Transfer {
     }
   }
 
+  /** Refuses a span that has keys. Records of encodings do not count, and must not outlast the transfer. */
+  async #requireEmpty(span: Span): Promise<void> {
+    const batches: Mutation[][] = [];
+    for await (const entries of (await this.#coordinator.snapshot()).pages(span)) {
+      if (!entries.every(({ key }) => isRecordKey(key))) {
+        throw new ShardedError(
+          "invalid_argument",
+          `The target holds keys already; "overwrite" writes over them`,
+        );
+      }
+      batches.push(
+        entries.map(({ key }) => ({
+          type: "delete",
+          key,
+          value: EMPTY,
+          expiresAt: 0,
+          expected: undefined,
+        })),
+      );
+    }
+    for (const deletions of batches) await this.#coordinator.write(deletions);
+  }
+
   /** Writes pages into a span. It reads them twice, so that a damaged file changes nothing. */
   async write(
     span: Span,
@@ -70,14 +96,7 @@ export class Transfer {
     open: () => AsyncIterable<readonly Saved[]>,
   ): Promise<void> {
     for await (const _ of open()) this.#options.signal?.throwIfAborted();
-    for await (
-      const _ of overwrite ? [] : (await this.#coordinator.snapshot()).pages(span, false, 1)
-    ) {
-      throw new ShardedError(
-        "invalid_argument",
-        `The target holds keys already; "overwrite" writes over them`,
-      );
-    }
+    if (!overwrite) await this.#requireEmpty(span);
     for await (const entries of open()) {
       await this.#coordinator.write(
         entries.map((entry) => ({ ...entry, type: "put", expected: undefined })),

@@ -1,9 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { captureContext } from "../../_internal/async_context.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import {
+  codecs,
   Database,
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -208,6 +210,93 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
       }
     }
   },
+  async "refuses an expiry in seconds"(db) {
+    const [key, expires] = [bytes("a"), Math.floor(Date.now() / 1000) + 3600];
+    await db.put(key, key);
+    for (
+      const call of [
+        () => db.put(key, key, { expires }),
+        () => db.namespace("n").put(key, key, { expires }),
+        () => db.transaction((tx) => tx.put(key, key, { expires })),
+      ]
+    ) await assertRejects(call, DatabaseOptionsError, "seconds");
+    assertEquals(await keysOf(db.keys()), "a");
+  },
+  async "takes -0 for 0 in a key, and still finds a stored -0"(db) {
+    for (const [keyEncoding, keyOf] of [["number", (n) => n], ["tuple", (n) => ["a", n]]]) {
+      const offsets = db.namespace(keyEncoding, { keyEncoding, valueEncoding: "number" });
+      const valuesOf = (range) => Array.fromAsync(offsets.values(range));
+      await offsets.put(keyOf(0), 1);
+      assertEquals(await offsets.get(keyOf(-0)), 1);
+      await db.write([offsets.putOperation(keyOf(-0), 2)]);
+      assertEquals(await offsets.sum(keyOf(-0), 1), 3);
+      assertEquals([await valuesOf({ prefix: keyOf(-0) }), await valuesOf({ gt: keyOf(-0) })], [
+        [3],
+        [],
+      ]);
+      await offsets.delete(keyOf(-0));
+      assertEquals(await valuesOf(), []);
+
+      const raw = db.namespace(keyEncoding, { valueEncoding: "number" });
+      await raw.put(codecs[keyEncoding].encode(keyOf(-0)), 5);
+      assertEquals([await offsets.get(keyOf(-0)), await valuesOf({ prefix: keyOf(-0) })], [5, [5]]);
+      await offsets.sum(keyOf(-0), 1);
+      assertEquals(await valuesOf(), [6]);
+      await raw.put(codecs[keyEncoding].encode(keyOf(-0)), 5);
+      for await (const key of offsets.keys()) await offsets.delete(key);
+      assertEquals(await valuesOf(), []);
+    }
+  },
+  async "refuses other encodings than those of a namespace's entries"(db) {
+    const [texts, numbers] = [db.namespace("e", UTF8), db.namespace("e", NUMBERS)];
+    const both = [texts.putOperation("a", "A"), numbers.putOperation("b", 1)];
+    await assertRejects(() => db.write(both), DatabaseOptionsError);
+    await db.transaction((tx) => tx.namespace(texts).put("a", "12345678"));
+    for (
+      const call of [
+        () => numbers.get("a"),
+        () => Array.fromAsync(numbers.values()),
+        () => numbers.put("b", 1),
+        () => numbers.sum("a", 1),
+        () => db.write([both[1]]),
+        () => db.transaction((tx) => tx.namespace(numbers).put("b", 1)),
+        () => db.transaction((tx) => tx.namespace(numbers).get("a")),
+      ]
+    ) await assertRejects(async () => await call(), DatabaseOptionsError, "utf8", String(call));
+    assertEquals(await keysOf(db.keys()), "!e!=a");
+
+    await texts.clear();
+    await numbers.put("b", 1);
+    await assertRejects(() => texts.put("a", "A"), DatabaseOptionsError, "number");
+    await numbers.delete("b");
+    await texts.put("a", "A");
+    await assertRejects(() => numbers.get("a"), DatabaseOptionsError, "utf8");
+  },
+  async "drops a transaction with a failed write that nobody caught"(db) {
+    const counts = db.namespace("counts", NUMBERS);
+    for (
+      const slip of [
+        (tx) => tx.namespace(counts).put("b", "x"),
+        (tx) => tx.namespace(counts).sum("a", 1n),
+        (tx) => tx.write([{ type: "put" }]),
+        async (tx) => void await tx.namespace(counts).delete(1),
+        (tx) => Promise.resolve().then(() => tx.put("b", "x")),
+      ]
+    ) {
+      const run = async (tx) => {
+        await tx.namespace(counts).put("a", 1);
+        [tx].forEach(slip);
+      };
+      await assertRejects(() => db.transaction(run), Error, "", String(slip));
+      assertEquals(await keysOf(db.keys()), "");
+    }
+
+    await db.transaction(async (tx) => {
+      await tx.namespace(counts).put("a", 1);
+      await assertRejects(() => tx.namespace(counts).put("b", "x"));
+    });
+    assertEquals(await counts.get("a"), 1);
+  },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
     for (
@@ -247,4 +336,28 @@ ifAllowed.test("the shared cases pass on a cluster", async (t) => {
   await using db = await cluster.connect();
   for (const key of ["!n!=m", "c", "e"]) await db.admin.split(bytes(key));
   await runCases(t, db);
+});
+
+ifAllowed.test("a namespace's encodings bind other clients, and come with a backup", async () => {
+  using folder = temporaryFolder();
+  await using cluster = await ShardedCluster.start({ stores: 1 });
+  await using db = await cluster.connect();
+  const readNumber = async (name) => {
+    await using other = await cluster.connect();
+    return await other.namespace(name, NUMBERS).get("a");
+  };
+
+  // As an older version has left it, without a record.
+  await db.put(bytes("!old!=a"), codecs.number.encode(1));
+  assertEquals(await readNumber("old"), 1);
+
+  const texts = db.namespace("texts", UTF8);
+  await Promise.all(Array.from({ length: 100 }, () => texts.put("a", "12345678")));
+  await assertRejects(() => readNumber("texts"), DatabaseOptionsError, "utf8");
+  assertEquals((await db.admin.backup(`${folder.path}/backup`)).entries, 2);
+
+  await db.delete(bytes("!old!=a"));
+  await texts.delete("a");
+  await db.admin.restore(`${folder.path}/backup`);
+  await assertRejects(() => readNumber("texts"), DatabaseOptionsError, "utf8");
 });

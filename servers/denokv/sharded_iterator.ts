@@ -1,5 +1,6 @@
 import { DatabaseClosedError } from "../../kv/mod.ts";
 import type { PageSource } from "./_access.ts";
+import { isRecordKey } from "./_encodings.ts";
 import { compare, successor } from "./_keys.ts";
 import type { Entry } from "./_requests.ts";
 import type { Span } from "./store/contract.ts";
@@ -43,7 +44,8 @@ export class ShardedIterator<T, K = Uint8Array> implements Disposable {
     const limit = Math.min(this.#left, this.#pageEntries);
     this.#pageEntries = Math.min(4 * this.#pageEntries, MAX_PAGE_ENTRIES);
     const { entries, rest } = await (await this.#plan.source).page(span, this.#plan.reverse, limit);
-    if (this.#rest === span) [this.#entries, this.#at, this.#rest] = [entries, 0, rest];
+    const shown = entries.filter(({ key }) => !isRecordKey(key));
+    if (this.#rest === span) [this.#entries, this.#at, this.#rest] = [shown, 0, rest];
   }
 
   /** Returns the next entry. */

@@ -11,6 +11,7 @@ import {
   type PutOptions,
   type WriteOptions,
 } from "../../kv/mod.ts";
+import { noteFailure } from "../../kv/internal.ts";
 import { type Access, checkWriteOptions } from "./_access.ts";
 import { successor } from "./_keys.ts";
 import type { Layout } from "./_layout.ts";
@@ -47,28 +48,47 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
     return new ShardedNamespace(this.#access, this.#layout.namespace(name, options));
   }
 
+  /** Runs a write. A transaction learns of a failure, in case the program does not catch it. */
+  async #write<T>(run: () => Promise<T>): Promise<T> {
+    try {
+      return await run();
+    } catch (error) {
+      throw noteFailure(this.#access, error);
+    }
+  }
+
   /** Stores a value, with `ttlMs` or `expires` for a limited time. */
-  async put(key: K, value: V, options?: PutOptions): Promise<void> {
-    await this.#access.write([this.putOperation(key, value, options)]);
+  put(key: K, value: V, options?: PutOptions): Promise<void> {
+    return this.#write(() => this.#access.write([this.putOperation(key, value, options)]));
   }
 
   /** Removes a key. */
-  async delete(key: K, options?: WriteOptions): Promise<void> {
-    checkWriteOptions(options);
-    await this.#access.write([this.deleteOperation(key)]);
+  delete(key: K, options?: WriteOptions): Promise<void> {
+    return this.#write(() => {
+      checkWriteOptions(options);
+      return this.#access.write([this.deleteOperation(key)]);
+    });
   }
 
   /** Removes the keys of a range in one transaction, whose limits apply. */
-  async deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
-    checkWriteOptions(options);
-    await this.#access.write([this.deleteRangeOperation(range)]);
+  deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
+    return this.#write(() => {
+      checkWriteOptions(options);
+      return this.#access.write([this.deleteRangeOperation(range)]);
+    });
   }
 
   /** Removes all its keys and those of the namespaces inside it, in one transaction. */
-  async clear(options?: WriteOptions): Promise<void> {
-    checkWriteOptions(options);
-    const from = this.deleteRangeOperation().from.subarray(0, -1);
-    await this.#access.write([{ type: "deleteRange", from, to: successor(from).fill(0xff, -1) }]);
+  clear(options?: WriteOptions): Promise<void> {
+    return this.#write(() => {
+      checkWriteOptions(options);
+      const from = this.deleteRangeOperation().from.subarray(0, -1);
+      return this.#access.write([{
+        type: "deleteRange",
+        from,
+        to: successor(from).fill(0xff, -1),
+      }]);
+    });
   }
 
   /** Adds to a number atomically, and returns the result. A missing key counts as zero. */
@@ -92,15 +112,14 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
     return this.#combine(key, value, options, (a, b) => b > a ? b : a);
   }
 
-  async #combine(
+  #combine(
     key: K,
     amount: V & Amount,
     options: WriteOptions | undefined,
     combine: (old: Amount, amount: Amount) => Amount,
   ): Promise<V> {
-    checkWriteOptions(options);
     let result: V = amount;
-    await this.#access.update(this.encodeKey(key), (stored) => {
+    const change = (stored: Uint8Array | undefined): Uint8Array => {
       const old = stored === undefined ? amount : this.#layout.decodeValue(stored);
       const kinds = `${typeof old} and ${typeof amount}`;
       if (kinds !== "number and number" && kinds !== "bigint and bigint") {
@@ -108,23 +127,27 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
       }
       result = stored === undefined ? amount : combine(old as Amount, amount) as V;
       return this.putOperation(key, result).value;
+    };
+    return this.#write(() => {
+      checkWriteOptions(options);
+      const encoded = this.encodeKey(key);
+      return this.#access.update(encoded, change, this.#layout.originOf(key)).then(() => result);
     });
-    return result;
   }
 
   /** Returns a put for `write()`. */
   putOperation(key: K, value: V, options?: PutOptions): PutOperation {
-    return this.#layout.encoder.putOperation(key, value, options);
+    return this.#layout.putOperation(key, value, options);
   }
 
   /** Returns a deletion for `write()`. */
   deleteOperation(key: K): DeleteOperation {
-    return this.#layout.encoder.deleteOperation(key);
+    return this.#layout.deleteOperation(key);
   }
 
   /** Returns the deletion of a range for `write()`. */
   deleteRangeOperation(range?: NamespaceRange<K>): DeleteRangeOperation {
-    return this.#layout.encoder.deleteRangeOperation(range);
+    return this.#layout.deleteRangeOperation(range);
   }
 
   static {

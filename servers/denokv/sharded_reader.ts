@@ -40,12 +40,26 @@ export abstract class ShardedReader<K, V> {
 
   /** Returns the bytes under which a key is stored, for placement rules and splits. */
   encodeKey(key: K): Uint8Array {
-    return this.#layout.encoder.encodeKey(key);
+    return this.#layout.encodeKey(key);
   }
 
-  #entries(keys: readonly K[], options: ShardedReadOptions): Promise<(Entry | undefined)[]> {
+  async #entries(keys: readonly K[], options: ShardedReadOptions): Promise<(Entry | undefined)[]> {
     options = checkOptions("a read", options, READ_RULES, POLICY);
-    return this.#access.getMany(keys.map((key) => this.encodeKey(key)), options);
+    const encoded = keys.map((key) => this.encodeKey(key));
+    const signed = keys.map((key) => this.#layout.originOf(key).signedKey);
+    for (const key of signed) if (key !== undefined) encoded.push(key);
+
+    const entries = await this.#checked(this.#access.getMany(encoded, options), options);
+    if (encoded.length === keys.length) return entries;
+    // An entry that was stored with -0 in its key comes first.
+    const older = entries.slice(keys.length).values();
+    return signed.map((key, at) => (key && older.next().value) ?? entries[at]);
+  }
+
+  /** Checks the encodings while a read is on its way. */
+  #checked<T>(read: Promise<T>, options: ShardedReadOptions): Promise<T> {
+    const checked = this.#access.encodings.check(this.#layout.encodings, options);
+    return checked ? Promise.all([read, checked]).then(([result]) => result) : read;
   }
 
   /** Returns the value of a key, or `undefined`. */
@@ -72,7 +86,8 @@ export abstract class ShardedReader<K, V> {
     options = checkOptions("an iterator", options, ITERATOR_RULES, POLICY);
     const { reverse = false, limit = Infinity, signal, maxStalenessMs, ...range } = options;
     const span = this.#layout.spanOf(range);
-    const source = this.#access.pages({ maxStalenessMs, signal });
+    const reading = { maxStalenessMs, signal };
+    const source = this.#checked(this.#access.pages(reading), reading);
     const encodeKey = (key: K) => this.encodeKey(key);
     return new ShardedIterator({ source, span, reverse, limit, signal, decode, encodeKey });
   }
