@@ -64,7 +64,8 @@ ifAllowed.test("the engine reads only the range of a cluster's namespace that a 
   await using engine = await Engine.open();
   await engine.attach("orders", db.namespace("orders", ORDERS), { key: ["customer", "id"] });
   // A scan that reached this entry would fail.
-  await db.namespace("orders", { ...ORDERS, valueEncoding: "utf8" }).put(["bob", 4], "not JSON");
+  const raw = db.namespace("orders", { ...ORDERS, valueEncoding: "bytes" });
+  await raw.put(["bob", 4], new TextEncoder().encode("not JSON"));
   assertEquals((await engine.query("SELECT total FROM orders WHERE customer = 'zoe'")).rows, [{
     total: 30,
   }]);
