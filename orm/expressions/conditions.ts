@@ -25,7 +25,7 @@ import {
   operand,
 } from "./operands.ts";
 import type { Given, LiteralOperand, NullableBy } from "./nulls.ts";
-import { type Rounding, ticksOf } from "../values/mapped_dates.ts";
+import { isOpenDate, type Rounding, ticksOf } from "../values/mapped_dates.ts";
 import {
   checkSameUnit,
   constantFor,
@@ -51,8 +51,16 @@ const ROUNDINGS: Readonly<Record<string, Rounding>> = {
 };
 
 function compare(given: Sql, operator: string, right: unknown, sorts = false): Sql<boolean> {
-  if (right instanceof Sql && ticksOf(right, constantFor(right, given)) !== undefined) {
-    return compare(right, REVERSED[operator] ?? operator, given, sorts);
+  if (right instanceof Sql && right.codec !== undefined) {
+    const isDate = ticksOf(right, constantFor(right, given)) !== undefined;
+    if (isDate || isOpenDate(right, given)) {
+      return compare(right, REVERSED[operator] ?? operator, given, sorts);
+    }
+  }
+  if ((operator === " = " || operator === " <> ") && isOpenDate(given, right)) {
+    // The bounds are rounded inwards, so the range is empty for a date between two stored values.
+    const isSame: Sql<boolean> = between(given, right, right);
+    return operator === " = " ? isSame : not(isSame);
   }
 
   const left = leftInUnitOf(expressionOf(given), right);
@@ -322,6 +330,10 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
     return compare(left, ` ${operator} `, right);
   }
   if (right.length === 0) return new Sql([empty], "boolean");
+  if (right.some((item) => isOpenDate(left, item))) {
+    const isListed: Sql<boolean> = or(...right.map((item) => compare(left, " = ", item)));
+    return operator === "IN" ? isListed : not(isListed);
+  }
   if (
     right.length > MAX_SEPARATE && left.kind !== "dynamic" && !left.kind?.endsWith("[]") &&
     !right.some((item) =>

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import * as orm from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
@@ -36,16 +36,22 @@ databaseTest("A `Date` between two stored seconds compares as in JavaScript", as
         const swapped = where(orm[name](orm.value(date), at));
         await assertRows(swapped.find(), (stored) => holds(ms, stored), label);
 
-        const prepared = () => where(orm[name](at, open)).prepare().find({ date });
-        const isRefused = (name === "eq" || name === "ne") && ms % 1_000 !== 0;
-        if (isRefused) await assertRejects(prepared, orm.DatabaseError, "would round it");
-        else await assertRows(prepared(), keeps, label);
+        await assertRows(where(orm[name](at, open)).prepare().find({ date }), keeps, label);
+        const openFirst = where(orm[name](open, at)).prepare();
+        await assertRows(openFirst.find({ date }), (stored) => holds(ms, stored), label);
       }
 
       const isSame = (stored) => stored === ms;
       await assertRows(where(orm.between(at, date, date)).find(), isSame);
       await assertRows(where(orm.inArray(at, [date])).find(), isSame);
       await assertRows(where(orm.inArray(at, Array(20).fill(date))).find(), isSame);
+
+      const list = [open, new Date(3_000)];
+      const isListed = (stored) => stored === ms || stored === 3_000;
+      const prepared = (condition) => where(condition).prepare().find({ date });
+      await assertRows(prepared(orm.inArray(at, list)), isListed);
+      await assertRows(prepared(orm.notInArray(at, list)), (stored) => !isListed(stored));
+      await assertRows(prepared(orm.not(orm.eq(at, open))), (stored) => !isSame(stored));
     }
   }
 });

@@ -27,6 +27,16 @@ export function ticksOf(target: Sql, content: unknown): number | undefined {
   return Number.isFinite(ticks) && !Number.isInteger(ticks) ? ticks : undefined;
 }
 
+/** Whether `given` is a placeholder whose `Date` may lie between two values of `target`. */
+export function isOpenDate(target: unknown, given: unknown): given is Sql {
+  if (!(target instanceof Sql) || target.codec === undefined || !(given instanceof Sql)) {
+    return false;
+  }
+  const [only, more] = given.chunks;
+  return typeof only === "object" && only.type === "placeholder" && more === undefined &&
+    coarseTickOf(target) !== undefined;
+}
+
 /**
  * The right side of a comparison with `target`, if it is a `Date` or a placeholder that the mapping
  * may round. A bound of a range is moved by `round`, so that an index still serves it.
