@@ -16,7 +16,7 @@ import type { DriverConnection } from "../driver.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 
 /** The statements that can make a view bypass a policy. */
-const MAY_EXPOSE = /\b(?:VIEW|GRANT|OWNER\s+TO|ROW\s+LEVEL\s+SECURITY)\b/i;
+const MAY_EXPOSE = /\b(?:VIEW|GRANT|OWNER\s+TO|ROW\s+LEVEL\s+SECURITY|INHERITS?|PARTITION)\b/i;
 const MAY_MEND = /^(?:REVOKE|DROP\s+(?:MATERIALIZED\s+)?VIEW)\b|\bsecurity_invoker\b/i;
 
 const REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this migration " +
@@ -33,21 +33,39 @@ const hasLimitedRole = (privileges: string) =>
   `EXISTS (SELECT 1 FROM aclexplode(${privileges}) p
     WHERE p.grantee <> v.relowner AND NOT ${isUnlimited("p.grantee")})`;
 
+/**
+ * The tables that share rows with a guarded one, as its partitions, children or parents at any depth.
+ * A query gets only the policies of the table that it names.
+ */
+const RELATIVES = `below (id, guarded) AS (
+    SELECT oid, relname::text FROM pg_class WHERE relrowsecurity
+    UNION SELECT inhrelid, guarded FROM below JOIN pg_inherits ON inhparent = id
+  ), above (id, guarded) AS (
+    SELECT oid, relname::text FROM pg_class WHERE relrowsecurity
+    UNION SELECT inhparent, guarded FROM above JOIN pg_inherits ON inhrelid = id
+  ), relatives AS (
+    SELECT id, min(guarded) AS guarded
+    FROM (SELECT * FROM below UNION SELECT * FROM above) related GROUP BY id
+  )`;
+
 /** A row for each view and each guarded table or other view that it reads. It takes no locks. */
-const SOURCES = `SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
+const SOURCES = `WITH RECURSIVE ${RELATIVES}
+  SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
     coalesce(v.reloptions::text, ''),
     ${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
       WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}),
-    s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text END,
-    ${isUnlimited("v.relowner")}
+    s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text ELSE guarded END,
+    NOT s.relrowsecurity OR ${isUnlimited("v.relowner")}
       OR NOT s.relforcerowsecurity AND pg_has_role(v.relowner, s.relowner, 'USAGE')
   FROM pg_class v
   JOIN pg_namespace n ON n.oid = v.relnamespace
   JOIN pg_rewrite r ON r.ev_class = v.oid AND r.ev_type = '1'
   JOIN pg_depend d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid
     AND d.refclassid = 'pg_class'::regclass AND d.refobjid <> v.oid
-  JOIN pg_class s ON s.oid = d.refobjid AND (s.relrowsecurity OR s.relkind IN ('v', 'm'))
+  JOIN pg_class s ON s.oid = d.refobjid
+  LEFT JOIN relatives ON relatives.id = s.oid
   WHERE nspname NOT IN ('pg_catalog', 'information_schema')
+    AND (guarded IS NOT NULL OR s.relkind IN ('v', 'm'))
   ORDER BY 2, 3, 8`;
 
 type SourceRow = [

@@ -91,3 +91,38 @@ postgresTest("`pushSchema()` needs consent for a policy that a view would bypass
   await assertRejects(() => orm.pushSchema(db, [guarded]), DatabaseError, LOSS);
   await orm.pushSchema(db, [guarded], { allowLoss: [LOSS] });
 });
+
+postgresTest("a view cannot bypass policies through a partition, a child or a parent", async () => {
+  const partitioned = {
+    ...START,
+    up: START.up.replace(
+      "(tenant text);",
+      `(tenant text) PARTITION BY LIST (tenant);
+      CREATE TABLE middle PARTITION OF notes DEFAULT PARTITION BY LIST (tenant);
+      CREATE TABLE other PARTITION OF middle DEFAULT;`,
+    ),
+  };
+  const view = VIEW.replace("notes", "other") + GRANT;
+  const apart = { ...START, up: `${START.up} CREATE TABLE other (tenant text); ${view}` };
+  const cases = [
+    [partitioned, view],
+    [START, `CREATE TABLE other () INHERITS (notes); ${view}`],
+    [apart, "ALTER TABLE other INHERIT notes;"],
+    [apart, "ALTER TABLE notes INHERIT other;"],
+    [
+      {
+        ...partitioned,
+        up: `${partitioned.up} ALTER TABLE middle DETACH PARTITION other; ${view}`,
+      },
+      "ALTER TABLE middle ATTACH PARTITION other DEFAULT;",
+    ],
+  ];
+  for (const [start, up] of cases) {
+    await using db = open(await cluster.createDatabase());
+    await migrateUp(db, [start]);
+    const history = [start, { name: "0002_view", up }];
+    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    await migrateUp(db, [...history, { name: "0003_invoker", up: INVOKER }]);
+    assertEquals(await seenByRed(db), "denied", up);
+  }
+});
