@@ -19,6 +19,7 @@ import { restoresSwitch } from "./_guard_records.ts";
 import { lockMigrations, type MigrationLock } from "./_lock.ts";
 import { refusedLosses, refuseLosses } from "./losses.ts";
 import { compareNames, inAppliedOrder } from "./_order.ts";
+import { keepPragmas } from "./_pragmas.ts";
 import { hasParts, rehearseParts, runInParts, type StepRun } from "./_run_in_parts.ts";
 import { readSettings, restoreSettings } from "./_session_settings.ts";
 import { type AppliedMigration, isProgressOf, isSame, StateTable } from "./_state_table.ts";
@@ -423,7 +424,14 @@ function withLock(
           },
           checkGuards,
         };
-        await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
+        const restorePragmas = await keepPragmas(dialect, connection, text);
+        try {
+          await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
+        } catch (error) {
+          await settle(restorePragmas);
+          throw error;
+        }
+        await restorePragmas();
         done.push(name);
         options.onMigration?.(name);
       }
