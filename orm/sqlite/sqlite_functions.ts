@@ -19,6 +19,7 @@ import {
   readTime,
   writeMoment,
 } from "../values/times.ts";
+import { writeLargeNumber } from "../values/json_numbers.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { convertKind } from "./convert_kind.ts";
 import { fitSize, readLabel } from "./sqlite_sizes.ts";
@@ -301,18 +302,26 @@ function parseExactly(text: string, kept = LONG_INTEGER): unknown {
   return JSON.parse(text.replace(STRING_OR_NUMBER, mark));
 }
 
+/** Gives a number from 1e21 on, as a `json()` column spells it out, the form of `JSON.stringify()`. */
+function withExponent(token: string): string {
+  const number = Number(token);
+  return Math.abs(number) >= 1e21 && token === writeLargeNumber(number) ? String(number) : token;
+}
+
 /**
  * One spelling for all JSON texts with the same value, whatever their spacing and order of keys. It is
  * JSON of that value, since `distinct()` and set operations return it.
  */
 function jsonKey(text: string): string {
-  if (hasInexactNumber(text)) return text;
   const sorted = (_key: string, content: unknown) =>
     isRecord(content)
       ? Object.fromEntries(Object.entries(content).sort(([a], [b]) => a < b ? -1 : 1))
       : content;
   try {
-    return JSON.stringify(JSON.parse(text), sorted);
+    if (!hasInexactNumber(text)) return JSON.stringify(JSON.parse(text), sorted);
+
+    const content = parseExactly(text.replace(STRING_OR_NUMBER, withExponent), ANY_NUMBER);
+    return JSON.stringify(content, sorted).replace(MARKED_NUMBER, "$1");
   } catch {
     // Invalid or too deeply nested JSON is equal only to the same text.
     return text;

@@ -156,13 +156,8 @@ function writeUuid(text: string): string | undefined {
     : undefined;
 }
 
-/** JSON, or `undefined` where there is none: for functions, for cycles, for a small bigint. */
+/** JSON, or `undefined` where there is none: for functions and for cycles. */
 function toJson(content: unknown): string | undefined {
-  try {
-    return JSON.stringify(content);
-  } catch {
-    // The way with a replacer is slower, and only a bigint needs it.
-  }
   try {
     return stringifyExactly(content);
   } catch {

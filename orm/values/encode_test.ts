@@ -55,7 +55,7 @@ Deno.test("`sqliteDialect.encode()` refuses what a column cannot hold", () => {
     ["blob", "x"],
     ["blob", [1]],
     ["json", () => 1],
-    ["json", 1n],
+    ["json", [1n, Infinity]],
   ];
   for (const [kind, given] of cases) {
     const error = assertThrows(() => sqliteDialect.encode(kind, given), DatabaseError);

@@ -1,7 +1,16 @@
-/** Integers in JSON that a number cannot hold, such as the 64-bit ids of other programs. */
+/**
+ * Integers in JSON that a number cannot hold, such as 64-bit ids. From 2^53 on, plain digits are a
+ * `bigint`, and a number is written with `.0`. An exponent could not mark it: `jsonb` spells that out,
+ * but keeps the zeros of a fraction.
+ *
+ * @module
+ */
+import { writeDecimal } from "./decimal.ts";
 
 const LONG_DIGITS = /\d{16}/;
 const LONG_INTEGER = /(?:^|[^\d."])\d{16}/;
+/** Matches what `JSON.stringify()` writes for a number from 2^53 on. */
+const LARGE_NUMBER = /(?:^|[:,[])-?(?:\d{16}|[\d.]+e\+)/;
 
 /** The source text access of ECMAScript 2026, which the compiler's types lack. */
 const json = JSON as unknown as {
@@ -12,26 +21,40 @@ const json = JSON as unknown as {
   rawJSON(text: string): unknown;
 };
 
-function significantDigits(text: string): string {
-  return text.replace(/e.*|\D/g, "").replace(/0+$/, "");
+function isLarge(value: unknown): value is number {
+  return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
 }
 
-/** Parses JSON. An integer whose digits a number would change becomes a `bigint`. */
+/** The text of a finite number from 2^53 on. */
+export function writeLargeNumber(value: number): string {
+  return `${writeDecimal(String(value))}.0`;
+}
+
+/** Parses JSON. Plain digits beyond the safe integers become a `bigint`. */
 export function parseExactly(text: string): unknown {
   if (!LONG_DIGITS.test(text) || !LONG_INTEGER.test(text)) return JSON.parse(text);
 
   return json.parse(text, (_key, value, { source = "" }) => {
-    if (typeof value !== "number" || !/^-?\d{16,}$/.test(source)) return value;
-    // PostgreSQL spells out a number that was written as 1e+21.
-    return significantDigits(source) === significantDigits(String(value)) ? value : BigInt(source);
+    return isLarge(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;
   });
 }
 
-/** Writes JSON, with the digits of each `bigint` beyond 2^53. A smaller one would not come back as one. */
+/**
+ * Writes JSON for {@linkcode parseExactly}.
+ *
+ * @throws {TypeError} For a cycle.
+ */
 export function stringifyExactly(content: unknown): string | undefined {
+  try {
+    const text = JSON.stringify(content);
+    if (text === undefined || !LARGE_NUMBER.test(text)) return text;
+  } catch {
+    // The way with a replacer is slower, and only a bigint or a large number needs it.
+  }
+
   return JSON.stringify(content, (_key, value) => {
-    const isLarge = typeof value === "bigint" && !Number.isSafeInteger(Number(value));
-    return isLarge ? json.rawJSON(String(value)) : value;
+    if (typeof value === "bigint") return json.rawJSON(String(value));
+    return isLarge(value) && Number.isFinite(value) ? json.rawJSON(writeLargeNumber(value)) : value;
   });
 }
 

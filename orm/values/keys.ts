@@ -1,4 +1,5 @@
 /** Keys: the forms in which SQLite compares and sorts the values that it stores as text. */
+import { stringifyExactly } from "./json_numbers.ts";
 import { withPlainList } from "./kinds.ts";
 import type { Dialect, Wrapping } from "../dialect.ts";
 import type { ValueKind } from "./value_kind.ts";
@@ -40,7 +41,7 @@ export function keyForEquality({ kind }: Sql, operands: readonly unknown[]): Key
 
 function hasSeveralMembers(content: unknown): boolean {
   try {
-    return JSON.stringify(content).split('":').length > 2;
+    return stringifyExactly(content)!.split('":').length > 2;
   } catch {
     // The encoding of the parameter refuses it.
     return false;
