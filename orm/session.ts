@@ -230,7 +230,8 @@ export abstract class Session implements Executor {
    * nested `transaction()`.
    *
    * The commit waits for writes that the function has begun and not awaited. If one of them fails,
-   * the transaction rolls back with its error.
+   * the transaction rolls back with its error. So it does if a write's error has become an
+   * unhandled rejection, as in `forEach(async …)`.
    *
    * @throws {DatabaseError} With code `bad_query` if the function uses this session rather than
    * the one it is given.

@@ -291,6 +291,8 @@ export class Transaction extends Session {
         // The database has rolled back by itself; the first error says why.
       }
       throw error;
+    } finally {
+      this.#calls.close();
     }
     return result;
   }
