@@ -7,6 +7,7 @@ import {
   assignments,
   computed,
   nextVersion,
+  readsColumn,
   savedVersion,
 } from "./statements/assignments.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
@@ -17,10 +18,11 @@ import { layOut, listOf, type Selection, type SelectionFields } from "./statemen
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
 import { type Outcome, requireRow } from "./statements/outcome.ts";
 import { withProperties } from "./statements/violated_rules.ts";
+import type { Column } from "./column.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
-import { and, eq, lte } from "./expressions.ts";
+import { and, eq, lt, lte } from "./expressions.ts";
 import { type CompiledQuery, join, type Sql, sql } from "./sql.ts";
 import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
@@ -38,8 +40,11 @@ export interface Preparation {
   readonly templates: readonly CheckedTemplate[];
   /** The fields to return. */
   readonly selection: Selection | undefined;
-  /** Checks the number of changed rows. */
-  readonly verify?: (changes: number) => void;
+  /** Returns a rejection if it is an error that no row was changed. */
+  readonly refuseUnchanged?: (
+    executor: Executor,
+    values: NamedValues,
+  ) => Promise<never> | undefined;
   /** Runs the change anew if its statements depend on the values, as they do under a hook. */
   readonly runAnew: (
     values: NamedValues,
@@ -113,12 +118,12 @@ export class PreparedChange<Row> {
     values: NamedValues,
     options: DeadlineOptions | undefined,
   ): ChangeResult | Promise<ChangeResult> {
-    const { templates, selection, verify } = this.#preparation;
+    const { templates, selection, refuseUnchanged } = this.#preparation;
     const executor = bounded(this.#executor, options);
     const wide = selection?.wide ?? false;
-    const finish = ({ changes, rows }: Pick<DriverResult, "rows" | "changes">): ChangeResult => {
-      verify?.(changes);
-      return { changes, rows: selection?.mapper(executor.dialect)(rows) ?? [] };
+    const finish = ({ changes, rows }: Pick<DriverResult, "rows" | "changes">) => {
+      const refusal = changes === 0 ? refuseUnchanged?.(executor, values) : undefined;
+      return refusal ?? { changes, rows: selection?.mapper(executor.dialect)(rows) ?? [] };
     };
 
     const bound = bindTemplates(templates, values);
@@ -462,7 +467,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     return new PreparedChange<Row>(this.#executor, {
       templates: [template],
       selection,
-      verify: (changes) => this.#refuseStale(this.#state, changes),
+      refuseUnchanged: (executor, values) => this.#refuseVersion(executor, this.#state, values),
       runAnew: (values, options) =>
         hasHooks(this.#executor, this.#operation, this.#info)
           ? this.#change(values, options)
@@ -470,18 +475,44 @@ export abstract class RowChange<Row> extends Change<Row> {
     });
   }
 
-  #refuseStale(state: ChangeState, changes: number): void {
-    if (changes > 0) return;
+  /** Returns a rejection for a change of no rows, if it asked for a version. */
+  #refuseVersion(
+    executor: Executor,
+    state: ChangeState,
+    values: NamedValues,
+  ): Promise<never> | undefined {
     const version = state.version ?? savedVersion(this.#info, state.set);
-    if (version === undefined) return;
+    if (version === undefined) return undefined;
 
     const table = this.#info.name;
-    const which = typeof version === "object" ? "the given version" : `version ${version}`;
-    throw new DatabaseError(
-      "stale",
-      `Cannot ${this.#operation} a row of ${table}: ${which} is no longer the current one`,
-      { table },
-    );
+    const start = `Cannot ${this.#operation} a row of ${table}: ` +
+      (typeof version === "object" ? "the given version" : `version ${version}`);
+    return this.#isAhead(executor, state, values).then((isAhead) => {
+      if (!isAhead) {
+        throw new DatabaseError("stale", `${start} is no longer the current one`, { table });
+      }
+
+      // It is not `stale`, since reading the row again and retrying would never succeed.
+      throw new DatabaseError(
+        "bad_query",
+        `${start} is later than the row's. Pass the version that was read: the update adds one`,
+        { table },
+      );
+    });
+  }
+
+  /** Whether the version among the values is one that a chosen row has not reached yet. */
+  async #isAhead(executor: Executor, state: ChangeState, values: NamedValues): Promise<boolean> {
+    if (state.version !== undefined) return false;
+
+    const info = this.#info;
+    const isBehind = lt(info.options.version!, savedVersion(info, state.set));
+    const tables = join([info, ...state.sources].map((table) => sourceSql(table)));
+    const query = sql`SELECT 1 FROM ${tables} WHERE ${
+      and(...this.#filters(state), isBehind)
+    } LIMIT 1`;
+    const [bound] = await bindTemplates([new CheckedTemplate(executor, query)], values);
+    return (await executor.execute(bound!, false)).rows.length > 0;
   }
 
   #refuseAll(): void {
@@ -540,7 +571,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     } catch (error) {
       throw operation === "update" ? withProperties(error, info) : error;
     }
-    this.#refuseStale(state, result.changes);
+    if (result.changes === 0) await this.#refuseVersion(executor, state, given);
     const outcome = {
       changes: result.changes,
       rows: selection ? selection.mapper(dialect)(result.rows) : [],
@@ -551,27 +582,45 @@ export abstract class RowChange<Row> extends Change<Row> {
     return outcome;
   }
 
+  /** The conditions that choose the rows, whatever their version. */
+  #filters(state: ChangeState): (Sql | undefined)[] {
+    const conditions = [state.where];
+    if (state.withDeleted) return conditions;
+
+    const { softDelete } = this.#info.options;
+    if (softDelete !== undefined && !state.hard) conditions.push(sql`${softDelete} IS NULL`);
+    for (const { options: { softDelete: deleted } } of state.sources) {
+      if (deleted !== undefined) conditions.push(sql`${deleted} IS NULL`);
+    }
+    return conditions;
+  }
+
+  /** The condition for a version among the values. */
+  #versionCheck(state: ChangeState, version: Column): Sql | undefined {
+    const saved = savedVersion(this.#info, state.set);
+    if (saved === undefined) return undefined;
+
+    // A program that compares the version itself may pass the one that the row is to get. Otherwise
+    // a stale `v + 1` could not be told from a current `v`, so no later version may ever pass.
+    const isCompared = state.where !== undefined &&
+      readsColumn(this.#executor.dialect, state.where, this.#info.alias, version);
+    return isCompared ? lte(version, saved) : eq(version, saved);
+  }
+
   #toSql(state: ChangeState, selection: Selection | undefined): Sql {
     const info = this.#info;
     const { softDelete, version } = info.options;
     const soft = softDelete !== undefined && !state.hard;
-    const conditions: (Sql | undefined)[] = [state.where];
-    if (soft && !state.withDeleted) conditions.push(sql`${softDelete} IS NULL`);
+    const conditions = this.#filters(state);
     if (state.version !== undefined) {
       if (version === undefined) {
         throw new DatabaseError("bad_query", `Table ${info.name} has no version column`);
       }
       conditions.push(eq(version, state.version));
     } else if (version !== undefined) {
-      // Not an equality: a program may also pass the version that the row is to get.
-      const saved = savedVersion(info, state.set);
-      if (saved !== undefined) conditions.push(lte(version, saved));
+      conditions.push(this.#versionCheck(state, version));
     }
-    const sources = state.sources.map((source) => {
-      const { softDelete: deleted } = source.options;
-      if (deleted !== undefined && !state.withDeleted) conditions.push(sql`${deleted} IS NULL`);
-      return sourceSql(source);
-    });
+    const sources = state.sources.map((source) => sourceSql(source));
     const set: Record<string, unknown> = { ...state.set };
     const removes = this.#operation === "delete" && !soft;
     if (this.#operation === "delete" && soft) {

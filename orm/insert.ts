@@ -1,14 +1,11 @@
 import { checkOptions } from "../_internal/options.ts";
 import {
-  addOnUpdate,
-  assignments,
   cell,
   checkReferringKeys,
   columnOf,
   computed,
   fit,
   isSet,
-  nextVersion,
 } from "./statements/assignments.ts";
 import { filledIn, type NamedValues, snapshot } from "./statements/arguments.ts";
 import { refuseOtherHandles } from "./execution/rights.ts";
@@ -39,6 +36,7 @@ import {
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
+import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
 import type { ResultOf, Subquery } from "./query.ts";
@@ -59,7 +57,6 @@ import {
   type InferUpdate,
   nameOf,
   type OrUndefined,
-  primaryKeyOf,
   TABLE,
   type TableBase,
   type TableInfo,
@@ -89,14 +86,18 @@ export interface ConflictOptions<T extends TableBase> {
   constraint?: string;
   /**
    * The new values of the existing row; without them the row is left alone. As in an update, the
-   * version is incremented and `onUpdateWith()` runs. A soft-deleted row keeps only its
-   * primary key, and takes the inserted values for the columns that are left out here. If its
-   * `softDelete` column is set here, it keeps its old values.
+   * version is incremented and `onUpdateWith()` runs. A version that is set here counts only if it
+   * is later than the row's. A soft-deleted row takes the inserted values instead, and keeps only
+   * its primary key and the count of its version.
    *
    * @default {the existing row is left alone}
    */
   set?: Written<InferUpdate<T>, T>;
-  /** Which rows to update. @default {all rows} */
+  /**
+   * Which rows to update. It applies to a soft-deleted row only if it reads the `softDelete` column.
+   *
+   * @default {all rows}
+   */
   where?: Sql;
 }
 
@@ -559,35 +560,6 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return where === undefined ? sql` (${names})` : sql` (${names}) WHERE ${where}`;
   }
 
-  /** The update of an upsert. It follows the table's rules for the columns that `set` leaves out. */
-  #doUpdate(set: Record<string, unknown>, where: Sql | undefined): Sql {
-    const info = this.#info;
-    const { softDelete, version } = info.options;
-    addOnUpdate(info, set);
-    if (version !== undefined) set[version.key] ??= nextVersion(info.name, version);
-    let update = sql`DO UPDATE SET ${assignments(info, set)}`;
-    if (softDelete !== undefined && !isSet(set, softDelete.key)) {
-      // A deleted row comes back, unless the new row is a deleted one too.
-      const old = identifier(info.name, softDelete.name);
-      const restored = sql`CASE WHEN ${old} IS NOT NULL THEN ${
-        identifier("excluded", softDelete.name)
-      } END`;
-      const terms = [sql`${identifier(softDelete.name)} = ${restored}`];
-
-      // The new row must not inherit what the deleted one held.
-      const keyNames = primaryKeyOf(info).map(({ name }) => name);
-      for (const [key, { name, definition }] of info.columns) {
-        const isKept = key === softDelete.key || keyNames.includes(name) || definition.generated;
-        if (isKept || isSet(set, key)) continue;
-        const [present, inserted] = [identifier(info.name, name), identifier("excluded", name)];
-        const value = sql`CASE WHEN ${old} IS NULL THEN ${present} ELSE ${inserted} END`;
-        terms.push(sql`${identifier(name)} = ${value}`);
-      }
-      update = sql`${update}, ${join(terms)}`;
-    }
-    return where === undefined ? update : sql`${update} WHERE ${where}`;
-  }
-
   #tail(): Sql {
     const { conflict, fields } = this.#state;
     const parts: Sql[] = [];
@@ -604,7 +576,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         );
       }
       if (set === undefined) parts.push(sql` ON CONFLICT${target} DO NOTHING`);
-      else parts.push(sql` ON CONFLICT${target} ${this.#doUpdate({ ...set }, conflict.where)}`);
+      else {
+        const update = doUpdate(this.#executor.dialect, this.#info, set, conflict.where);
+        parts.push(sql` ON CONFLICT${target} ${update}`);
+      }
     }
     if (fields !== undefined) parts.push(sql` RETURNING ${listOf(layOut(fields))}`);
     return join(parts, "");

@@ -25,7 +25,8 @@ export class Update<T extends TableBase, Row> extends RowChange<Row> {
 
   /**
    * Sets the new values. Properties that are `undefined` are skipped. If they include the table's
-   * `version`, and the row has a later one or is gone, the update fails with code `stale`.
+   * `version`, and the row has a later one or is gone, the update fails with code `stale`. Pass the
+   * version that was read: a later one fails with `bad_query`, unless `where()` compares the version.
    *
    * @example
    * ```ts

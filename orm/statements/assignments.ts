@@ -11,6 +11,7 @@ import {
   withoutSortKey,
 } from "../values/kinds.ts";
 import type { Column, ColumnDefinition } from "../column.ts";
+import type { Dialect } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import {
   dialectText,
@@ -179,7 +180,26 @@ export function addOnUpdate(info: TableInfo, set: Record<string, unknown>): void
 
 /** The next value of a version column, whose table the statement calls `table`. */
 export function nextVersion(table: string, version: Column): Sql {
-  return sql`${identifier(table, version.name)} + 1`;
+  const present = identifier(table, version.name);
+  return version.definition.notNull ? sql`${present} + 1` : sql`COALESCE(${present}, 0) + 1`;
+}
+
+/** A string, or names that dots join. */
+const PATH = /'[^']*'|(?:"[^"]*"|\w+)(?:\.(?:"[^"]*"|\w+))*/g;
+
+/** Whether a condition reads a column of the table that the statement calls `table`, also in raw SQL. */
+export function readsColumn(
+  dialect: Dialect,
+  condition: Sql,
+  table: string,
+  column: Column,
+): boolean {
+  const name = column.name.toLowerCase();
+  const qualified = `.${table.toLowerCase()}.${name}`;
+  return condition.prepare(dialect).text.matchAll(PATH).some(([written]) => {
+    const path = written.replaceAll('"', "").toLowerCase();
+    return path === name || `.${path}`.endsWith(qualified);
+  });
 }
 
 /** The version among the values of an update, as when a whole row is saved. An expression is none. */
@@ -197,14 +217,19 @@ export function savedVersion(
   return isPlaceholder && rest.length === 0 ? given : undefined;
 }
 
-/** The terms of a SET. */
-export function assignments(info: TableInfo, set: Readonly<Record<string, unknown>>): Sql {
+/** The terms of a SET. `adapt` may replace the value of a column. */
+export function assignments(
+  info: TableInfo,
+  set: Readonly<Record<string, unknown>>,
+  adapt?: (column: Column, value: Sql) => Sql,
+): Sql {
   const pieces: Sql[] = [];
   for (const key of Object.keys(set)) {
     const content = set[key];
     const column = columnOf(info, key);
     if (content === undefined) continue;
-    pieces.push(join([identifier(column.name), cell(column, content)], " = "));
+    const value = cell(column, content);
+    pieces.push(join([identifier(column.name), adapt?.(column, value) ?? value], " = "));
   }
   if (pieces.length === 0) throw new DatabaseError("bad_query", "An update sets nothing");
   return join(pieces);

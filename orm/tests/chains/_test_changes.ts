@@ -144,10 +144,9 @@ function insertInto(stored, draft) {
       stored.push({ ...row, version: 1, deletedAt: null });
       changed.push({ ...stored.at(-1) });
     } else if (conflict === undefined) return "unique";
-    else if (conflict.updates && (!conflict.isPicky || old.n > 1)) {
-      const shop = draft.written("z");
-      if (old.deletedAt !== null) Object.assign(old, row, { version: old.version });
-      Object.assign(old, { shop, price: row.price, version: old.version + 1, deletedAt: null });
+    else if (conflict.updates && (!conflict.isPicky || old.n > 1 || old.deletedAt !== null)) {
+      const values = old.deletedAt === null ? { shop: draft.written("z"), price: row.price } : row;
+      Object.assign(old, values, { version: old.version + 1, deletedAt: null });
       changed.push({ ...old });
     }
   }
