@@ -62,20 +62,16 @@ const upsert: MakeChange = (db, model, random, t) => {
   const rows: Row[] = [];
   for (const row of given.map(completed)) {
     const old = model.all(t).find((other) => row[target] !== null && other[target] === row[target]);
+    const isReplaced = deletesSoftly(t) && Boolean(old?.deletedAt);
     if (old !== undefined) {
-      if (!updates || (where !== undefined && !where.of(old))) continue;
+      if (!updates || (where !== undefined && !isReplaced && !where.of(old))) continue;
     }
-    const isReplaced = deletesSoftly(t) && old?.deletedAt && !("deletedAt" in overrides);
-    const fresh = isReplaced
-      ? { ...row, id: old.id, version: old.version + Number(hasVersion(t)) }
-      : {};
-    const changed = {
-      ...fresh,
-      [copied]: row[copied],
-      deletedAt: null,
-      ...overrides,
-      hooked: clock.tick,
-    };
+
+    const changed: Row = isReplaced
+      ? { ...row, id: old!.id }
+      : { [copied]: row[copied], deletedAt: null, ...overrides, hooked: clock.tick };
+    // The version 1 of the overrides is never later than the row's.
+    if (old !== undefined && hasVersion(t)) changed.version = old.version + 1;
     rows.push(old ? model.updated(t, old, changed) : row);
     model.replace(t, [...model.all(t).filter((other) => other !== old), rows.at(-1)!]);
   }
