@@ -88,16 +88,13 @@ export interface ConflictOptions<T extends TableBase> {
    * The new values of the existing row; without them the row is left alone. As in an update, the
    * version is incremented and `onUpdateWith()` runs. A version that is set here counts only if it
    * is later than the row's. A soft-deleted row takes the inserted values instead, and keeps only
-   * its primary key and the count of its version.
+   * its primary key and the count of its version. With `null` for its `softDelete` column here, it is
+   * restored and updated.
    *
    * @default {the existing row is left alone}
    */
   set?: Written<InferUpdate<T>, T>;
-  /**
-   * Which rows to update. It applies to a soft-deleted row only if it reads the `softDelete` column.
-   *
-   * @default {all rows}
-   */
+  /** Which rows to update, also among the soft-deleted ones. @default {all rows} */
   where?: Sql;
 }
 

@@ -1,5 +1,5 @@
 /** The update of an upsert, which follows the table's rules for versions and soft deletes. */
-import { addOnUpdate, assignments, isSet, nextVersion, readsColumn } from "./assignments.ts";
+import { addOnUpdate, assignments, isSet, nextVersion } from "./assignments.ts";
 import type { Column } from "../column.ts";
 import type { Dialect } from "../dialect.ts";
 import { identifier, join, raw, Sql, sql, SqlSource } from "../sql.ts";
@@ -19,8 +19,10 @@ export function doUpdate(
     set[version.key] !== null;
   if (version !== undefined && !isVersionGiven) set[version.key] = nextVersion(info.name, version);
 
-  // A soft-deleted row gives way to the inserted one, and leaves it only its key and its version.
-  const isDeleted = softDelete && sql`${identifier(info.name, softDelete.name)} IS NOT NULL`;
+  // Unless `set` restores it, a soft-deleted row leaves the inserted one only its key and its version.
+  const isDeleted = softDelete === undefined || set[softDelete.key] === null
+    ? undefined
+    : sql`${identifier(info.name, softDelete.name)} IS NOT NULL`;
   const isReplaced = ({ key, name, definition }: Column) =>
     isDeleted !== undefined && key !== version?.key && !definition.generated &&
     !primaryKeyOf(info).some((column) => column.name === name);
@@ -40,10 +42,7 @@ export function doUpdate(
   }
 
   const update = sql`DO UPDATE SET ${join(terms)}`;
-  if (where === undefined) return update;
-  // A condition that asks whether the row is deleted decides about such rows itself.
-  const isForAll = softDelete === undefined || readsColumn(dialect, where, info.name, softDelete);
-  return isForAll ? sql`${update} WHERE ${where}` : sql`${update} WHERE ${isDeleted} OR (${where})`;
+  return where === undefined ? update : sql`${update} WHERE ${where}`;
 }
 
 /** The given version if it is later than the row's, and otherwise the row's next one. */

@@ -62,9 +62,9 @@ const upsert: MakeChange = (db, model, random, t) => {
   const rows: Row[] = [];
   for (const row of given.map(completed)) {
     const old = model.all(t).find((other) => row[target] !== null && other[target] === row[target]);
-    const isReplaced = deletesSoftly(t) && Boolean(old?.deletedAt);
+    const isReplaced = deletesSoftly(t) && Boolean(old?.deletedAt) && overrides.deletedAt !== null;
     if (old !== undefined) {
-      if (!updates || (where !== undefined && !isReplaced && !where.of(old))) continue;
+      if (!updates || (where !== undefined && !where.of(old))) continue;
     }
 
     const changed: Row = isReplaced

@@ -91,7 +91,7 @@ databaseTest("an upsert follows the rules of an update", async (db) => {
   assertEquals(await read(), { body: "c", edit: 1, version: 4 });
   await db.delete(notes).all();
   assertEquals(await upsert("d", { deletedAt: null, edit: 0, version: 9 }).run(), 1);
-  assertEquals(await read(), { body: "d", edit: 1, version: 9 });
+  assertEquals(await read(), { body: "d", edit: 0, version: 9 });
 });
 
 databaseTest("`divide()` truncates a sum of integers", async (db) => {

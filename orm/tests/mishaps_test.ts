@@ -14,11 +14,13 @@ import {
   gt,
   insertSchema,
   integer,
+  isNotNull,
   isNull,
   json,
   jsonContains,
   jsonGet,
   migrateUp,
+  or,
   placeholder,
   raw,
   sql,
@@ -206,7 +208,7 @@ databaseTest("an upsert that meets a soft-deleted row acts as an insert", async 
   const cases = [
     [{ set: { qty: add(stock.qty, qty) } }, { qty: 6 }],
     [{ set: { note: coalesce(excluded(stock.note), stock.note) } }, {}],
-    [{ set: { qty }, where: gt(qty, stock.qty) }, {}],
+    [{ set: { qty }, where: or(isNotNull(stock.goneAt), gt(qty, stock.qty)) }, {}],
     [{ set: { qty, goneAt: excluded(stock.goneAt) } }, { qty: 1 }],
     [{ set: { qty }, where: isNull(excluded(stock.goneAt)) }, { qty: 1 }],
     [{ set: constants }, constants],
@@ -229,7 +231,7 @@ databaseTest("an upsert that meets a soft-deleted row acts as an insert", async 
   }
 
   await db.delete(stock).all();
-  for (const where of [isNull(stock.goneAt), raw(`stock."goneAt" IS NULL`)]) {
+  for (const where of [isNull(stock.goneAt), eq(stock.note, "another owner's")]) {
     assertEquals(await upsert({ set: { qty }, where }), 0);
   }
 });
@@ -256,7 +258,7 @@ databaseTest("an upsert does not inherit the values of a soft-deleted row", asyn
   };
   assertEquals(await reasonAfter({}), "private");
   await db.delete(visits).all();
-  assertEquals(await reasonAfter({ goneAt: null }), null);
+  assertEquals(await reasonAfter({ goneAt: null }), "private");
   await db.delete(visits).all();
   await assertRejects(() => bob.run(), DatabaseError, "where: isNull(t.goneAt)");
   assertEquals(await reasonAfter({}), null);
@@ -308,6 +310,10 @@ databaseTest("a `json()` column tells a `bigint` from a large number", async (db
     assertEquals(await part.where(jsonContains(cards.data, { n: written })).count(), 1);
     assertEquals(await part.where(eq(cards.data, data)).count(), 1);
   }
+
+  // A number with an exponent, as `JSON.stringify()` writes it.
+  await db.update(cards).set({ data: raw(`'[6.02e+23]'`) }).all();
+  assertEquals((await db.select().from(cards).first()).data, [6.02e23]);
 });
 
 Deno.test("a migration's `PRAGMA` ends with it, unless the file keeps it", async () => {

@@ -3,6 +3,9 @@
  * `bigint`, and a number is written with `.0`. An exponent could not mark it: `jsonb` spells that out,
  * but keeps the zeros of a fraction.
  *
+ * From 1e21 on, the spelled-out exponent of any program's number stays a number. A `bigint` that has
+ * just those digits is written with `.00`.
+ *
  * @module
  */
 import { writeDecimal } from "./decimal.ts";
@@ -30,12 +33,20 @@ export function writeLargeNumber(value: number): string {
   return `${writeDecimal(String(value))}.0`;
 }
 
+function isSpelledExponent(digits: string): boolean {
+  const value = Number(digits);
+  return Math.abs(value) >= 1e21 && Number.isFinite(value) &&
+    writeDecimal(String(value)) === digits;
+}
+
 /** Parses JSON. Plain digits beyond the safe integers become a `bigint`. */
 export function parseExactly(text: string): unknown {
   if (!LONG_DIGITS.test(text) || !LONG_INTEGER.test(text)) return JSON.parse(text);
 
   return json.parse(text, (_key, value, { source = "" }) => {
-    return isLarge(value) && /^-?\d+$/.test(source) ? BigInt(source) : value;
+    if (!isLarge(value)) return value;
+    if (/^-?\d+\.00$/.test(source)) return BigInt(source.slice(0, -3));
+    return /^-?\d+$/.test(source) && !isSpelledExponent(source) ? BigInt(source) : value;
   });
 }
 
@@ -53,7 +64,9 @@ export function stringifyExactly(content: unknown): string | undefined {
   }
 
   return JSON.stringify(content, (_key, value) => {
-    if (typeof value === "bigint") return json.rawJSON(String(value));
+    if (typeof value === "bigint") {
+      return json.rawJSON(isSpelledExponent(String(value)) ? `${value}.00` : String(value));
+    }
     return isLarge(value) && Number.isFinite(value) ? json.rawJSON(writeLargeNumber(value)) : value;
   });
 }

@@ -144,7 +144,7 @@ function insertInto(stored, draft) {
       stored.push({ ...row, version: 1, deletedAt: null });
       changed.push({ ...stored.at(-1) });
     } else if (conflict === undefined) return "unique";
-    else if (conflict.updates && (!conflict.isPicky || old.n > 1 || old.deletedAt !== null)) {
+    else if (conflict.updates && (!conflict.isPicky || old.n > 1)) {
       const values = old.deletedAt === null ? { shop: draft.written("z"), price: row.price } : row;
       Object.assign(old, values, { version: old.version + 1, deletedAt: null });
       changed.push({ ...old });
