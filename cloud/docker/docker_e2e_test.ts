@@ -61,12 +61,13 @@ ifAllowed.test("run --docker leaves nothing after SIGKILL", { ignore }, async ()
   using folder = temporaryFolder();
   const child = spawnScript(folder.path, "docker run -d redis; touch ready; exec sleep 600");
   await until(() => existsSync(`${folder.path}/ready`));
-  assertEquals(leftIn(folder.path).length, 1);
+  // The folders of the daemon and of the detours.
+  assertEquals(leftIn(folder.path).length, 2);
   child.kill("SIGKILL");
 
   // The daemon and the command have the same streams, which end with the last of them.
   assertMatch((await outcomeOf(child))[1], /^[0-9a-f]{64}\n$/);
-  assertEquals(leftIn(folder.path), []);
+  await until(() => leftIn(folder.path).length === 0);
 });
 
 ifAllowed.test(
