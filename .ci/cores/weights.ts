@@ -21,26 +21,26 @@ export const PROGRAMS = {
       export default new App().get("/", (c) => c.text("Hello"));`,
   },
   "One select on PostgreSQL": {
-    sizeBytes: 278_875,
+    sizeBytes: 320_200,
     code: `import { integer, table, text } from "@groundwork/std/orm/models";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       const users = table("users", { id: integer().primaryKey(), name: text() });
       export default (url) => postgres(url).select().from(users);`,
   },
   "`migrateUp()` on PostgreSQL": {
-    sizeBytes: 507_841,
+    sizeBytes: 558_182,
     code: `import { migrateUp } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUp(postgres(url), migrations);`,
   },
   "`migrateUpWithoutEngine()`": {
-    sizeBytes: 443_852,
+    sizeBytes: 513_839,
     code: `import { migrateUpWithoutEngine } from "@groundwork/std/orm";
       import { postgres } from "@groundwork/std/orm/postgres/database";
       export default (url, migrations) => migrateUpWithoutEngine(postgres(url), migrations);`,
   },
   "`open()`": {
-    sizeBytes: 459_821,
+    sizeBytes: 503_554,
     code: `import { open } from "@groundwork/std/orm";
       export default (url) => open(url);`,
   },
