@@ -100,6 +100,13 @@ export class HostConnection implements ConnectionInfo {
     return new HostConnection(this.#request, this.env, this.executionCtx, this.#sources, address);
   }
 
+  /** Returns the `closing` of a connection's server, even if a wrapper has dropped it. */
+  static closingOf(info: ConnectionInfo | undefined): AbortSignal | undefined {
+    return info instanceof HostConnection
+      ? HostConnection.closingOf(info.#sources[0])
+      : info?.closing;
+  }
+
   waitUntil(work: Promise<unknown>): void {
     this.#sources[0]?.waitUntil?.(work);
   }

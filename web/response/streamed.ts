@@ -1,6 +1,7 @@
 /** The bodies of `c.stream()` and `c.sse()`, which outlive their handler. */
 import { markReported } from "../failures/logged_errors.ts";
 import type { ConnectionInfo } from "../handler.ts";
+import { HostConnection } from "../request/connection_of.ts";
 import { markStreaming } from "../request/headers.ts";
 import { RunningHandlers } from "../request/running_handlers.ts";
 import { decodeLastEventId, sseBody, type SseOptions } from "../sse.ts";
@@ -49,6 +50,7 @@ function ownerOf(exchange: Exchange, closing?: AbortSignal): BodyOwner {
       // The stream fails with it, and the server would tell it once more.
       markReported(error);
     },
-    waitUntil: (work) => void RunningHandlers.of(exchange.info.closing)?.add(work),
+    waitUntil: (work) =>
+      void RunningHandlers.of(HostConnection.closingOf(exchange.info))?.add(work),
   };
 }

@@ -117,6 +117,18 @@ ifAllowed.test("a shutdown ends an event stream behind a wrapper that passes bot
   assertEquals(events, ["cleaned"]);
 });
 
+ifAllowed.test("a shutdown waits for a stream's clean-up behind a wrapper that drops `info`", async () => {
+  const events = [];
+  const cleanUp = () => afterConnections(server).then(() => events.push("cleaned"));
+  const app = new App().get("/", (c) => c.sse(endless({ data: 1 }, cleanUp)));
+  const server = serve(PATIENT, (request) => app.fetch(request));
+
+  const response = await fetch(server.url);
+  await response.body.cancel();
+  await server.close();
+  assertEquals(events, ["cleaned"]);
+});
+
 ifAllowed.test("a shutdown gives up on a handler that never ends, and says so", async () => {
   const limits = [
     { shutdownTimeoutMs: Infinity },
