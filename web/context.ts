@@ -18,6 +18,7 @@ import {
   CLEAR_DEADLINE,
   DESCEND,
   HAND_OVER,
+  NOTE_ERROR,
   WATCH,
 } from "./request/request_link.ts";
 import { linkRequest, middlewareParams } from "./request/request_members.ts";
@@ -992,6 +993,15 @@ export class Context<
    */
   [WATCH](watcher: ResponseWatcher): boolean {
     return this.#response.watch(watcher);
+  }
+
+  /**
+   * Tells the watchers of an error, before middleware can catch it.
+   *
+   * @internal
+   */
+  [NOTE_ERROR](error: unknown): void {
+    this.#response.noteError(error);
   }
 
   /**

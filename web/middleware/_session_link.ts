@@ -48,6 +48,8 @@ export function checkStorable(name: string, value: unknown): void {
 export class SessionLink {
   /** The names of the values that the request has read. */
   readonly readNames: Set<string> = new Set();
+  /** The names of the values that the request has deleted since its last `save()`. */
+  readonly deletedNames: Set<string> = new Set();
   /** Whether the request has looked at a value or a flash message. */
   isRead = false;
   readonly #keeper: Keeper;
@@ -181,7 +183,8 @@ export class SessionLink {
     for (const part of ["values", "flashes"] as const) {
       const before = saved[part] ?? {};
       for (const name of Object.keys(content[part])) {
-        if (Object.hasOwn(before, name)) content[part][name] = before[name];
+        const wasDeleted = part === "values" && this.deletedNames.has(name);
+        if (Object.hasOwn(before, name) && !wasDeleted) content[part][name] = before[name];
         else delete content[part][name];
       }
     }
@@ -213,6 +216,7 @@ export class SessionLink {
     this.#isUnsaved = false;
     return this.#inTurn(async () => {
       this.#undoJson = undefined;
+      this.deletedNames.clear();
       if (this.#hasChanges(session)) {
         if (await this.#commit(session)) return;
         this.#isEndReported = true;
@@ -235,6 +239,7 @@ export class SessionLink {
       using found = await this.#load();
       this.#savedJson = JSON.stringify(replace(found?.content));
       this.#found = this.#undoJson = undefined;
+      this.deletedNames.clear();
       this.#isRotated = this.#isDestroyed = this.#isUnsaved = false;
       await this.#renew(found);
       return found !== undefined;

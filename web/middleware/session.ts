@@ -257,6 +257,7 @@ export class Session<Values extends object = Record<string, unknown>> {
   delete(name: keyof Values & string): void {
     if (!(name in this.#content.values)) return;
     this.#link?.checkInTime("changed");
+    this.#link?.deletedNames.add(name);
     delete this.#content.values[name];
     this.#markChanged();
   }

@@ -38,6 +38,8 @@ for (const options of [{}, { keys: ["a secret of at least thirty-two bytes"] }])
     assertEquals(await valuesAfter((session) => session.get("cart").push(2)), { cart: [1] });
     assertEquals(await valuesAfter((session) => session.delete("cart")), {});
     assertEquals(await valuesAfter((session) => session.destroy()), {});
+    const replace = (session) => (session.delete("cart"), session.set("cart", [2]));
+    assertEquals(await valuesAfter(replace), {});
     assertEquals(await valuesAfter(logIn, new HttpError(401)), { cart: [1], user: "ada" });
     const saved = await valuesAfter(async (session) => {
       session.set("tries", 1);
@@ -101,6 +103,15 @@ for (const options of [{}, { keys: ["a secret of at least thirty-two bytes"] }])
       const expected = { status: 500, values: { cart: [1] }, flashes: {} };
       assertEquals(await outcomeOf(parts), expected, name);
     }
+  });
+
+  Deno.test(`An error that inner middleware catches saves nothing new, in ${place}`, async () => {
+    const catcher = (c, next) => next().catch((error) => flashAndRedirect(error, c));
+    assertEquals(await outcomeOf({ inner: [catcher], handler: logInAnd(fail) }), {
+      status: 303,
+      values: { cart: [1] },
+      flashes: { error: "Failed" },
+    });
   });
 
   Deno.test(`A handler that has timed out saves nothing new, in ${place}`, async () => {

@@ -9,6 +9,11 @@ const app = new App()
   .post("/text", async (c) => c.text(await c.req.text()))
   .post("/clone", async (c) => c.text(await c.req.clone().text()))
   .post("/clone-after", async (c) => await c.req.bytes() && c.text(await c.req.clone().text()))
+  .post("/clone-twice", async (c) => {
+    await c.req.clone().bytes();
+    await c.req.bytes();
+    return c.text(await c.req.clone().text());
+  })
   .post("/clone-on", (c) => inner.fetch(c.req.clone()))
   .post("/json", async (c) => c.text(await c.req.json()))
   .post("/valid", validate({ json: (json) => json }, (c, { json }) => c.text(json)))
@@ -57,7 +62,7 @@ Deno.test("A body is read in its declared charset, or refused", async () => {
 });
 
 Deno.test("A clone of a request reads its charset too", async () => {
-  for (const path of ["/clone", "/clone-after", "/clone-on"]) {
+  for (const path of ["/clone", "/clone-after", "/clone-twice", "/clone-on"]) {
     assertEquals(await send(path, "caf\xe9", "text/plain; charset=iso-8859-1"), "café", path);
     assertEquals(await send(path, "caf\xe9", "text/plain"), 400, path);
   }

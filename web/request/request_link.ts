@@ -9,6 +9,7 @@ export const CONTEXT = Symbol("context");
 export const ACCEPT: unique symbol = Symbol("accept");
 export const DESCEND: unique symbol = Symbol("descend");
 export const WATCH: unique symbol = Symbol("watch");
+export const NOTE_ERROR: unique symbol = Symbol("noteError");
 export const CALL_WATCHER: unique symbol = Symbol("callWatcher");
 export const HAND_OVER: unique symbol = Symbol("handOver");
 export const CLEAR_DEADLINE: unique symbol = Symbol("clearDeadline");

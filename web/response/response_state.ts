@@ -184,7 +184,7 @@ export class ResponseState {
 
   /** Drops the response after an error, with the headers that do not fit an error. */
   discard(error: unknown): void {
-    for (const watcher of this.#watchers ?? []) watcher.onError(error);
+    this.noteError(error);
     this.#takeDraft();
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = this.#assigned = undefined;
@@ -214,6 +214,10 @@ export class ResponseState {
     if (this.#isHandedOver) return false;
     (this.#watchers ??= []).push(watcher);
     return true;
+  }
+
+  noteError(error: unknown): void {
+    for (const watcher of this.#watchers ?? []) watcher.onError(error);
   }
 
   /** Gives the final response to the next watcher, if one is left. */

@@ -23,7 +23,7 @@ export type HeaderMode = "set" | "append" | "default";
  * @internal
  */
 export interface ResponseWatcher {
-  /** Called before the application makes the response for an error. */
+  /** Called for an error before middleware or the application handles it, perhaps more than once. */
   onError(error: unknown): void;
   /** Called once with the final response. Resolves to the response to send. */
   onResponse(response: Response): Promise<Response>;

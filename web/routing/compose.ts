@@ -1,4 +1,4 @@
-import { ACCEPT, DESCEND } from "../request/request_link.ts";
+import { ACCEPT, DESCEND, NOTE_ERROR } from "../request/request_link.ts";
 import type { Context, Middleware, RouteHandler } from "../context.ts";
 
 /** A whole chain, composed once: middleware around middleware around a handler. */
@@ -35,9 +35,14 @@ function layer(middleware: Middleware, inner: Chain): Chain {
 
 /** The function is asynchronous so that what the chain throws becomes a rejection too. */
 async function runInner(context: Context, inner: Chain): Promise<Response> {
-  const result = inner(context);
-  const response = result instanceof Promise ? await result : result;
-  return context[ACCEPT](responseOf(context, response));
+  try {
+    const result = inner(context);
+    const response = result instanceof Promise ? await result : result;
+    return context[ACCEPT](responseOf(context, response));
+  } catch (error) {
+    context[NOTE_ERROR](error);
+    throw error;
+  }
 }
 
 /** The result of a handler, which may have set `c.res` instead of returning it. */

@@ -213,7 +213,11 @@ export class LazyRequest {
   }
 
   clone(): Request {
-    return keepClone(LazyRequest.real(this).clone(), this as unknown as Request, { readForm });
+    const request = this as unknown as Request;
+    const clone = this.#bytes === undefined
+      ? LazyRequest.real(this).clone()
+      : copyRequest(request, this.url, this.headers, this.#bytes);
+    return keepClone(clone, request, { readForm });
   }
 
   [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
