@@ -88,8 +88,8 @@ export interface ConflictOptions<T extends TableBase> {
    * The new values of the existing row; without them the row is left alone. As in an update, the
    * version is incremented and `onUpdateWith()` runs. A version that is set here counts only if it
    * is later than the row's. A soft-deleted row takes the inserted values instead, and keeps only
-   * its primary key and the count of its version. With `null` for its `softDelete` column here, it is
-   * restored and updated.
+   * its primary key and the count of its version. If its `softDelete` column is set here, or the inserted
+   * row is a deleted one, it is updated like any other.
    *
    * @default {the existing row is left alone}
    */

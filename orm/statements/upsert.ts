@@ -19,10 +19,13 @@ export function doUpdate(
     set[version.key] !== null;
   if (version !== undefined && !isVersionGiven) set[version.key] = nextVersion(info.name, version);
 
-  // Unless `set` restores it, a soft-deleted row leaves the inserted one only its key and its version.
-  const isDeleted = softDelete === undefined || set[softDelete.key] === null
+  // A soft-deleted row gives way to a live one, and leaves it only its key and its version. A `set`
+  // that deletes or restores the row means the row as it is.
+  const isDeleted = softDelete === undefined || isSet(set, softDelete.key)
     ? undefined
-    : sql`${identifier(info.name, softDelete.name)} IS NOT NULL`;
+    : sql`${identifier(info.name, softDelete.name)} IS NOT NULL AND ${
+      identifier("excluded", softDelete.name)
+    } IS NULL`;
   const isReplaced = ({ key, name, definition }: Column) =>
     isDeleted !== undefined && key !== version?.key && !definition.generated &&
     !primaryKeyOf(info).some((column) => column.name === name);

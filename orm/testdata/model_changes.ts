@@ -62,7 +62,7 @@ const upsert: MakeChange = (db, model, random, t) => {
   const rows: Row[] = [];
   for (const row of given.map(completed)) {
     const old = model.all(t).find((other) => row[target] !== null && other[target] === row[target]);
-    const isReplaced = deletesSoftly(t) && Boolean(old?.deletedAt) && overrides.deletedAt !== null;
+    const isReplaced = deletesSoftly(t) && Boolean(old?.deletedAt) && !("deletedAt" in overrides);
     if (old !== undefined) {
       if (!updates || (where !== undefined && !where.of(old))) continue;
     }

@@ -209,7 +209,6 @@ databaseTest("an upsert that meets a soft-deleted row acts as an insert", async 
     [{ set: { qty: add(stock.qty, qty) } }, { qty: 6 }],
     [{ set: { note: coalesce(excluded(stock.note), stock.note) } }, {}],
     [{ set: { qty }, where: or(isNotNull(stock.goneAt), gt(qty, stock.qty)) }, {}],
-    [{ set: { qty, goneAt: excluded(stock.goneAt) } }, { qty: 1 }],
     [{ set: { qty }, where: isNull(excluded(stock.goneAt)) }, { qty: 1 }],
     [{ set: constants }, constants],
     [{ set: { note: stock.qty } }, { note: "5" }],
@@ -233,6 +232,28 @@ databaseTest("an upsert that meets a soft-deleted row acts as an insert", async 
   await db.delete(stock).all();
   for (const where of [isNull(stock.goneAt), eq(stock.note, "another owner's")]) {
     assertEquals(await upsert({ set: { qty }, where }), 0);
+  }
+});
+
+databaseTest("an upsert that deletes a row can be repeated", async (db) => {
+  const items = table(
+    "items",
+    { id: integer().primaryKey(), name: text(), goneAt: timestamp() },
+    (t) => ({ softDelete: t.goneAt }),
+  );
+  await db.createTables(items);
+  const goneAt = new Date(9);
+  await db.insert(items).values({ id: 1, name: "Tea" });
+
+  const cases = [
+    [{ id: 1 }, { goneAt }],
+    [{ id: 1, goneAt }, { goneAt: excluded(items.goneAt) }],
+    [{ id: 1, goneAt }, { name: "Tea" }],
+  ];
+  for (const [row, set] of [...cases, ...cases]) {
+    await db.insert(items).values(row).onConflict({ columns: [items.id], set });
+    const rows = await db.select().from(items).withDeleted().find();
+    assertEquals(rows, [{ id: 1, name: "Tea", goneAt }]);
   }
 });
 
