@@ -16,7 +16,9 @@ export function lacksTags(present: Tags, requested: Tags): boolean {
   if (requested === undefined) return false;
   if (present === undefined) return true;
   if (present.length <= MAX_KEPT_TAGS) return requested.some((tag) => !present.includes(tag));
-  return !new Set(present).isSupersetOf(new Set(requested));
+
+  const known = new Set(present);
+  return requested.some((tag) => !known.has(tag));
 }
 
 /** Returns the tags for the replacement of an entry or a load. It keeps the old ones, or callers with different tags would replace it in turn. */
