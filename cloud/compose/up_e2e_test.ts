@@ -295,13 +295,10 @@ test("`run --compose` gives a command the file's services, in memory", async () 
     "migrations/1_orders.sql": "CREATE TABLE orders AS SELECT name FROM items",
     "test.sh": 'psql -XAt "$DATABASE_URL" -c "TABLE orders"; echo "$JOBS_REDIS_URL"; exit 7',
   });
-  // `.env` names the taken port, so the run needs to be told that its tests do not use it.
-  const refused = await project.gw("run --compose -- sh test.sh");
-  assertStringIncludes(refused.stderr, `add --allow-port ${taken.addr.port}`);
-
   const { code, stdout, stderr } = await project.gw(
-    `run --compose --allow-port ${taken.addr.port} --migrations migrations -- sh test.sh`,
+    "run --compose --migrations migrations -- sh test.sh",
   );
+  assertStringIncludes(stderr, `Port ${taken.addr.port} belongs to another program`);
   assertEquals(code, 7, stderr);
   assertMatch(stdout, /^pen\nredis:\/\/127\.0\.0\.1:\d+\n$/);
   assertStringIncludes(stderr, "skipped web");

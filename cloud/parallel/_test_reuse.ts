@@ -35,7 +35,7 @@ function configOf(settings) {
   const test = { globals: true, fileParallelism: false, testTimeout: TIMEOUT_MS, ...settings };
   return `const config = { test: ${JSON.stringify(test)} };
     const pathOf = (file) => file.moduleId ?? file[1];
-    config.test.sequence = { sequencer: class {
+    config.test.sequence ??= { sequencer: class {
       sort(files) { return [...files].sort((a, b) => pathOf(a).localeCompare(pathOf(b))); }
     } };
     export default config;`;

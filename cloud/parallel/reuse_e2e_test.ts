@@ -170,7 +170,8 @@ test("--isolate file gives new forks to each file of a reused worker", [4], asyn
   const isNew = 'expect(await kit.redis("INCR files")).toBe(":1");';
   const tests = [..."abcde"].map((name) => [name, isNew]);
   const options = "--parallel=2 --reuse-workers --isolate file";
-  const { code, output, runs } = await run(packages, options, tests);
+  // Files with a sequencer of their own must share their forks.
+  const { code, output, runs } = await run(packages, options, tests, { config: { sequence: {} } });
   assertEquals([code, runs.length], [0, 5], output);
   assertMatch(output, /3 of 5 files ran in a reused worker.\n.*2 workers, 5 forks/);
 });

@@ -5,7 +5,7 @@ import { listDriverServices } from "./_drivers.ts";
 
 const CASES: Record<string, readonly [files: Record<string, object>, services: string[]]> = {
   "packages of npm in deno.json": [
-    { "deno.json": { imports: { cache: "npm:ioredis@5", amqplib: "npm:amqplib" } } },
+    { "deno.json": { imports: { cache: "npm:ioredis@>=5", amqplib: "npm:amqplib" } } },
     ["redis", "rabbitmq"],
   ],
   "packages of JSR and deno.land": [

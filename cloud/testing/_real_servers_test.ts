@@ -290,7 +290,7 @@ ifAllowed.test("the tasks of Deno are read as package scripts are", async (t) =>
   }
 });
 
-ifAllowed.test("a Deno that loads no preload counts as another runtime", {
+ifAllowed.test("a Deno that loads no preload counts as another runtime (Deno)", {
   ignore: Deno.build.os === "windows",
 }, async () => {
   const files = {};

@@ -14,7 +14,7 @@ import { composeOf, drawProject, jobOf, urlOf, workspaceOf } from "./_test_decoy
 import { drawRuntimeProject } from "./_test_runtime_projects.ts";
 
 const ENTRY = new URL("../groundwork.ts", import.meta.url).href;
-const SHORT_COUNT = 6;
+const SHORT_COUNT = 7;
 const MODULES = "DECOYS_MODULES";
 const SEED = "DECOYS_SEED";
 const OUTPUT_FILE = "DECOYS_OUTPUT_FILE";

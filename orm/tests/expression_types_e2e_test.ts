@@ -145,11 +145,16 @@ async function checkExpressions(db, seed) {
   for (const name of Object.keys(FUNCTIONS)) {
     for (let turn = 0; turn < CASES_PER_FUNCTION; turn++) {
       const drawer = new TypedDrawer(random, db);
-      const { sql, code } = drawer.callOf(name);
-      const values = await valuesOf(db, sql).catch((error) => {
+      let code, values;
+      try {
+        // A constant that is not among an enumeration's values is refused at once.
+        const drawn = drawer.callOf(name);
+        code = drawn.code;
+        values = await valuesOf(db, drawn.sql);
+      } catch (error) {
         if (error.code !== "bad_value" && error.code !== "bad_query") throw error;
-      });
-      if (values === undefined) continue;
+        continue;
+      }
 
       cases.push({ name, at: lines.length });
       lines.push(

@@ -73,17 +73,21 @@ function verdictOf(ours, theirs) {
 
 /** Compares the expressions of a seed, and removes their functions and columns from `unused`. */
 async function compareExpressions(seed, { lite, server, unused }) {
-  const random = randomIntegers(seed);
+  // A statement takes only selects of its own database, so each gets the same expression anew.
+  const sides = [lite, server].map((db) => ({ db, random: randomIntegers(seed) }));
   const positions = Object.entries(POSITIONS);
   const found = { agreed: [], refused: [], differed: [], invalid: [] };
   for (let turn = 0; turn - found.invalid.length < EXPRESSIONS_PER_SEED; turn++) {
     const [position, draw] = positions[turn % positions.length];
-    const drawer = new Drawer(random, (name) => things[name]);
-    allowQueries(drawer, lite);
-    const drawn = draw(drawer);
-    for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
+    const [drawn, twin] = sides.map(({ db, random }) => {
+      const drawer = new Drawer(random, (name) => things[name]);
+      allowQueries(drawer, db);
+      const drawn = draw(drawer);
+      for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
+      return drawn;
+    });
 
-    const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, drawn)]);
+    const [ours, theirs] = await Promise.all([outcomeOf(lite, drawn), outcomeOf(server, twin)]);
     found[verdictOf(ours, theirs)]
       .push(`${position}: ${drawn.code}\n  SQLite     ${ours.text}\n  PostgreSQL ${theirs.text}`);
   }
