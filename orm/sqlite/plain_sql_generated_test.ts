@@ -16,6 +16,8 @@ const OPERATORS = /^(?:[-+*/%=]|[<>]=?|<>|\|\||->>?)$/;
 const OTHER_FUNCTIONS = ["random", "substr", "substring"];
 const CAST_NAMES = { int8: "bigint", int4: "integer", float8: "double precision", bool: "boolean" };
 const CONDITIONS = ["where", "check", "checkTemplate"];
+/** A statement of its own is SQLite's SQL, unless it has a column of decimals, times or JSON. */
+const SPECIAL_COLUMN = /\$(?![qsf]\b|ok\b|id\b)/;
 /** Whether SQL has a decimal, a time or JSON: the option promises nothing about texts and integers. */
 const TOUCHES = /\$(?![qsf]\b|ok\b)|\d\.\d|CURRENT|AS (?!text|bool|double|bigint|integer)/;
 
@@ -101,7 +103,7 @@ async function compareExpressions(seed, { lite, server, forms }) {
     const text = drawExpression(pick, forms, type, pick([1, 1, 2, 2, 3]), position !== "default");
     const isStored = ["set", "generated", "default"].includes(position);
     const target = isStored ? pick(TYPES[type].targets) : TYPES[type].targets[0];
-    if (!TOUCHES.test(text)) continue;
+    if (!(position === "statement" ? SPECIAL_COLUMN : TOUCHES).test(text)) continue;
 
     const theirs = await outcomeOf(() => run(server, text, target));
     if (theirs.error !== undefined) continue;
