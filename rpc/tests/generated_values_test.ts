@@ -21,7 +21,7 @@ function refuse() {
 
 /** Returns what the manual says that a value arrives as, or throws if the manual says that it is refused. */
 function promised(value, rules) {
-  const { isJson, isStrict } = rules;
+  const { isJson, isStrict, isMessagePack, isResult } = rules;
   const each = (item) => promised(item, rules);
   if (typeof value === "bigint" && isJson) refuse();
   if (typeof value === "number" && isJson) return Number.isFinite(value) ? value + 0 : refuse();
@@ -40,7 +40,10 @@ function promised(value, rules) {
   if (isJson) refuse();
 
   if (value instanceof Uint8Array) return value.slice();
-  if (value instanceof ArrayBuffer) return isStrict ? refuse() : new Uint8Array(value).slice();
+  if (value instanceof ArrayBuffer) {
+    if (isResult) return isStrict ? refuse() : new Uint8Array(value).slice();
+    return isMessagePack && !isStrict ? value.slice(0) : refuse();
+  }
   if (value instanceof Map) return new Map([...value].map((pair) => pair.map(each)));
   if (value instanceof Set) return new Set([...value].map(each));
   refuse();
@@ -78,7 +81,10 @@ const CODECS = [
       name: isStrict ? `strict ${codec.name}` : codec.name,
       codec: isStrict ? strictCodec(codec) : codec,
       draw: (random) => drawValue(random, 3),
-      expect: (value) => promised(value, { isJson: codec === jsonCodec, isStrict }),
+      expect(value, isResult) {
+        const [isJson, isMessagePack] = [codec === jsonCodec, codec === messagePackCodec];
+        return promised(value, { isJson, isStrict, isMessagePack, isResult });
+      },
     }))
   ),
   {
@@ -128,12 +134,12 @@ async function checkValues(clientName, { name, codec, draw, expect }, firstSeed)
     const random = new Random(seed);
     const situation = random.pick(situations);
     const value = draw(random);
-    let expected;
+    let [expected, returned] = [[], []];
     try {
-      expected = [expect(value)];
+      expected = [expect(value, false)];
+      returned = [expect(value, true)];
     } catch (error) {
       if (error !== REFUSED) throw error;
-      expected = [];
     }
 
     const call = SITUATIONS[situation]({ plain, intercepted }, value);
@@ -142,7 +148,7 @@ async function checkValues(clientName, { name, codec, draw, expect }, firstSeed)
 
     try {
       deepStrictEqual(received.splice(0), expected);
-      deepStrictEqual(status === "fulfilled" ? [result] : [], expected);
+      deepStrictEqual(status === "fulfilled" ? [result] : [], returned);
       if (status === "fulfilled") arrivals++;
       else assert(/^(Codec|Protobuf)Error$/.test(reason.name), String(reason));
     } catch (cause) {

@@ -68,7 +68,7 @@ ifAllowed.test("`register()` takes every schema that fits its method", async () 
 });
 
 ifAllowed.test("`register()` passes on what a schema of another type returns", async () => {
-  await using server = new RpcServer();
+  await using server = new RpcServer({ mapError: ({ message }) => new Error(message) });
   server.register("A", users, { schemas: { since: z.string() } });
 
   await using client = await RpcClient.connect(server);

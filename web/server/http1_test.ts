@@ -979,7 +979,8 @@ ifAllowed.test("Random mutations of valid requests neither crash the server nor 
   ];
   const limits = { headTimeoutMs: 2_000, bodyTimeoutMs: 2_000, idleTimeoutMs: 2_000 };
   await using server = serve({ port: 0, limits, onError: report }, async (request) => {
-    return new Response(await request.text());
+    // A body that is not UTF-8 would fail text().
+    return new Response(await request.arrayBuffer());
   });
   for (const seed of drawSeeds(1)) {
     const random = randomIntegers(seed);
