@@ -51,6 +51,16 @@ export function parseJson(text: string): unknown {
   const value = JSON.parse(text);
   if (!mayHaveLongInteger(text)) return value;
 
+  if (typeof value === "object") slowResults.add(value);
+  return reviseLongNumbers(value, text, exactNumber);
+}
+
+/** Replaces each number beyond 2^53 in the value of a JSON text by what `revise` makes of its source. */
+export function reviseLongNumbers(
+  value: unknown,
+  text: string,
+  revise: (source: string, rounded: number) => number | bigint,
+): unknown {
   // A reviver would recurse, and gets no source text on Node.js 20.
   const root = { value };
   const open: [Members, Members][] = [[root, { value: JSON.parse(quoteLongNumbers(text)) }]];
@@ -61,11 +71,10 @@ export function parseJson(text: string): unknown {
       if (typeof member === "object" && member !== null) {
         open.push([member as Members, sources[key] as Members]);
       } else if (typeof member === "number" && typeof sources[key] === "string") {
-        setMember(members, key, exactNumber(sources[key], member));
+        setMember(members, key, revise(sources[key], member));
       }
     }
   }
-  if (typeof value === "object") slowResults.add(value);
   return root.value;
 }
 

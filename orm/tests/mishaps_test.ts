@@ -154,42 +154,45 @@ databaseTest("an upsert always advances the version", async (db) => {
   assertEquals((await upsert(placeholder("v")).returning().prepare().find({ v: 3 }))[0].v, 21);
 });
 
-databaseTest("a write that fails in `forEach(async …)` rolls its transaction back", async (db) => {
-  await db.createTables(names);
-  const insert = (tx, name) => tx.insert(names).values({ name }).run();
-  const attempt = (tx, name) => tx.transaction((inner) => insert(inner, name));
-  const wrapped = (tx, name) =>
-    attempt(tx, name).catch((cause) => Promise.reject(new Error("Cannot add", { cause })));
+databaseTest(
+  "a write that fails in `forEach(async …)` rolls its transaction back (Deno)",
+  async (db) => {
+    await db.createTables(names);
+    const insert = (tx, name) => tx.insert(names).values({ name }).run();
+    const attempt = (tx, name) => tx.transaction((inner) => insert(inner, name));
+    const wrapped = (tx, name) =>
+      attempt(tx, name).catch((cause) => Promise.reject(new Error("Cannot add", { cause })));
 
-  const survive = (event) => event.preventDefault();
-  addEventListener("unhandledrejection", survive);
-  try {
-    for (const write of [insert, attempt, wrapped]) {
-      for (const pauseMs of [undefined, 5]) {
-        const work = db.transaction(async (tx) => {
-          ["a", "a", "b"].forEach(async (name) => void await write(tx, name));
-          await insert(tx, "last");
-          if (pauseMs) await delay(pauseMs);
-        });
-        const error = await assertRejects(() => work);
-        assert([error, error.cause].some((part) => part instanceof DatabaseError));
-        assertEquals(await db.select().from(names).count(), 0);
+    const survive = (event) => event.preventDefault();
+    addEventListener("unhandledrejection", survive);
+    try {
+      for (const write of [insert, attempt, wrapped]) {
+        for (const pauseMs of [undefined, 5]) {
+          const work = db.transaction(async (tx) => {
+            ["a", "a", "b"].forEach(async (name) => void await write(tx, name));
+            await insert(tx, "last");
+            if (pauseMs) await delay(pauseMs);
+          });
+          const error = await assertRejects(() => work);
+          assert([error, error.cause].some((part) => part instanceof DatabaseError));
+          assertEquals(await db.select().from(names).count(), 0);
+        }
       }
-    }
 
-    // An error that is handled late is still handled.
-    await db.transaction(async (tx) => {
-      const writes = ["a", "a", "b"].map(async (name) => await attempt(tx, name));
-      await insert(tx, "last");
+      // An error that is handled late is still handled.
+      await db.transaction(async (tx) => {
+        const writes = ["a", "a", "b"].map(async (name) => await attempt(tx, name));
+        await insert(tx, "last");
+        await delay(5);
+        await Promise.allSettled(writes);
+      });
+      assertEquals(await db.select().from(names).count(), 3);
+    } finally {
       await delay(5);
-      await Promise.allSettled(writes);
-    });
-    assertEquals(await db.select().from(names).count(), 3);
-  } finally {
-    await delay(5);
-    removeEventListener("unhandledrejection", survive);
-  }
-});
+      removeEventListener("unhandledrejection", survive);
+    }
+  },
+);
 
 databaseTest("an upsert that meets a soft-deleted row acts as an insert", async (db) => {
   const stock = table("stock", {

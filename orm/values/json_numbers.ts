@@ -8,21 +8,13 @@
  *
  * @module
  */
+import { reviseLongNumbers } from "../../_internal/exact_integer.ts";
 import { writeDecimal } from "./decimal.ts";
 
 const LONG_DIGITS = /\d{16}/;
 const LONG_INTEGER = /(?:^|[^\d."])\d{16}/;
 /** Matches what `JSON.stringify()` writes for a number from 2^53 on. */
 const LARGE_NUMBER = /(?:^|[:,[])-?(?:\d{16}|[\d.]+e\+)/;
-
-/** The source text access of ECMAScript 2026, which the compiler's types lack. */
-const json = JSON as unknown as {
-  parse(
-    text: string,
-    revive: (key: string, value: unknown, context: { source?: string }) => unknown,
-  ): unknown;
-  rawJSON(text: string): unknown;
-};
 
 function isLarge(value: unknown): value is number {
   return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER;
@@ -41,12 +33,12 @@ function isSpelledExponent(digits: string): boolean {
 
 /** Parses JSON. Plain digits beyond the safe integers become a `bigint`. */
 export function parseExactly(text: string): unknown {
-  if (!LONG_DIGITS.test(text) || !LONG_INTEGER.test(text)) return JSON.parse(text);
+  const value = JSON.parse(text);
+  if (!LONG_DIGITS.test(text) || !LONG_INTEGER.test(text)) return value;
 
-  return json.parse(text, (_key, value, { source = "" }) => {
-    if (!isLarge(value)) return value;
+  return reviseLongNumbers(value, text, (source, rounded) => {
     if (/^-?\d+\.00$/.test(source)) return BigInt(source.slice(0, -3));
-    return /^-?\d+$/.test(source) && !isSpelledExponent(source) ? BigInt(source) : value;
+    return /^-?\d+$/.test(source) && !isSpelledExponent(source) ? BigInt(source) : rounded;
   });
 }
 
@@ -63,12 +55,15 @@ export function stringifyExactly(content: unknown): string | undefined {
     // The way with a replacer is slower, and only a bigint or a large number needs it.
   }
 
-  return JSON.stringify(content, (_key, value) => {
+  // Node.js 20 has no `JSON.rawJSON()`, so the digits pass through a string that no user can have.
+  const mark = crypto.randomUUID();
+  const marked = JSON.stringify(content, (_key, value) => {
     if (typeof value === "bigint") {
-      return json.rawJSON(isSpelledExponent(String(value)) ? `${value}.00` : String(value));
+      return mark + (isSpelledExponent(String(value)) ? `${value}.00` : value);
     }
-    return isLarge(value) && Number.isFinite(value) ? json.rawJSON(writeLargeNumber(value)) : value;
+    return isLarge(value) && Number.isFinite(value) ? mark + writeLargeNumber(value) : value;
   });
+  return marked.replaceAll(new RegExp(`"${mark}(.+?)"`, "g"), "$1");
 }
 
 /** Whether a value holds a number that may be a rounded 64-bit integer. */
