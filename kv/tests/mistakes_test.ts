@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 /** Slips of a program that must not lose, leak or misread data. */
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { surviveRejections } from "../../_internal/testing/rejections.ts";
 import { codecs, Database, DatabaseOptionsError, EncodingError, MemoryFileSystem } from "../mod.ts";
 
 const JSON_BY_TEXT = { keyEncoding: "utf8", valueEncoding: "json" };
@@ -118,6 +119,7 @@ Deno.test("-0 and 0 are one key, but a stored -0 is still found", async () => {
 });
 
 Deno.test("a transaction fails with a write whose error ended in an unhandled rejection", async () => {
+  using _listener = surviveRejections();
   await using db = await open();
   const counts = db.namespace("counts", NUMBER_BY_TEXT);
   const slips = [

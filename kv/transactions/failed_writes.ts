@@ -5,6 +5,7 @@
  * it, and rejects in turn. Only the runtime can tell that from a caught error, by `unhandledrejection`.
  */
 import { turn } from "../../_internal/event_loop.ts";
+import { observeRejections, type RejectionObserver } from "../../_internal/unhandled_rejections.ts";
 
 /** How far to follow the `cause` of a rejection, in search of a write's error. */
 const MAX_CAUSES = 8;
@@ -36,24 +37,25 @@ class FailedWrite extends Promise<never> {
 }
 
 /** The failed writes of one transaction. */
-class Failures {
+class Failures implements RejectionObserver {
   readonly errors = new Set<unknown>();
   readonly writes: FailedWrite[] = [];
-  /** The first unhandled rejection that one of the errors has caused. */
-  uncaught: { reason: unknown } | undefined;
+  /** The unhandled rejections that the errors have caused, with their reasons. */
+  readonly uncaught = new Map<Promise<unknown>, unknown>();
+  readonly stop: () => void = observeRejections(this);
 
-  /** Takes the event `unhandledrejection`. */
-  handleEvent(event: Event): void {
-    const { reason } = event as PromiseRejectionEvent;
+  onUnhandled(promise: Promise<unknown>, reason: unknown): void {
     let error = reason;
     for (let depth = 0; !this.errors.has(error); depth++) {
       if (depth === MAX_CAUSES || !(error instanceof Error)) return;
       error = error.cause;
     }
 
-    this.uncaught ??= { reason };
-    // The transaction reports it, so it must not end the process as well.
-    event.preventDefault();
+    this.uncaught.set(promise, reason);
+  }
+
+  onHandled(promise: Promise<unknown>): void {
+    this.uncaught.delete(promise);
   }
 }
 
@@ -67,8 +69,7 @@ export function watchWrites(transaction: object): void {
 
 /** Ends {@linkcode watchWrites}. Later failures are plain rejections. */
 export function unwatchWrites(transaction: object): void {
-  const failures = WATCHED.get(transaction);
-  if (failures !== undefined) globalThis.removeEventListener?.("unhandledrejection", failures);
+  WATCHED.get(transaction)?.stop();
   WATCHED.delete(transaction);
 }
 
@@ -77,7 +78,6 @@ export function noteFailure(target: object, error: unknown): unknown {
   if (!WATCHED.has(target)) return error;
 
   const failures = WATCHED.get(target) ?? new Failures();
-  if (failures.errors.size === 0) globalThis.addEventListener?.("unhandledrejection", failures);
   failures.errors.add(error);
   WATCHED.set(target, failures);
   return error;
@@ -105,7 +105,7 @@ export function throwIfUnhandled(transaction: object): void {
   const failures = WATCHED.get(transaction);
   if (failures === undefined) return;
 
-  if (failures.uncaught !== undefined) throw failures.uncaught.reason;
+  if (failures.uncaught.size > 0) throw failures.uncaught.values().next().value;
   for (const write of failures.writes) {
     if (!write.isHandled) throw write.error;
   }

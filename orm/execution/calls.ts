@@ -1,6 +1,6 @@
 /** The calls that were begun on a transaction, so that a forgotten `await` cannot commit half of it. */
 import { immediate } from "../../_internal/time.ts";
-import { observeRejections } from "./unhandled.ts";
+import { observeRejections } from "../../_internal/unhandled_rejections.ts";
 
 /** How many errors may wrap that of a call as their `cause`. */
 const MAX_CAUSES = 8;

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { surviveRejections } from "../../_internal/testing/rejections.ts";
 import { until } from "../../_internal/testing/until.ts";
 import {
   add,
@@ -155,7 +156,7 @@ databaseTest("an upsert always advances the version", async (db) => {
 });
 
 databaseTest(
-  "a write that fails in `forEach(async …)` rolls its transaction back (Deno)",
+  "a write that fails in `forEach(async …)` rolls its transaction back",
   async (db) => {
     await db.createTables(names);
     const insert = (tx, name) => tx.insert(names).values({ name }).run();
@@ -163,8 +164,7 @@ databaseTest(
     const wrapped = (tx, name) =>
       attempt(tx, name).catch((cause) => Promise.reject(new Error("Cannot add", { cause })));
 
-    const survive = (event) => event.preventDefault();
-    addEventListener("unhandledrejection", survive);
+    using _listener = surviveRejections();
     try {
       for (const write of [insert, attempt, wrapped]) {
         for (const pauseMs of [undefined, 5]) {
@@ -189,7 +189,6 @@ databaseTest(
       assertEquals(await db.select().from(names).count(), 3);
     } finally {
       await delay(5);
-      removeEventListener("unhandledrejection", survive);
     }
   },
 );

@@ -4,6 +4,7 @@ import { captureContext } from "../../_internal/async_context.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
+import { surviveRejections } from "../../_internal/testing/rejections.ts";
 import {
   codecs,
   Database,
@@ -273,6 +274,7 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     await assertRejects(() => numbers.get("a"), DatabaseOptionsError, "utf8");
   },
   async "drops a transaction with a failed write that nobody caught"(db) {
+    using _listener = surviveRejections();
     const counts = db.namespace("counts", NUMBERS);
     for (
       const slip of [

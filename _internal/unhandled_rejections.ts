@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isDeno } from "../../_internal/runtime.ts";
+import { isDeno } from "./runtime.ts";
 
 export interface RejectionObserver {
   onUnhandled(promise: Promise<unknown>, reason: unknown): void;
