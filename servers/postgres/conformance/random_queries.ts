@@ -182,6 +182,8 @@ class QueryGenerator {
     this.#budget--;
     const select = this.#select(outer);
     const operator = `${this.#pick("UNION", "INTERSECT", "EXCEPT")} ${this.#pick("", "ALL")}`;
+    // PostgreSQL 15 does not sort by a key that WHERE fixes, although a grouping set makes it NULL.
+    const sorted = /ROLLUP|CUBE/.test(select) ? `SELECT * FROM (${select} OFFSET 0) g` : select;
     return this.#expand(
       outer,
       1,
@@ -189,7 +191,7 @@ class QueryGenerator {
       select,
       select,
       `${select} ${operator} $q`,
-      `${select} ORDER BY 1 $d, 2 $d, 3 LIMIT 1 + $n OFFSET $n / 2`,
+      `${sorted} ORDER BY 1 $d, 2 $d, 3 LIMIT 1 + $n OFFSET $n / 2`,
       `WITH w AS (${select}) SELECT v.a, w.b, w.s FROM w LEFT JOIN w v ON v.a = w.b`,
     );
   }
