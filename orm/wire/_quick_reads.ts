@@ -8,7 +8,7 @@ import { currentSchemaVersion } from "./schema_version.ts";
 /** The longest that a quick read takes, and that the reads of one group are expected to take. */
 export const QUICK_MS = 10;
 /** How many more quick runs than slow ones make a read count as quick. */
-const QUICK_RUNS = 8;
+export const QUICK_RUNS = 8;
 const MAX_TEXTS = 1_000;
 const MAX_TEXT_LENGTH = 10_000;
 

@@ -8,7 +8,7 @@ import { StoppedClock } from "../postgres/_test_waits.ts";
 import { postgres } from "../postgres/database.ts";
 import { sql } from "../sql.ts";
 import { findHiddenEffects, wordsOf } from "./_hidden_effects.ts";
-import { QUICK_MS } from "./_quick_reads.ts";
+import { QUICK_MS, QUICK_RUNS } from "./_quick_reads.ts";
 import { CANCEL_DROPPED_AFTER_MS } from "./_read_groups.ts";
 import { Wire } from "./_test_wire.ts";
 import { PostgresConnection } from "./connection.ts";
@@ -375,10 +375,12 @@ postgresTest("the options that turn groups off", async () => {
 postgresTest("a group's expected time is bounded", async () => {
   await using rig = await Rig.start(await cluster.createDatabase());
   const read = rig.reader(READ_A);
-  for (let run = 0; run < 10; run++) {
+  // The last run asks the catalog. A further one would be grouped, and sent after the clock moved.
+  for (let run = 0; run <= QUICK_RUNS; run++) {
     const results = rig.together(read);
     rig.clock.advance(QUICK_MS / 2);
     await Promise.all(results);
+    await rig.untilIdle();
   }
   assertEquals(await rig.groupsOf(6, read), [1, 2, 2, 1]);
 });
