@@ -87,6 +87,7 @@ type RegisteredClaims = Pick<JwtClaims, "iss" | "sub" | "aud" | "exp" | "nbf" | 
  * - `unknown_key`: the key set has no key for it;
  * - `bad_signature`: its signature does not match;
  * - `expired`: its `exp` has passed, even allowing for `clockSkewSeconds`;
+ * - `never_expires`: its `exp` is 1e12 or more, as a time in milliseconds is;
  * - `not_yet_valid`: its `nbf` is in the future, even allowing for `clockSkewSeconds`;
  * - `wrong_issuer`: its `iss` does not match `issuer`;
  * - `wrong_audience`: its `aud` does not match `audience`;
@@ -100,6 +101,7 @@ export type JwtErrorCode =
   | "unknown_key"
   | "bad_signature"
   | "expired"
+  | "never_expires"
   | "not_yet_valid"
   | "wrong_issuer"
   | "wrong_audience"
@@ -128,7 +130,8 @@ export class JwtError extends Error {
 
   /** Makes an error. */
   constructor(code: JwtErrorCode) {
-    super(`Invalid token: ${code.replaceAll("_", " ")}`);
+    const remedy = code === "never_expires" ? '; its issuer must write "exp" in seconds' : "";
+    super(`Invalid token: ${code.replaceAll("_", " ")}${remedy}`);
     this.code = code;
   }
 }
@@ -174,7 +177,7 @@ export interface VerifyJwtOptions {
    */
   requiredClaims?: readonly string[];
   /**
-   * Accepts a token without `exp`, which is valid for as long as its key is.
+   * Accepts a token whose `exp` is missing, or 1e12 or more. It is valid for as long as its key is.
    *
    * @default {false}
    */
@@ -381,6 +384,9 @@ function checkClaims(claims: JwtClaims, options: VerifyJwtOptions): void {
   const { exp, nbf, aud } = claims;
   if (exp !== undefined && !(typeof exp === "number" && seconds < exp + (clockSkewSeconds ?? 0))) {
     throw new JwtError("expired");
+  }
+  if (exp !== undefined && exp >= MIN_EPOCH_MS && !allowNoExpiry) {
+    throw new JwtError("never_expires");
   }
   const earlySeconds = clockSkewSeconds ?? NBF_SKEW_SECONDS;
   if (nbf !== undefined && !(typeof nbf === "number" && seconds >= nbf - earlySeconds)) {

@@ -318,5 +318,18 @@ Deno.test("A 64-bit id in a token keeps its digits", async () => {
   const text = ['{"alg":"HS256"}', '{"id":9007199254740993,"exp":9223372036854775807}']
     .map((part) => Buffer.from(part).toString("base64url")).join(".");
   const token = `${text}.${createHmac("sha256", options.key).update(text).digest("base64url")}`;
-  assertEquals(await verifyJwt(token, options), { id: 9007199254740993n, exp: 2 ** 63 });
+  assertEquals(await verifyJwt(token, { ...options, allowNoExpiry: true }), {
+    id: 9007199254740993n,
+    exp: 2 ** 63,
+  });
+});
+
+Deno.test("`verifyJwt()` refuses another issuer's `exp` in milliseconds", async () => {
+  const options = { algorithm: "HS256", key: SECRET } as const;
+  const text = [{ alg: "HS256" }, { exp: Date.UTC(2020, 0) }]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+  const token = `${text}.${createHmac("sha256", SECRET).update(text).digest("base64url")}`;
+
+  const error = await assertRejects(() => verifyJwt(token, options), JwtError, "in seconds");
+  assertEquals(error.code, "never_expires");
 });
