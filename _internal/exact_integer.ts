@@ -28,18 +28,14 @@ export function exactValue(source: string, number: number): number | bigint | un
 /** Most texts fail this simple test, which spares them the next one. */
 const LONG_DIGITS = /\d{16}/;
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16,}(?![\d.eE])/;
+const QUOTED_INTEGER = /"-?\d{16,}"/;
 
 /** An escape, a quote or a number. A pattern for a whole string would overflow on a long one. */
 const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g;
 
 type Members = Record<string, unknown>;
 
-const slowResults = /* @__PURE__ */ new WeakSet<object>();
-
-/** Whether a text may hold an integer beyond 2^53. */
-function mayHaveLongInteger(text: string): boolean {
-  return LONG_DIGITS.test(text) && LONG_INTEGER.test(text);
-}
+const withLongDigits = /* @__PURE__ */ new WeakSet<object>();
 
 /**
  * Like `JSON.parse()`, but an integer whose digits a number would change becomes a `bigint`.
@@ -49,10 +45,13 @@ function mayHaveLongInteger(text: string): boolean {
  */
 export function parseJson(text: string): unknown {
   const value = JSON.parse(text);
-  if (!mayHaveLongInteger(text)) return value;
+  if (!LONG_DIGITS.test(text)) return value;
 
-  if (typeof value === "object") slowResults.add(value);
-  return reviseLongNumbers(value, text, exactNumber);
+  const hasNumber = LONG_INTEGER.test(text);
+  if (typeof value === "object" && (hasNumber || QUOTED_INTEGER.test(text))) {
+    withLongDigits.add(value);
+  }
+  return hasNumber ? reviseLongNumbers(value, text, exactNumber) : value;
 }
 
 /** Replaces each number beyond 2^53 in the value of a JSON text by what `revise` makes of its source. */
@@ -78,9 +77,12 @@ export function reviseLongNumbers(
   return root.value;
 }
 
-/** Whether a result of {@linkcode parseJson} may hold a `bigint`. This takes constant time. */
-export function mayHaveBigInt(value: unknown): boolean {
-  return typeof value === "bigint" || slowResults.has(value as object);
+/**
+ * Whether a result of {@linkcode parseJson} may hold an integer beyond 2^53, as a `bigint` or in a
+ * string. This takes constant time.
+ */
+export function mayHaveLongInteger(value: unknown): boolean {
+  return typeof value !== "object" || withLongDigits.has(value!);
 }
 
 /** Turns each number beyond 2^53 in valid JSON into a string. */

@@ -6,6 +6,7 @@ import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import type { SchemaTree } from "../middleware/schemas/schema_tree.ts";
 import {
   ANY,
+  has,
   type Input,
   intersect,
   lazyShape,
@@ -279,9 +280,18 @@ export function libraryInputs(
       case "all":
       case "fallback":
         return intersect(parts.inner.map(descend));
-      case "transform":
+      case "transform": {
         if (isPipedIntoFormat(parts, descend)) return [{ type: "formatted" }];
-        return parts.input ? [...descend(parts.input), ...checkboxInputs(schema)] : ANY;
+
+        const inputs = parts.input ? descend(parts.input) : ANY;
+        const next = parts.stages.at(-1);
+        if (
+          inputs.length === 1 && has(inputs, "any") && next !== undefined && "~standard" in next
+        ) {
+          return [{ type: "any", next: lazyShape(() => descend(next)) }];
+        }
+        return [...inputs, ...checkboxInputs(schema)];
+      }
       default:
         return parts.kind === "never" ? [] : ANY;
     }

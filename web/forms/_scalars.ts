@@ -1,7 +1,7 @@
 /** Reads the text of one field as a type that its schema takes. */
-import { mayHaveBigInt, parseJson } from "../../_internal/exact_integer.ts";
+import { mayHaveLongInteger, parseJson } from "../../_internal/exact_integer.ts";
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
-import { fitIntegers, keepsDigits, takesOnlyDoubles, TOO_LARGE } from "./_long_integers.ts";
+import { fitIntegers, TOO_LARGE, wouldRound } from "./_long_integers.ts";
 import { has, type Input } from "./_shape.ts";
 import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
 
@@ -110,7 +110,7 @@ export function readJson(inputs: readonly Input[], text: string): unknown {
 
   try {
     const value = parseJson(text);
-    if (!mayHaveBigInt(value)) return value;
+    if (!mayHaveLongInteger(value)) return value;
 
     const fitted = fitIntegers(value, inputs);
     return fitted.issue === undefined ? fitted.value : new Unreadable(TOO_LARGE);
@@ -132,8 +132,5 @@ export function readText(inputs: readonly Input[], text: string, zone?: TimeZone
     else if (value !== undefined) return value;
   }
 
-  // A schema that coerces would round the text.
-  const isRounded = /^-?\d{16,}$/.test(text) && !keepsDigits(text) && takesOnlyDoubles(inputs) &&
-    !has(inputs, "formatted") && !has(inputs, "decimal");
-  return isRounded ? new Unreadable(TOO_LARGE) : asBoolean ?? text;
+  return wouldRound(inputs, text) ? new Unreadable(TOO_LARGE) : asBoolean ?? text;
 }

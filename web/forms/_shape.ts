@@ -43,6 +43,8 @@ export interface ArrayInput {
 /** One kind of value that a schema takes. */
 export type Input =
   | { readonly type: ScalarType }
+  // Anything, which a function turns into the input of another schema.
+  | { readonly type: "any"; readonly next: Shape }
   | { readonly type: "literal"; readonly value: unknown }
   // A text that the schema turns into a boolean.
   | { readonly type: "checkbox"; readonly unchecked: string }

@@ -1,5 +1,5 @@
 /** Reads the fields of a form or a query, or parameters or headers, as a schema takes them. */
-import { mayHaveBigInt } from "../../_internal/exact_integer.ts";
+import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
 import type { SchemaIssue, SchemaResult, StandardSchema } from "../../_internal/standard_schema.ts";
 import { jsonSchemaOf } from "../_json_schema_of.ts";
 import { HttpError } from "../http_error.ts";
@@ -126,7 +126,7 @@ export class FieldReader {
 
   /** Gives each integer beyond 2^53 in a JSON body the type that the schema takes. */
   readJson(value: unknown): SchemaResult<unknown> {
-    if (!mayHaveBigInt(value)) return { value };
+    if (!mayHaveLongInteger(value)) return { value };
 
     const fitted = fitIntegers(value, this.#shape());
     return fitted.issue === undefined ? { value: fitted.value } : { issues: [fitted.issue] };

@@ -314,3 +314,23 @@ Deno.test("A 64-bit id in a request keeps its digits, or gets a 400", async () =
     }
   }
 });
+
+Deno.test("A schema that converts to a number never rounds a long integer", async () => {
+  const id = (schema, json) => received({ json: z.object({ id: schema }) }, `{"id":${json}}`);
+  for (const schema of [z.coerce.number(), z.preprocess(Number, z.number())]) {
+    assertEquals(await id(schema, '"9007199254740993"'), 400);
+    assertEquals(await id(z.array(schema), '["1","-9007199254740993"]'), 400);
+    assertEquals(await id(schema, "9007199254740993"), 400);
+    assertEquals(await id(schema, '"9007199254740991"'), { id: Number.MAX_SAFE_INTEGER });
+    assertEquals(await received({ form: z.object({ id: schema }) }, "id=9007199254740993"), 400);
+  }
+
+  const id64 = "9007199254740993";
+  const blankAsAbsent = (schema) => z.preprocess((value) => value || undefined, schema);
+  assertEquals(await id(blankAsAbsent(z.number()), JSON.stringify(2 ** 60)), { id: 2 ** 60 });
+  assertEquals(await id(blankAsAbsent(z.bigint()), id64), { id: BigInt(id64) });
+  for (const schema of [z.string(), z.string().or(z.number()), blankAsAbsent(z.string())]) {
+    assertEquals(await id(schema, `"${id64}"`), { id: id64 });
+  }
+  assertEquals(await id(z.literal(id64).or(z.number()), `"${id64}"`), { id: id64 });
+});
