@@ -1,6 +1,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { DatabaseError } from "../errors.ts";
+import { stringifyExactly } from "../values/json_numbers.ts";
 import { readText } from "./bytes.ts";
 import {
   EPOCH_MS,
@@ -556,7 +557,7 @@ function quote(text: string): string {
 function jsonText(value: unknown): string {
   let text: string | undefined;
   try {
-    text = JSON.stringify(value);
+    text = stringifyExactly(value);
   } catch (cause) {
     throw new DatabaseError("bad_value", "Cannot write a parameter as JSON", { cause });
   }

@@ -1,4 +1,5 @@
 import { DatabaseError } from "../errors.ts";
+import { parseExactly } from "../values/json_numbers.ts";
 import { type Bytes, malformed, readText } from "./bytes.ts";
 import { Interval, Range } from "./values.ts";
 import { readBinaryBytea, type Reader, size } from "./plain_readers.ts";
@@ -178,7 +179,7 @@ function readBinaryUuid(bytes: Bytes, start: number, end: number): string {
 
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parseExactly(text);
   } catch (cause) {
     throw new DatabaseError("bad_value", "Cannot read a JSON value", { cause });
   }
