@@ -28,7 +28,7 @@ import { recover, refuseOrphans } from "./recovery/recovery.ts";
 import { destroy, repair, type RepairReport } from "./recovery/repair.ts";
 import { EncodingRecord } from "./engine/encoding_record.ts";
 import { listOwnFiles } from "./recovery/own_files.ts";
-import { throwIfUnhandled } from "./transactions/failed_writes.ts";
+import { noteFailure, rejectWrite, throwIfUnhandled } from "./transactions/failed_writes.ts";
 import { decodingReaders } from "./reads/decoding_readers.ts";
 import { KeySource, PairSource, ValueSource } from "./reads/scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./recovery/version.ts";
@@ -612,7 +612,7 @@ export class Database implements AsyncDisposable {
       this.#outerWrites.check();
       if (Array.isArray(operations)) admitOperations(this, operations);
     } catch (error) {
-      return Promise.reject(error);
+      return rejectWrite(this, error);
     }
     return this.#engine.write(operations, options);
   }
@@ -753,7 +753,12 @@ export class Database implements AsyncDisposable {
    */
   async ingest(run: SortedRun, options: LongOptions = {}): Promise<number> {
     options = checkOptions("ingest()", options, LONG_RULES, POLICY);
-    this.#outerWrites.check();
+    try {
+      this.#outerWrites.check();
+    } catch (error) {
+      throw noteFailure(this, error);
+    }
+
     const before = this.#ingests;
     const mine = before.then(() => ingest(this.#engine, run, options.signal));
     this.#ingests = mine.then(() => {}, () => {});

@@ -118,6 +118,32 @@ Deno.test("-0 and 0 are one key, but a stored -0 is still found", async () => {
   }
 });
 
+Deno.test("a transaction fails with a write through the database that nobody awaited", async () => {
+  using _listener = surviveRejections();
+  await using db = await open();
+  const counts = db.namespace("counts", NUMBER_BY_TEXT);
+  const slips = [
+    () => counts.put("b", 1),
+    () => counts.put("b", "x"),
+    () => counts.delete("b"),
+    () => counts.sum("b", 1),
+    () => counts.clear(),
+    () => db.write([counts.putOperation("b", 1)]),
+    () => db.batch().add(counts.putOperation("b", 1)).write(),
+    () => db.ingest([[Uint8Array.of(1), Uint8Array.of(1)]]),
+    () => db.transaction((tx) => tx.namespace(counts).put("b", 1)),
+    async () => void await counts.put("b", 1),
+  ];
+  for (const slip of slips) {
+    const run = async (tx) => {
+      await tx.namespace(counts).put("a", 1);
+      slip();
+    };
+    await assertRejects(() => db.transaction(run), Error, "", String(slip));
+    assertEquals([...counts.keys()], [], String(slip));
+  }
+});
+
 Deno.test("a transaction fails with a write whose error ended in an unhandled rejection", async () => {
   using _listener = surviveRejections();
   await using db = await open();

@@ -73,23 +73,37 @@ export function unwatchWrites(transaction: object): void {
   WATCHED.delete(transaction);
 }
 
-/** Notes the error of a write, if the target is an open transaction, and returns it. */
-export function noteFailure(target: object, error: unknown): unknown {
-  if (!WATCHED.has(target)) return error;
+/** For each database, the way to find the transaction whose function is the caller. */
+const RUNNING = new WeakMap<object, () => object | undefined>();
 
-  const failures = WATCHED.get(target) ?? new Failures();
-  failures.errors.add(error);
-  WATCHED.set(target, failures);
+/** Makes the failed writes through a database count for the transaction in which they are made. */
+export function watchOuterWrites(database: object, running: () => object | undefined): void {
+  RUNNING.set(database, running);
+}
+
+/** Returns the failures of the open transaction to which a write to the target belongs. */
+function failuresOf(target: object): Failures | undefined {
+  const transaction = RUNNING.get(target)?.() ?? target;
+  if (!WATCHED.has(transaction)) return undefined;
+
+  const failures = WATCHED.get(transaction) ?? new Failures();
+  WATCHED.set(transaction, failures);
+  return failures;
+}
+
+/** Notes the error of a write, if it belongs to an open transaction, and returns it. */
+export function noteFailure(target: object, error: unknown): unknown {
+  failuresOf(target)?.errors.add(error);
   return error;
 }
 
 /** Returns the result of a write to a database or a transaction that has failed. */
 export function rejectWrite(target: object, error: unknown): Promise<never> {
-  noteFailure(target, error);
-  const failures = WATCHED.get(target);
+  const failures = failuresOf(target);
   if (failures === undefined) return Promise.reject(error);
 
   const write = new FailedWrite(error);
+  failures.errors.add(error);
   failures.writes.push(write);
   return write;
 }

@@ -8,6 +8,7 @@ import { DatabaseOptionsError } from "../errors.ts";
 
 /** One run of a transaction's function. */
 export interface Attempt {
+  readonly transaction: object;
   /** Whether the function has yet to end. What it has left running may write freely after that. */
   isRunning: boolean;
 }
@@ -27,9 +28,15 @@ export class OuterWrites {
     return this.#current.run(undefined, () => bindContext(listener));
   }
 
+  /** Returns the transaction whose function is the caller, if that has yet to end. */
+  running(): object | undefined {
+    const attempt = this.#current.getStore();
+    return attempt?.isRunning ? attempt.transaction : undefined;
+  }
+
   /** Is called before each write through the database, and throws to refuse it. */
   check(): void {
-    if (!this.#current.getStore()?.isRunning) return;
+    if (this.running() === undefined) return;
     throw new DatabaseOptionsError(
       "Cannot write through the database inside a transaction: write through the function's " +
         "argument, as in tx.put() or tx.namespace(n).put(), or after the transaction",

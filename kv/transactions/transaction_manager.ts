@@ -12,7 +12,7 @@ import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import type { Attempt, OuterWrites } from "./outer_writes.ts";
 import { notePendingUses } from "../engine/owners.ts";
-import { awaitRejections, throwIfUnhandled } from "./failed_writes.ts";
+import { awaitRejections, throwIfUnhandled, watchOuterWrites } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
 import { TransactionConflictError } from "../errors.ts";
 import type { Database } from "../database.ts";
@@ -208,6 +208,7 @@ export class TransactionManager {
     this.#db = db;
     this.#outerWrites = outerWrites;
     this.#setRecorder = setRecorder;
+    watchOuterWrites(db, () => outerWrites.running());
   }
 
   /** Runs a function as a transaction; see `Database.transaction()`. */
@@ -242,7 +243,7 @@ export class TransactionManager {
     const { signal } = options;
     signal?.throwIfAborted();
     const transaction = this.#begin(options);
-    const attempt: Attempt = { isRunning: true };
+    const attempt: Attempt = { transaction, isRunning: true };
     let result: T;
     try {
       const start = () => this.#outerWrites.within(attempt, () => run(transaction));
