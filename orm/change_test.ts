@@ -124,6 +124,11 @@ databaseTest("A change whose condition is made of nothing is refused", async (db
     DatabaseError,
     "made of nothing",
   );
+  assertThrows(
+    () => db.insert(users).values({ name: "x" }).onConflict({ set: { age: 1 }, where: undefined }),
+    DatabaseError,
+    "leave it out",
+  );
   assertEquals(await names(db), ["Ada", "Bob"]);
   // A select gives every row, and what is said beside nothing counts.
   assertEquals(await db.select().from(users).where(and(...none)).count(), 2);

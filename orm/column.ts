@@ -938,7 +938,7 @@ export function blob(...given: [name?: string]): ColumnBuilder<Uint8Array | null
  * Anything that JSON can hold, of the type that the program says. Nothing checks that type unless
  * the column has a validator: see {@linkcode ColumnBuilder.validatedBy}.
  *
- * Its numbers are read as doubles.
+ * An integer beyond 2^53 is read as a `bigint`.
  *
  * @see {@linkcode ColumnBuilder} for an example.
  *

@@ -23,7 +23,7 @@ import {
   type Selection,
   type SelectionFields,
 } from "./statements/mapper.ts";
-import { BAD_QUERY } from "./base/options.ts";
+import { guarding } from "./base/options.ts";
 import { inline } from "./ddl/schema_sql.ts";
 import {
   bindTemplates,
@@ -101,7 +101,7 @@ export interface ConflictOptions<T extends TableBase> {
 /** The results of {@linkcode excluded}. */
 const EXCLUDED = new WeakSet<object>();
 
-/** `where` has a check of its own, for which `null` must not count as absent. */
+const CONFLICT_POLICY = /* @__PURE__ */ guarding("where");
 const CONFLICT_RULES = {
   columns: "array",
   indexWhere: "object",
@@ -258,7 +258,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
    */
   onConflict(options: ConflictOptions<T> = {}): Insert<T, Row> {
     refuseExtra("onConflict", arguments, 1);
-    options = checkOptions("onConflict()", options, CONFLICT_RULES, BAD_QUERY);
+    options = checkOptions("onConflict()", options, CONFLICT_RULES, CONFLICT_POLICY);
     if (options.where !== undefined) {
       if (holdsByNothing(conditionOf(options.where, "onConflict({ where })"))) {
         throw new DatabaseError(
