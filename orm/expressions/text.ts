@@ -73,16 +73,30 @@ export function ilike<L extends Sql<string | null>, R extends string | Sql>(
 /** The one capital with two small letters, which lower case does not bring together. */
 const SIGMA = /[Σσς]/;
 
+/**
+ * Replaces each sigma by a character of ASCII. PostgreSQL gets the sigmas as escapes of a regular
+ * expression, since it refuses a statement with a letter that the database's encoding lacks.
+ */
+function replaceSigmas(side: Sql, by: string): Sql {
+  const sqlite = [
+    "replace(replace(replace(CAST(",
+    ` AS text), 'Σ', '${by}'), 'σ', '${by}'), 'ς', '${by}')`,
+  ];
+  const postgres = [
+    "regexp_replace(CAST(",
+    ` AS text) COLLATE "default", E'[\\\\u03a3\\\\u03c3\\\\u03c2]', '${by}', 'g')`,
+  ];
+  const part = (index: 0 | 1) =>
+    text(({ name }) => (name === "sqlite" ? sqlite : postgres)[index]!);
+  return new Sql([part(0), ...expressionOf(side).chunks, part(1)], "text");
+}
+
 /** Matches all sigmas with each other. An index can serve the first of the two conditions. */
 function likenessWithSigmas(left: Sql, pattern: Sql): Sql<boolean> {
-  const replaced = (side: Sql, by: string) =>
-    new Sql([
-      "replace(replace(replace(CAST(",
-      ...expressionOf(side).chunks,
-      ` AS text), 'Σ', 'σ'), 'ς', 'σ'), 'σ', '${by}')`,
-    ], "text");
-  const loose = likeness(left, replaced(pattern, "_"), "unicode");
-  const exact = likeness(replaced(left, "σ"), replaced(pattern, "σ"), "unicode");
+  // A text in lower case has no S of its own.
+  const folded = (side: Sql) => replaceSigmas(inUnicode("lower", side), "S");
+  const loose = likeness(left, replaceSigmas(pattern, "_"), "unicode");
+  const exact = likeness(folded(left), folded(pattern), false);
   return new Sql(["(", ...loose.chunks, " AND ", ...exact.chunks, ")"], "boolean");
 }
 

@@ -1,6 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { ilike, not, placeholder, table, text } from "../mod.ts";
+import { boolean, ilike, lower, not, open, placeholder, sql, table, text } from "../mod.ts";
+import { cluster, onEngine, postgresTest } from "../postgres/_test_cluster.ts";
 import { databaseTest } from "../testdata/databases.ts";
 
 databaseTest("`ilike()` takes both small sigmas for the capital one", async (db) => {
@@ -17,3 +18,46 @@ databaseTest("`ilike()` takes both small sigmas for the capital one", async (db)
     assertEquals((await prepared.find({ pattern })).length, 3, pattern);
   }
 });
+
+databaseTest("`ilike()` takes no other letter for a sigma, also in a definition", async (db) => {
+  const pairs = table("pairs", {
+    word: text(),
+    pattern: text(),
+    fits: boolean().generatedAs(ilike(sql`word`, sql`pattern`), { stored: true }),
+  });
+  await db.createTables(pairs);
+  const cases = [
+    ["οδος", "Ο_ΟΣ", true],
+    ["Sς", "sΣ", true],
+    ["ß", "_", true],
+    ["S", "σ", false],
+    ["σ", "S", false],
+    ["σs", "%Σ", false],
+  ];
+  await db.insert(pairs).values(cases.map(([word, pattern]) => ({ word, pattern }))).run();
+
+  const { word, pattern, fits } = pairs;
+  const found = await db.select({ word, pattern, fits }).from(pairs).find();
+  assertEquals(found.map(Object.values), cases);
+  assertEquals(await db.select().from(pairs).where(ilike(word, lower(pattern))).count(), 3);
+});
+
+for (const encoding of onEngine ? [] : ["LATIN1", "WIN1252", "SQL_ASCII", "EUC_JP"]) {
+  postgresTest(`\`ilike()\` takes any pattern on a database in ${encoding}`, async () => {
+    const name = `gw_${crypto.randomUUID().replaceAll("-", "")}`;
+    await cluster.psql(
+      `CREATE DATABASE ${name} TEMPLATE template0 ENCODING '${encoding}' LOCALE 'C'`,
+    );
+    await using db = open(Object.assign(new URL(cluster.url), { pathname: name }).href);
+    const words = table("words", { word: text() });
+    await db.createTables(words);
+    const all = ["Café", "Tea", ...["SQL_ASCII", "EUC_JP"].includes(encoding) ? ["οδοσ"] : []];
+    await db.insert(words).values(all.map((word) => ({ word }))).run();
+
+    const where = (condition) => db.select().from(words).where(condition);
+    const prepared = where(ilike(words.word, placeholder("pattern"))).prepare();
+    assertEquals(await prepared.find({ pattern: "cAF%" }), [{ word: "Café" }]);
+    assertEquals(await where(ilike(words.word, words.word)).count(), all.length);
+    for (const word of all) assertEquals(await where(ilike(words.word, word)).find(), [{ word }]);
+  });
+}
