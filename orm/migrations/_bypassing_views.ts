@@ -1,6 +1,7 @@
 /**
  * Refuses a migration that gives a role a way around row-level security: a view that reads a guarded
- * table with its owner's rights, or a materialized view, which has the same rows for everyone.
+ * table with its owner's rights, a materialized view, which has the same rows for everyone, or a
+ * grant on a partition, child or parent that has no row-level security of its own.
  *
  * The catalog is compared before and after the migration's statements, in their transaction. So it
  * does not matter who wrote the view, the grant and the policy, or in which order they arrive.
@@ -15,12 +16,16 @@ import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 
-/** The statements that can make a view bypass a policy. */
+/** The statements that can open a way around a policy. */
 const MAY_EXPOSE = /\b(?:VIEW|GRANT|OWNER\s+TO|ROW\s+LEVEL\s+SECURITY|INHERITS?|PARTITION)\b/i;
-const MAY_MEND = /^(?:REVOKE|DROP\s+(?:MATERIALIZED\s+)?VIEW)\b|\bsecurity_invoker\b/i;
+const MAY_MEND =
+  /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
+const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
-const REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this migration " +
-  "or a later one. A materialized view can only be revoked";
+const VIEW_REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this " +
+  "migration or a later one. A materialized view can only be revoked";
+const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or enable row-level " +
+  "security on it too, in this migration or a later one";
 
 const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 
@@ -28,10 +33,14 @@ const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 const isUnlimited = (role: string) =>
   `EXISTS (SELECT 1 FROM pg_roles WHERE oid = ${role} AND (rolsuper OR rolbypassrls))`;
 
-/** Whether a list of privileges has a role besides the view's owner to which policies apply. */
+/** Whether a list of privileges has a role besides the owner of `v` to which policies apply. */
 const hasLimitedRole = (privileges: string) =>
   `EXISTS (SELECT 1 FROM aclexplode(${privileges}) p
     WHERE p.grantee <> v.relowner AND NOT ${isUnlimited("p.grantee")})`;
+
+/** Whether such a role has a privilege on the view or table `v`, or on one of its columns. */
+const IS_GRANTED = `(${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
+  WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}))`;
 
 /**
  * The tables that share rows with a guarded one, as its partitions, children or parents at any depth.
@@ -51,9 +60,7 @@ const RELATIVES = `below (id, guarded) AS (
 /** A row for each view and each guarded table or other view that it reads. It takes no locks. */
 const SOURCES = `WITH RECURSIVE ${RELATIVES}
   SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
-    coalesce(v.reloptions::text, ''),
-    ${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
-      WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}),
+    coalesce(v.reloptions::text, ''), ${IS_GRANTED},
     s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text ELSE guarded END,
     NOT s.relrowsecurity OR ${isUnlimited("v.relowner")}
       OR NOT s.relforcerowsecurity AND pg_has_role(v.relowner, s.relowner, 'USAGE')
@@ -68,6 +75,17 @@ const SOURCES = `WITH RECURSIVE ${RELATIVES}
     AND (guarded IS NOT NULL OR s.relkind IN ('v', 'm'))
   ORDER BY 2, 3, 8`;
 
+/** The relatives of guarded tables that a role can use without any policy. */
+const OPEN_RELATIVES = `WITH RECURSIVE ${RELATIVES}
+  SELECT v.oid::text, nspname::text, v.relname::text, guarded
+  FROM relatives
+  JOIN pg_class v ON v.oid = relatives.id
+  JOIN pg_namespace n ON n.oid = v.relnamespace
+  WHERE NOT v.relrowsecurity AND ${IS_GRANTED}
+  ORDER BY 2, 3`;
+
+type RelativeRow = [id: string, schema: string, name: string, guardedTable: string];
+
 type SourceRow = [
   id: string,
   schema: string,
@@ -80,12 +98,13 @@ type SourceRow = [
   isOwnerExempt: unknown,
 ];
 
-/** A view that shows a role the rows which a table's policies hide from it. */
+/** A view or a table that shows a role the rows which a table's policies hide from it. */
 interface Bypass {
   readonly id: string;
   readonly schema: string;
   readonly name: string;
   readonly table: string;
+  readonly remedy: string;
 }
 
 const isInvoker = (options: string) => /security_invoker=(?:t|on|y|1)/i.test(options);
@@ -118,7 +137,11 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
     const table = tables.get(id);
     // A view that turns the option off is meant to cross tenants.
     if (table === undefined || !isGranted || options.includes("security_invoker")) continue;
-    bypasses.set(id, { id, schema, name, table });
+    bypasses.set(id, { id, schema, name, table, remedy: VIEW_REMEDY });
+  }
+
+  for (const [id, schema, name, table] of await read(connection, OPEN_RELATIVES) as RelativeRow[]) {
+    bypasses.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
   }
   return [...bypasses.values()];
 }
@@ -135,11 +158,17 @@ export interface BypassContext {
   readonly consent: Consent;
 }
 
-/** The names in the statements that may close a way around a policy. */
-function mendedIn(texts: readonly string[]): string[] {
-  return texts.flatMap((text) => statementsOf(text, "postgres"))
+/** The bypasses that a statement of some texts may close. */
+function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass[] {
+  const mends = texts.flatMap((text) => statementsOf(text, "postgres"))
     .filter((statement) => MAY_MEND.test(statement))
-    .flatMap((statement) => [...namesIn(statement), ...namesIn(statement.toLowerCase())]);
+    .map((statement) => ({
+      names: [...namesIn(statement), ...namesIn(statement.toLowerCase())],
+      isForSchema: ALL_TABLES.test(statement),
+    }));
+  return bypasses.filter(({ schema, name }) =>
+    mends.some(({ names, isForSchema }) => names.includes(isForSchema ? schema : name))
+  );
 }
 
 /** Checks the migrations of one run. */
@@ -174,12 +203,15 @@ export class BypassWatch {
     const added = (await findBypasses(this.#connection))
       .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass));
 
-    const mended = added.length === 0 ? [] : mendedIn(later);
-    this.#postponed = added.filter(({ name }) => mended.includes(name));
+    this.#postponed = added.length === 0 ? [] : mendedIn(later, added);
 
-    const losses = added.filter((bypass) => !this.#postponed.includes(bypass)).map(lossOf);
-    const refused = refusedLosses(losses, consent);
-    if (refused.length > 0) throw new LossError(refused, migration, REMEDY);
+    const open = added.filter((bypass) => !this.#postponed.includes(bypass));
+    const refused = refusedLosses(open.map(lossOf), consent);
+    if (refused.length === 0) return;
+
+    const remedies = open.filter((bypass) => refused.includes(lossOf(bypass)))
+      .map(({ remedy }) => remedy);
+    throw new LossError(refused, migration, [...new Set(remedies)].join(". "));
   }
 }
 

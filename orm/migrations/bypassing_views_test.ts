@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 /** A migration does not hand a role a view that shows it the rows which its policies hide. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../mod.ts";
 import { DatabaseError, generateMigration, migrateUp, open, sql, table, text } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
@@ -124,5 +124,56 @@ postgresTest("a view cannot bypass policies through a partition, a child or a pa
     await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
     await migrateUp(db, [...history, { name: "0003_invoker", up: INVOKER }]);
     assertEquals(await seenByRed(db), "denied", up);
+  }
+});
+
+const PARTITIONED = {
+  ...START,
+  up: START.up.replace(
+    "(tenant text);",
+    `(tenant text) PARTITION BY LIST (tenant);
+    CREATE TABLE listed PARTITION OF notes DEFAULT;`,
+  ),
+};
+const GRANT_ALL = "GRANT SELECT ON ALL TABLES IN SCHEMA public TO view_reader;";
+
+serverTest("a grant cannot bypass policies through a partition, a child or a parent", async () => {
+  const child = "CREATE TABLE listed () INHERITS (notes);";
+  const unguarded = PARTITIONED.up.replace("ENABLE", "DISABLE") + GRANT;
+  const cases = [
+    [PARTITIONED, GRANT],
+    [PARTITIONED, GRANT_ALL],
+    [PARTITIONED, "GRANT SELECT (tenant) ON listed TO PUBLIC;"],
+    [{ ...START, up: unguarded }, "ALTER TABLE notes ENABLE ROW LEVEL SECURITY;"],
+    [START, child + GRANT],
+    [START, `ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO view_reader; ${child}`],
+    [START, `CREATE TABLE listed (tenant text); ALTER TABLE notes INHERIT listed; ${GRANT}`],
+  ];
+  for (const [start, up] of cases) {
+    await using db = open(await cluster.createDatabase());
+    await migrateUp(db, [start]);
+    const history = [start, { name: "0002_grant", up }];
+    const { message } = await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    assertStringIncludes(message, "Revoke the grants on the partition");
+
+    await migrateUp(db, history, { allowLoss: [LOSS] });
+    await migrateUp(db, [...history, { name: "0003_again", up: GRANT }]);
+  }
+});
+
+serverTest("a partition needs no consent once it is revoked or guarded", async () => {
+  const cases = [
+    ["REVOKE ALL ON listed FROM view_reader;", "denied"],
+    ["REVOKE ALL ON ALL TABLES IN SCHEMA public FROM view_reader;", "denied"],
+    ["ALTER TABLE listed ENABLE ROW LEVEL SECURITY;", 0],
+    ["DROP TABLE listed;", "missing_table"],
+  ];
+  for (const [mend, seen] of cases) {
+    for (const texts of [[GRANT_ALL + mend], [GRANT_ALL, mend]]) {
+      await using db = open(await cluster.createDatabase());
+      const steps = texts.map((up, at) => ({ name: `000${at + 2}_step`, up }));
+      await migrateUp(db, [PARTITIONED, ...steps]);
+      assertEquals(await seenByRed(db), seen, mend);
+    }
   }
 });
