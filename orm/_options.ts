@@ -35,8 +35,12 @@ export const POSTGRES_DATABASE_RULES = {
   postgres: "object",
 } as const;
 
-/** The rules of a foreign key's actions, whose words are checked when they become SQL. */
-export const REFERENCE_RULES = { onDelete: "string", onUpdate: "string" } as const;
+/** The rules of a foreign key's options. The words of its actions are checked when they become SQL. */
+export const REFERENCE_RULES = {
+  onDelete: "string",
+  onUpdate: "string",
+  acrossTenants: "boolean",
+} as const;
 
 /** The rules of the options of a transaction or a savepoint. */
 export const TRANSACTION_RULES = {

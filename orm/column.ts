@@ -47,6 +47,14 @@ export interface ReferenceOptions {
   onDelete?: ReferentialAction;
   /** The action when the referenced key changes. @default {"no action"} */
   onUpdate?: ReferentialAction;
+  /**
+   * Lets a row refer to another tenant's row. Otherwise, if policies confine both tables by the same
+   * setting, creating or migrating them fails with `bad_query` unless the key pairs their tenant
+   * columns.
+   *
+   * @default {false}
+   */
+  acrossTenants?: boolean;
 }
 
 /**

@@ -6,7 +6,7 @@ import { BAD_QUERY, guarding } from "./base/options.ts";
 import type { AlsoTaken } from "./values/temporal.ts";
 import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { noteTable } from "./columns/bare_names.ts";
-import { FOREIGN_KEYS } from "./columns/references.ts";
+import { DECLARED_TABLES } from "./columns/references.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Order } from "./expressions/order.ts";
 import { AS_SOURCE, describe, identifier, type Sql, sql, type SqlChunk } from "./sql.ts";
@@ -517,12 +517,14 @@ export function table<const N extends string, C extends ColumnMap, F = never>(
   const references = Object.fromEntries(map) as KeyedColumns<N, C>;
   const resolved = checkTableOptions(name, refuseList(name, options?.(references) ?? {}));
   origin.schema = resolved.schema;
-  if (resolved.foreignKeys) FOREIGN_KEYS.set(origin, resolved.foreignKeys);
   const own = [...map.values()].filter((column) => column.definition.primaryKey);
   if (own.length + (resolved.primaryKey === undefined ? 0 : 1) > 1) {
     throw new DatabaseError("bad_query", `Table ${name} has more than one primary key`);
   }
-  return makeTable<N, WithReferences<C, F>>({ name, alias: name, columns: map, options: resolved });
+
+  const info = { name, alias: name, columns: map, options: resolved };
+  DECLARED_TABLES.set(origin, info);
+  return makeTable<N, WithReferences<C, F>>(info);
 }
 
 /**

@@ -1,17 +1,22 @@
 /** The columns that foreign keys tie together, whether a column or its table declares them. */
 import type { Column, ColumnDefinition } from "../column.ts";
 import type { Sql, TableName } from "../sql.ts";
-import type { ForeignKeyDefinition } from "../table.ts";
+import type { ForeignKeyDefinition, TableInfo } from "../table.ts";
 
-/** The foreign keys in the options of each table, by its columns' `origin`. */
-export const FOREIGN_KEYS: WeakMap<TableName, readonly ForeignKeyDefinition[]> = new WeakMap();
+/** Each table, by its columns' `origin`. */
+export const DECLARED_TABLES: WeakMap<TableName, TableInfo> = new WeakMap();
 
 /** By the definition of a subquery's column, which aliases and views share, the column that it selects. */
 export const SELECTED_COLUMNS: WeakMap<ColumnDefinition, Column> = new WeakMap();
 
+/** The foreign keys in the options of a table. */
+function foreignKeysOf(origin: TableName | undefined): readonly ForeignKeyDefinition[] {
+  return origin && DECLARED_TABLES.get(origin)?.options.foreignKeys || [];
+}
+
 /** Whether a column is a foreign key, or a part of one. */
 export function isReference({ definition, origin, name }: Column): boolean {
-  const keys = origin && FOREIGN_KEYS.get(origin) || [];
+  const keys = foreignKeysOf(origin);
   return definition.references !== undefined ||
     keys.some(({ columns }) => columns.some((column) => column.name === name));
 }
@@ -22,7 +27,7 @@ function withTargets(expression: Sql): Column[] {
   while (SELECTED_COLUMNS.has(column.definition)) column = SELECTED_COLUMNS.get(column.definition)!;
   if (column.origin === undefined) return [];
 
-  const targets = (FOREIGN_KEYS.get(column.origin) ?? []).flatMap(({ columns, references }) =>
+  const targets = foreignKeysOf(column.origin).flatMap(({ columns, references }) =>
     references().filter((_, at) => columns[at]?.name === column.name)
   );
   const { references } = column.definition;

@@ -65,6 +65,7 @@ function referenceClause(
   dialect: Dialect,
   targets: readonly Column[],
   { onDelete, onUpdate }: ReferenceOptions,
+  cleared: readonly Column[] = [],
 ): string {
   const target = qualified({
     name: targets[0]!.origin?.name ?? targets[0]!.table,
@@ -73,7 +74,8 @@ function referenceClause(
   });
   const clause = (when: string, action: string | undefined) =>
     action === undefined || action === "no action" ? "" : ` ON ${when} ${action.toUpperCase()}`;
-  const tail = clause("DELETE", onDelete) + clause("UPDATE", onUpdate);
+  const list = cleared.length === 0 ? "" : ` (${names(dialect, cleared)})`;
+  const tail = clause("DELETE", onDelete) + list + clause("UPDATE", onUpdate);
   return `REFERENCES ${target} (${names(dialect, targets)})${tail}`;
 }
 
@@ -189,21 +191,17 @@ export function createTableSql(
   return `CREATE TABLE ${nameText(dialect, info)} (${mark}\n  ${lines.join(",\n  ")}\n)`;
 }
 
-/** The statements that add a table's foreign keys. */
-export function referenceSql(dialect: Dialect, table: TableBase): string[] {
-  const info = table[TABLE];
-  const add = (columns: readonly Column[], there: readonly Column[], how: ReferenceOptions) =>
-    `ALTER TABLE ${nameText(dialect, info)} ADD FOREIGN KEY (${names(dialect, columns)}) ` +
-    referenceClause(dialect, there, how);
-  const result: string[] = [];
-  for (const column of info.columns.values()) {
-    const { references, referenceOptions = {} } = column.definition;
-    if (references) result.push(add([column], [references()], referenceOptions));
-  }
-  for (const key of info.options.foreignKeys ?? []) {
-    result.push(add(key.columns, key.references(), key.options ?? {}));
-  }
-  return result;
+/** The statement that adds a foreign key. `cleared` limits the columns that a delete sets to NULL. */
+export function referenceSql(
+  dialect: Dialect,
+  info: TableInfo,
+  columns: readonly Column[],
+  targets: readonly Column[],
+  options: ReferenceOptions,
+  cleared?: readonly Column[],
+): string {
+  return `ALTER TABLE ${nameText(dialect, info)} ADD FOREIGN KEY (${names(dialect, columns)}) ` +
+    referenceClause(dialect, targets, options, cleared);
 }
 
 /** An index's own name, or else one made of the names of its table and its columns. */

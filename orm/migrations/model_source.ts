@@ -11,10 +11,12 @@ import { TIMESTAMP_FORMATS } from "../values/times.ts";
 import type { TimestampOptions } from "../column.ts";
 import { postgresType, sqliteType, type TypeSource } from "../adoption/column_sources.ts";
 import { guardOptions, template } from "./_guard_source.ts";
+import { guardsOf } from "./_guards.ts";
 import { bypassingViews } from "./_invoker_views.ts";
 import { actionOf } from "./_postgres_catalog.ts";
 import { isDeclarable } from "./postgres_diff.ts";
 import { queryOf } from "./views.ts";
+import { missingPairs, tenantPairs } from "../ddl/tenant_columns.ts";
 import { allTokensOf, tokensOf, unquote } from "../sql_text/sql_tokens.ts";
 import { type ParsedColumn, parseTable } from "../sqlite/sqlite_table.ts";
 import type {
@@ -97,9 +99,9 @@ function variablesOf(
   return result;
 }
 
-/** A foreign key with its actions. */
+/** A foreign key with its options. */
 interface Reference extends ForeignKey {
-  readonly actions: readonly (readonly [event: string, action: string])[];
+  readonly options: readonly (readonly [name: string, value: string | boolean])[];
 }
 
 /** What a table has beside its columns' own types and defaults. */
@@ -159,11 +161,11 @@ function readReference(
   if (columns.length === 0 || columns.length !== targets.length) return [];
 
   const tail = ` ${rest.slice(rest.indexOf(")") + 1).join(" ").toUpperCase()}`;
-  return [{ columns, table: there.name, targets, actions: actionsIn(tail) }];
+  return [{ columns, table: there.name, targets, options: actionsIn(tail) }];
 }
 
 /** The actions in a foreign key's definition, as the options of a model. */
-function actionsIn(sql: string): Reference["actions"] {
+function actionsIn(sql: string): Reference["options"] {
   return Object.entries({ onDelete: actionOf(sql, "DELETE"), onUpdate: actionOf(sql, "UPDATE") })
     .flatMap(([event, action]) => action === null ? [] : [[event, action.toLowerCase()] as const]);
 }
@@ -186,7 +188,7 @@ function serverFacts(
       const isOwn = name.endsWith(`_${columns.join()}_check`) && !columnChecks.has(columns[0]!);
       (isOwn ? columnChecks : checks).set(isOwn ? columns[0]! : name, contentAfter(sql, "CHECK"));
     } else if (target !== null && schema.tables.has(target)) {
-      references.push({ columns, table: target, targets: targetColumns, actions: actionsIn(sql) });
+      references.push({ columns, table: target, targets: targetColumns, options: actionsIn(sql) });
     }
   }
   const generated = new Map(
@@ -195,6 +197,25 @@ function serverFacts(
     ) => [one.name, { expression: one.default!, stored: !one.virtual }]),
   );
   return { checks, columnChecks, uniques, references, generated, collations: new Map() };
+}
+
+/** Returns a function that marks the keys of a table which cross tenants, so that models may have them. */
+function crossingMarker(schema: SchemaDescription): (key: string, facts: Facts) => Facts {
+  const guards = Map.groupBy(guardsOf(schema).values(), ({ relation }) => relation);
+  const guarded = (key: string) => ({
+    columns: schema.tables.get(key)!.columns.map(({ name }) => name),
+    guards: (guards.get(key) ?? []).map(({ create }) => create),
+  });
+
+  return (key, facts) => {
+    const references = facts.references.map((reference): Reference => {
+      const parallel = facts.references.filter(({ table }) => table === reference.table);
+      const pairs = tenantPairs(guarded(key), guarded(reference.table));
+      if (missingPairs(reference, parallel, pairs).length === 0) return reference;
+      return { ...reference, options: [...reference.options, ["acrossTenants", true]] };
+    });
+    return { ...facts, references };
+  };
 }
 
 /** Reads the statement of a table of SQLite's. */
@@ -322,8 +343,8 @@ function uniqueKeys(table: TableDescription, { uniques }: Facts): (readonly stri
   return [primary, ...uniques, ...indexed].filter(({ length }) => length > 0);
 }
 
-const optionsSource = (actions: Reference["actions"]) =>
-  actions.map(([event, action]) => `${event}: ${JSON.stringify(action)}`).join(", ");
+const optionsSource = (options: Reference["options"]) =>
+  options.map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(", ");
 
 /** The key of a table: columns that number themselves, or are keys by themselves, say so. */
 function ownKey(
@@ -366,6 +387,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
   const used = new Set<string>(["table"]);
   const views = viewsWithColumns(schema);
   const guards = choices.guards ? guardOptions(schema) : new Map<string, string[]>();
+  const markCrossing = guards.size > 0 ? crossingMarker(schema) : undefined;
   const variables = variablesOf(schema, [
     ...choices.relations ? RELATION_NAMES : [],
     ...choices.guards ? ["policy"] : [],
@@ -374,7 +396,8 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
   const related = new Map<string, RelatedTable>();
   const tables: string[] = [];
   for (const [tableKey, table] of schema.tables) {
-    const facts = (schema.types === undefined ? sqliteFacts : serverFacts)(table, schema);
+    const found = (schema.types === undefined ? sqliteFacts : serverFacts)(table, schema);
+    const facts = markCrossing?.(tableKey, found) ?? found;
     related.set(tableKey, {
       variable: variables.get(tableKey)!,
       description: table,
@@ -415,7 +438,7 @@ export function modelSource(schema: SchemaDescription, given: ModelSourceOptions
       (one) => {
         const there = variables.get(one.table)!;
         const targets = one.targets.map((name) => `${there}[${JSON.stringify(name)}]`).join(", ");
-        const how = one.actions.length === 0 ? "" : `, options: { ${optionsSource(one.actions)} }`;
+        const how = one.options.length === 0 ? "" : `, options: { ${optionsSource(one.options)} }`;
         return `{ columns: ${list(one.columns)}, references: (): Column[] => [${targets}]${how} }`;
       },
     );
@@ -511,7 +534,7 @@ function columnSource(
   if (check !== undefined) source += `.check(${sqlSource(check, schema)})`;
   const to = referenceOf(facts, column.name);
   if (to === undefined) return source;
-  const how = to.actions.length === 0 ? "" : `, { ${optionsSource(to.actions)} }`;
+  const how = to.options.length === 0 ? "" : `, { ${optionsSource(to.options)} }`;
   return `${source}.references((): Column => ${variables.get(to.table)}[${
     JSON.stringify(to.targets[0])
   }]${how})`;

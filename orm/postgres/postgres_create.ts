@@ -1,12 +1,12 @@
 /** The statements that create models on PostgreSQL. */
 import { textCrc32 } from "../../_internal/bytes/crc32.ts";
+import { foreignKeySql } from "./_foreign_keys.ts";
 import { declaredGrants, grantSql } from "../ddl/declared_grants.ts";
 import {
   createTableSql,
   indexName,
   indexSql,
   MAX_NAME_BYTES,
-  referenceSql,
   rowSecuritySql,
   tablesAmong,
   viewSql,
@@ -83,7 +83,7 @@ export function createStatements(dialect: Dialect, models: readonly TableBase[])
       ...indexSql(dialect, table[TABLE], shortenerOf(models, table[TABLE].options.schema)).values(),
     ]),
     // Tables may point at each other.
-    ...tables.flatMap((table) => referenceSql(dialect, table)),
+    ...tables.flatMap((table) => foreignKeySql(dialect, table[TABLE])),
     ...viewSql(dialect, models),
     // A policy may read any of them.
     ...tables.flatMap((table) => rowSecuritySql(dialect, table[TABLE])),
