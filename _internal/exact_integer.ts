@@ -12,17 +12,15 @@ export function isUnsafe(number: number): boolean {
 }
 
 /**
- * Returns `number`, the nearest double of `source`, or a `bigint` for an integer that the double does
- * not hold or would print with other digits. Returns `undefined` for an integer that is too long.
+ * Returns the value of a `source` beyond the safe integers: a `bigint` if it is an integer's digits, and
+ * otherwise `number`, its nearest double. Returns `undefined` for an integer that is too long.
  */
 export function exactValue(source: string, number: number): number | bigint | undefined {
   if (!INTEGER.test(source)) return number;
   if (source.length > MAX_BIGINT_DIGITS) return undefined;
 
   const magnitude = BigInt(source.replace(/^[+-]/, ""));
-  const exact = source.startsWith("-") ? -magnitude : magnitude;
-  const isHeld = Number.isFinite(number) && BigInt(number) === exact;
-  return isHeld && String(number) === String(exact) ? number : exact;
+  return source.startsWith("-") ? -magnitude : magnitude;
 }
 
 /** Most texts fail this simple test, which spares them the next one. */
@@ -38,7 +36,7 @@ type Members = Record<string, unknown>;
 const withLongDigits = /* @__PURE__ */ new WeakSet<object>();
 
 /**
- * Like `JSON.parse()`, but an integer whose digits a number would change becomes a `bigint`.
+ * Like `JSON.parse()`, but an integer from 2^53 on becomes a `bigint`.
  *
  * @throws {SyntaxError} If the text is not JSON.
  * @throws {RangeError} If an integer is too long to convert.

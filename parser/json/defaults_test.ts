@@ -7,7 +7,7 @@ const read = (text, stream) => Array.fromAsync(new Blob([text]).stream().pipeThr
 
 Deno.test("Parsing keeps the digits of every integer", async () => {
   const text = "[1234567890123456789,-9007199254740993,1152921504606846976,9007199254740992,1e+30]";
-  const value = [1234567890123456789n, -9007199254740993n, 2n ** 60n, 2 ** 53, 1e30];
+  const value = [1234567890123456789n, -9007199254740993n, 2n ** 60n, 2n ** 53n, 1e30];
   assertEquals(parse(text), value);
   assertEquals(parse(`["ä",${text}]`), ["ä", value]);
   assertEquals(parse(text, { dialect: "jsonc" }), value);

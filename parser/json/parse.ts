@@ -32,7 +32,7 @@ export interface ParseOptions {
    */
   duplicateKeys?: "last" | "first" | "error" | "all";
   /**
-   * The type of parsed numbers: a `bigint` for an integer whose digits a double would change and a
+   * The type of parsed numbers: a `bigint` for an integer from 2^53 on and a
    * number otherwise (default), always a `number` (the nearest double, as in `JSON.parse()`), or the
    * `source` text in a `JsonNumber`. As a number, `1e400` is Infinity and `-0` stays -0.
    *

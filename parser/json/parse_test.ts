@@ -210,7 +210,8 @@ Deno.test("`parse()` follows the option for numbers", () => {
   const bigint = { numbers: "bigint" as const };
   assertEquals(parse("9007199254740993", bigint), 9007199254740993n);
   assertEquals(parse("-9007199254740993", bigint), -9007199254740993n);
-  assertEquals(parse("9007199254740992", bigint), 9007199254740992);
+  assertEquals(parse("9007199254740992", bigint), 9007199254740992n);
+  assertEquals(parse("9007199254740991", bigint), 9007199254740991);
   assertEquals(parse("1.5", bigint), 1.5);
   assertEquals(failure("1".repeat(100_001), bigint).code, "too-long");
   const kept = parse("[1.10, 1E2]", { numbers: "source" }) as JsonNumber[];

@@ -300,8 +300,8 @@ Deno.test("A group's default does not check its boxes again", async () => {
 
 Deno.test("A 64-bit id in a request keeps its digits, or gets a 400", async () => {
   const id = (schema, digits) => received({ json: z.object({ id: schema }) }, `{"id":${digits}}`);
-  // The second one is what JavaScript writes for 2^60.
-  for (const digits of ["9007199254740993", "1152921504606847000"]) {
+  // JavaScript writes the second one for 2^60, and a number holds the third one by chance.
+  for (const digits of ["9007199254740993", "1152921504606847000", "1300234659376025600"]) {
     for (const schema of [z.bigint(), z.coerce.bigint(), z.unknown()]) {
       assertEquals(await id(schema, digits), { id: BigInt(digits) });
     }
