@@ -59,9 +59,9 @@ export class Attempt {
 
   /** Calls the handler, and waits for a transaction that it has left open. */
   async run(): Promise<void> {
-    const { definition: { run }, definition, input } = this.claim;
+    const { definition: { run }, definition } = this.claim;
     const context = new Context(this, handleOf(this.#site.db, this.claim));
-    const value = await definition.decode(input);
+    const value = await definition.decode(this.claim);
     this.#controller?.signal.throwIfAborted();
     await run(value, context);
 

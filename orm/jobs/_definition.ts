@@ -7,6 +7,7 @@ import { checkSchema, describePath, type StandardSchema } from "../../_internal/
 import { BAD_QUERY, guarding } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { Cron } from "./_cron.ts";
+import { findMissing, shapeOf } from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";
 
 const MAX_INPUT_BYTES = 1_048_576;
@@ -43,6 +44,13 @@ const RULES = {
 const POLICY = { ...guarding("input", "concurrency"), required: ["run"] };
 const SCHEDULE_RULES = { cron: "string", timeZone: "string", input: "any" } as const;
 const SCHEDULE_POLICY = { ...guarding("timeZone"), required: ["cron"] };
+
+/** The columns that hold a job's input. */
+export interface StoredInput {
+  readonly input: string | null;
+  /** The shape of the schema's output where the job was queued, if that has properties. */
+  readonly shape: string | null;
+}
 
 export class Definition {
   readonly name: string;
@@ -84,11 +92,15 @@ export class Definition {
     this.schedule = { cron: new Cron(cron, timeZone), input: this.#stringify(input) };
   }
 
-  /** Returns the JSON of an input, having checked it in the form in which a worker will get it. */
-  async encode(input: unknown): Promise<string | null> {
-    const json = this.#stringify(input);
-    await this.decode(json);
-    return json;
+  /** Returns the columns for an input, having checked it in the form in which a worker will get it. */
+  async encode(input: unknown): Promise<StoredInput> {
+    return await this.encodeJson(this.#stringify(input));
+  }
+
+  /** Like `encode()`, for an input that is already JSON. */
+  async encodeJson(input: string | null): Promise<StoredInput> {
+    const shape = shapeOf(await this.#validate(input));
+    return { input, shape: input === null || shape.length === 0 ? null : JSON.stringify(shape) };
   }
 
   #stringify(input: unknown): string | null {
@@ -105,8 +117,23 @@ export class Definition {
     return json;
   }
 
-  /** Returns the schema's output for a stored input. */
-  async decode(json: string | null): Promise<unknown> {
+  /** Returns the schema's output for a stored input, unless it lacks a property that the queuing side kept. */
+  async decode({ input, shape }: StoredInput): Promise<unknown> {
+    const output = await this.#validate(input);
+    if (input === null || shape === null) return output;
+
+    const missing = findMissing(JSON.parse(shape), output);
+    // With the whole input in the output, what is missing was only a default of the other schema.
+    if (missing === undefined || findMissing(shapeOf(JSON.parse(input)), output) === undefined) {
+      return output;
+    }
+    this.#refuse(
+      `this worker's schema drops ${JSON.stringify(missing)}, which the job was queued with. ` +
+        "Deploy a worker that knows it; to remove a property, keep it in the schema until its jobs are done",
+    );
+  }
+
+  async #validate(json: string | null): Promise<unknown> {
     if (this.#schema === undefined) {
       if (json !== null) this.#refuse('it takes none; give its definition a schema as "input"');
       return undefined;

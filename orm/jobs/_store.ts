@@ -3,7 +3,7 @@ import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { Database } from "../database.ts";
 import { DatabaseError } from "../errors.ts";
 import type { Session } from "../session.ts";
-import type { Definition } from "./_definition.ts";
+import type { Definition, StoredInput } from "./_definition.ts";
 import type { Origin } from "./_origin.ts";
 import { type Runner, Statements, type Values } from "./_statements.ts";
 import { FORMAT, HOLDS_KEY } from "./job_tables.ts";
@@ -19,10 +19,9 @@ const MAX_ERROR_LENGTH = 4_000;
 const ERROR_END = "\x1e";
 const CRASH = "The worker stopped renewing its lease: it crashed, froze or lost the database";
 
-export interface NewJob extends Origin {
+export interface NewJob extends Origin, StoredInput {
   readonly id: string;
   readonly name: string;
-  readonly input: string | null;
   readonly priority: number;
   readonly key?: string | undefined;
   readonly delayMs?: number | undefined;
@@ -30,11 +29,10 @@ export interface NewJob extends Origin {
 }
 
 /** A job under a lease. */
-export interface Claim extends Origin {
+export interface Claim extends Origin, StoredInput {
   readonly id: string;
   readonly lease: string;
   readonly definition: Definition;
-  readonly input: string | null;
   readonly priority: number;
   readonly runAtMs: number;
   readonly failures: number;
@@ -98,9 +96,9 @@ export class Store {
 
   #insertIf(condition: string): string {
     const { now, notify } = this.#statements.phrases;
-    return `INSERT INTO groundwork_jobs (id, format, name, input, priority, "key", "role", settings,
-        bypasses_policies, trace, run_at, state, wake_at)
-      SELECT :id, ${FORMAT}, :name, :input, :priority, :key, :role, :settings,
+    return `INSERT INTO groundwork_jobs (id, format, name, input, shape, priority, "key", "role",
+        settings, bypasses_policies, trace, run_at, state, wake_at)
+      SELECT :id, ${FORMAT}, :name, :input, :shape, :priority, :key, :role, :settings,
         :bypassesPolicies, :trace, due, CASE WHEN due > present THEN 'delayed' ELSE 'ready' END,
         CASE WHEN due > present THEN due END
       FROM (SELECT ${now} AS present, coalesce(:runAtMs, ${now} + :delayMs) AS due) AS times
@@ -187,7 +185,7 @@ export class Store {
         format = ${FORMAT}
       WHERE ${idIn(chosen)}
       RETURNING id, name, input, priority, run_at, failures, crashes, "role", settings,
-        bypasses_policies, trace`,
+        bypasses_policies, trace, shape`,
       values,
     );
 
@@ -206,6 +204,7 @@ export class Store {
       settings: row[8] as string,
       bypassesPolicies: row[9] as number,
       trace: row[10] as string | null,
+      shape: row[11] as string | null,
     })).sort(inOrder);
   }
 

@@ -2,12 +2,13 @@
 import type { Clock } from "../../_internal/time.ts";
 import type { Site } from "./_attempt.ts";
 import { Cron } from "./_cron.ts";
-import type { Definition } from "./_definition.ts";
+import type { Definition, StoredInput } from "./_definition.ts";
 import { NO_ORIGIN } from "./_origin.ts";
 import { newJobId } from "./_store.ts";
 
 interface Scheduled {
   readonly definition: Definition;
+  readonly input: StoredInput;
   /** The last firing that was read, and the time that follows from it. */
   firedMs?: number;
   nextMs?: number;
@@ -37,8 +38,8 @@ export class Upkeep {
     for (const definition of definitions) {
       const { name, schedule, definedMs } = definition;
       if (schedule !== undefined) {
-        await definition.decode(schedule.input);
-        this.#scheduled.set(name, { definition });
+        const input = await definition.encodeJson(schedule.input);
+        this.#scheduled.set(name, { definition, input });
       }
       const ageMs = Math.floor(clock.monotonic() - definedMs);
       await store.register(db, name, schedule?.cron.text ?? "", ageMs);
@@ -83,7 +84,7 @@ export class Upkeep {
         ...NO_ORIGIN,
         id: newJobId(),
         name,
-        input: schedule!.input,
+        ...scheduled.input,
         priority,
         runAtMs: scheduled.nextMs,
         schedule: schedule!.cron.text,

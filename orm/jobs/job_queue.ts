@@ -205,7 +205,7 @@ export class JobQueue {
       key: options.key,
       delayMs: options.delayMs,
       runAtMs: options.runAt?.getTime(),
-      input: await definition.encode(input),
+      ...await definition.encode(input),
     });
     if (!isStored) return undefined;
 

@@ -55,6 +55,22 @@ databaseTest("The tables of format 1 open whole, and need no migration", async (
   assertEquals(left, [["failed", "Error: a", "Error: b"], ["cancelled"]]);
 });
 
+databaseTest(
+  "Tables without the column `shape` ask for a migration, and keep their jobs",
+  async (db) => {
+    await db.createTables(...jobTables());
+    const jobs = new JobQueue();
+    const job = jobs.define("stored", { input: NUMBER, run() {} });
+    await job.enqueue(db, 1);
+    await db.script("ALTER TABLE groundwork_jobs DROP COLUMN shape");
+    await assertRejects(() => job.enqueue(db, 2), DatabaseError, "and migrate");
+    await assertRejects(() => jobs.runDue(db), DatabaseError, "and migrate");
+
+    await db.script((await checkSchema(db, jobTables())).statements.join(";\n"));
+    assertEquals(await jobs.runDue(db), { done: 1, errors: [] });
+  },
+);
+
 Deno.test("Tables of another format are refused", async () => {
   await using db = memory();
   await db.script(FORMAT_1.sqlite.join(";\n").replaceAll("format = 1", "format = 2"));

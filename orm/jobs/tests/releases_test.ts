@@ -1,0 +1,120 @@
+// @ts-nocheck: tests need no type annotations
+/** Jobs that one release queues and another runs. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { z } from "npm:zod@4.6.7";
+import { JobQueue } from "../../jobs.ts";
+import { jobsTest } from "../_test_jobs.ts";
+
+const id = z.number();
+const note = z.string().optional();
+
+/** Returns a queue with one job, and the inputs that its handler has got. */
+function release(clock, name, input, options = {}) {
+  const jobs = new JobQueue({ clock });
+  const inputs = [];
+  const job = jobs.define(name, { input, run: (value) => inputs.push(value), ...options });
+  return { jobs, job, inputs };
+}
+
+class Mail {
+  constructor(fields) {
+    Object.assign(this, fields);
+  }
+}
+
+/** `schema` is given `{ note }` in the new release, and `{}` in the old one. */
+const ADDITIONS = [
+  { path: "note", schema: (more) => z.object({ id, ...more }), input: { id: 1, note: "a" } },
+  {
+    path: "order.lines.*.note",
+    schema: (more) => z.object({ order: z.object({ lines: z.array(z.object({ id, ...more })) }) }),
+    input: { order: { lines: [{ id: 1 }, { id: 2, note: "a", extra: 1 }] } },
+  },
+  {
+    path: "*.note",
+    schema: (more) => z.array(z.union([z.object({ id, note }), z.object({ to: id, ...more })])),
+    input: [{ id: 1, note: "a" }, { to: 2, note: "b" }],
+  },
+  {
+    path: "memo",
+    schema: (more) => z.object({ id, ...more }).transform((o) => ({ key: o.id, memo: o.note })),
+    input: { id: 1, note: "a" },
+  },
+  {
+    path: "note",
+    schema: (more) => z.object({ id, ...more }).transform((fields) => new Mail(fields)),
+    input: { id: 1, note: "a" },
+  },
+  {
+    path: "note",
+    schema: (more) => z.object({ id, ...more }).transform((o) => new Map(Object.entries(o))),
+    input: { id: 1, note: "a" },
+  },
+];
+
+jobsTest("A job with a new property is left to a worker that knows it", async (db, _, clock) => {
+  for (const [at, { path, schema, input }] of ADDITIONS.entries()) {
+    const [old, next] = [{}, { note }].map((more) => release(clock, `job${at}`, schema(more)));
+    await next.job.enqueue(db, input);
+    const { errors } = await old.jobs.runDue(db);
+    assertEquals([old.inputs, errors.map(({ code }) => code)], [[], ["bad_value"]], path);
+    assertStringIncludes(errors[0].message, `"${path}"`);
+
+    await old.job.enqueue(db, input, { delayMs: 2_000 });
+    await clock.advance(2_000);
+    assertEquals(await next.jobs.runDue(db), { done: 2, errors: [] });
+    assertEquals(next.inputs[0], schema({ note }).parse(input));
+  }
+});
+
+jobsTest("A job whose property no worker knows fails, and says why", async (db, _, clock) => {
+  const first = release(clock, "mail", z.object({ id, note }));
+  const removed = release(clock, "mail", z.object({ id }), { retries: 1 });
+  const jobId = await first.job.enqueue(db, { id: 1, note: "a" });
+  await removed.jobs.runDue(db);
+  await clock.advance(2_000);
+  await removed.jobs.runDue(db);
+
+  const [failed] = await removed.jobs.list(db, { state: "failed" });
+  assertStringIncludes(failed.errors[1], 'drops "note"');
+  assertStringIncludes(failed.errors[1], "keep it in the schema");
+  await first.jobs.retry(db, jobId);
+  await first.jobs.runDue(db);
+  assertEquals([removed.inputs, first.inputs], [[], [{ id: 1, note: "a" }]]);
+});
+
+jobsTest("A schedule's job keeps its new property too", async (db, _, clock) => {
+  const schedule = { cron: "0 * * * *", input: { id: 1, note: "a" } };
+  const next = release(clock, "digest", z.object({ id, note }), {
+    schedule,
+    run: () => Promise.reject(new Error("Not now")),
+  });
+  await clock.advance(3_600_000);
+  await next.jobs.runDue(db);
+
+  const old = release(clock, "digest", z.object({ id }));
+  await clock.advance(2_000);
+  assertStringIncludes(String((await old.jobs.runDue(db)).errors), '"note"');
+});
+
+jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, clock) => {
+  const row = { id: 1, at: "2027-01-01", tags: [{ id: 2, extra: 1 }], constructor: 3, "a.b": null };
+  const object = z.object({ id, at: z.coerce.date(), tags: z.array(z.object({ id })) });
+  const withCycle = (value) => Object.assign(value, { self: value });
+  const pairs = [
+    [object],
+    [object.loose()],
+    [object.extend({ token: z.string().default(() => crypto.randomUUID()) })],
+    [object.transform(({ id, tags }) => ({ key: id, ids: new Set(tags.map(({ id }) => id)) }))],
+    [object.transform(({ id }) => id)],
+    [object.transform(withCycle)],
+    [object.extend({ note }), object],
+    [object, object.extend({ note: z.string().default("a") })],
+    [z.looseObject({ id, note: z.string().default("a") }), z.looseObject({ id })],
+  ];
+  for (const [at, [queuing, running = queuing]] of pairs.entries()) {
+    await release(clock, `job${at}`, queuing).job.enqueue(db, row);
+    const { jobs } = release(clock, `job${at}`, running);
+    assertEquals(await jobs.runDue(db), { done: 1, errors: [] }, `Pair ${at}`);
+  }
+});
