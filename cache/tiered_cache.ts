@@ -401,13 +401,21 @@ export class TieredCache<K, V> implements Disposable {
         return loader(key, signal, handOut(stale ?? previous));
       };
       const filling = { key, lease, ttlMs: terms.ttlMs, tags: running.tags };
-      const outcome = await this.#readOrLoad(filling, call, isReload);
+      let outcome = await this.#readOrLoad(filling, call, isReload);
+      if (lease.isOvertaken && await this.#hasLostTags(filling)) {
+        // Neither value can take the other's tags: it may be older than their last invalidation.
+        lease.isOvertaken = false;
+        outcome = await this.#readOrLoad(filling, call, isReload);
+        if (lease.isOvertaken && await this.#hasLostTags(filling)) {
+          await this.#guard.attempt(key, this.#entries.delete(key));
+        }
+      }
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;
       if (running.isReplaced || signal.aborted) return outcome.value;
 
       // This makes the local cache keep nothing of a load that was overtaken.
-      if (!lease.isHeld || this.#notices?.isClosed) engine.delete(key);
+      if (!lease.isHeld || lease.isOvertaken || this.#notices?.isClosed) engine.delete(key);
       else if (this.#copies.isLatest(key, running)) this.#copies.setEntryTags(key, outcome.tags);
       return outcome.value;
     };
@@ -454,6 +462,17 @@ export class TieredCache<K, V> implements Disposable {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;
       return asStored(false);
     }
+  }
+
+  /** Whether the entry that has overtaken a load would outlive the invalidation of one of its tags. */
+  async #hasLostTags(
+    { key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease },
+  ): Promise<boolean> {
+    if (tags === undefined || !lease.isHeld) return false;
+
+    const found = await this.#read(key, ttlMs);
+    if (found === UNAVAILABLE || found.freshMs === -Infinity) return false;
+    return lease.isHeld && lacksTags(tagsOf(found), tags);
   }
 
   #read(key: K, ttlMs: number): Promise<Found<V> | typeof UNAVAILABLE> {

@@ -12,6 +12,7 @@ import { RedisServer } from "../../servers/redis/mod.ts";
 import { MemoryChannelBackend } from "../../web/mod.ts";
 import { LruCache, TieredCache } from "../mod.ts";
 import { RedisClient } from "../redis_client/mod.ts";
+import { SharedEntries } from "../tiered/shared_entries.ts";
 
 /** The tests move time by hours, so that the seconds of a slow machine decide nothing. */
 const HOUR_MS = 3_600_000;
@@ -90,6 +91,22 @@ async function openRig(name) {
 }
 
 const fail = () => Promise.reject(new Outage());
+
+/** Resolves once the loader has been called. It returns the value that `finish()` is given. */
+async function startLoad(cache, key, tags) {
+  const [started, loaded] = [Promise.withResolvers(), Promise.withResolvers()];
+  const result = cache.getOrLoad(key, () => {
+    started.resolve();
+    return loaded.promise;
+  }, { tags });
+  await started.promise;
+
+  const finish = (value) => {
+    loaded.resolve(value);
+    return result;
+  };
+  return { cache, finish };
+}
 
 const CASES = {
   async "the local cache's lifetime counts for the store too"(rig) {
@@ -177,6 +194,68 @@ const CASES = {
       await a.getOrLoad("k", () => write().then(() => "old"), { tags: ["t"] });
       assertEquals([await a.get("k"), await b.get("k")], [undefined, undefined]);
     }
+  },
+
+  async "replicas that load a key at once leave an entry that each one's tag invalidates"(rig) {
+    const groups = [["shop", "seller"], [undefined, "seller"], ["shop", "seller", "buyer"]];
+    for (const tags of groups) {
+      for (const invalidated of tags.filter((tag) => tag !== undefined)) {
+        for (const before of ["missing", "invalid"]) {
+          for (const endings of ["in turn", "at once"]) {
+            const key = JSON.stringify({ tags, invalidated, before, endings });
+            const other = rig.replica();
+            if (before === "invalid") await other.set(key, "older", { tags: ["gone"] });
+            await other.invalidate("gone");
+
+            const loads = [];
+            for (const tag of tags) loads.push(await startLoad(rig.replica(), key, tag && [tag]));
+            if (endings === "at once") await Promise.all(loads.map(({ finish }) => finish("old")));
+            else for (const { finish } of loads) await finish("old");
+
+            const { cache } = loads[tags.indexOf(invalidated)];
+            await cache.invalidate(invalidated);
+            assertEquals([await cache.get(key), await other.get(key)], [undefined, undefined], key);
+            assertEquals(await cache.getOrLoad(key, () => "new", { tags: [invalidated] }), "new");
+          }
+        }
+      }
+    }
+  },
+
+  async "the slower of two loads is repeated only if the entry lacks one of its tags"(rig) {
+    for (const [tags, loads] of [[["shop"], 1], [["seller"], 2]]) {
+      const key = String(tags);
+      let count = 0;
+      await rig.replica().getOrLoad(key, async () => {
+        if (++count === 1) await rig.replica().getOrLoad(key, () => 0, { tags: ["shop"] });
+        return count;
+      }, { tags });
+
+      assertEquals(count, loads);
+      const stored = await rig.replica().getOrLoad(key, fail, { tags: ["shop", ...tags] });
+      assertEquals(stored, loads === 1 ? 0 : 2);
+    }
+  },
+
+  async "a tag is not given to a value that was loaded before its invalidation"(rig) {
+    const first = await startLoad(rig.replica(), "k", ["shop"]);
+    await rig.replica().invalidate("seller");
+    const second = await startLoad(rig.replica(), "k", ["seller"]);
+    await first.finish("old");
+    await second.finish("new");
+    for (const cache of [first.cache, second.cache, rig.replica()]) {
+      assertEquals(await cache.getOrLoad("k", fail, { tags: ["seller"] }), "new");
+    }
+  },
+
+  async "a slow load with tags does not undo a write without them"(rig) {
+    let source = "old";
+    await rig.replica().getOrLoad("k", async () => {
+      const value = source;
+      if (value === "old") await rig.replica().set("k", source = "new");
+      return value;
+    }, { tags: ["t"] });
+    assertEquals(await rig.replica().get("k"), "new");
   },
 
   async "writes of one key keep their order"(rig) {
@@ -373,3 +452,24 @@ ifAllowed.test("On Redis, URLs and Temporal values keep their types", async () =
   const describe = (part) => [part.constructor, String(part)];
   assertEquals((await rig.replica().get("k")).map(describe), parts.map(describe));
 });
+
+for (const name of Object.keys(STORES)) {
+  ifAllowed.test(`On ${name}, a load keeps the tags of an entry that is stored right after its read`, async () => {
+    await using rig = await openRig(name);
+    await rig.replica().set("k", "older", { tags: ["gone"] });
+    await rig.replica().invalidate("gone");
+    const first = await startLoad(rig.replica(), "k", ["shop"]);
+
+    const { read } = SharedEntries.prototype;
+    const delayed = stub(SharedEntries.prototype, "read", async function (...args) {
+      delayed.restore();
+      const found = await read.apply(this, args);
+      await first.finish("old");
+      return found;
+    });
+    await rig.replica().getOrLoad("k", () => "old", { tags: ["seller"] });
+
+    await first.cache.invalidate("shop");
+    assertEquals(await first.cache.get("k"), undefined);
+  });
+}

@@ -39,7 +39,9 @@ async function takeLease(
   if (held.versionstamp === null) return REVOKED;
 
   return {
-    async fill(entry) {
+    async fill(entry, old) {
+      // It may have been written between the load's read and its lease.
+      if (held.bytes?.length && held.versionstamp !== old?.text) return false;
       return await table.write(name, recordOf(entry), entry?.ttlMs, held) !== undefined;
     },
     async release() {
@@ -58,9 +60,10 @@ export function denoKvTier<K, V>(kv: DenoKv, prefix: string): Tier<K, V, Uint8Ar
     decode: decodeValue,
     fits: (entry) => recordOf(entry)!.length <= MAX_RECORD_BYTES,
     async read(key) {
-      const { bytes, expiresAtMs } = await entries.read(nameOf(key));
+      const { bytes, expiresAtMs, versionstamp } = await entries.read(nameOf(key));
       if (bytes === undefined || bytes.length === 0) return undefined;
-      return { ...fromRecord<V>(bytes), remainingMs: expiresAtMs - callerClock.now() };
+      const remainingMs = expiresAtMs - callerClock.now();
+      return { ...fromRecord<V>(bytes), remainingMs, text: versionstamp! };
     },
     write: (key, entry) => entries.write(nameOf(key), recordOf(entry), entry?.ttlMs),
     takeLease: (key) => takeLease(entries, nameOf(key)),

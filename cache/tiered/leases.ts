@@ -9,6 +9,8 @@ import type { Notice } from "./notices.ts";
 /** The right to store the value of one load. */
 export class Lease implements Disposable {
   isHeld = true;
+  /** Whether the key's entry has been replaced since the load read it, maybe by another load. */
+  isOvertaken = false;
   readonly #held: Map<unknown, Lease[]>;
   readonly #key: unknown;
 
@@ -38,6 +40,11 @@ export class LocalLeases {
     const lease = new Lease(this.#held, key);
     getOrInsert(this.#held, key, () => []).push(lease);
     return lease;
+  }
+
+  /** Tells the other holders of a key that one of them is storing its value. */
+  overtake(key: unknown, winner: Lease): void {
+    for (const lease of this.#held.get(key) ?? []) lease.isOvertaken ||= lease !== winner;
   }
 
   revoke(key: unknown): void {

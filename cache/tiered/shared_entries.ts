@@ -73,7 +73,7 @@ export class SharedEntries<K, V> {
   }
 
   /**
-   * Loads a value and stores it. The lease is lost if the key was written meanwhile.
+   * Loads a value and stores it. The lease is lost or overtaken if the key was written meanwhile.
    *
    * @returns The value as other processes read it, and how long it is still fresh.
    */
@@ -98,7 +98,7 @@ export class SharedEntries<K, V> {
         taken.shared?.fill(fitting, stored) ?? this.#fill(key, fitting, lease, stored),
       );
       isAnswered = outcome !== UNAVAILABLE;
-      if (outcome === false) lease[Symbol.dispose]();
+      if (outcome === false) lease.isOvertaken = true;
       return [value, ttlMs - (callerClock.monotonic() - sinceMs)];
     } finally {
       if (!isAnswered && taken !== UNAVAILABLE) void taken.shared?.release();
@@ -177,9 +177,12 @@ export class SharedEntries<K, V> {
     old: Stored<V> | undefined,
   ): Promise<boolean> {
     const isWritten = old === undefined && await this.#tier.read(key) !== undefined;
-    if (isWritten || !lease.isHeld) return false;
+    if (isWritten || !lease.isHeld || lease.isOvertaken) return false;
+    if (entry === undefined) return true;
 
-    if (entry !== undefined) await this.#leases.fills.run(key, () => this.#tier.write(key, entry));
+    // Another load would replace the entry without knowing of its tags.
+    if (this.#versions !== undefined) this.#leases.overtake(key, lease);
+    await this.#leases.fills.run(key, () => this.#tier.write(key, entry));
     return true;
   }
 

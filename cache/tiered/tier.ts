@@ -12,7 +12,7 @@ export interface Stored<V> extends Marks {
   readonly value: V;
   /** The rest of its time in the store, if that is known. */
   readonly remainingMs: number | undefined;
-  /** The entry as the store has it, if a lease needs that to replace it. */
+  /** The entry as the store has it, or its versionstamp, if a lease needs that to replace it. */
   readonly text?: string;
 }
 
