@@ -18,7 +18,7 @@ import {
 } from "./_access.ts";
 import { Coordinator } from "./_coordinator.ts";
 import { Draft } from "./_draft.ts";
-import { EncodingRecords, type Replace, WrittenEncodings } from "./_encodings.ts";
+import { EncodingRecords, type Encodings, WrittenEncodings } from "./_encodings.ts";
 import { textOf } from "./_keys.ts";
 import { type Origin, ORIGINS } from "./_layout.ts";
 import { pause } from "./_region_calls.ts";
@@ -51,10 +51,7 @@ export class ClusterAccess implements Access {
 
   constructor(regions: Regions, lockTtlMs?: number) {
     this.coordinator = new Coordinator(regions, lockTtlMs);
-    this.encodings = new EncodingRecords(
-      this.coordinator,
-      (key, change) => this.#replace(key, change),
-    );
+    this.encodings = new EncodingRecords(this.coordinator);
   }
 
   #usable(): void {
@@ -105,9 +102,14 @@ export class ClusterAccess implements Access {
         written.add(operation, ORIGINS.get(operation)?.encodings);
       }
 
-      const admitted = this.encodings.admit(written);
-      if (admitted) await admitted;
-      if (mutations.size > 0) await this.coordinator.write([...mutations.values()]);
+      if (mutations.size === 0) return;
+      await this.encodings.admit(
+        written,
+        (firsts) =>
+          firsts.length > 0
+            ? this.#writeFirst(operations, firsts)
+            : this.coordinator.write([...mutations.values()]),
+      );
     });
   }
 
@@ -140,18 +142,17 @@ export class ClusterAccess implements Access {
     return new Draft(this.coordinator, this.encodings, snapshot, settings);
   }
 
-  /** Changes a record of encodings. Unlike `#retry()`, it goes on while `close()` waits for the write that needs it. */
-  async #replace(...[key, change]: Parameters<Replace>): Promise<void> {
+  /** Writes a batch with records of encodings. Unlike `#retry()`, it goes on while `close()` waits for it. */
+  async #writeFirst(operations: readonly Operation[], firsts: readonly Encodings[]): Promise<void> {
     for (let attempt = 0;; attempt++) {
       const draft = await this.#begin({});
-      const value = await change(draft);
-      if (value === undefined) return;
-
-      await draft.write([{ type: "put", key, value }]);
       try {
-        return await draft.commit();
+        await draft.write(operations);
+        return await draft.send(firsts);
       } catch (error) {
         if (!(error instanceof TransactionConflictError) || attempt >= DEFAULT_RETRIES) throw error;
+      } finally {
+        draft.end();
       }
       await pause(this.coordinator.regions, attempt);
     }

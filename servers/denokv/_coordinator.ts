@@ -81,9 +81,13 @@ export class Coordinator {
     return (await (await this.snapshot({ signal })).getMany([key]))[0];
   }
 
-  /** Makes one attempt to commit. If it gives way to an older transaction, it waits for that one. */
-  async commit(plan: Plan): Promise<Outcome> {
-    checkSizes(plan.mutations, plan.reads);
+  /**
+   * Makes one attempt to commit. If it gives way to an older transaction, it waits for that one.
+   *
+   * @param limited The part of the plan that counts towards the limits.
+   */
+  async commit(plan: Plan, limited: Pick<Plan, "mutations" | "reads"> = plan): Promise<Outcome> {
+    checkSizes(limited.mutations, limited.reads);
     const outcome = await new Commit(this.regions, this.locks, plan).run();
     if (typeof outcome === "number" || outcome.some(({ reason }) => reason === "check")) {
       return outcome;

@@ -20,14 +20,21 @@ import {
   type PageSource,
   type ShardedReadOptions,
 } from "./_access.ts";
+import type { Plan } from "./_commit.ts";
 import { checkLimit, checkSizes, conflictOf, type Coordinator } from "./_coordinator.ts";
-import { type EncodingRecords, isRecordKey, WrittenEncodings } from "./_encodings.ts";
+import {
+  type EncodingRecords,
+  type Encodings,
+  isRecordKey,
+  recordFor,
+  WrittenEncodings,
+} from "./_encodings.ts";
 import { compare, holds, isEmpty, textOf } from "./_keys.ts";
 import { type Origin, ORIGINS, spanOf } from "./_layout.ts";
 import type { Entry } from "./_requests.ts";
 import type { Page, Snapshot } from "./_snapshot.ts";
 import { SHARDED_LIMITS } from "./limits.ts";
-import type { Span } from "./store/contract.ts";
+import type { Span, Timestamp } from "./store/contract.ts";
 
 export interface DraftOptions {
   readonly isSerializable: boolean;
@@ -203,25 +210,52 @@ export class Draft implements Access, PageSource {
   /** @throws {TransactionConflictError} If another attempt may succeed. */
   async commit(): Promise<void> {
     await this.#settle();
-    await this.encodings.admit(this.#written);
+    await this.encodings.admit(this.#written, (firsts) => this.send(firsts));
+  }
+
+  /** Adds a namespace's record. At either level, the commit then conflicts with another first write. */
+  async #addRecord(encodings: Encodings): Promise<void> {
+    const key = encodings.recordKey;
+    checkLimit("key", key.length, SHARDED_LIMITS.keyBytes);
+    this.#readKeys.set(textOf(key), key);
+    const record = await recordFor(this.#snapshot, encodings);
+    if (record === undefined) return;
+
+    this.#writes.set(textOf(key), { type: "put", key, value: record.value });
+    if (record.needsEmpty) this.#readSpans.push(encodings.entries);
+  }
+
+  #readsAndWrites(nowTs: Timestamp): Pick<Plan, "mutations" | "reads"> {
+    const keys = [...this.#readKeys].flatMap(([text, key]) => this.#writes.has(text) ? [] : [key]);
+    return {
+      mutations: Array.from(this.#writes.values(), (operation) => mutationOf(operation, nowTs)),
+      reads: { keys, spans: [...this.#readSpans] },
+    };
+  }
+
+  /** Commits writes that have been admitted, with the records of the namespaces in which they may be the first. */
+  async send(firsts: readonly Encodings[]): Promise<void> {
     if (this.#cleared.length > 0) await this.#expandRanges();
-    if (this.#writes.size === 0) return;
-    const operations = [...this.#writes.values()];
+
     const startTs = this.#snapshot.readTs;
-    const nowTs = operations.some(needsTime)
+    const nowTs = [...this.#writes.values()].some(needsTime)
       ? await this.#coordinator.regions.timestamp()
       : startTs;
-    const keys = [...this.#readKeys].flatMap(([text, key]) => this.#writes.has(text) ? [] : [key]);
+    // The records must not take the program's write over a limit.
+    const limited = this.#readsAndWrites(nowTs);
+    if (firsts.length > 0) await Promise.all(firsts.map((first) => this.#addRecord(first)));
+    const whole = firsts.length > 0 ? this.#readsAndWrites(nowTs) : limited;
+    if (whole.mutations.length === 0) return;
+
     const outcome = await this.#coordinator.commit({
+      ...whole,
       startTs,
       writer: startTs,
       isBlind: false,
       isNamedByStart: false,
-      mutations: operations.map((operation) => mutationOf(operation, nowTs)),
-      reads: { keys, spans: this.#readSpans },
       signal: this.#options.signal,
-    });
-    if (typeof outcome !== "number") throw conflictOf(outcome, operations[0]!.key);
+    }, limited);
+    if (typeof outcome !== "number") throw conflictOf(outcome, whole.mutations[0]!.key);
     if (this.#deletesRecords) this.encodings.forget();
   }
 }

@@ -6,7 +6,8 @@
  *
  *     { "version": 1, "keyEncoding": "utf8", "valueEncoding": "json" }
  *
- * A namespace without a record, or with one of another version, takes any encoding.
+ * A namespace without a record, or with one of another version, takes any encoding. So does an empty
+ * one, which is why a record is written in the same transaction as its namespace's first entries.
  */
 import {
   codecs,
@@ -17,10 +18,8 @@ import {
 } from "../../kv/internal.ts";
 import type { Coordinator } from "./_coordinator.ts";
 import { textOf } from "./_keys.ts";
-import { hasCode } from "./_region_calls.ts";
 import type { Page, Snapshot } from "./_snapshot.ts";
 import type { Span } from "./store/contract.ts";
-import { ShardedError } from "./store/sharded_error.ts";
 
 const VERSION = 1;
 const SUFFIX = "#encodings";
@@ -46,12 +45,8 @@ interface ReadOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Replaces a key's value in a transaction, by a function that may read in it. */
-export type Replace = (
-  key: Uint8Array,
-  change: (reader: Reader) => Promise<Uint8Array | undefined>,
-) => Promise<void>;
-type Reader = Pick<Snapshot, "getMany" | "page">;
+/** Sends a write. Its transaction must guard the records of the namespaces whose first write it may be. */
+type Send = (firsts: readonly Encodings[]) => Promise<unknown>;
 
 export function recordKeyOf(path: readonly string[]): Uint8Array {
   return codecs.utf8.encode(`!${path.join("!!")}!${SUFFIX}`);
@@ -62,9 +57,9 @@ export function isRecordKey(key: Uint8Array): boolean {
   return mayBe && RECORD_KEY.test(textOf(key));
 }
 
-async function hasEntries(reader: Reader, span: Span): Promise<boolean> {
+async function hasEntries(snapshot: Snapshot, span: Span): Promise<boolean> {
   for (let rest: Span | undefined = span; rest !== undefined;) {
-    const page: Page = await reader.page(rest, false, 1);
+    const page: Page = await snapshot.page(rest, false, 1);
     if (page.entries.length > 0) return true;
     rest = page.rest;
   }
@@ -72,13 +67,13 @@ async function hasEntries(reader: Reader, span: Span): Promise<boolean> {
 }
 
 /** @throws {DatabaseOptionsError} If the namespace has entries in other encodings. */
-async function readChecked(reader: Reader, encodings: Encodings): Promise<Recorded> {
-  const [entry] = await reader.getMany([encodings.recordKey]);
+async function readChecked(snapshot: Snapshot, encodings: Encodings): Promise<Recorded> {
+  const [entry] = await snapshot.getMany([encodings.recordKey]);
   const stored = entry && codecs.json.decode(entry.value) as Recorded & { version: number };
   const recorded: Recorded = stored?.version === VERSION ? stored : {};
 
   const other = encodings.uses.find((use) => !allows(recorded, use));
-  if (other !== undefined && await hasEntries(reader, encodings.entries)) {
+  if (other !== undefined && await hasEntries(snapshot, encodings.entries)) {
     throw otherEncodingError(other, recorded[other.option]!);
   }
   return recorded;
@@ -92,30 +87,61 @@ function hasAll(recorded: Recorded, uses: readonly EncodingUse[]): boolean {
   return uses.every(({ option, encoding }) => recorded[option] === encoding);
 }
 
-/** One client's view of the records. Its methods return no promise if there is nothing to wait for. */
+function withUses(recorded: Recorded, uses: readonly EncodingUse[]): Recorded {
+  return { ...recorded, ...Object.fromEntries(uses.map((use) => [use.option, use.encoding])) };
+}
+
+function nameOf({ uses }: Encodings): string {
+  return uses[0]!.namespace;
+}
+
+/**
+ * Returns the record that a first write has to store, if any, and whether that relies on the namespace
+ * being empty.
+ *
+ * @throws {DatabaseOptionsError} If the namespace has entries in other encodings.
+ */
+export async function recordFor(
+  snapshot: Snapshot,
+  encodings: Encodings,
+): Promise<{ value: Uint8Array; needsEmpty: boolean } | undefined> {
+  const { uses } = encodings;
+  const recorded = await readChecked(snapshot, encodings);
+  if (hasAll(recorded, uses)) return undefined;
+
+  const value = codecs.json.encode({ version: VERSION, ...withUses(recorded, uses) });
+  return { value, needsEmpty: !uses.every((use) => allows(recorded, use)) };
+}
+
+/** A record as a client has seen it. */
+interface Kept {
+  readonly recorded: Recorded;
+  /** Whether the namespace is known to have had entries, so that nobody was about to replace its record. */
+  readonly isInUse: boolean;
+}
+
+/** One client's view of the records. */
 export class EncodingRecords {
   readonly #coordinator: Coordinator;
-  readonly #replace: Replace;
-  readonly #kept = new Map<string, { recorded: Recorded; untilMs: number }>();
-  /** Concurrent writes to a namespace share one transaction on its record. */
-  readonly #noting = new Map<string, Promise<void>>();
+  readonly #kept = new Map<string, Kept & { untilMs: number }>();
+  /** Writes to a namespace wait for the one that reads or writes its record, and so do not conflict on that. */
+  readonly #turns = new Map<string, Promise<unknown>>();
 
-  constructor(coordinator: Coordinator, replace: Replace) {
+  constructor(coordinator: Coordinator) {
     this.#coordinator = coordinator;
-    this.#replace = replace;
   }
 
-  #trusted({ uses }: Encodings): Recorded | undefined {
-    const kept = this.#kept.get(uses[0]!.namespace);
+  #trusted(encodings: Encodings): Kept | undefined {
+    const kept = this.#kept.get(nameOf(encodings));
     const isFresh = kept !== undefined &&
       this.#coordinator.regions.clock.monotonic() < kept.untilMs;
-    return isFresh ? kept.recorded : undefined;
+    return isFresh ? kept : undefined;
   }
 
-  #keep({ uses }: Encodings, recorded: Recorded): void {
+  #keep(encodings: Encodings, kept: Kept): void {
     if (this.#kept.size >= MAX_KEPT) this.#kept.clear();
     const untilMs = this.#coordinator.regions.clock.monotonic() + TRUST_MS;
-    this.#kept.set(uses[0]!.namespace, { recorded, untilMs });
+    this.#kept.set(nameOf(encodings), { ...kept, untilMs });
   }
 
   /** Forgets the records, after the deletion of a range that had one. */
@@ -123,55 +149,67 @@ export class EncodingRecords {
     this.#kept.clear();
   }
 
-  /** Checks the encodings of a read or a deletion. */
+  /** Checks the encodings of a read or a deletion. It returns no promise if there is nothing to wait for. */
   check(encodings: Encodings | undefined, options?: ReadOptions): Promise<void> | undefined {
     if (encodings === undefined) return undefined;
     const trusted = this.#trusted(encodings);
-    if (trusted && encodings.uses.every((use) => allows(trusted, use))) return undefined;
+    if (trusted && encodings.uses.every((use) => allows(trusted.recorded, use))) return undefined;
 
     return this.#coordinator.snapshot(options)
       .then((snapshot) => readChecked(snapshot, encodings))
-      .then((recorded) => this.#keep(encodings, recorded));
+      .then((recorded) => this.#keep(encodings, { recorded, isInUse: false }));
   }
 
-  /** Checks the encodings of a batch or a transaction, and records those of its puts. */
-  admit({ puts, deletions }: WrittenEncodings): Promise<unknown> | undefined {
+  /** Checks the encodings of a batch or a transaction, and sends it. */
+  async admit({ puts, deletions }: WrittenEncodings, send: Send): Promise<void> {
     if (puts.size > 1) refuseMixed([...puts].flatMap(({ uses }) => uses));
+    const checks = [...deletions].flatMap((encodings) => this.check(encodings) ?? []);
+    if (checks.length > 0) await Promise.all(checks);
 
-    const steps: (Promise<void> | undefined)[] = [];
-    for (const encodings of deletions) steps.push(this.check(encodings));
-    for (const encodings of puts) steps.push(this.#note(encodings));
-    return steps.some((step) => step !== undefined) ? Promise.all(steps) : undefined;
+    let unknown = this.#unknownOf(puts);
+    while (unknown.some((encodings) => this.#turns.has(nameOf(encodings)))) {
+      await Promise.allSettled(unknown.map((encodings) => this.#turns.get(nameOf(encodings))));
+      unknown = this.#unknownOf(puts);
+    }
+    if (unknown.length > 0) {
+      const names = unknown.map(nameOf);
+      const turn = this.#sendIfFirst(unknown, send)
+        .finally(() => names.forEach((name) => this.#turns.delete(name)));
+      for (const name of names) this.#turns.set(name, turn);
+      if (await turn) return;
+    }
+    await send([]);
   }
 
-  #note(encodings: Encodings): Promise<void> | undefined {
-    const trusted = this.#trusted(encodings);
-    if (trusted && hasAll(trusted, encodings.uses)) return undefined;
+  /** Returns the encodings that are not known to be in use, with one item for each namespace. */
+  #unknownOf(puts: Iterable<Encodings>): Encodings[] {
+    const byName = new Map<string, Encodings>();
+    for (const encodings of puts) {
+      const trusted = this.#trusted(encodings);
+      if (trusted?.isInUse && hasAll(trusted.recorded, encodings.uses)) continue;
 
-    const { namespace } = encodings.uses[0]!;
-    const running = this.#noting.get(namespace);
-    if (running !== undefined) return running.catch(() => {}).then(() => this.#note(encodings));
-
-    const noting = this.#store(encodings).finally(() => this.#noting.delete(namespace));
-    this.#noting.set(namespace, noting);
-    return noting;
+      const uses = new Set([...byName.get(nameOf(encodings))?.uses ?? [], ...encodings.uses]);
+      byName.set(nameOf(encodings), { ...encodings, uses: [...uses] });
+    }
+    return [...byName.values()];
   }
 
-  async #store(encodings: Encodings): Promise<void> {
-    let recorded: Recorded = {};
-    await this.#replace(encodings.recordKey, async (reader) => {
-      recorded = await readChecked(reader, encodings);
-      if (hasAll(recorded, encodings.uses)) return undefined;
+  /** Reads records, and sends the write if it may be a namespace's first. Returns whether it did. */
+  async #sendIfFirst(unknown: readonly Encodings[], send: Send): Promise<boolean> {
+    const snapshot = await this.#coordinator.snapshot();
+    const firsts = new Map<Encodings, Recorded>();
+    await Promise.all(unknown.map(async (encodings) => {
+      const recorded = await readChecked(snapshot, encodings);
+      const isInUse = hasAll(recorded, encodings.uses) &&
+        await hasEntries(snapshot, encodings.entries);
+      if (isInUse) this.#keep(encodings, { recorded, isInUse });
+      else firsts.set(encodings, withUses(recorded, encodings.uses));
+    }));
+    if (firsts.size === 0) return false;
 
-      for (const { option, encoding } of encodings.uses) recorded[option] = encoding;
-      return codecs.json.encode({ version: VERSION, ...recorded });
-    }).catch((error) => {
-      if (!hasCode(error, "unknown_outcome")) throw error;
-      // That was about the record. The program's write has not been sent.
-      const message = "Cannot write: a region did not answer";
-      throw new ShardedError("unavailable", message, { cause: error });
-    });
-    this.#keep(encodings, recorded);
+    await send([...firsts.keys()]);
+    for (const [encodings, recorded] of firsts) this.#keep(encodings, { recorded, isInUse: true });
+    return true;
   }
 }
 

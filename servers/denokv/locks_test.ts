@@ -343,6 +343,9 @@ Deno.test("a transaction finishes sums that nobody awaited, which keep their exp
     access,
     BYTES.namespace("n", { keyEncoding: "utf8", valueEncoding: "number" }),
   );
+  // A first write takes several timestamps, and only a millisecond's first one is not rounded up.
+  await counts.put("k", 0);
+  await clock.advance(1);
   await counts.put("k", 5, { ttlMs: 1_000 });
   const { expiresAt } = (await coordinator.get(counts.encodeKey("k")))!;
   await access.transaction((tx) => void tx.namespace(counts).sum("k", 2));

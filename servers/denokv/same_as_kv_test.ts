@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { captureContext } from "../../_internal/async_context.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
@@ -14,6 +15,8 @@ import {
   MemoryFileSystem,
   TransactionConflictError,
 } from "../../kv/mod.ts";
+import { Coordinator } from "./_coordinator.ts";
+import { SHARDED_LIMITS } from "./limits.ts";
 import { type ShardedClient, ShardedCluster } from "./mod.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -30,6 +33,15 @@ async function fill(db: ShardedClient, letters: string): Promise<void> {
 async function keysOf(keys: AsyncIterable<Uint8Array>): Promise<string> {
   return (await Array.fromAsync(keys, text)).join("");
 }
+
+const WRITES = {
+  put: (_, namespace, key, value) => namespace.put(key, value),
+  batch: async (db, namespace, key, value) => await db.write([namespace.putOperation(key, value)]),
+  transaction: (db, namespace, key, value) =>
+    db.transaction((tx) => tx.namespace(namespace).put(key, value)),
+  snapshot: (db, namespace, key, value) =>
+    db.transaction((tx) => tx.namespace(namespace).put(key, value), { isolation: "snapshot" }),
+};
 
 /** Each starts on an empty store. In the cluster, regions begin at "c", "e" and in the middle of each namespace. */
 const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
@@ -273,6 +285,17 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     await texts.put("a", "A");
     await assertRejects(() => numbers.get("a"), DatabaseOptionsError, "utf8");
   },
+  async "refuses one of two first writes with different encodings"(db) {
+    for (const [name, write] of Object.entries(WRITES)) {
+      const [texts, numbers] = [db.namespace(name, UTF8), db.namespace(name, NUMBERS)];
+      const writes = [write(db, texts, "a", "12345678"), write(db, numbers, "b", 1)];
+      const errors = (await Promise.allSettled(writes)).map(({ reason }) => reason?.constructor);
+      assertEquals(errors.filter(Boolean), [DatabaseOptionsError], name);
+
+      const [winner, value] = errors[0] ? [numbers, 1] : [texts, "12345678"];
+      assertEquals(await Array.fromAsync(winner.values()), [value], name);
+    }
+  },
   async "drops a transaction with a failed write that nobody caught"(db) {
     using _listener = surviveRejections();
     const counts = db.namespace("counts", NUMBERS);
@@ -362,4 +385,75 @@ ifAllowed.test("a namespace's encodings bind other clients, and come with a back
   await texts.delete("a");
   await db.admin.restore(`${folder.path}/backup`);
   await assertRejects(() => readNumber("texts"), DatabaseOptionsError, "utf8");
+});
+
+/** Runs `overtake` right before the first attempt to commit a key. */
+function beforeCommit(key: string, overtake: () => Promise<void>): Disposable {
+  const { commit } = Coordinator.prototype;
+  let isDue = true;
+  return stub(Coordinator.prototype, "commit", async function (plan, limited) {
+    if (isDue && plan.mutations.some((mutation) => text(mutation.key) === key)) {
+      isDue = false;
+      await overtake();
+    }
+    return await commit.call(this, plan, limited);
+  });
+}
+
+ifAllowed.test("of two clients' first writes with different encodings, one is refused", async () => {
+  await using cluster = await ShardedCluster.start({ stores: 1 });
+  await using first = await cluster.connect();
+  await using second = await cluster.connect();
+  await using earlier = await cluster.connect();
+
+  for (const state of ["new", "split", "emptied"]) {
+    for (const [way, write] of Object.entries(WRITES)) {
+      for (const slower of ["text", "number"]) {
+        const name = `${state}-${way}-${slower}`;
+        if (state === "split") await earlier.admin.split(bytes(`!${name}!=`));
+        if (state === "emptied") {
+          await earlier.namespace(name, UTF8).put("a", "A");
+          await earlier.namespace(name, UTF8).delete("a");
+        }
+
+        const sides = [
+          [first, first.namespace(name, UTF8), "text", "12345678"],
+          [second, second.namespace(name, NUMBERS), "number", 1],
+        ];
+        const [slow, fast] = slower === "text" ? sides : sides.reverse();
+        using _ = beforeCommit(`!${name}!=${slower}`, () => write(...fast));
+        await assertRejects(() => write(...slow), DatabaseOptionsError, "were written with", name);
+        assertEquals(await Array.fromAsync(fast[1].iterator()), [fast.slice(2)], name);
+      }
+    }
+  }
+});
+
+ifAllowed.test("the record of encodings fails no first write", async () => {
+  await using cluster = await ShardedCluster.start({ stores: 1 });
+  await using db = await cluster.connect();
+  await using other = await cluster.connect();
+  const write = (client, name, key, options) =>
+    client.transaction((tx) => tx.namespace(client.namespace(name, UTF8)).put(key, "A"), options);
+
+  await Promise.all([write(db, "clients", "a"), write(other, "clients", "b")]);
+  await Promise.all(["a", "b"].map((key) => write(db, "once", key, { retries: 0 })));
+  for (const name of ["clients", "once"]) {
+    assertEquals(await Array.fromAsync(db.namespace(name, UTF8).keys()), ["a", "b"]);
+  }
+
+  const full = db.namespace("full", UTF8);
+  const keys = Array.from({ length: SHARDED_LIMITS.transactionKeys }, (_, at) => String(at));
+  await db.write(keys.map((key) => full.putOperation(key, "A")));
+  assertEquals(await full.get(keys.at(-1)), "A");
+
+  // Each handle has one of the two recorded encodings.
+  await db.write([
+    db.namespace("halves", { keyEncoding: "utf8" }).putOperation("a", bytes("A")),
+    db.namespace("halves", { valueEncoding: "utf8" }).putOperation(bytes("b"), "B"),
+  ]);
+  for (const option of ["keyEncoding", "valueEncoding"]) {
+    const values = other.namespace("halves", { [option]: "json" }).values();
+    await assertRejects(() => Array.fromAsync(values), DatabaseOptionsError, option);
+  }
 });
