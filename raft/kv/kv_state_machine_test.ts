@@ -415,6 +415,14 @@ Deno.test("one command cannot write a namespace with two encodings", async () =>
   assertStringIncludes(member.run({}) ?? "", 'written with "json"');
 });
 
+Deno.test("of two first commands in one batch with different encodings, the second is refused", async () => {
+  await using member = await open({ apply: putName });
+  const entries = [{}, { key: "b", encoding: "utf8" }]
+    .map((command, at) => ({ index: at + 1, data: encodeCommandAt(NOW.timeMs, command, {}) }));
+  assertEquals(member.machine.apply(entries).map(({ ok }) => ok), [true, false]);
+  assertEquals(namesOf(member.machine, "json"), [["a", "Ada"]]);
+});
+
 Deno.test("commands of formats 1 and 2 apply without the checks of format 3", async () => {
   for (const format of [1, 2]) {
     await using member = await open({ apply: putName, version: format });
