@@ -22,8 +22,10 @@ export {
   noteFailure,
   throwIfUnhandled,
   unwatchWrites,
+  watchOuterWrites,
   watchWrites,
 } from "./transactions/failed_writes.ts";
+export { OuterWrites } from "./transactions/outer_writes.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";

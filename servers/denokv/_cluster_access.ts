@@ -1,5 +1,6 @@
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
+import { noteFailure, OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
 import {
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -45,6 +46,7 @@ function traced<T>(name: string, run: () => Promise<T>): Promise<T> {
 export class ClusterAccess implements Access {
   readonly coordinator: Coordinator;
   readonly encodings: EncodingRecords;
+  readonly #outerWrites = new OuterWrites();
   #isClosed = false;
   #running = 0;
   #onIdle: (() => void) | undefined;
@@ -52,6 +54,16 @@ export class ClusterAccess implements Access {
   constructor(regions: Regions, lockTtlMs?: number) {
     this.coordinator = new Coordinator(regions, lockTtlMs);
     this.encodings = new EncodingRecords(this.coordinator);
+    watchOuterWrites(this, () => this.#outerWrites.running());
+  }
+
+  /** Refuses a write through the client inside a transaction, which learns of that. */
+  #refuseInside(): void {
+    try {
+      this.#outerWrites.check();
+    } catch (error) {
+      throw noteFailure(this, error);
+    }
   }
 
   #usable(): void {
@@ -89,6 +101,7 @@ export class ClusterAccess implements Access {
   }
 
   write(given: readonly Operation[]): Promise<void> {
+    this.#refuseInside();
     const operations = copyOperations(given);
     if (operations.some(({ type }) => type === "deleteRange")) {
       return this.#retry({}, (draft) => draft.write(operations));
@@ -118,6 +131,7 @@ export class ClusterAccess implements Access {
     change: (old: Uint8Array | undefined) => Uint8Array,
     origin?: Origin,
   ): Promise<void> {
+    this.#refuseInside();
     return this.#retry({}, (draft) => draft.update(key, change, origin));
   }
 
@@ -130,10 +144,17 @@ export class ClusterAccess implements Access {
     }
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const { isolation = "serializable", readOnly = false } = options;
-    return await this.#retry(
-      options,
-      (draft) => run(new ShardedTransaction(draft, isolation, readOnly)),
-    );
+    return await this.#retry(options, async (draft) => {
+      const transaction = new ShardedTransaction(draft, isolation, readOnly);
+      const attempt = { transaction: draft, isRunning: true };
+      try {
+        const result = await this.#outerWrites.within(attempt, () => run(transaction));
+        if (draft.hasWrites) this.#refuseInside();
+        return result;
+      } finally {
+        attempt.isRunning = false;
+      }
+    });
   }
 
   async #begin({ isolation, readOnly = false, signal }: TransactionOptions): Promise<Draft> {

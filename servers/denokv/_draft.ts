@@ -171,6 +171,10 @@ export class Draft implements Access, PageSource {
     return updated;
   }
 
+  get hasWrites(): boolean {
+    return this.#writes.size > 0 || this.#cleared.length > 0 || this.#updates.length > 0;
+  }
+
   end(): void {
     this.#hasEnded = true;
     unwatchWrites(this);

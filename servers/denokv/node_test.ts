@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
+import { captureContext } from "../../_internal/async_context.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
@@ -249,10 +250,11 @@ ifAllowed.test("a node removes old versions after its history, and keeps the new
   await using node = await ShardedNode.start({ password: TOKEN, port: 0, historyMs: 200 });
   await using db = await ShardedClient.connect(node.url, { token: TOKEN });
   await db.put(bytes("k"), bytes("old"));
+  const outside = captureContext();
   const outlive = () =>
     db.transaction(async (tx) => {
       await tx.get(bytes("first"));
-      await db.put(bytes("k"), bytes("new"));
+      await outside.run(() => db.put(bytes("k"), bytes("new")));
       for (let index = 0;; index++) {
         await tx.get(bytes(`other ${index}`));
         await sleep(20);

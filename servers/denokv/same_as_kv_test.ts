@@ -322,6 +322,32 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     });
     assertEquals(await counts.get("a"), 1);
   },
+  async "refuses a write through the database inside a transaction"(db) {
+    using _listener = surviveRejections();
+    const counts = db.namespace("counts", NUMBERS);
+    const slips = [
+      () => counts.put("b", 1),
+      () => counts.sum("b", 1),
+      () => counts.clear(),
+      () => db.put(bytes("b"), bytes("1")),
+      () => db.deleteRange({ gte: bytes("b") }),
+    ];
+    for (const slip of slips) {
+      for (const isAwaited of [true, false]) {
+        const run = async (tx) => {
+          await tx.namespace(counts).put("a", 1);
+          const written = slip();
+          if (isAwaited) await written;
+        };
+        await assertRejects(() => db.transaction(run), DatabaseOptionsError, "inside", `${slip}`);
+        assertEquals(await keysOf(db.keys()), "");
+      }
+    }
+
+    const nested = (run) => db.transaction(() => db.transaction(run));
+    await assertRejects(() => nested((tx) => tx.put(bytes("b"), bytes("1"))), DatabaseOptionsError);
+    assertEquals(await nested((tx) => tx.get(bytes("b"))), undefined);
+  },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
     for (

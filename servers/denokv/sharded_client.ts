@@ -114,8 +114,8 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
    *
    * @ignore
    */
-  replaceValue(key: Uint8Array, value: Uint8Array): Promise<void> {
-    return this.#access.update(key, () => value);
+  async replaceValue(key: Uint8Array, value: Uint8Array): Promise<void> {
+    await this.#access.update(key, () => value);
   }
 
   /** Removes a key. */
