@@ -6,12 +6,12 @@ import type { Combining } from "../execution/shortcuts.ts";
 import { Select } from "../query.ts";
 import { selectedFields, unnamedStatement } from "../select/select_parts.ts";
 import { type Sql, value } from "../sql.ts";
+import { callsAreHarmless } from "../sql_text/harmless_calls.ts";
 import { cellMapper, fieldsOf, type Selection } from "../statements/mapper.ts";
 import { type Row, unmapped } from "../statements/relation_keys.ts";
 import type { Fields, Query } from "../statements/relation_link.ts";
 import { primaryKeyOf, TABLE, type TableInfo } from "../table.ts";
 import { combine, joinCondition, type Part, sectionCondition } from "./_combined_statement.ts";
-import { callsAreHarmless } from "./_harmless_calls.ts";
 import {
   type Branch,
   type Cells,

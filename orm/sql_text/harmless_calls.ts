@@ -1,5 +1,5 @@
 /** Tells whether a select may run twice, or for other rows, without anyone noticing. */
-import { KEYWORDS, READING_FUNCTIONS } from "../sql_text/known_calls.ts";
+import { KEYWORDS, READING_FUNCTIONS } from "./known_calls.ts";
 
 /** A name before a parenthesis, with its schema and its quotes. */
 const CALL = /(?<![\p{L}\p{N}_$."`\]])[\p{L}\p{N}_$."`\]]+(?=\s*\()/gu;

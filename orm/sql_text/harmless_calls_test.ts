@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { callsAreHarmless } from "./_harmless_calls.ts";
+import { callsAreHarmless } from "./harmless_calls.ts";
 
 Deno.test("`callsAreHarmless()` accepts keywords and built-in functions without effects", () => {
   const text = `SELECT COUNT(*), lower ("name") FROM "users" WHERE ("id" IN ($1, $2))`;
