@@ -8,6 +8,7 @@ const DEFAULT_WAIT_TIMEOUT_MS = 10_000;
 
 interface Waiter {
   readonly sinceMs: number;
+  readonly sendsOnly: boolean;
   /** Lets it in, or turns it away with an error. */
   readonly settle: (error?: DatabaseError) => void;
 }
@@ -19,6 +20,7 @@ interface Waiter {
 export class Lane {
   readonly #timeoutMs: number;
   #held = false;
+  #sendsOnly = false;
   #handedOverMs = 0;
   #timer: Timer | undefined;
   readonly #waiting: Waiter[] = [];
@@ -33,14 +35,23 @@ export class Lane {
     return this.#held;
   }
 
-  /** Waits for it; fails with code `busy` at the timeout. */
-  acquire(signal?: AbortSignal): Promise<void> {
+  /** Whether it is held only to send statements. */
+  get isSending(): boolean {
+    return this.#held && this.#sendsOnly;
+  }
+
+  /**
+   * Waits for it; fails with code `busy` at the timeout. A holder that `sendsOnly` cannot be waiting
+   * for a waiter, so these queue without limits, as they would in the connection.
+   */
+  acquire(signal?: AbortSignal, sendsOnly = false): Promise<void> {
     if (signal?.aborted) return Promise.reject(abortError(signal));
     if (!this.#held) {
       this.#held = true;
+      this.#sendsOnly = sendsOnly;
       return Promise.resolve();
     }
-    if (this.#waiting.length >= MAX_WAITING) {
+    if (this.#waiting.length >= MAX_WAITING && !this.#sendsOnly) {
       return Promise.reject(
         new DatabaseError(
           "busy",
@@ -48,7 +59,7 @@ export class Lane {
         ),
       );
     }
-    return this.#wait(systemClock.monotonic(), signal);
+    return this.#wait(systemClock.monotonic(), signal, sendsOnly);
   }
 
   /** Waits for it without a timeout, in order to close what it guards. */
@@ -56,7 +67,7 @@ export class Lane {
     return this.#held ? this.#wait(Infinity) : this.acquire();
   }
 
-  #wait(sinceMs: number, signal?: AbortSignal): Promise<void> {
+  #wait(sinceMs: number, signal?: AbortSignal, sendsOnly = false): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error?: DatabaseError) => {
         signal?.removeEventListener("abort", leave);
@@ -69,7 +80,7 @@ export class Lane {
         else reject(error);
       };
       const leave = () => settle(abortError(signal!));
-      const waiter = { sinceMs, settle };
+      const waiter = { sinceMs, sendsOnly, settle };
       signal?.addEventListener("abort", leave, { once: true });
       this.#waiting.push(waiter);
       if (this.#timer === undefined && this.#timeoutMs > 0) this.#expire();
@@ -80,6 +91,7 @@ export class Lane {
   #expire(): void {
     this.#timer = undefined;
     const nowMs = systemClock.monotonic();
+    if (this.#sendsOnly) this.#handedOverMs = nowMs;
     for (const { sinceMs, settle } of this.#waiting.filter((one) => one.sinceMs < Infinity)) {
       const leftMs = Math.max(sinceMs, this.#handedOverMs) + this.#timeoutMs - nowMs;
       if (leftMs > 0) {
@@ -104,6 +116,7 @@ export class Lane {
       return;
     }
     this.#handedOverMs = systemClock.monotonic();
+    this.#sendsOnly = next.sendsOnly;
     next.settle();
   }
 }
