@@ -12,7 +12,7 @@ import {
 } from "./statements/assignments.ts";
 import { conditionOf, holdsByNothing } from "./expressions/condition_checks.ts";
 import type { DeadlineOptions } from "./base/deadline.ts";
-import { bounded, event, type Executor } from "./execution/executor.ts";
+import { bounded, event, type Executor, GUARDS } from "./execution/executor.ts";
 import { CheckedTemplate } from "./statements/foreign_values.ts";
 import { layOut, listOf, type Selection, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_CHANGE } from "./base/missing_members.ts";
@@ -469,10 +469,15 @@ export abstract class RowChange<Row> extends Change<Row> {
       selection,
       refuseUnchanged: (executor, values) => this.#refuseVersion(executor, this.#state, values),
       runAnew: (values, options) =>
-        hasHooks(this.#executor, this.#operation, this.#info)
+        hasHooks(this.#executor, this.#operation, this.#info) || this.#needsGuard()
           ? this.#change(values, options)
           : undefined,
     });
+  }
+
+  /** Whether it updates a table that its transaction has read, and so may erase another's update. */
+  #needsGuard(): boolean {
+    return this.#operation === "update" && GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
   }
 
   /** Returns a rejection for a change of no rows, if it asked for a version. */
@@ -566,7 +571,18 @@ export abstract class RowChange<Row> extends Change<Row> {
     const query = adapted instanceof Promise ? await adapted : adapted;
     let result: DriverResult;
     try {
-      const running = executor.execute(query, selection?.wide ?? false);
+      const send = (to: Executor) => to.execute(query, selection?.wide ?? false);
+      const guarded = this.#needsGuard()
+        ? GUARDS.get(executor)!.write({
+          info,
+          sources: state.sources,
+          where: and(...this.#conditions(state)),
+          set: state.set,
+          values: given,
+          returning: selection?.expressions,
+        }, send)
+        : undefined;
+      const running = guarded ?? send(executor);
       result = "then" in running ? await running : running;
     } catch (error) {
       throw operation === "update" ? withProperties(error, info) : error;
@@ -607,10 +623,10 @@ export abstract class RowChange<Row> extends Change<Row> {
     return isCompared ? lte(version, saved) : eq(version, saved);
   }
 
-  #toSql(state: ChangeState, selection: Selection | undefined): Sql {
+  /** All conditions of the statement. */
+  #conditions(state: ChangeState): (Sql | undefined)[] {
     const info = this.#info;
-    const { softDelete, version } = info.options;
-    const soft = softDelete !== undefined && !state.hard;
+    const { version } = info.options;
     const conditions = this.#filters(state);
     if (state.version !== undefined) {
       if (version === undefined) {
@@ -620,6 +636,14 @@ export abstract class RowChange<Row> extends Change<Row> {
     } else if (version !== undefined) {
       conditions.push(this.#versionCheck(state, version));
     }
+    return conditions;
+  }
+
+  #toSql(state: ChangeState, selection: Selection | undefined): Sql {
+    const info = this.#info;
+    const { softDelete, version } = info.options;
+    const soft = softDelete !== undefined && !state.hard;
+    const conditions = this.#conditions(state);
     const sources = state.sources.map((source) => sourceSql(source));
     const set: Record<string, unknown> = { ...state.set };
     const removes = this.#operation === "delete" && !soft;

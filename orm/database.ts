@@ -215,6 +215,7 @@ export class Database extends Session implements AsyncDisposable {
 
   /**
    * Runs a function in a transaction, which commits when it returns and rolls back when it throws.
+   * On PostgreSQL, it guards against lost updates as {@linkcode Session.transaction} describes.
    *
    * @example
    * ```ts
@@ -299,6 +300,9 @@ export class Database extends Session implements AsyncDisposable {
         signal,
         afterCommit,
       );
+      const { isolation, readOnly } = options;
+      if (this.dialect.name === "postgres" && !isolation && !readOnly) inner.guardUpdates();
+
       const runInner = () => inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
       if (beginsEarly(connection)) return await connection.transact(begin, signal, runInner);
 

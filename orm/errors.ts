@@ -14,7 +14,7 @@ import { CodedError, type ErrorKind } from "../_internal/coded_error.ts";
  * - `bad_value`: a value cannot be stored in or read from its column without loss;
  * - `bad_query`: the builder was asked for an invalid or unsafe statement;
  * - `busy`: the database is locked by another connection, or held by a transaction for too long;
- * - `serialization`: a transaction has to be repeated;
+ * - `serialization`: a transaction has to be repeated, as when it would lose another's update;
  * - `not_found`: `firstOrThrow()` found no row;
  * - `missing_relation`: a row lacks the row of a relation that is `required`;
  * - `stale`: the row no longer has the expected version;

@@ -14,7 +14,7 @@ import { typed } from "./values/kinds.ts";
 import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./expressions/condition_checks.ts";
-import { bounded, event, type Executor } from "./execution/executor.ts";
+import { bounded, event, type Executor, GUARDS, type RowWrite } from "./execution/executor.ts";
 import { CheckedTemplate } from "./statements/foreign_values.ts";
 import {
   fieldsOf,
@@ -39,6 +39,7 @@ import { timeDefaults } from "./ddl/time_defaults.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
+import { and, eq } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
 import {
   type CompiledQuery,
@@ -381,7 +382,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
     const mayRepeatKeys = this.#keyColumns(rows) !== undefined;
     const needsValues = () =>
-      mayRepeatKeys || hasHooks(executor, "insert", info) ||
+      mayRepeatKeys || hasHooks(executor, "insert", info) || this.#needsGuard(rows) ||
       (conflict?.set !== undefined && hasHooks(executor, "update", info));
 
     return new PreparedChange<Row>(executor, {
@@ -660,6 +661,47 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return (isHooked ? this.#filledIn(given) : this).#send(given);
   }
 
+  /**
+   * Whether it is an upsert into a table that its transaction has read. The check of several rows
+   * would lock them in another order than the statement, and so cause deadlocks.
+   */
+  #needsGuard(rows: readonly NamedValues[]): boolean {
+    return rows.length === 1 && this.#state.conflict?.set !== undefined &&
+      GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
+  }
+
+  /** The update that an upsert makes in a conflict; `undefined` unless plain values choose its row. */
+  #asUpdate(
+    row: NamedValues,
+    values: NamedValues,
+    selection: Selection | undefined,
+  ): RowWrite | undefined {
+    const info = this.#info;
+    const { columns, indexWhere, where, set } = this.#state.conflict!;
+    if (columns === undefined || (indexWhere ?? where) !== undefined) return undefined;
+
+    const tests: Sql[] = [];
+    for (const { key } of columns) {
+      const column = info.columns.get(key);
+      const content = isSet(row, key) ? row[key] : null;
+      const isPlain = content !== null && !(content instanceof Sql || content instanceof SqlSource);
+      if (column === undefined || !isPlain) return undefined;
+      tests.push(eq(column, content));
+    }
+
+    const entries = Object.entries(set!).map(([key, content]) =>
+      EXCLUDED.has(content as object) ? [key, row[key]] : [key, content]
+    );
+    return {
+      info,
+      sources: [],
+      where: and(...tests),
+      set: Object.fromEntries(entries),
+      values,
+      returning: selection?.expressions,
+    };
+  }
+
   async #send(given: NamedValues): Promise<ChangeResult> {
     const info = this.#info;
     const { fields, query } = this.#state;
@@ -682,7 +724,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       }
     }
     const selection = fields && layOut(fields);
-    const result = await runAll(this.#executor, statements, selection?.wide ?? false)
+    const send = (to: Executor) => runAll(to, statements, selection?.wide ?? false);
+    const write = this.#needsGuard(rows) ? this.#asUpdate(rows[0]!, given, selection) : undefined;
+    const guarded = write && GUARDS.get(this.#executor)!.write(write, send);
+    const result = await (guarded ?? send(this.#executor))
       .catch((error) => Promise.reject(withProperties(error, info)));
     const outcome = {
       changes: result.changes,

@@ -5,7 +5,13 @@ import { systemClock } from "../_internal/time.ts";
 import { activeSpan } from "../_internal/trace/active_trace.ts";
 import { refuseExtra } from "./expressions/condition_checks.ts";
 import { checkDeadline, type DeadlineOptions } from "./base/deadline.ts";
-import type { Executor, Hook, HookEvent, HookMoment } from "./execution/executor.ts";
+import {
+  type Executor,
+  GUARDS,
+  type Hook,
+  type HookEvent,
+  type HookMoment,
+} from "./execution/executor.ts";
 import { refuseOtherHandles, RIGHTS } from "./execution/rights.ts";
 import { layOutTable, type SelectionFields } from "./statements/mapper.ts";
 import { MISSING_IN_SESSION } from "./base/missing_members.ts";
@@ -91,8 +97,10 @@ export interface DatabaseOptions {
 export interface TransactionOptions {
   /**
    * The isolation level. SQLite's transactions are always serializable; the level is for servers.
+   * Any level, also `read committed`, turns off the guard against lost updates that
+   * {@linkcode Session.transaction} describes.
    *
-   * @default {the server's setting}
+   * @default {the server's setting, with the guard}
    */
   isolation?: "read committed" | "repeatable read" | "serializable";
   /** Whether it only reads; `false` by default. */
@@ -233,8 +241,15 @@ export abstract class Session implements Executor {
    * the transaction rolls back with its error. So it does if a write's error has become an
    * unhandled rejection, as in `forEach(async …)`.
    *
-   * @throws {DatabaseError} With code `bad_query` if the function uses this session rather than
-   * the one it is given.
+   * On PostgreSQL without an `isolation`, an update or an upsert of one row fails rather than lose
+   * another transaction's update. That is, it gives a plain value to a column which this transaction
+   * has read, and in which another has since committed a different value. The read must be a select
+   * or a read with relations, and must return a primary or unique key, or fix one with `eq()`. Raw
+   * SQL and streams are not guarded, nor is a timestamp that moves to the current time. The manual's
+   * page on transactions lists the other exceptions. The check costs the write one more statement.
+   *
+   * @throws {DatabaseError} With code `serialization` for a lost update, and `bad_query` if the
+   * function uses this session rather than the one it is given.
    */
   abstract transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
@@ -679,6 +694,7 @@ export abstract class Session implements Executor {
     refuseOtherHandles(this, statement.chunks);
     const query = statement.compile(this.dialect);
     if (!/^\s*SELECT\b/i.test(query.text)) this.forgetValues();
+    GUARDS.get(this)?.noteSql(query.text);
     return query;
   }
 

@@ -9,8 +9,9 @@ import {
 } from "./base/deadline.ts";
 import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import { Calls } from "./execution/calls.ts";
-import type { Hook } from "./execution/executor.ts";
+import { type Executor, GUARDS, type Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
+import { ReadSet } from "./execution/lost_updates.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
 import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -55,6 +56,7 @@ export class Transaction extends Session {
   readonly #signal: AbortSignal | undefined;
   readonly #afterCommit: (() => unknown)[];
   readonly #calls = new Calls();
+  #reads: ReadSet | undefined;
   #ended = false;
 
   /** Programs call {@linkcode Session.transaction}. */
@@ -74,6 +76,55 @@ export class Transaction extends Session {
     this.#lane = new Lane(inherited.options.waitTimeoutMs);
   }
 
+  /**
+   * Makes a write fail that would erase another transaction's; for the session that opened it.
+   *
+   * @internal
+   */
+  guardUpdates(): void {
+    this.#guardWith(new ReadSet(this.dialect));
+  }
+
+  #guardWith(reads: ReadSet): void {
+    const lasting = this.#depth === 0;
+    this.#reads = reads;
+    GUARDS.set(this, {
+      noteRead: (read) => reads.noteRead(read, lasting),
+      noteSql: (text) => reads.noteSql(text),
+      hasRead: (info) => reads.hasRead(info),
+      write: (write, run, deadline) => {
+        const check = reads.checkOf(write, lasting);
+        return check && this.#sendChecked(check, run, deadline);
+      },
+    });
+  }
+
+  /** Runs a check and then sends a statement, ahead of everything that is called later. */
+  #sendChecked<T>(
+    check: (executor: Executor) => Promise<void>,
+    send: (executor: Executor) => T | Promise<T>,
+    deadline: DeadlineOptions = {},
+  ): Promise<T> {
+    this.check();
+    return withDeadline(deadline, async (signal) => {
+      await this.#lane.acquire(signal, true);
+      try {
+        this.check();
+        // This handle's own statements would wait for the lane.
+        const inner = this.#within(this.#depth, signal);
+        await check(inner);
+        // Without `await`, the next check shares this statement's round trip.
+        return send(inner);
+      } finally {
+        this.#lane.release();
+      }
+    }, this.#signal);
+  }
+
+  #within(depth: number, signal: AbortSignal | undefined): Transaction {
+    return new Transaction(this.#connection, this.inherited(), this.dialect, depth, signal);
+  }
+
   /** Refuses what comes after the end, and what a savepoint's function sends past its handle. */
   protected override check(): void {
     if (this.#signal?.aborted) throw abortedError("The transaction", this.#signal.reason);
@@ -90,7 +141,7 @@ export class Transaction extends Session {
     return this.#ended ? call : this.#calls.add(call, false);
   }
 
-  /** Sends one statement, after the savepoint that is open now. */
+  /** Sends one statement, after the savepoint or the check that is running now. */
   protected override send(
     query: CompiledQuery,
     wide: boolean,
@@ -105,10 +156,11 @@ export class Transaction extends Session {
   }
 
   async #sendLater(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {
-    await this.#lane.acquire(options.signal);
+    await this.#lane.acquire(options.signal, true);
     try {
       this.check();
-      return await this.#connection.execute(query, options);
+      // Without `await`, the statements that have waited can share a round trip.
+      return this.#connection.execute(query, options);
     } finally {
       this.#lane.release();
     }
@@ -121,6 +173,12 @@ export class Transaction extends Session {
     options: Omit<StreamQueryOptions, "wide"> & DeadlineOptions,
   ): AsyncIterableIterator<DriverValue[][]> {
     this.checkStream(query);
+    if (this.#lane.isSending) {
+      await withDeadline(options, (signal) => this.#lane.acquire(signal, true), this.#signal);
+      this.#lane.release();
+      this.check();
+    }
+    this.#reads?.noteSql(query.text);
     const batches = streamWithDeadline(
       options,
       (signal) => this.#connection.stream(query, { wide, ...options, ...signal && { signal } }),
@@ -214,21 +272,20 @@ export class Transaction extends Session {
     await acquireWithin(options, (either) => this.#lane.acquire(either));
     const depth = this.#depth + 1;
     const name = this.dialect.identifier(`savepoint_${depth}`);
+    const forgetReads = this.#reads?.savepoint();
     try {
       if (this.#ended) throw new DatabaseError("closed", "The transaction has ended");
       await this.#connection.script(`SAVEPOINT ${name}`, signal);
-      const inner = new Transaction(
-        this.#connection,
-        this.inherited(),
-        this.dialect,
-        depth,
-        signal,
-      );
+      const inner = this.#within(depth, signal);
+      if (this.#reads !== undefined) inner.#guardWith(this.#reads);
       const release = `RELEASE SAVEPOINT ${name}`;
       const rollback = `ROLLBACK TO SAVEPOINT ${name}; ${release}`;
       const result = await inner.runWithin(this, run, release, rollback);
       for (const callback of inner.#afterCommit) this.#afterCommit.push(callback);
       return result;
+    } catch (error) {
+      forgetReads?.();
+      throw error;
     } finally {
       this.#lane.release();
     }
@@ -293,6 +350,7 @@ export class Transaction extends Session {
       throw error;
     } finally {
       this.#calls.close();
+      if (this.#depth === 0) this.#reads?.clear();
     }
     return result;
   }

@@ -8,7 +8,7 @@ import {
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import type { CompiledQuery, StoredColumn } from "../sql.ts";
+import type { CompiledQuery, Sql, StoredColumn } from "../sql.ts";
 import type { TableInfo } from "../table.ts";
 import { RIGHTS } from "./rights.ts";
 
@@ -96,6 +96,50 @@ export interface Executor {
   ): readonly Hook[] | undefined;
 }
 
+/** A select that has run. */
+export interface RowRead {
+  readonly text: string;
+  /** The expression of each cell. One that is not a column may be left out. */
+  readonly fields: readonly (Sql | undefined)[];
+  readonly where: Sql | undefined;
+  /** A copy of the values of the named placeholders. */
+  readonly values: Readonly<Record<string, unknown>>;
+  readonly rows: readonly DriverValue[][];
+}
+
+/** An update or an upsert that is about to run. */
+export interface RowWrite {
+  readonly info: TableInfo;
+  /** Other tables that the condition reads. */
+  readonly sources: readonly TableInfo[];
+  readonly where: Sql;
+  readonly set: Readonly<Record<string, unknown>>;
+  /** The values of the named placeholders. */
+  readonly values: Readonly<Record<string, unknown>>;
+  readonly returning: readonly Sql[] | undefined;
+}
+
+/** A transaction's guard against lost updates, which `lost_updates.ts` describes. */
+export interface UpdateGuard {
+  noteRead(read: RowRead): void;
+  /** Notes raw SQL or a stream. */
+  noteSql(text: string): void;
+  /** Whether a write to a table has to go through `write()`. */
+  hasRead(info: TableInfo): boolean;
+  /**
+   * Checks a write, and then calls `run`, which must send its one statement at once. Returns
+   * `undefined`, without that call, if the write needs no check.
+   */
+  write<T>(
+    write: RowWrite,
+    run: (executor: Executor) => T | Promise<T>,
+    deadline?: DeadlineOptions,
+  ): Promise<T> | undefined;
+}
+
+/** By executor. Only PostgreSQL's transactions without an `isolation` have one. */
+export const GUARDS: WeakMap<Executor, UpdateGuard> = /* @__PURE__ */ new WeakMap();
+
 /** Returns an executor whose statements share one deadline, which starts now. */
 export function bounded(executor: Executor, options: DeadlineOptions | undefined): Executor {
   const { signal, timeoutMs } = checkDeadline("a query", options) ?? {};
@@ -119,6 +163,10 @@ export function bounded(executor: Executor, options: DeadlineOptions | undefined
   };
   const rights = RIGHTS.get(executor);
   if (rights !== undefined) RIGHTS.set(limited, rights);
+  const guard = GUARDS.get(executor);
+  if (guard !== undefined) {
+    GUARDS.set(limited, { ...guard, write: (write, run) => guard.write(write, run, remaining()) });
+  }
   return limited;
 }
 

@@ -162,6 +162,7 @@ class PlanBuilder {
     const shown = level.isCount ? ["rows"] : Object.keys(fields.shown);
     return () => ({
       name,
+      columns: placed.selection.expressions.map((one) => one instanceof Column ? one : undefined),
       map: this.#mapper(placed, shown.map((key) => [key, key])),
       branches: branches.map((branch) => branch()),
     });

@@ -1,7 +1,7 @@
 /** A plan: the statements of one form of call, and how their rows are put together. */
 import type { Dialect, DriverValue } from "../dialect.ts";
 import type { Executor } from "../execution/executor.ts";
-import type { StoredColumn } from "../sql.ts";
+import type { Sql, StoredColumn } from "../sql.ts";
 import type { Key, Row } from "../statements/relation_keys.ts";
 import type { Fields, RelationLink, Values } from "../statements/relation_link.ts";
 import type { AnyOptions, RelationRead } from "../statements/relation_options.ts";
@@ -55,6 +55,8 @@ export interface Statement {
 export interface Step {
   /** The table's name in the schema. */
   readonly name: string;
+  /** The fields of its select that are columns. The others may hold values of a call. */
+  readonly columns: readonly (Sql | undefined)[];
   readonly map: (cells: Cells) => Row[];
   /** One for each level below, in their order. */
   readonly branches: readonly Branch[];

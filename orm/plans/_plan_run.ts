@@ -1,10 +1,10 @@
 /** Runs a plan with the values of one call. */
 import { systemClock } from "../../_internal/time.ts";
 import { IS_RETRIED } from "../base/spans.ts";
-import type { Executor } from "../execution/executor.ts";
+import { type Executor, GUARDS } from "../execution/executor.ts";
 import type { PlannedQuery } from "../execution/shortcuts.ts";
 import { inArray } from "../expressions.ts";
-import { bindAll } from "../sql.ts";
+import { bindAll, type Sql } from "../sql.ts";
 import { identityOfPart, type Row } from "../statements/relation_keys.ts";
 import { MAX_KEYS, totalOf, type Values } from "../statements/relation_link.ts";
 import { isOutOfRange, isPadded, mayCollide } from "../statements/relation_pairing.ts";
@@ -60,7 +60,7 @@ export class PlanRun {
 
   /** Returns `undefined` if nothing was read, and the whole call has to do without the plan. */
   async read({ statement, step }: Plan): Promise<Row[] | undefined> {
-    const result = await this.#fetch(statement, NO_KEYS);
+    const result = await this.#fetch(statement, NO_KEYS, step, this.#shape.root.options.where);
     if (result === undefined) return undefined;
 
     const cells = result.rows[0]!;
@@ -73,10 +73,14 @@ export class PlanRun {
   async #fetch(
     statement: Statement,
     keys: readonly Argument[],
+    { columns }: Step,
+    where?: Sql,
   ): Promise<Sections | undefined> {
     const query = this.#bind(statement, keys);
     if (query === undefined) return undefined;
 
+    const guard = GUARDS.get(this.#session);
+    const values = guard === undefined ? this.#values : { ...this.#values };
     const startMs = systemClock.monotonic();
     try {
       if (statement.compared !== undefined) {
@@ -84,6 +88,8 @@ export class PlanRun {
         if (foreign !== undefined && foreign.length > 0) return undefined;
       }
       const { rows } = await this.#session.execute(query, statement.wide, true);
+      // A transaction combines no statements, so the cells are those of one select.
+      guard?.noteRead({ text: query.text, fields: columns, where, values, rows });
       const result = sectionsOf(statement, rows);
       this.isMisfit ||= result.hasRepeats;
       return result;
@@ -192,7 +198,7 @@ export class PlanRun {
 
       const among = inArray(route.related.columns[0]!, distinct);
       const { statement, keys } = source.for(among, dialect, this.#shape.arguments);
-      return this.#fetch(statement, keys).then((own) => {
+      return this.#fetch(statement, keys, route.step).then((own) => {
         const related = own && pairSection(route, own, 0, byKey, groups);
         // The column has a collation that the models lack: later calls would waste this statement.
         if (own !== undefined && related === undefined) branch.route = undefined;

@@ -1,7 +1,7 @@
 /** Runs a compiled select. */
 import { refuseMembers } from "../../_internal/refuse_members.ts";
 import type { DeadlineOptions } from "../base/deadline.ts";
-import { bounded, type Executor } from "../execution/executor.ts";
+import { bounded, type Executor, GUARDS } from "../execution/executor.ts";
 import type { CheckedTemplate } from "../statements/foreign_values.ts";
 import type { Selection } from "../statements/mapper.ts";
 import { MISSING_IN_PREPARED } from "../base/missing_members.ts";
@@ -15,11 +15,11 @@ import {
 } from "../statements/select_hooks.ts";
 import type { DriverValue } from "../dialect.ts";
 import type { DriverResult } from "../driver.ts";
-import type { CompiledQuery } from "../sql.ts";
+import type { CompiledQuery, Sql } from "../sql.ts";
 
 /** A select that is ready to run. */
 export interface Compiled {
-  readonly shape: SelectShape;
+  readonly shape: SelectShape & { readonly where: Sql | undefined };
   readonly template: CheckedTemplate;
   readonly selection: Selection;
   /** Whether a read replica may serve it. */
@@ -179,12 +179,24 @@ export async function read(
 ): Promise<unknown[]> {
   const { shape, map } = compiled;
   const query = compiled.template.plain.bind(values);
+  const guard = GUARDS.get(executor);
+  // The caller may change the values while the statement runs.
+  const bound = guard === undefined ? values : { ...values };
   const hasHooks = hasSelectHooks(executor, shape);
   if (hasHooks) await runBeforeSelect(executor, shape);
 
   const result = execute(executor, compiled, query);
-  const { rows: cells } = result instanceof Promise ? await result : result;
-  const rows = map(cells.length > maxRows ? cells.slice(0, maxRows) : cells);
+  const { rows: all } = result instanceof Promise ? await result : result;
+  const cells = all.length > maxRows ? all.slice(0, maxRows) : all;
+  guard?.noteRead({
+    text: query.text,
+    fields: compiled.selection.expressions,
+    where: shape.where,
+    values: bound,
+    rows: cells,
+  });
+
+  const rows = map(cells);
   if (hasHooks) await runAfterSelect(executor, shape, rows);
   return rows;
 }

@@ -1,0 +1,549 @@
+// @ts-nocheck: tests need no type annotations
+/** The guard against lost updates, on PostgreSQL and on the engine. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { until } from "../../_internal/testing/until.ts";
+import { systemClock } from "../../_internal/time.ts";
+import "../../servers/postgres/mod.ts"; // Without it, the engine needs --allow-read.
+import { JobQueue, jobTables } from "../jobs.ts";
+import {
+  add,
+  alias,
+  and,
+  bigint,
+  blob,
+  coalesce,
+  DatabaseError,
+  eq,
+  excluded,
+  gt,
+  integer,
+  json,
+  lt,
+  many,
+  now,
+  numeric,
+  one,
+  open,
+  or,
+  outsideTransaction,
+  placeholder,
+  raw,
+  real,
+  Schema,
+  sql,
+  table,
+  text,
+  timestamp,
+  view,
+} from "../mod.ts";
+import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { StoppedClock } from "../postgres/_test_waits.ts";
+import { Lane } from "./lane.ts";
+
+const users = table("users", {
+  id: integer().primaryKey(),
+  name: text().unique(),
+  credit: integer(),
+  team: integer(),
+  seenAt: timestamp(),
+});
+const teams = table("teams", { id: integer().primaryKey() });
+const schema = new Schema({ users, teams }, {
+  users: { group: one("teams", { from: "team", to: "id" }) },
+  teams: { members: many("users", { from: "id", to: "team" }) },
+});
+
+const isAda = eq(users.id, 1);
+const readAda = (tx) => tx.select().from(users).where(isAda).first();
+const setCredit = (tx, credit) => tx.update(users).set({ credit }).where(isAda).run();
+const creditOf = async (db) => (await readAda(db)).credit;
+
+/** Waits until a statement of this database waits for a row. */
+function untilBlocked(db) {
+  const blocked = sql`SELECT 1 FROM pg_locks JOIN pg_stat_activity USING (pid)
+    WHERE NOT granted AND datname = current_database()`;
+  return until(async () => (await db.query(blocked)).length > 0);
+}
+
+/** Registers a test for both servers. `other()` commits a statement from another session. */
+function test(name, run) {
+  const runOn = async (url) => {
+    const statements = [];
+    await using db = open(url, { log: ({ text }) => statements.push(text) });
+    await db.createTables(users, teams);
+    await db.insert(teams).values({ id: 1 }).run();
+    await db.insert(users).values([
+      { id: 1, name: "Ada", credit: 10, team: 1, seenAt: new Date(0) },
+      { id: 2, name: "Alan", credit: 10, team: 1 },
+    ]).run();
+
+    const other = (text = "UPDATE users SET credit = credit + 100 WHERE id = 1") =>
+      outsideTransaction(() => db.script(text));
+    await run({ db, other, statements });
+  };
+  Deno.test(`${name} (engine)`, () => runOn("engine::memory:"));
+  postgresTest(name, async () => await runOn(await cluster.createDatabase()));
+}
+
+/** Runs a transaction and undoes it. Returns `"passed"`, or the code of its error. */
+async function outcomeOf(db, run, options) {
+  const passed = new Error("Undo");
+  const error = await assertRejects(() =>
+    db.transaction(async (tx) => {
+      await run(tx);
+      throw passed;
+    }, options)
+  );
+  return error === passed ? "passed" : error.code === "serialization" ? error.code : error;
+}
+
+/** Asserts the outcome of each named transaction. */
+async function assertOutcomes(db, expected, cases, run = (tx, step) => step(tx)) {
+  for (const [name, step] of Object.entries(cases)) {
+    assertEquals(await outcomeOf(db, (tx) => run(tx, step)), expected, name);
+  }
+}
+
+test("`transaction()` fails an update that would erase another's", async ({ db, other }) => {
+  const error = await assertRejects(() =>
+    db.transaction(async (tx) => {
+      const ada = await readAda(tx);
+      await other();
+      ada.credit -= 3;
+      await setCredit(tx, ada.credit);
+    }), DatabaseError);
+
+  assertEquals([error.code, error.table, error.column], ["serialization", "users", "credit"]);
+  assertEquals(
+    error.message,
+    "Cannot overwrite users.credit: another transaction has changed it since this one read it. " +
+      "Read the row with forUpdate(), let the database compute the value, or give the " +
+      'transaction retries. To overwrite it anyway, pass isolation: "read committed"',
+  );
+  assertEquals(await creditOf(db), 110);
+});
+
+test("`transaction()` notices a commit that its update has waited for", async ({ db }) => {
+  const rival = await db.reserve();
+  await rival.script("BEGIN; UPDATE users SET credit = 7 WHERE id = 1");
+  const outcome = outcomeOf(db, async (tx) => setCredit(tx, await creditOf(tx) - 3));
+
+  await untilBlocked(db);
+  await rival.script("COMMIT");
+  rival.release();
+  assertEquals(await outcome, "serialization");
+});
+
+test("`transaction()` with `retries` keeps each concurrent update", async ({ db }) => {
+  const spend = () =>
+    db.transaction(async (tx) => setCredit(tx, await creditOf(tx) - 1), { retries: 8 });
+  await Promise.all(Array.from({ length: 8 }, spend));
+  assertEquals(await creditOf(db), 2);
+});
+
+test("`transaction()` guards each way to read a row", async ({ db, other }) => {
+  const credit = { credit: users.credit };
+  const twin = alias(users, "twin");
+  await assertOutcomes(db, "serialization", {
+    "all rows": (tx) => tx.select().from(users).find(),
+    "a pinned key": (tx) => tx.select(credit).from(users).where(isAda).find(),
+    "a pinned unique column": (tx) =>
+      tx.select(credit).from(users).where(eq(users.name, "Ada")).find(),
+    "a key among conditions": (tx) =>
+      tx.select(credit).from(users).where(isAda).where(or(gt(users.team, 0), lt(users.team, 0)))
+        .where(sql`length(${users.name}) > 0`).find(),
+    "a placeholder": async (tx) => {
+      const values = { id: 1 };
+      await tx.select(credit).from(users).where(eq(users.id, placeholder("id"))).prepare()
+        .first(values);
+      values.id = 2;
+    },
+    "a deadline": (tx) => tx.select().from(users).find({ timeoutMs: 60_000 }),
+    "an alias": (tx) => tx.select().from(twin).find(),
+    "a join": (tx) => tx.select().from(teams).leftJoin(users, eq(users.team, teams.id)).find(),
+    "a subquery": (tx) => tx.select().from(tx.select().from(users).as("inner")).find(),
+    "a computed field": (tx) => tx.select({ users, next: add(users.credit, 1) }).from(users).find(),
+    "a page": (tx) => tx.select().from(users).page({ limit: 1 }),
+    "a savepoint": (tx) => tx.transaction(readAda),
+    "a schema": (tx) => schema.first(tx, "users", { where: isAda, columns: ["credit"] }),
+    "a relation": (tx) => schema.find(tx, "teams", { with: { members: true } }),
+    "a limited relation": (tx) => schema.find(tx, "teams", { with: { members: { limit: 5 } } }),
+    "a loaded relation": (tx) => schema.load(tx, "teams", [{ id: 1 }], { members: true }),
+    "a key share lock": (tx) => tx.select().from(users).forKeyShare().find(),
+  }, async (tx, read) => {
+    await read(tx);
+    await other();
+    await setCredit(tx, 7);
+  });
+});
+
+test("`transaction()` guards each way to overwrite a row", async ({ db, other }) => {
+  const update = (tx) => tx.update(users).set({ credit: 7 });
+  const upsert = (tx, credit, rows = { id: 1, credit: 7 }) =>
+    tx.insert(users).values(rows).onConflict({ columns: [users.id], set: { credit } });
+  await assertOutcomes(db, "serialization", {
+    "another key": (tx) => update(tx).where(eq(users.name, "Ada")).run(),
+    "all rows": (tx) => update(tx).all().run(),
+    "now()": (tx) => update(tx).where(lt(users.seenAt, now())).run(),
+    "from()": (tx) => update(tx).from(teams).where(eq(users.team, teams.id)).run(),
+    "returning()": (tx) => update(tx).where(isAda).returning().find({ timeoutMs: 60_000 }),
+    "an alias": (tx) => tx.update(alias(users, "twin")).set({ credit: 7 }).all().run(),
+    "a placeholder": (tx) =>
+      tx.update(users).set({ credit: placeholder("n") }).where(eq(users.id, placeholder("id")))
+        .prepare().run({ n: 7, id: 1 }),
+    "a savepoint": (tx) => tx.transaction((inner) => setCredit(inner, 7)),
+    "an upsert": (tx) => upsert(tx, 7).run({ timeoutMs: 60_000 }),
+    "excluded()": (tx) => upsert(tx, excluded(users.credit)).run(),
+    "a prepared upsert": (tx) =>
+      upsert(tx, placeholder("n"), { id: placeholder("id") }).prepare().run({ n: 7, id: 1 }),
+    "after an insert": async (tx) => {
+      await tx.insert(teams).values({ id: 2 }).run();
+      await setCredit(tx, 7);
+    },
+    "after an update of another row": async (tx) => {
+      await update(tx).where(eq(users.id, 2)).run();
+      await setCredit(tx, 7);
+    },
+    "after an update of another column": async (tx) => {
+      await tx.update(users).set({ team: 2 }).where(isAda).run();
+      await setCredit(tx, 7);
+    },
+    "after a caught failure": async (tx) => {
+      await setCredit(tx, 7).catch(() => {});
+      await setCredit(tx, 7);
+    },
+  }, async (tx, write) => {
+    await tx.select().from(users).find();
+    await other();
+    await write(tx);
+  });
+});
+
+test("`transaction()` guards a row again whose lock a savepoint gave up", async ({ db, other }) => {
+  const outcome = await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    await outcomeOf(tx, (inner) => setCredit(inner, 8));
+    await other();
+    await setCredit(tx, 7);
+  });
+  assertEquals(outcome, "serialization");
+});
+
+test("`transaction()` finds a row by a composite key, among many", async ({ db, other }) => {
+  const cells = table("cells", { x: bigint(), y: text(), n: integer() }, (t) => ({
+    primaryKey: [t.x, t.y],
+  }));
+  await db.createTables(cells);
+  await other("INSERT INTO cells SELECT x, y, 0 FROM generate_series(1, 700) x, upper('a') y");
+  await other("INSERT INTO cells SELECT x, 'B', 0 FROM cells");
+
+  const columns = [cells.x, cells.y];
+  for (const [changed, expected] of [["A", "passed"], ["B", "serialization"]]) {
+    await assertOutcomes(db, expected, {
+      update: (tx) => tx.update(cells).set({ n: 0 }).all().run(),
+      upsert: (tx) =>
+        tx.insert(cells).values({ x: 700n, y: "B" }).onConflict({ columns, set: { n: 0 } }).run(),
+    }, async (tx, write) => {
+      await tx.select({ n: cells.n }).from(cells).where(and(eq(cells.x, 700n), eq(cells.y, "B")))
+        .find();
+      await other(`UPDATE cells SET n = n + 1 WHERE x = 700 AND y = '${changed}'`);
+      await write(tx);
+    });
+  }
+});
+
+test("`transaction()` lets an update pass that loses nothing", async ({ db, other }) => {
+  await assertOutcomes(db, "passed", {
+    "an expression": (tx) => setCredit(tx, add(users.credit, 1)),
+    "another column": (tx) => tx.update(users).set({ team: 2 }).where(isAda).run(),
+    "another row": (tx) => tx.update(users).set({ credit: 7 }).where(gt(users.id, 1)).run(),
+    "compare and set": async (tx, credit) => {
+      const update = tx.update(users).set({ credit: 7 }).where(isAda);
+      assertEquals(await update.where(eq(users.credit, credit)).run(), 0);
+    },
+    "an upsert that adds": (tx) =>
+      tx.insert(users).values({ id: 1 })
+        .onConflict({ columns: [users.id], set: { credit: add(users.credit, 1) } }).run(),
+  }, async (tx, write) => {
+    const credit = await creditOf(tx);
+    await other();
+    await write(tx, credit);
+  });
+});
+
+test("`transaction()` lets an update pass after any second read", async ({ db, other }) => {
+  const credit = { credit: users.credit };
+  const rich = view("rich", (query) => query.select(credit).from(users));
+  await db.createTables(rich);
+  await assertOutcomes(db, "passed", {
+    "the same": readAda,
+    "another key": (tx) => tx.select(credit).from(users).where(eq(users.name, "Ada")).find(),
+    "no key": (tx) => tx.select(credit).from(users).find(),
+    "either key": (tx) => tx.select(credit).from(users).where(or(eq(users.id, 5), isAda)).find(),
+    "an expression": (tx) => tx.select({ n: coalesce(users.credit, 0) }).from(users).find(),
+    "a lock": (tx) => tx.select().from(users).where(isAda).forUpdate().find(),
+    "a union": (tx) =>
+      tx.select({ id: teams.id, credit: teams.id }).from(teams)
+        .unionAll(tx.select({ id: users.id, ...credit }).from(users)).find(),
+    "a view": (tx) => tx.select().from(rich).find(),
+    "a stream": (tx) => Array.fromAsync(tx.select().from(users).stream()),
+    "a relation": (tx) => schema.find(tx, "teams", { with: { members: true } }),
+    "raw SQL": (tx) => tx.query(sql`SELECT * FROM users FOR UPDATE`),
+    "returning()": (tx) =>
+      tx.update(users).set({ credit: add(users.credit, 1) }).where(isAda).returning().find(),
+  }, async (tx, readAgain) => {
+    await readAda(tx);
+    await other();
+    await readAgain(tx);
+    await setCredit(tx, 7);
+  });
+});
+
+test("`transaction()` does not take its own writes for another's", async ({ db }) => {
+  await db.script(`
+    CREATE FUNCTION pay() RETURNS int LANGUAGE sql
+      AS 'UPDATE users SET credit = credit + 1 RETURNING 1';
+    CREATE FUNCTION on_team() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN PERFORM pay(); RETURN NEW; END';
+    CREATE TRIGGER pays AFTER INSERT ON teams FOR EACH ROW EXECUTE FUNCTION on_team();
+    ALTER TABLE users ADD FOREIGN KEY (team) REFERENCES teams ON DELETE SET NULL;
+  `);
+  await assertOutcomes(db, "passed", {
+    "an update": (tx) => setCredit(tx, 8),
+    "raw SQL": (tx) => tx.run(sql`UPDATE users SET credit = 8`),
+    "a function": (tx) => tx.select({ paid: sql`pay()` }).find(),
+    "a trigger": (tx) => tx.insert(teams).values({ id: 2 }).run(),
+    "a cascade": (tx) => tx.delete(teams).all().run(),
+    "a savepoint": (tx) => tx.transaction((inner) => setCredit(inner, 8)),
+    "a rollback": (tx) =>
+      outcomeOf(tx, async (inner) => {
+        await setCredit(inner, 8);
+        await inner.transaction(readAda);
+      }),
+    "a rollback in raw SQL": async (tx) => {
+      await tx.run(sql`SAVEPOINT mine`);
+      await setCredit(tx, 8);
+      await readAda(tx);
+      await tx.run(sql`ROLLBACK TO mine`);
+    },
+    "a new row": async (tx) => {
+      await tx.delete(users).where(isAda).run();
+      await tx.insert(users).values({ id: 1, credit: 8 }).run();
+    },
+  }, async (tx, write) => {
+    await readAda(tx);
+    await write(tx);
+    await tx.update(users).set({ credit: 7, team: null }).where(isAda).run();
+  });
+});
+
+test("`transaction()` compares stored values, whatever the program gets", async ({ db, other }) => {
+  const things = table("things", {
+    id: integer().primaryKey(),
+    at: timestamp(),
+    ratio: real(),
+    price: numeric(),
+    data: json(),
+    bytes: blob(),
+    big: bigint(),
+  });
+  await other(`
+    CREATE TABLE things (id int8 PRIMARY KEY, at timestamptz, ratio float4, price numeric,
+      data json, bytes bytea, big int8);
+    INSERT INTO things VALUES (1, '2020-01-01 00:00:00.123456Z', 0.1, 'NaN', '{"a":  1.10}', 'ab', 1)
+  `);
+  const save = (change, between) => async (tx) => {
+    const row = await tx.select().from(things).first();
+    row.bytes.fill(0);
+    row.data.a = 2;
+    await other(`UPDATE things SET ${change}`);
+    await between?.(tx);
+    await tx.update(things).set({ ...row, price: "1" }).all().run();
+  };
+
+  await assertOutcomes(db, "passed", {
+    "first": save("id = 1"),
+    "with prepared statements": save("id = 1"),
+    "another time zone": save("id = 1", (tx) => tx.run(sql`SET LOCAL TIME ZONE 'Asia/Tokyo'`)),
+  });
+  await assertOutcomes(db, "serialization", {
+    at: save("at = at + interval '1 microsecond'"),
+    ratio: save("ratio = 0.2"),
+    data: save(`data = '{"a": 3}'`),
+    bytes: save("bytes = 'ac'"),
+    big: save("big = NULL"),
+  });
+});
+
+test("`transaction()` lets a timestamp move to the current time", async ({ db, other }) => {
+  const stamp = (id, make) => async (tx) => {
+    await tx.select().from(users).find();
+    await other(`UPDATE users SET "seenAt" = clock_timestamp() WHERE id = ${id}`);
+    await tx.update(users).set({ seenAt: make() }).where(eq(users.id, id)).run();
+  };
+  assertEquals(await outcomeOf(db, stamp(1, () => new Date())), "passed");
+  assertEquals(await outcomeOf(db, stamp(1, () => new Date(1_000))), "serialization");
+  // It was NULL, as that of a coupon which both transactions took for unused.
+  assertEquals(await outcomeOf(db, stamp(2, () => new Date())), "serialization");
+});
+
+test("`transaction()` leaves a version's conflict to the version", async ({ db, other }) => {
+  const notes = table("notes", { id: integer().primaryKey(), n: integer(), v: integer() }, (t) => ({
+    version: t.v,
+  }));
+  await db.createTables(notes);
+  await db.insert(notes).values({ id: 1, n: 0, v: 1 }).run();
+
+  const error = await outcomeOf(db, async (tx) => {
+    const note = await tx.select().from(notes).first();
+    await other("UPDATE notes SET n = 1, v = 2");
+    await tx.update(notes).set({ ...note, n: 5 }).all().run();
+  });
+  assertEquals(error.code, "stale");
+});
+
+test("`transaction()` needs no rights but those of its statements", async ({ db, other }) => {
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  await db.script(`
+    CREATE ROLE ${role};
+    GRANT SELECT (id, credit), UPDATE (credit) ON users TO ${role};
+    CREATE FUNCTION pay() RETURNS void LANGUAGE sql SECURITY DEFINER
+      AS 'UPDATE users SET credit = credit + 1';
+  `);
+  const spend = (between) => async (tx) => {
+    await tx.select({ credit: users.credit }).from(users).where(isAda).find();
+    await between(tx);
+    await setCredit(tx, 7);
+  };
+
+  const narrow = db.actAs({ role });
+  assertEquals(await outcomeOf(narrow, spend(() => other())), "serialization");
+  await narrow.transaction(spend((tx) => tx.run(sql`SELECT pay()`)));
+  assertEquals(await creditOf(db), 7);
+});
+
+test("`job.transaction()` runs again rather than lose an update", async ({ db, other }) => {
+  await db.createTables(...jobTables());
+  const jobs = new JobQueue();
+  const finished = Promise.withResolvers();
+  const mail = jobs.define("mail", { run() {} });
+  const credits = [];
+  const spend = jobs.define("spend", {
+    run: (_input, job) =>
+      job.transaction(async (tx) => {
+        credits.push(await creditOf(tx));
+        if (credits.length === 1) await other();
+        await mail.enqueue(tx);
+        await setCredit(tx, credits.at(-1) - 3);
+      }).then(finished.resolve, finished.reject),
+  });
+
+  await spend.enqueue(db);
+  await using _worker = await jobs.start(db);
+  await finished.promise;
+  assertEquals([credits, await creditOf(db)], [[10, 110], 107]);
+});
+
+test("`transaction()` with an isolation level adds nothing", async ({ db, other }) => {
+  await db.transaction(async (tx) => {
+    await readAda(tx);
+    await other();
+    await setCredit(tx, 7);
+  }, { isolation: "read committed" });
+  assertEquals(await creditOf(db), 7);
+});
+
+test("`transaction()` checks only rows that it read without a lock", async ({ db, statements }) => {
+  const countOf = async (...steps) => {
+    statements.length = 0;
+    await db.transaction(async (tx) => {
+      for (const step of steps) await step(tx);
+    });
+    return statements.length - steps.length;
+  };
+  const write = (tx) => setCredit(tx, 7);
+  const lock = (tx) => tx.select().from(users).where(isAda).forUpdate().find();
+  const readAlan = (tx) => tx.select().from(users).where(eq(users.id, 2)).find();
+
+  assertEquals(await countOf(readAda, readAda), 0);
+  assertEquals(await countOf(write, write), 0);
+  assertEquals(await countOf(lock, write), 0);
+  assertEquals(await countOf(readAlan, write), 0);
+  assertEquals(await countOf(readAda, write, write), 1);
+});
+
+test("`transaction()` does not call a condition's function twice", async ({ db }) => {
+  await db.script("CREATE SEQUENCE calls");
+  await db.transaction(async (tx) => {
+    await readAda(tx);
+    await tx.update(users).set({ credit: 7 }).where(sql`id = (SELECT nextval('calls'))`).run();
+  });
+  assertEquals(await creditOf(db), 7);
+});
+
+test("`transaction()` keeps the order of calls that are not awaited", async ({ db }) => {
+  await assertOutcomes(db, "passed", {
+    select: creditOf,
+    savepoint: (tx) => tx.transaction(creditOf),
+    stream: async (tx) =>
+      (await Array.fromAsync(tx.queryStream(sql`SELECT credit FROM users ORDER BY id`)))[0].credit,
+  }, async (tx, read) => {
+    await readAda(tx);
+    const results = await Promise.all([setCredit(tx, 8), setCredit(tx, 7), read(tx)]);
+    assertEquals(results, [1, 1, 7]);
+  });
+
+  await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    setCredit(tx, 7);
+  });
+  assertEquals(await creditOf(db), 10);
+});
+
+test("`transaction()` ends a check at the update's deadline", async ({ db }) => {
+  const rival = await db.reserve();
+  await rival.script("BEGIN; UPDATE users SET credit = 7 WHERE id = 1");
+  const controller = new AbortController();
+  const outcome = outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    await tx.update(users).set({ credit: 7 }).where(isAda).run({ signal: controller.signal });
+  });
+
+  await untilBlocked(db);
+  controller.abort();
+  const { code } = await outcome;
+  rival.release();
+  assertEquals(code, "aborted");
+});
+
+test("`transaction()` lets any number of statements wait behind a check", async ({ db }) => {
+  await db.transaction(async (tx) => {
+    await readAda(tx);
+    const pings = () => Array.from({ length: 10_001 }, () => tx.ping());
+    await Promise.all([setCredit(tx, 7), ...pings()]);
+  });
+  assertEquals(await creditOf(db), 7);
+});
+
+Deno.test("`Lane` lets a statement wait behind a check beyond the timeout", async () => {
+  using clock = new StoppedClock();
+  systemClock.monotonic = systemClock.now; // The stopped clock restores it.
+  const lane = new Lane(1_000);
+  await lane.acquire(undefined, true);
+  const waiting = lane.acquire();
+  clock.advance(5_000);
+  lane.release();
+  await waiting;
+  assertEquals([lane.held, lane.isSending], [true, false]);
+});
+
+test("`transaction()` forgets its reads beyond a limit", async ({ db, other }) => {
+  const outcome = await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    const large = tx.select({ id: teams.id, large: raw("repeat('x', 4 << 20)") }).from(teams);
+    for (let count = 0; count < 9; count++) await large.find();
+    await other();
+    await setCredit(tx, 7);
+  });
+  assertEquals(outcome, "passed");
+});
