@@ -331,7 +331,11 @@ export class Transaction extends Session {
   ): Promise<T> {
     let result: T;
     try {
-      result = await runEnclosed(outer, () => untilAborted(run(this), this.#signal));
+      result = await runEnclosed(
+        outer,
+        () => untilAborted(run(this), this.#signal),
+        (refusal) => this.#calls.follow(refusal),
+      );
       if (this.#calls.needFinish) await untilAborted(this.#calls.finish(), this.#signal);
       const ending = this.#end();
       if (ending !== undefined) await ending;

@@ -10,18 +10,23 @@ interface Enclosing {
   readonly outer: Enclosing | undefined;
   /** Whether the transaction is over. Work that it started may still be running. */
   hasEnded: boolean;
+  readonly onRefusal: ((error: unknown) => void) | undefined;
 }
 
 /** Where the code now running is. */
 const enclosing = new AsyncLocalStorage<Enclosing | undefined>();
 
-/** Runs a transaction, during which its code may not use `session`. */
-export async function runEnclosed<T>(session: object, run: () => T | Promise<T>): Promise<T> {
+/** Runs a transaction, during which its code may not use `session`. `onRefusal` hears of each try. */
+export async function runEnclosed<T>(
+  session: object,
+  run: () => T | Promise<T>,
+  onRefusal?: (error: unknown) => void,
+): Promise<T> {
   // A job that schedules its next run from a transaction must not build an endless chain.
   let outer = enclosing.getStore();
   while (outer?.hasEnded) outer = outer.outer;
 
-  const context = { session, outer, hasEnded: false };
+  const context = { session, outer, hasEnded: false, onRefusal };
   try {
     return await enclosing.run(context, run);
   } finally {
@@ -58,13 +63,15 @@ export function outsideTransaction<T>(run: () => T): T {
 export function refuseWithin(session: object): void {
   for (let at = enclosing.getStore(); at !== undefined; at = at.outer) {
     if (at.session === session && !at.hasEnded) {
-      throw asCallerError(
+      const error = asCallerError(
         new DatabaseError(
           "bad_query",
           "Refused to leave the transaction: use the handle that its function is given, " +
             "or outsideTransaction()",
         ),
       );
+      at.onRefusal?.(error);
+      throw error;
     }
   }
 }

@@ -75,7 +75,7 @@ export class Calls {
       }, (error) => {
         const isLate = this.#hasReturned && !isSavepoint;
         if (isLate || !call.isObserved) this.#failures.push({ call, error, isLate });
-        if (!this.#isClosed) (this.#unhandled ??= new UnhandledErrors()).follow(error);
+        this.follow(error);
 
         // The transaction reports it, so it must not end the process as an unhandled rejection.
         const { isObserved } = call;
@@ -86,6 +86,11 @@ export class Calls {
       });
     });
     return call;
+  }
+
+  /** Makes the transaction fail if an error ends as an unhandled rejection. */
+  follow(error: unknown): void {
+    if (!this.#isClosed) (this.#unhandled ??= new UnhandledErrors()).follow(error);
   }
 
   #leave(): void {

@@ -179,6 +179,14 @@ databaseTest(
         }
       }
 
+      // This write has neither the transaction's handle nor an `await`.
+      const slipped = db.transaction(async (tx) => {
+        await insert(tx, "a");
+        insert(db, "b");
+      });
+      await assertRejects(() => slipped, DatabaseError, "Refused to leave");
+      assertEquals(await db.select().from(names).count(), 0);
+
       // An error that is handled late is still handled.
       await db.transaction(async (tx) => {
         const writes = ["a", "a", "b"].map(async (name) => await attempt(tx, name));
