@@ -10,6 +10,7 @@ import {
   withDeadline,
 } from "./base/deadline.ts";
 import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
+import type { KnownTables } from "./execution/lost_updates.ts";
 import { allowCombining, beginsEarly, combiningOf } from "./execution/shortcuts.ts";
 import { DATABASE_RULES, TRANSACTION_RULES } from "./_options.ts";
 import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
@@ -50,6 +51,7 @@ export class Database extends Session implements AsyncDisposable {
   readonly #timeoutMs: number | undefined;
   /** The database that was opened. It counts the transactions of its handles too. */
   readonly #root: Database;
+  #knownTables: KnownTables | undefined;
   #actor: Actor | undefined;
   #transactions = 0;
 
@@ -301,7 +303,9 @@ export class Database extends Session implements AsyncDisposable {
         afterCommit,
       );
       const { isolation, readOnly } = options;
-      if (this.dialect.name === "postgres" && !isolation && !readOnly) inner.guardUpdates();
+      if (this.dialect.name === "postgres" && !isolation && !readOnly) {
+        inner.guardUpdates(this.#root.#knownTables ??= new WeakMap());
+      }
 
       const runInner = () => inner.runWithin(this.#root, run, "COMMIT", "ROLLBACK");
       if (beginsEarly(connection)) return await connection.transact(begin, signal, runInner);

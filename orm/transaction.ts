@@ -11,7 +11,7 @@ import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import { Calls } from "./execution/calls.ts";
 import { type Executor, GUARDS, type Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
-import { ReadSet } from "./execution/lost_updates.ts";
+import { type KnownTables, ReadSet } from "./execution/lost_updates.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
 import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -81,8 +81,8 @@ export class Transaction extends Session {
    *
    * @internal
    */
-  guardUpdates(): void {
-    this.#guardWith(new ReadSet(this.dialect));
+  guardUpdates(known: KnownTables): void {
+    this.#guardWith(new ReadSet(this.dialect, known));
   }
 
   #guardWith(reads: ReadSet): void {

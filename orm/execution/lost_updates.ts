@@ -71,17 +71,31 @@ type SeenColumns = Map<string, Seen>;
 /** Gives the cell of a column in one row; `undefined` if it is unknown. */
 type CellOf = (name: string) => unknown;
 
+/** Of one database: whether a model stands for a table, and not for a view, which may refuse locks. */
+export type KnownTables = WeakMap<TableInfo, boolean>;
+
+async function isTable(executor: Executor, { name, options }: TableInfo): Promise<boolean> {
+  const path = options.schema === undefined ? [name] : [options.schema, name];
+  const { rows } = await executor.execute({
+    text: "SELECT 1 FROM pg_class WHERE oid = to_regclass($1) AND relkind IN ('r', 'p')",
+    parameters: [path.map((part) => executor.dialect.identifier(part)).join(".")],
+  }, true);
+  return rows.length > 0;
+}
+
 /** The values that a transaction and its savepoints have read. */
 export class ReadSet {
   readonly #dialect: Dialect;
+  readonly #known: KnownTables;
   readonly #startMs = callerClock.now();
   #entries: Entry[] = [];
   #sizeBytes = 0;
   /** By schema and name, the tables that were written, with the number of entries applied to each. */
   #tables: Map<string, { applied: number; readonly columns: SeenColumns }> | undefined;
 
-  constructor(dialect: Dialect) {
+  constructor(dialect: Dialect, known: KnownTables) {
     this.#dialect = dialect;
+    this.#known = known;
   }
 
   /** Notes a select. Locks are not `lasting` in a savepoint, whose rollback releases them. */
@@ -140,7 +154,12 @@ export class ReadSet {
     if (!callsAreHarmless(plain) || /\brandom\s*\(/i.test(plain)) return undefined;
 
     const overwritten = overwrittenBy(write, this.#startMs);
-    return (executor) => new Check(write, target, columns).run(executor, overwritten, lasting);
+    return async (executor) => {
+      if (!this.#known.has(info)) this.#known.set(info, await isTable(executor, info));
+      if (!this.#known.get(info)) return;
+
+      await new Check(write, target, columns).run(executor, overwritten, lasting);
+    };
   }
 
   /** Forgets every read. */

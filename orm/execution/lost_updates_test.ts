@@ -469,7 +469,25 @@ test("`transaction()` checks only rows that it read without a lock", async ({ db
   assertEquals(await countOf(write, write), 0);
   assertEquals(await countOf(lock, write), 0);
   assertEquals(await countOf(readAlan, write), 0);
+  // Only the first check asks the catalog.
+  assertEquals(await countOf(readAda, write, write), 2);
   assertEquals(await countOf(readAda, write, write), 1);
+});
+
+test("`transaction()` writes through a view whose rows cannot be locked", async ({ db }) => {
+  await db.script(`
+    CREATE VIEW credits AS SELECT DISTINCT id, credit FROM users;
+    CREATE FUNCTION store() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN UPDATE users SET credit = NEW.credit WHERE id = OLD.id; RETURN NEW; END';
+    CREATE TRIGGER store INSTEAD OF UPDATE ON credits FOR EACH ROW EXECUTE FUNCTION store();
+  `);
+  const credits = table("credits", { id: integer().primaryKey(), credit: integer() });
+
+  await db.transaction(async (tx) => {
+    await tx.select().from(credits).find();
+    await tx.update(credits).set({ credit: 7 }).where(eq(credits.id, 1)).run();
+  });
+  assertEquals(await creditOf(db), 7);
 });
 
 test("`transaction()` does not call a condition's function twice", async ({ db }) => {
