@@ -224,6 +224,15 @@ export abstract class Session implements Executor {
   /** Refuses what would leave the transaction that the caller is in, or come too late. */
   protected abstract check(): void;
 
+  /**
+   * Refuses at once what a statement would be refused for, ahead of work that comes before it.
+   *
+   * @internal
+   */
+  checkEarly(): void {
+    this.check();
+  }
+
   /** Reads rows in batches; programs call `stream()` on a query. */
   abstract stream(
     query: CompiledQuery,

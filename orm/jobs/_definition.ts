@@ -122,9 +122,10 @@ export class Definition {
     const output = await this.#validate(input);
     if (input === null || shape === null) return output;
 
-    const missing = findMissing(JSON.parse(shape), output);
+    const given: unknown = JSON.parse(input);
+    const missing = findMissing(JSON.parse(shape), output, given);
     // With the whole input in the output, what is missing was only a default of the other schema.
-    if (missing === undefined || findMissing(shapeOf(JSON.parse(input)), output) === undefined) {
+    if (missing === undefined || findMissing(shapeOf(given), output, given) === undefined) {
       return output;
     }
     this.#refuse(

@@ -21,8 +21,17 @@ function entriesOf(value: object): Iterable<readonly [unknown, unknown]> {
   return ArrayBuffer.isView(value) ? [] : Object.entries(value);
 }
 
-/** Returns the shape of a value. It begins with the places of `known`, so that the two can be compared. */
-export function shapeOf(value: unknown, known: Shape = []): Shape {
+/** Returns the shape of a value. */
+export function shapeOf(value: unknown): Shape {
+  return survey(value, []).places;
+}
+
+/**
+ * Finds a value's places, beginning with those of `known`, so that the two can be compared. `blanks`
+ * has the known ones that are set to `undefined`.
+ */
+function survey(value: unknown, known: Shape): { places: Shape; blanks: Set<number | undefined> } {
+  const blanks = new Set<number | undefined>();
   const places = known.map(([parent, key]): Place => [parent, key, 0]);
   const indexes = new Map(places.map(([parent, key], at) => [`${parent} ${key}`, at]));
   // A transform may return a cycle.
@@ -34,23 +43,44 @@ export function shapeOf(value: unknown, known: Shape = []): Shape {
 
     seen.add(container);
     for (const [name, child] of entriesOf(container)) {
-      if (child === undefined) continue;
       const key = Object(name) === name ? "*" : String(name);
+      if (child === undefined) {
+        blanks.add(indexes.get(`${parent} ${key}`));
+        continue;
+      }
+
       const at = getOrInsert(indexes, `${parent} ${key}`, () => places.push([parent, key, 0]) - 1);
       places[at]![2]++;
       if (typeof child === "object") stack.push([child, at]);
     }
   }
-  return places;
+  return { places, blanks };
 }
 
-/** Returns the path of a place at which a value has less than a shape, such as `order.note`. */
-export function findMissing(shape: Shape, value: unknown): string | undefined {
-  const actual = shapeOf(value, shape);
-  const paths: string[] = [];
+/** The number of values directly below each parent. */
+function totalsOf(shape: Shape): Map<number, number> {
+  const totals = new Map<number, number>();
+  for (const [parent, , count] of shape) totals.set(parent, (totals.get(parent) ?? 0) + count);
+  return totals;
+}
+
+/** Returns the path of a place at which an output has less than a shape, such as `order.note`. */
+export function findMissing(shape: Shape, output: unknown, input: unknown): string | undefined {
+  const { places, blanks } = survey(output, shape);
+  if (shape.every(([, , count], at) => places[at]![2] >= count)) return undefined;
+
+  const given = survey(input, shape).places;
+  const [before, after] = [totalsOf(shape), totalsOf(places)];
+  const paths: (string | undefined)[] = [];
   for (const [at, [parent, key, count]] of shape.entries()) {
-    paths.push(parent === ROOT ? key : `${paths[parent]}.${key}`);
-    if (actual[at]![2] < count) return paths[at];
+    // A schema that sets a property to `undefined` knows it.
+    if (blanks.has(at) || (parent !== ROOT && paths[parent] === undefined)) continue;
+
+    const path = parent === ROOT ? key : `${paths[parent]}.${key}`;
+    const isRenamed = given[at]![2] === 0 && (after.get(parent) ?? 0) >= before.get(parent)!;
+    if (places[at]![2] >= count) paths[at] = path;
+    // A transform may make up new keys in each run.
+    else if (!isRenamed) return path;
   }
   return undefined;
 }

@@ -195,6 +195,8 @@ export class JobQueue {
     options = checkOptions("enqueue()", options, ENQUEUE_RULES, ENQUEUE_POLICY);
     refuseBoth("enqueue()", options, "delayMs", "runAt", BAD_QUERY);
     if (typeof options.key === "string") checkKey(options.key);
+    // The caller's transaction may end while the input is validated.
+    session.checkEarly();
 
     const id = newJobId();
     const isStored = await store.insert(session, {

@@ -1,5 +1,5 @@
 // @ts-nocheck: tests need no type annotations
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { JobQueue } from "../../jobs.ts";
 import { jobsTest } from "../_test_jobs.ts";
 import { NUMBER } from "../testdata/number_schema.ts";
@@ -11,6 +11,17 @@ jobsTest("A job that is queued without `await` commits with its transaction", as
     job.enqueue(tx, 1);
   });
   assertEquals((await jobs.list(db)).length, 1);
+});
+
+jobsTest("A job that is queued past its transaction is refused at once", async (db, jobs) => {
+  const job = jobs.define("remind", { input: NUMBER, run() {} });
+  let queued;
+  const work = db.transaction(() => {
+    queued = job.enqueue(db, 1).catch((error) => error.code);
+    throw new Error("Out of stock");
+  });
+  await assertRejects(() => work, Error, "Out of stock");
+  assertEquals([await queued, await jobs.list(db)], ["bad_query", []]);
 });
 
 jobsTest("Two releases with different times run a daily job once", async (db, jobs, clock) => {

@@ -37,7 +37,8 @@ const ADDITIONS = [
   },
   {
     path: "memo",
-    schema: (more) => z.object({ id, ...more }).transform((o) => ({ key: o.id, memo: o.note })),
+    schema: (more) =>
+      z.object({ id, ...more }).transform((o) => ({ key: o.id, ...more.note && { memo: o.note } })),
     input: { id: 1, note: "a" },
   },
   {
@@ -101,7 +102,12 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
   const row = { id: 1, at: "2027-01-01", tags: [{ id: 2, extra: 1 }], constructor: 3, "a.b": null };
   const object = z.object({ id, at: z.coerce.date(), tags: z.array(z.object({ id })) });
   const withCycle = (value) => Object.assign(value, { self: value });
+  const byNewIds = (tags) => Object.fromEntries(tags.map((tag) => [crypto.randomUUID(), tag]));
+  let checks = 0;
+  const expiring = z.array(z.object({ id })).refine(() => checks++ === 0).optional();
   const pairs = [
+    [z.object({ id, tags: z.array(z.object({ id })).transform(byNewIds) })],
+    [z.object({ id, tags: expiring.catch(undefined) })],
     [object],
     [object.loose()],
     [object.extend({ token: z.string().default(() => crypto.randomUUID()) })],
