@@ -95,6 +95,10 @@ function shareRole(first: readonly string[], second: readonly string[]): boolean
   return [...first, ...second].includes("public") || first.some((role) => second.includes(role));
 }
 
+function includesRoles(outer: readonly string[], inner: readonly string[]): boolean {
+  return outer.includes("public") || inner.every((role) => outer.includes(role));
+}
+
 /** The matches that some roles cannot get around by another permissive policy. */
 function confinementsOf({ columns, guards }: GuardedTable): (Match & Pick<ReadPolicy, "roles">)[] {
   if (!guards.some((statement) => statement.endsWith(" ENABLE ROW LEVEL SECURITY"))) return [];
@@ -102,7 +106,7 @@ function confinementsOf({ columns, guards }: GuardedTable): (Match & Pick<ReadPo
   const policies = guards.flatMap((statement) => readPolicy(statement) ?? []);
   return policies.flatMap(({ isRestrictive, roles, matches }) => {
     const alternatives = policies.filter((other) =>
-      !isRestrictive && !other.isRestrictive && shareRole(roles, other.roles)
+      !isRestrictive && !other.isRestrictive && includesRoles(other.roles, roles)
     );
     const isBinding = ({ column, setting }: Match) =>
       columns.includes(column) &&

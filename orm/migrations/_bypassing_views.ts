@@ -16,8 +16,6 @@ import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 
-/** The statements that can open a way around a policy. */
-const MAY_EXPOSE = /\b(?:VIEW|GRANT|OWNER\s+TO|ROW\s+LEVEL\s+SECURITY|INHERITS?|PARTITION)\b/i;
 const MAY_MEND =
   /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
@@ -150,7 +148,8 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
 export interface BypassContext {
   /** The migration's name; none for a push. */
   readonly migration: string | undefined;
-  readonly text: string;
+  /** Whether they undo a migration, and so only restore what was there. */
+  readonly isUndoing: boolean;
   /** The texts of the migrations that follow in this run. */
   readonly later: readonly string[];
   /** The keys of the views that models declare, and so decide about. */
@@ -188,7 +187,7 @@ export class BypassWatch {
    * throws a {@linkcode LossError} for a new one.
    */
   async before(context: BypassContext): Promise<() => Promise<void>> {
-    const mayHaveNew = MAY_EXPOSE.test(context.text) || this.#postponed.length > 0;
+    const mayHaveNew = !context.isUndoing || this.#postponed.length > 0;
     if (!this.#hasPolicies || !mayHaveNew) return () => Promise.resolve();
 
     const known = (await findBypasses(this.#connection))

@@ -139,12 +139,14 @@ const GRANT_ALL = "GRANT SELECT ON ALL TABLES IN SCHEMA public TO view_reader;";
 
 serverTest("a grant cannot bypass policies through a partition, a child or a parent", async () => {
   const child = "CREATE TABLE listed () INHERITS (notes);";
+  const opener = `CREATE FUNCTION open_up() RETURNS void LANGUAGE plpgsql AS 'BEGIN ${GRANT} END';`;
   const unguarded = PARTITIONED.up.replace("ENABLE", "DISABLE") + GRANT;
   const cases = [
     [PARTITIONED, GRANT],
     [PARTITIONED, GRANT_ALL],
     [PARTITIONED, "GRANT SELECT (tenant) ON listed TO PUBLIC;"],
     [{ ...START, up: unguarded }, "ALTER TABLE notes ENABLE ROW LEVEL SECURITY;"],
+    [{ ...PARTITIONED, up: PARTITIONED.up + opener }, "SELECT open_up();"],
     [START, child + GRANT],
     [START, `ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO view_reader; ${child}`],
     [START, `CREATE TABLE listed (tenant text); ALTER TABLE notes INHERIT listed; ${GRANT}`],

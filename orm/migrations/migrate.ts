@@ -404,7 +404,7 @@ function withLock(
         const checkGuards = await bypasses.before({
           migration: name,
           // A down file only returns to what there was.
-          text: step.isUp ? text : "",
+          isUndoing: !step.isUp,
           later: prepared.slice(history!.length + 1).map((later) => later.text),
           declared: declaredIn([...history!, text]),
           consent: options,
@@ -945,7 +945,7 @@ export async function pushSchema(
     const rest = await commitNewLabels(lock, connection, migrationText({ statements, losses }));
     const checkGuards = await new BypassWatch(connection, db.dialect).before({
       migration: undefined,
-      text: rest,
+      isUndoing: false,
       later: [],
       declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
       consent: options,

@@ -103,6 +103,7 @@ const CONFINING = {
   "plain SQL": { guard: () => using(sql`(select current_setting('App.Tenant'))::text = Tenant`) },
   "a restrictive policy": { guard: (t) => beside(t, { using: sql`true` }, { as: "restrictive" }) },
   "a policy for inserts": { guard: (t) => beside(t, { for: "insert", withCheck: sql`true` }) },
+  "a policy for staff": { guard: (t) => beside(t, { to: "pg_monitor", using: sql`true` }) },
   "another role's policy": {
     guard: (t) => beside(t, { to: "pg_monitor", using: sql`true` }, { to: "pg_signal_backend" }),
   },
