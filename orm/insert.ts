@@ -111,6 +111,12 @@ const CONFLICT_RULES = {
   where: "any",
 } as const;
 
+/** The default that the database gives a column; `null` if it has none, or one that it must convert. */
+function comparableDefault({ definition }: Column): unknown {
+  const { default: content = null, makeDefault, kind } = definition;
+  return makeDefault || (content instanceof Sql && content.kind !== kind) ? null : content;
+}
+
 interface InsertState {
   /** `undefined` until `values()` was called. */
   readonly rows: readonly Readonly<Record<string, unknown>>[] | undefined;
@@ -670,7 +676,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
   }
 
-  /** The update that an upsert makes in a conflict; `undefined` unless plain values choose its row. */
+  /** The update that an upsert makes in a conflict; `undefined` unless plain values or defaults choose its row. */
   #asUpdate(
     row: NamedValues,
     values: NamedValues,
@@ -683,9 +689,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tests: Sql[] = [];
     for (const { key } of columns) {
       const column = info.columns.get(key);
-      const content = isSet(row, key) ? row[key] : null;
-      const isPlain = content !== null && !(content instanceof Sql || content instanceof SqlSource);
-      if (column === undefined || !isPlain) return undefined;
+      if (column === undefined) return undefined;
+
+      const isGiven = isSet(row, key);
+      const content = isGiven ? row[key] : comparableDefault(column);
+      const isComputed = isGiven && (content instanceof Sql || content instanceof SqlSource);
+      if (content === null || isComputed) return undefined;
       tests.push(eq(column, content));
     }
 

@@ -71,13 +71,17 @@ type SeenColumns = Map<string, Seen>;
 /** Gives the cell of a column in one row; `undefined` if it is unknown. */
 type CellOf = (name: string) => unknown;
 
-/** Of one database: whether a model stands for a table, and not for a view, which may refuse locks. */
+/**
+ * Of one database: whether a model stands for a plain or a partitioned table. A view may refuse locks,
+ * and the children of a parent may repeat its keys.
+ */
 export type KnownTables = WeakMap<TableInfo, boolean>;
 
 async function isTable(executor: Executor, { name, options }: TableInfo): Promise<boolean> {
   const path = options.schema === undefined ? [name] : [options.schema, name];
   const { rows } = await executor.execute({
-    text: "SELECT 1 FROM pg_class WHERE oid = to_regclass($1) AND relkind IN ('r', 'p')",
+    text: `SELECT 1 FROM pg_class WHERE oid = to_regclass($1)
+      AND (relkind = 'p' OR relkind = 'r' AND oid NOT IN (SELECT inhparent FROM pg_inherits))`,
     parameters: [path.map((part) => executor.dialect.identifier(part)).join(".")],
   }, true);
   return rows.length > 0;
@@ -141,6 +145,11 @@ export class ReadSet {
     const { info, sources, where, values } = write;
     const columns = this.#columnsOf(info);
     const pins = pinsOf(this.#dialect, where, values, info.alias);
+    for (const { name, definition } of info.columns.values()) {
+      // A type such as `char(8)` or `citext` is printed otherwise than it is given.
+      if (definition.databaseType !== undefined) pins.delete(name);
+    }
+
     const mayBeSeen = ({ key, cells }: Seen) => {
       const id = idOf(key, (name) => pins.get(name));
       return id === undefined ? cells.size > 0 : cells.has(id);

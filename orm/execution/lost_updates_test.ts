@@ -12,6 +12,7 @@ import {
   bigint,
   blob,
   coalesce,
+  currentSetting,
   DatabaseError,
   eq,
   excluded,
@@ -216,6 +217,39 @@ test("`transaction()` guards each way to overwrite a row", async ({ db, other })
     await tx.select().from(users).find();
     await other();
     await write(tx);
+  });
+});
+
+test("`transaction()` guards keys that the server fills in or pads", async ({ db, other }) => {
+  const stock = table("stock", {
+    shop: text().notNull().default(currentSetting("app.shop")),
+    shelf: integer().notNull().default(1),
+    code: text().databaseType("char(8)").notNull(),
+    count: integer(),
+  }, (t) => ({ primaryKey: [t.code, t.shop, t.shelf] }));
+  await db.createTables(stock);
+  const red = db.actAs({ settings: { "app.shop": "red" } });
+  await red.insert(stock).values({ code: "TEA", count: 1 }).run();
+
+  const set = { count: 2 };
+  const key = and(eq(stock.code, "TEA"), eq(stock.shop, "red"), eq(stock.shelf, 1));
+  await assertOutcomes(red, "serialization", {
+    update: (tx) => tx.update(stock).set(set).where(key).run(),
+    upsert: (tx) =>
+      tx.insert(stock).values({ code: "TEA" })
+        .onConflict({ columns: [stock.code, stock.shop, stock.shelf], set }).run(),
+  }, async (tx, write) => {
+    await tx.select().from(stock).find();
+    await other("UPDATE stock SET count = count + 100");
+    await write(tx);
+  });
+});
+
+test("`transaction()` does not confuse a row with its child table's", async ({ db }) => {
+  await db.script("CREATE TABLE guests () INHERITS (users); INSERT INTO guests (id) VALUES (1)");
+  await db.transaction(async (tx) => {
+    await tx.select().from(users).find();
+    assertEquals(await setCredit(tx, 7), 2);
   });
 });
 
