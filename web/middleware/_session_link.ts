@@ -195,11 +195,23 @@ export class SessionLink {
   }
 
   async #commitOrRefuse(session: Linked): Promise<void> {
-    const isSaved = await this.#inTurn(() => this.#commit(session));
+    let isSaved: boolean;
+    try {
+      isSaved = await this.#inTurn(() => this.#commit(session));
+    } catch (error) {
+      if (!isStorable(session)) await this.#commitRemovals(session);
+      throw error;
+    }
     if (isSaved || this.#isEndReported || !this.#hasNewValues(session)) return;
 
     this.#isEndReported = true;
     throw new HttpError(409, "The session ended during the request. Try again.");
+  }
+
+  /** A value that cannot be saved fails its request, but must not undo a logout. */
+  async #commitRemovals(session: Linked): Promise<void> {
+    this.rollBack(session);
+    if (this.#hasChanges(session)) await this.#inTurn(() => this.#commit(session));
   }
 
   /** Saves the changes of this turn in one write, unless the program calls `save()` itself. */
@@ -307,10 +319,7 @@ export class SessionLink {
     if (needsCookie && this.#hasResponded) throw tooLate();
 
     // Values may have been changed in place since they were set.
-    const { values, flashes } = session[CONTENT]();
-    for (const [name, value] of [...Object.entries(values), ...Object.entries(flashes)]) {
-      checkStorable(name, value);
-    }
+    checkContent(session);
 
     const json = jsonOf(session);
     const isRotated = this.#isRotated;
@@ -346,6 +355,22 @@ export class SessionLink {
 
     using found = await this.#load();
     return await found?.save(draft, isNewId, JSON.parse(this.#savedJson));
+  }
+}
+
+function checkContent(session: Linked): void {
+  const { values, flashes } = session[CONTENT]();
+  for (const [name, value] of [...Object.entries(values), ...Object.entries(flashes)]) {
+    checkStorable(name, value);
+  }
+}
+
+function isStorable(session: Linked): boolean {
+  try {
+    checkContent(session);
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -230,3 +230,15 @@ for (const [name, use] of Object.entries(LATE_USES)) {
     }
   });
 }
+
+Deno.test("`delete()` holds if another value cannot be saved", async () => {
+  for (const options of [{}, { keys: KEYS }]) {
+    const visitor = await loggedIn(options);
+    await visitor.visit((session) => session.set("log", []));
+    const status = await visitor.visit((session) => {
+      session.delete("user");
+      session.get("log").push(new Date(0));
+    });
+    assertEquals([status, visitor.errors.length, await visitor.values()], [500, 1, { log: [] }]);
+  }
+});
