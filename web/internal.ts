@@ -3,6 +3,7 @@ export { unawaited } from "./failures/callbacks.ts";
 export { compose } from "./routing/compose.ts";
 export { ownResponse } from "./response/decoded_response.ts";
 export { listOf, markStreaming, trimBlanks } from "./request/headers.ts";
+export { contentOf, joined } from "./request/body_readers.ts";
 export { codingsOf, decode } from "./request/inflate.ts";
 export { IpRanges } from "./request/ip_ranges.ts";
 export { mountPrefixOf } from "./routing/mount.ts";

@@ -74,6 +74,7 @@ export class FetchExchange implements ConnectionInfo {
   }
 
   waitUntil(work: Promise<unknown>): void {
+    this.#source.body.hasBackgroundWork = true;
     this.#host.waitUntil?.(work);
   }
 
@@ -129,8 +130,9 @@ export class FetchExchange implements ConnectionInfo {
 
       const sending = this.#send(outgoing);
       if (sending !== undefined) await sending;
-      this.#stream.discard();
+      const reading = this.#source.finishReading();
       this.#completed?.resolve();
+      if (reading !== undefined) await reading;
     } catch (error) {
       await this.#breakOff(error, request);
     }
@@ -227,6 +229,7 @@ export class FetchExchange implements ConnectionInfo {
     const onAbort = bindContext(() => void reader.cancel(stream.error).catch(() => {}));
     stream.signal.addEventListener("abort", onAbort, { once: true });
     try {
+      if (stream.error !== undefined) throw stream.error;
       let sent = 0;
       while (true) {
         const { done, value } = await reader.read();

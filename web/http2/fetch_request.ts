@@ -1,7 +1,7 @@
 /** A stream's request as `LazyRequest` reads it. */
 import { boundAbortController } from "../../_internal/async_context.ts";
 import { HttpError } from "../http_error.ts";
-import { realRequest, wholeBody } from "../server/body_source.ts";
+import { droppedBody, IncomingBody } from "../server/incoming_body.ts";
 import type { RequestSource } from "../server/http1_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
@@ -14,7 +14,7 @@ function isLength([name]: HeaderField): boolean {
 export class FetchRequest implements RequestSource {
   readonly method: string;
   readonly hasBody: boolean;
-  bodyTaken = false;
+  readonly body: IncomingBody = new IncomingBody(this);
   /** Why the body can't be read to its end. */
   bodyError: unknown;
   readonly #stream: ExchangeStream;
@@ -31,6 +31,10 @@ export class FetchRequest implements RequestSource {
     this.method = protocol === undefined ? method : "GET";
     this.hasBody = method !== "CONNECT" && (!stream.isRemoteDone || stream.hasChunks);
     if (this.hasBody) stream.readTimeoutMs = limits.bodyTimeoutMs;
+  }
+
+  get bodyTaken(): boolean {
+    return this.body.isTaken;
   }
 
   get signal(): AbortSignal {
@@ -80,11 +84,20 @@ export class FetchRequest implements RequestSource {
   }
 
   makeRequest(headers: Headers): Request {
-    return realRequest(this, headers, () => this.#stream.discard());
+    return this.body.request(headers, () => this.#stream.discard());
   }
 
-  readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    return wholeBody(this);
+  readBody(): Promise<Uint8Array<ArrayBuffer>[]> {
+    return this.body.chunks();
+  }
+
+  /** Discards what is left of the body after the response, unless a reader still wants it. */
+  finishReading(): Promise<void> | void {
+    const stream = this.#stream;
+    if (!this.bodyTaken) return stream.discard();
+    if (stream.isRemoteDone && !stream.hasChunks) return;
+
+    return this.body.finish(this.#limits.bodyTimeoutMs).then(() => stream.discard());
   }
 
   async nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
@@ -94,10 +107,9 @@ export class FetchRequest implements RequestSource {
         this.#checkSize(Number(this.#stream.request.fields.find(isLength)?.[1] ?? 0));
         this.#stream.sendContinue();
       }
+      if (this.#stream.isDiscarding) throw droppedBody();
       const chunk = this.#stream.readNow() ?? await this.#stream.read();
-      if (this.#stream.isDiscarding) {
-        throw new TypeError("Cannot read a request's body after its response was sent");
-      }
+      if (this.#stream.isDiscarding) throw droppedBody();
       if (chunk === null) {
         this.#bodyDone();
         return null;

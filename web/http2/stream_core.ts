@@ -87,6 +87,8 @@ export class StreamCore implements Http2ServerStream, Http2ClientStream {
   #readerSinceMs = 0;
   /** The stream failed, and its unread bytes count no more. */
   #isRefunded = false;
+  /** Unread bytes went with `cancel()`, so the body must not seem to end. */
+  #isCut = false;
   #receivedBytes = 0;
   #statedBytes = -1;
   #head: ReceivedResponse | undefined;
@@ -189,6 +191,7 @@ export class StreamCore implements Http2ServerStream, Http2ClientStream {
       if (!this.#isRefunded) this.#host.consumed(this, chunk.length);
       return chunk;
     }
+    if (this.#isCut) throw this.error ?? new Http2Error("cancel", "The stream was cancelled");
     if (this.isRemoteDone) return null;
     if (this.error !== undefined) throw this.error;
     return undefined;
@@ -372,6 +375,7 @@ export class StreamCore implements Http2ServerStream, Http2ClientStream {
   }
 
   cancel(code: Http2ErrorCode = "cancel", error?: Http2Error): void {
+    this.#isCut ||= this.hasChunks;
     this.#dropChunks();
     if (this.error !== undefined || (this.isLocalDone && this.isRemoteDone)) return;
     if (error !== undefined) this.fail(error);

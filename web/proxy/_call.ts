@@ -2,7 +2,9 @@
 import { immediate } from "../../_internal/time.ts";
 import {
   type ConnectionInfo,
+  contentOf,
   HttpError,
+  joined,
   listOf,
   normalizePath,
   parseCookies,
@@ -102,7 +104,7 @@ export class Call {
       if (!LazyRequest.hasBody(request)) return undefined;
       return request.bytes().then((bytes) => bytes.length > 0 ? bytes : undefined);
     }
-    if (length > 0 && length <= replayBytes) return request.bytes();
+    if (length > 0 && length <= replayBytes) return contentOf(request).then(joined);
     if (request.body === null) return undefined;
     const source = sourceOf(
       request.body,

@@ -1,11 +1,18 @@
 /** Reading a request's body any number of times, in any form. */
+import { concat } from "@std/bytes";
 import { parseJson } from "../../_internal/exact_integer.ts";
 import { invalidBody } from "./body_error.ts";
 import { charsetOf, checkedText } from "./charset.ts";
 import { checkParsedSize } from "./parsed_limit.ts";
 import { requestField } from "./request_field.ts";
 
-/** The method that resolves to the whole body, the same bytes each time. */
+/**
+ * A whole body, which nobody may change. It stays in the chunks in which it came, so that joining them
+ * is the only copy that `bytes()` makes.
+ */
+export type Content = Uint8Array<ArrayBuffer>[];
+
+/** The method that resolves to the {@linkcode Content}, the same each time. */
 export const CONTENT = Symbol("content");
 
 /** The method that resolves to the fields of a form, without the cost of a `FormData`. */
@@ -22,33 +29,35 @@ export async function fieldsOf(request: Request): Promise<readonly Field[]> {
 
 const decoder = new TextDecoder();
 
-/** Reads the body of a platform's request or response. Node.js has `bytes()` only from 20.16. */
-export async function bytesOf(message: Body): Promise<Uint8Array<ArrayBuffer>> {
-  return new Uint8Array(await message.arrayBuffer());
+/** Reads the body of any request or response. Node.js has `bytes()` only from 20.16. */
+export async function contentOf(message: Body): Promise<Content> {
+  if (CONTENT in message) return await (message as unknown as BodyReaders)[CONTENT]();
+  return [new Uint8Array(await message.arrayBuffer())];
+}
+
+/** Returns the content in one piece, which must not be changed either. */
+export function joined(content: Content): Uint8Array<ArrayBuffer> {
+  return content.length === 1 ? content[0]! : concat(content);
 }
 
 /** A mixin with the methods of `Request` that read the body, for a request with {@linkcode CONTENT}. */
 export abstract class BodyReaders {
   abstract readonly headers: Headers;
-  abstract [CONTENT](): Promise<Uint8Array<ArrayBuffer>>;
+  abstract [CONTENT](): Promise<Content>;
 
-  /** The bytes are the request's own: changing them changes what is read later. */
   async bytes(): Promise<Uint8Array<ArrayBuffer>> {
-    return await this[CONTENT]();
+    return concat(await this[CONTENT]());
   }
 
   async arrayBuffer(): Promise<ArrayBuffer> {
-    const { buffer, byteOffset, byteLength } = await this[CONTENT]();
-    return byteLength === buffer.byteLength
-      ? buffer
-      : buffer.slice(byteOffset, byteOffset + byteLength);
+    return concat(await this[CONTENT]()).buffer;
   }
 
   async text(): Promise<string> {
     const request = this as unknown as Request;
     checkParsedSize(request, Number(requestField(request, "content-length")));
 
-    const bytes = await this[CONTENT]();
+    const bytes = joined(await this[CONTENT]());
     checkParsedSize(request, bytes.length);
     const charset = charsetOf(requestField(request, "content-type"));
     return checkedText(bytes, decoder.decode(bytes), charset);
@@ -56,7 +65,7 @@ export abstract class BodyReaders {
 
   async blob(): Promise<Blob> {
     const type = this.headers.get("content-type") ?? "";
-    return new Blob([await this[CONTENT]()], { type });
+    return new Blob(await this[CONTENT](), { type });
   }
 
   async json(): Promise<unknown> {

@@ -3,7 +3,7 @@ import type { Readable } from "node:stream";
 import { builtIn, requireBuiltIn } from "../../_internal/built_in.ts";
 import { listOf } from "./headers.ts";
 import { HttpError } from "../http_error.ts";
-import { bytesOf } from "./body_readers.ts";
+import { contentOf } from "./body_readers.ts";
 import { LazyRequest, type RequestSource } from "../server/http1_request.ts";
 
 /** The most codings of one body: each costs an engine. */
@@ -110,7 +110,7 @@ export function inflated(request: Request, maxBytes: number): Request {
           duplex: "half",
         } as RequestInit,
       ),
-    readBody: () => bytesOf(new Response(body())),
+    readBody: () => contentOf(new Response(body())),
   };
   return new LazyRequest(source) as unknown as Request;
 }

@@ -1,6 +1,6 @@
 /** Lets the body of the platform's own request be read again. */
 import { invalidBody } from "./body_error.ts";
-import { BodyReaders, CONTENT } from "./body_readers.ts";
+import { BodyReaders, CONTENT, type Content, contentOf, joined } from "./body_readers.ts";
 import { copyRequest } from "./copy_request.ts";
 import { mixerOf } from "./mix_in.ts";
 import { parsedLimitOf, raiseParsedLimit } from "./parsed_limit.ts";
@@ -15,7 +15,7 @@ interface Reading {
 interface Kept extends Reading {
   /** The request's methods as they were. */
   readonly base: Request;
-  content?: Promise<Uint8Array<ArrayBuffer>>;
+  content?: Promise<Content>;
   bytes?: Uint8Array<ArrayBuffer>;
 }
 
@@ -27,13 +27,13 @@ const KEPT = Symbol("kept");
 type Keeping = Request & { [KEPT]: Kept };
 
 class KeptBody {
-  [CONTENT](this: Keeping): Promise<Uint8Array<ArrayBuffer>> {
+  [CONTENT](this: Keeping): Promise<Content> {
     const kept = this[KEPT];
     return kept.content ??= kept.base.arrayBuffer.call(
       kept.readsClone ? kept.base.clone.call(this) : this,
     )
       .then(
-        (buffer) => kept.bytes = new Uint8Array(buffer),
+        (buffer) => [kept.bytes = new Uint8Array(buffer)],
         (error) => Promise.reject(bodyFailures.get(this) ?? error),
       );
   }
@@ -54,7 +54,7 @@ class KeptBody {
   async formData(this: Keeping): Promise<FormData> {
     // The request can then still be passed on.
     this[KEPT].readsClone = true;
-    const source = new Response(await this.bytes(), { headers: this.headers });
+    const source = new Response(joined(await contentOf(this)), { headers: this.headers });
     return await (this[KEPT].readForm?.(source, { textBytes: parsedLimitOf(this) }) ??
       source.formData().catch((error) => Promise.reject(invalidBody(error))));
   }

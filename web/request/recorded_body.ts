@@ -19,14 +19,14 @@ export class RecordedBody {
     };
   }
 
-  /** Returns a new {@linkcode RecordedBody.reader} as a stream. */
+  /** Returns a new {@linkcode RecordedBody.reader} as a stream, whose chunks are copies. */
   stream(): ReadableStream<Uint8Array> {
     const reader = this.reader();
     return new ReadableStream({
       async pull(controller) {
         const { value } = await reader.read();
         if (value === undefined) controller.close();
-        else controller.enqueue(value);
+        else controller.enqueue(new Uint8Array(value));
       },
       cancel: reader.cancel,
     }, { highWaterMark: 0 });

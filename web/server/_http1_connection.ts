@@ -586,12 +586,15 @@ export class Http1Connection implements Wire {
         else if (length > 0) await output.writeBytes(bytes!);
         if (framing === Framing.Chunked) await this.#writeLastChunk(exchange);
       }
+      // A streamed response has lifted the deadline of a read that still waits.
+      if (this.input.isAwaited) this.#enter("body", this.limits.bodyTimeoutMs);
+      else this.#enter("handling", Infinity);
       if (!keep) {
         await output.flush();
+        await exchange.finishReading();
         exchange.complete();
         return false;
       }
-      this.#enter("handling", Infinity);
       if (!exchange.bodyDone) output.send();
       const drained = await exchange.drain();
       exchange.complete();
@@ -632,6 +635,7 @@ export class Http1Connection implements Wire {
     const borrow = borrowFrom(body);
     let sent = 0;
     try {
+      if (this.#isClosed) throw this.input.error;
       this.#phase = "writing";
       this.#deadlineMs = Infinity;
       if (this.input.isEmpty) this.input.makeRoom();

@@ -2,7 +2,7 @@
 import { bindContext } from "../../_internal/async_context.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
-import { realRequest, wholeBody } from "./body_source.ts";
+import { droppedBody, IncomingBody } from "./incoming_body.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
 import type { Input } from "./http1_input.ts";
@@ -37,8 +37,7 @@ const IS_RESPONSE_SLOW = /* @__PURE__ */ (() => !("Bun" in globalThis))();
 export class Exchange implements RequestSource {
   readonly head: RequestHead;
   readonly hasBody: boolean;
-  /** The body has been, or is being, read. */
-  bodyTaken = false;
+  readonly body: IncomingBody = new IncomingBody(this);
   bodyDone: boolean;
   /** Why the body cannot be read to its end. */
   bodyError: unknown;
@@ -76,6 +75,10 @@ export class Exchange implements RequestSource {
 
   get wire(): Wire {
     return this.#wire;
+  }
+
+  get bodyTaken(): boolean {
+    return this.body.isTaken;
   }
 
   get takesText(): boolean {
@@ -144,9 +147,7 @@ export class Exchange implements RequestSource {
       this.#completed.promise.catch(() => {});
       this.#completed.reject(error);
     }
-    if (!this.bodyDone && this.bodyError === undefined) {
-      this.#fail(new TypeError("Cannot read a request's body after its answer was sent"));
-    }
+    if (!this.bodyDone && this.bodyError === undefined) this.#fail(droppedBody());
   }
 
   url(): string {
@@ -199,11 +200,11 @@ export class Exchange implements RequestSource {
   }
 
   makeRequest(headers: Headers): Request {
-    return realRequest(this, headers);
+    return this.body.request(headers);
   }
 
-  readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    return wholeBody(this, this.head.contentLength);
+  readBody(): Promise<Uint8Array<ArrayBuffer>[]> {
+    return this.body.chunks(this.head.contentLength);
   }
 
   /**
@@ -246,12 +247,18 @@ export class Exchange implements RequestSource {
     await this.#wire.writeInterim("HTTP/1.1 100 Continue\r\n\r\n");
   }
 
+  /** Lets a reader that outlasts the response have the rest of the body. */
+  async finishReading(): Promise<void> {
+    if (!this.bodyDone) await this.body.finish(this.#wire.limits.bodyTimeoutMs);
+  }
+
   /**
-   * Reads what the handler left of the body and drops it.
+   * Reads what the handler and its reader left of the body, and drops it.
    *
    * @returns Whether the end was reached within the limit.
    */
   async drain(): Promise<boolean> {
+    if (!this.bodyDone) await this.finishReading();
     if (this.bodyDone) return true;
     if (this.bodyError !== undefined || !this.#continued) return false;
     let left = this.#wire.limits.drainBytes;
@@ -271,6 +278,7 @@ export class Exchange implements RequestSource {
   drainBuffered(): void {
     const { input } = this.#wire;
     if (this.bodyTaken) return;
+    this.body.drop();
     try {
       while (!this.bodyDone && !input.isEmpty) {
         const before = input.start;
@@ -418,6 +426,7 @@ export class ExchangeInfo implements ConnectionInfo {
   }
 
   waitUntil(work: Promise<unknown>): void {
+    this.#exchange.body.hasBackgroundWork = true;
     this.#exchange.wire.host.waitUntil?.(work);
   }
 

@@ -3,7 +3,7 @@
  * Bun, workerd and browsers. A program reads the body and the signal from the lazy request, and only
  * the platform reads the stream.
  */
-import { BodyReaders, CONTENT } from "../request/body_readers.ts";
+import { BodyReaders, CONTENT, type Content } from "../request/body_readers.ts";
 import { BEHIND, FOR_OTHERS } from "../../_internal/net/request_stand_in.ts";
 import { copyMembers } from "../request/mix_in.ts";
 import { abortLater, canAbortLater } from "./_native_abort.ts";
@@ -46,7 +46,7 @@ function defineFront(): FrontClass {
       return this[BEHIND].clone();
     }
 
-    [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
+    [CONTENT](): Promise<Content> {
       return this[BEHIND][CONTENT]();
     }
 

@@ -34,6 +34,11 @@ export class Input {
     return this.#reading;
   }
 
+  /** Whether somebody waits in {@linkcode fill}. */
+  get isAwaited(): boolean {
+    return this.#waiting !== undefined;
+  }
+
   get isEmpty(): boolean {
     return this.start === this.end;
   }

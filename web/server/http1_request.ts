@@ -7,6 +7,7 @@
  * Its body can be read again, in another form too: a webhook's signature covers the text, and its
  * content is JSON. The platform's own requests throw at the second reading.
  */
+import { concat } from "@std/bytes";
 import { GIVEN } from "../request/request_origin.ts";
 import {
   DEFAULT_MULTIPART_LIMITS,
@@ -17,7 +18,15 @@ import {
 } from "../multipart.ts";
 import { declaredLength } from "../../_internal/net/declared_length.ts";
 import { readerOf } from "../request/chunk_reader.ts";
-import { BodyReaders, bytesOf, CONTENT, type Field, FIELDS } from "../request/body_readers.ts";
+import {
+  BodyReaders,
+  CONTENT,
+  type Content,
+  contentOf,
+  type Field,
+  FIELDS,
+  joined,
+} from "../request/body_readers.ts";
 import { copyRequest } from "../request/copy_request.ts";
 import { FOR_OTHERS, lazyBehind } from "../../_internal/net/request_stand_in.ts";
 import { keepBody, keepClone } from "../request/kept_body.ts";
@@ -56,7 +65,7 @@ export interface RequestSource {
   /** Makes a real request, with the body that was not read yet. */
   makeRequest(headers: Headers): Request;
   /** Reads the whole body; called once. */
-  readBody(): Promise<Uint8Array<ArrayBuffer>>;
+  readBody(): Promise<Content>;
 }
 
 /** The longest URL-encoded form that is read whole. */
@@ -69,11 +78,11 @@ export class LazyRequest {
   #real: Request | undefined;
   /** The request that other people's code gets. */
   #forOthers: Request | undefined;
-  /** The body, once it was read as a whole. */
-  #content: Promise<Uint8Array<ArrayBuffer>> | undefined;
-  #bytes: Uint8Array<ArrayBuffer> | undefined;
+  /** The body, once it is being read as a whole. */
+  #content: Promise<Content> | undefined;
+  /** The same, once it has all come. */
+  #chunks: Content | undefined;
   #fields: Promise<readonly Field[]> | undefined;
-  #form: Promise<FormData> | undefined;
   /** The bytes of a form that was read from the stream. */
   #recorded: RecordedBody | undefined;
 
@@ -173,13 +182,19 @@ export class LazyRequest {
 
   #construct(): Request {
     const { method, signal } = this.#source;
-    const body = this.#bytes ?? this.#recorded?.stream();
+    const body = this.#copyOfContent() ?? this.#recorded?.stream();
     if (body === undefined || method === "GET" || method === "HEAD") {
       return this.#source.makeRequest(this.headers);
     }
     // It was read: a copy can be sent on or read again.
     const init = { method, headers: this.headers, signal, body, duplex: "half" };
     return new Request(this.url, init as RequestInit);
+  }
+
+  /** Returns the body for another request, if it is read as a whole. That may still be under way. */
+  #copyOfContent(): BodyInit | undefined {
+    if (this.#chunks !== undefined) return joined(this.#chunks);
+    return this.#content && streamOfContent(this.#content);
   }
 
   get method(): string {
@@ -214,25 +229,26 @@ export class LazyRequest {
 
   clone(): Request {
     const request = this as unknown as Request;
-    const clone = this.#bytes === undefined
+    const body = this.#copyOfContent();
+    const clone = body === undefined
       ? LazyRequest.real(this).clone()
-      : copyRequest(request, this.url, this.headers, this.#bytes);
+      : copyRequest(request, this.url, this.headers, body);
     return keepClone(clone, request, { readForm });
   }
 
-  [CONTENT](): Promise<Uint8Array<ArrayBuffer>> {
+  [CONTENT](): Promise<Content> {
     if (this.#content === undefined) {
       // The platform's request leaves the body of a GET where it is.
       const real = this.method === "GET" || this.method === "HEAD" ? undefined : this.#real;
       const message = this.#recorded === undefined ? real : new Response(this.#recorded.stream());
-      const reading = message === undefined ? this.#source.readBody() : bytesOf(message);
-      this.#content = reading.then((bytes) => this.#bytes = bytes);
+      const reading = message === undefined ? this.#source.readBody() : contentOf(message);
+      this.#content = reading.then((chunks) => this.#chunks = chunks);
     }
     return this.#content;
   }
 
   formData(): Promise<FormData> {
-    return this.#form ??= this[FIELDS]().then(toFormData);
+    return this[FIELDS]().then(toFormData);
   }
 
   [FIELDS](): Promise<readonly Field[]> {
@@ -254,7 +270,7 @@ export class LazyRequest {
       // A body that is not a form must stay untouched, so it is recorded only if it is asked for.
       return await readFields(type, () => this.#record()?.reader(), limits);
     }
-    const bytes = await this[CONTENT]();
+    const bytes = joined(await this[CONTENT]());
     return await readFields(type, () => readerOf(bytes), limits);
   }
 
@@ -277,6 +293,15 @@ export class LazyRequest {
     }
     return this.#recorded;
   }
+}
+
+function streamOfContent(content: Promise<Content>): ReadableStream<Uint8Array> {
+  return new ReadableStream({
+    async pull(controller) {
+      controller.enqueue(concat(await content));
+      controller.close();
+    },
+  }, { highWaterMark: 0 });
 }
 
 let isAccepted: boolean | undefined;
@@ -362,8 +387,8 @@ class GivenRequest implements RequestSource {
     return this.#url === undefined ? this.#request : copyRequest(this.#request, this.#url, headers);
   }
 
-  readBody(): Promise<Uint8Array<ArrayBuffer>> {
-    return bytesOf(this.#request);
+  readBody(): Promise<Content> {
+    return contentOf(this.#request);
   }
 }
 
