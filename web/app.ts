@@ -24,7 +24,7 @@ import { connectionOf, HostConnection, testConnection } from "./request/connecti
 import { forwarded } from "./request/forwarded.ts";
 import { inflated } from "./request/inflate.ts";
 import { requestIds } from "./request/request_labels.ts";
-import { CALL_WATCHER, CLEAR_DEADLINE, HAND_OVER } from "./request/request_link.ts";
+import { CALL_WATCHER, CLEAR_DEADLINE, END_BODIES, HAND_OVER } from "./request/request_link.ts";
 import { trackConnections } from "./request/running_requests.ts";
 import { type ForwardedHeader, TrustedProxies } from "./request/trusted_proxies.ts";
 import { finishUpgrade } from "./request/request_origin.ts";
@@ -545,8 +545,11 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
     if (response.status === 101) {
       return isMounted(context) ? response : finishUpgrade(context.lazyReq, response);
     }
-    if (context.method !== "HEAD" || response.body === null) return response;
-    return headOf(response);
+    if (context.method !== "HEAD") return response;
+
+    const head = response.body === null ? response : headOf(response);
+    const end = (head: Response) => context[END_BODIES](head);
+    return head instanceof Promise ? head.then(end) : end(head);
   }
 
   async #fail(error: unknown, context: Context): Promise<Response> {
@@ -556,7 +559,7 @@ export class App<Variables extends object = Record<string, unknown>, Base extend
       // A header that middleware set cannot be sent, or the log is broken.
       context[CLEAR_DEADLINE]();
       console.error(`Error: cannot answer with an error: ${describeError(thrown)}`);
-      return new HttpError(500).toResponse();
+      return context[END_BODIES](new HttpError(500).toResponse());
     }
   }
 }

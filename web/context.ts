@@ -1,4 +1,4 @@
-import { importOutsideContext } from "../_internal/async_context.ts";
+import { boundAbortController, importOutsideContext } from "../_internal/async_context.ts";
 import { markCopy } from "../_internal/net/request_copies.ts";
 import { forOthers } from "../_internal/net/request_stand_in.ts";
 import { takeBody } from "../_internal/net/take_body.ts";
@@ -17,6 +17,7 @@ import {
   CALL_WATCHER,
   CLEAR_DEADLINE,
   DESCEND,
+  END_BODIES,
   HAND_OVER,
   NOTE_ERROR,
   WATCH,
@@ -251,6 +252,8 @@ export class Context<
   #cookies: Map<string, string> | undefined;
   #deadline: Deadline | undefined;
   #disconnect: DisconnectWatch | undefined;
+  /** Stops the producers of a `HEAD` request, whose client never leaves their body. */
+  #headEnd: AbortController | undefined;
   #status = 200;
   #failure: { readonly error: unknown } | undefined;
 
@@ -397,6 +400,7 @@ export class Context<
     // `Promise.resolve()` would hide the class by which a server knows its own `close()`.
     const promise = work instanceof Promise ? work : Promise.resolve(work);
     const logged = promise.catch((error) => this.#host.reportError(error, this));
+    this.#response.keepStreamsFor(logged);
     this.info.executionCtx?.waitUntil(logged);
     this.info.waitUntil?.(logged);
   }
@@ -1023,6 +1027,16 @@ export class Context<
     return this.#disconnect === undefined ? final : this.#disconnect.watch(final);
   }
 
+  /**
+   * Stops all streams, for a response that has none of them; the application calls it.
+   *
+   * @internal
+   */
+  [END_BODIES](response: Response): Response {
+    this.#headEnd?.abort(new DOMException("The response to HEAD has no body", "AbortError"));
+    return this.#response.dropOthers(response);
+  }
+
   /** When the response is due, in epoch milliseconds, or `undefined`. */
   get deadline(): number | undefined {
     return this.#deadline?.atMs;
@@ -1073,10 +1087,12 @@ export class Context<
   }
 
   #exchange(): Exchange {
+    const signal = this.#clientSignal();
+    if (this.method === "HEAD") this.#headEnd ??= boundAbortController();
     return {
       request: this.#request,
       info: this.info,
-      signal: this.#clientSignal(),
+      signal: this.#headEnd ? AbortSignal.any([signal, this.#headEnd.signal]) : signal,
       report: (error) => this.#host.reportError(error, this),
     };
   }

@@ -93,6 +93,8 @@ export class SessionVisit implements Visit, ResponseWatcher {
     try {
       await this.#link.finish(this.#session, response.status);
     } catch (error) {
+      // The context cancels the stream of a response that it has had.
+      this.#context.res = response;
       response = await this.#context.errorResponse(error);
       this.#link.rollBack(this.#session);
     } finally {

@@ -78,7 +78,9 @@ export function timeout(options: TimeoutOptions | number): Middleware {
       return await Promise.race([answer, expired]);
     } catch (error) {
       // A late result is dropped, and must not become an unhandled rejection.
-      const dropped = answer.then((response) => response.body?.cancel()).catch(() => {});
+      const dropped = answer.then((response) => response.body?.getReader().cancel()).catch(
+        () => {},
+      );
       // Not `c.waitUntil()`: a handler that hangs would hold up every later shutdown.
       c.info.executionCtx?.waitUntil(dropped);
       // The handler passed the signal's reason on, and won the race.

@@ -12,6 +12,7 @@ export const WATCH: unique symbol = Symbol("watch");
 export const NOTE_ERROR: unique symbol = Symbol("noteError");
 export const CALL_WATCHER: unique symbol = Symbol("callWatcher");
 export const HAND_OVER: unique symbol = Symbol("handOver");
+export const END_BODIES: unique symbol = Symbol("endBodies");
 export const CLEAR_DEADLINE: unique symbol = Symbol("clearDeadline");
 
 /** Whether a request has reached an application, which carries out upgrades after its middleware. */

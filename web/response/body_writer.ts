@@ -184,7 +184,8 @@ export function bodyFrom(
   const run = bindContext(async () => {
     try {
       if (closing?.aborted) onClosing();
-      else if (!clientSignal.aborted) await produce(new BodyWriter(abort, pipe));
+      else if (clientSignal.aborted) onClientAbort();
+      else await produce(new BodyWriter(abort, pipe));
       if (isClosed) return;
       if (!abort.signal.aborted) pipe.controller.close();
       else pipe.controller.error(abort.signal.reason);

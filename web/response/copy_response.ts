@@ -24,6 +24,10 @@ const BODY_MEMBERS = [
   "text",
 ] as const;
 
+interface StreamOwner {
+  noteStream(body: ReadableStream<Uint8Array> | null): void;
+}
+
 const upgrades = new WeakSet<Response>();
 
 /** Marks a response that stands for one connection's upgrade, and that its server must get back. */
@@ -41,11 +45,12 @@ export function isUpgrade(response: Response): boolean {
  * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
  * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
  *
+ * @param owner Is told of the copy's body, if that is a stream.
  * @throws {TypeError} If the body has been read.
  */
-export function copyResponse(response: Response): Response {
+export function copyResponse(response: Response, owner?: StreamOwner): Response {
   if (isUpgrade(response)) return response;
-  const copy = TextResponse.copy(response) ?? copyPlatformResponse(response);
+  const copy = TextResponse.copy(response) ?? copyPlatformResponse(response, owner);
   copyNotes(response, copy);
 
   const prototype = Object.getPrototypeOf(response);
@@ -91,14 +96,14 @@ function onlyExtendsResponse(prototype: object): boolean {
   return true;
 }
 
-function copyPlatformResponse(response: Response): Response {
-  if (isDecoded(response)) return shareStream(response, ownResponse(response));
+function copyPlatformResponse(response: Response, owner?: StreamOwner): Response {
+  if (isDecoded(response)) return shareStream(response, ownResponse(response), owner);
 
   // Bun fills in the type of a file only while its body is untouched.
   if ("Bun" in globalThis) void response.headers;
   const body = bodyOf(response);
   if (body instanceof ReadableStream) {
-    return shareStream(response, new Response(bindUnlessNative(body), response));
+    return shareStream(response, new Response(bindUnlessNative(body), response), owner);
   }
   if (body === null) return new Response(null, response);
 
@@ -117,7 +122,8 @@ function copyPlatformResponse(response: Response): Response {
  * Lets an original still be cloned after a copy has taken its stream, and returns the copy. The
  * platform's `clone()` would lock that stream, and to split it in advance would buffer every body.
  */
-function shareStream(original: Response, copy: Response): Response {
+function shareStream(original: Response, copy: Response, owner?: StreamOwner): Response {
+  owner?.noteStream(copy.body);
   const value = () => cloneThrough(original, copy);
   Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
   return copy;

@@ -3,6 +3,7 @@ import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.
 import { isDeno } from "../../_internal/runtime.ts";
 import { identityOf } from "../cookies.ts";
 import { isSharedField } from "../request/headers.ts";
+import { bodyOf } from "../server/http1_response.ts";
 import { forgetOwner, hasCookies, isOwned, newOwner, noteOwner, ownerOf } from "./cookie_owners.ts";
 import { copyResponse, toPlatformResponse, withKnownLength } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
@@ -18,6 +19,7 @@ import {
 } from "./staged_headers.ts";
 import { fieldsOf, TAKES_TEXT } from "./text_response.ts";
 import type { HeaderMode, ResponseWatcher } from "./types.ts";
+import { UnsentBodies } from "./unsent_bodies.ts";
 
 /** Deno takes a stand-in wherever it takes a response, but sends its own faster. */
 const REPLACES_STAND_INS = /* @__PURE__ */ isDeno();
@@ -44,6 +46,7 @@ export class ResponseState {
   #hasMiddleware = false;
   /** Those that have not seen the final response yet, the innermost last. */
   #watchers: ResponseWatcher[] | undefined;
+  #unsent: UnsentBodies | undefined;
 
   constructor(request: Request) {
     this.request = request;
@@ -159,7 +162,7 @@ export class ResponseState {
     // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
 
-    const copy = copyResponse(response);
+    const copy = copyResponse(response, this);
     const owner = ownerOf(copy);
     if (owner !== undefined && owner !== this.#identity) {
       fieldsOf(copy).delete("set-cookie");
@@ -175,6 +178,25 @@ export class ResponseState {
     return this.#response = withHeaders(copy, staged, setEarly);
   }
 
+  /** Notes the stream of a response, to cancel it if another response is sent. */
+  noteStream(body: ReadableStream<Uint8Array> | null): void {
+    if (body !== null) this.#unsentBodies().add(body);
+  }
+
+  /** Keeps the streams of dropped responses readable until some work has ended. */
+  keepStreamsFor(work: Promise<unknown>): void {
+    this.#unsentBodies().waitFor(work);
+  }
+
+  #unsentBodies(): UnsentBodies {
+    return this.#unsent ??= new UnsentBodies(this.#isHandedOver);
+  }
+
+  /** Cancels the streams of all responses but the final one, and returns that in the form to send. */
+  dropOthers(final: Response): Response {
+    return this.#unsent?.close(final) ?? final;
+  }
+
   /** The value that was set for a header, which overrides a helper's default. */
   chosen(name: string): string | undefined {
     return this.#staged?.findLast((header) =>
@@ -186,6 +208,10 @@ export class ResponseState {
   discard(error: unknown): void {
     this.noteError(error);
     this.#takeDraft();
+    // A response that was assigned has not been copied yet.
+    const assigned = this.#assigned;
+    const body = assigned?.bodyUsed === false ? bodyOf(assigned) : null;
+    if (body instanceof ReadableStream) this.noteStream(body);
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = this.#assigned = undefined;
     this.#staged = this.#staged?.filter(fitsError);
@@ -245,7 +271,7 @@ export class ResponseState {
       if (this.#hasMiddleware) final = withKnownLength(final);
     }
 
-    this.#response = final;
+    this.#response = final = this.dropOthers(final);
     this.#isHandedOver = true;
     return final;
   }

@@ -1,10 +1,11 @@
 // @ts-nocheck: tests need no type annotations
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { collectGarbage } from "../../_internal/memory.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { sleep } from "../../_internal/time.ts";
 import { http2 } from "../http2/mod.ts";
-import { App, bodyLimit, compress, etag, HttpClient, readForm, serve } from "../mod.ts";
+import { App, bodyLimit, compress, etag, HttpClient, readForm, serve, session } from "../mod.ts";
 
 const GZIP = { "accept-encoding": "gzip" };
 const STACKS = [[], [etag()], [compress()], [etag(), compress()], [compress(), etag()]];
@@ -207,4 +208,166 @@ Deno.test("refusing a `FormData` in the same process leaves no uncaught error", 
     assertEquals((await app.request(path, { method: "POST", body })).status, 413);
     await sleep(20);
   }
+});
+
+ifAllowed.test("changing the result of a read does not change later reads", async () => {
+  const changes = [
+    async (request) => (await request.formData()).set("password", "***"),
+    async (request) => (await request.bytes()).fill(42),
+    async (request) => new Uint8Array(await request.arrayBuffer()).fill(42),
+    async (request) => {
+      await request.formData();
+      for await (const chunk of request.body ?? []) chunk.fill(42);
+    },
+  ];
+  for (const change of changes) {
+    const app = new App().post("/", async (c) => {
+      // Not every runtime gives the stream of a body that was read.
+      await change(c.req).catch(() => {});
+      return c.json([await c.req.text(), (await c.req.formData()).get("password")]);
+    });
+    await using server = serve({ port: 0 }, app);
+
+    for (const send of [fetch, app.request]) {
+      for (const password of ["secret", "x".repeat(200_000)]) {
+        const body = new URLSearchParams({ password });
+        const [text, field] = await (await send(server.url, { method: "POST", body })).json();
+        assertEquals([text === `${body}`, field === password], [true, true], `${change}`);
+      }
+    }
+  }
+});
+
+/** A handler whose response is a stream of its own, like that of a database's cursor. */
+function cursor() {
+  const state = { isCancelled: false };
+  const rows = ["a", "b"];
+  const pull = (controller) =>
+    rows.length === 0
+      ? controller.close()
+      : controller.enqueue(new TextEncoder().encode(rows.shift()));
+  const cancel = () => void (state.isCancelled = true);
+  state.respond = () => new Response(new ReadableStream({ pull, cancel }, { highWaterMark: 0 }));
+  return state;
+}
+
+const fail = () => Promise.reject(new Error("The store is down"));
+const piping = async (_c, next) =>
+  new Response((await next()).body.pipeThrough(new TransformStream()));
+const replacing = (c, next) => next().then(() => c.text("No", 403));
+
+Deno.test("a handler's own stream is cancelled if its response is dropped", async () => {
+  const failing = (_c, next) => next().then(fail);
+  const unsaved = session({ store: { get: () => null, set: fail, delete() {} } });
+  const saving = (c, next) => next().then(() => c.get("session").set("seen", 1));
+  const savingLast = (c, next) => piping(c, next).finally(() => c.get("session").set("seen", 1));
+  const stacks = [
+    [failing],
+    [failing, piping],
+    [replacing],
+    [(c, next) => next().then(() => void (c.res = c.text("No")))],
+    [(c, next) => next().then(() => c.stream((writer) => writer.write("No")))],
+    [(c, next) => piping(c, next).then((response) => (c.res = response, fail()))],
+    [(c, next) => (c.header("x-bad", "\0"), next())],
+    [unsaved, saving],
+    [savingLast, unsaved],
+    // Work that began before the stream may end only with it.
+    [replacing, (c, next) => (c.waitUntil(new Promise(() => {})), next())],
+    // The response comes when another has been sent.
+    [(c, next) => (next(), c.text("No")), (_c, next) => Promise.resolve().then(next)],
+  ];
+  for (const stack of stacks) {
+    const rows = cursor();
+    const app = new App({ logError() {} }).get("/", ...stack, rows.respond);
+    await (await app.request("/")).text();
+    await until(() => rows.isCancelled);
+  }
+});
+
+Deno.test("a stream that middleware passes on is not cancelled", async () => {
+  const passes = [
+    (response) => new Response(response.body, response),
+    (response) => new Response(response.body.pipeThrough(new TransformStream())),
+    (response) => response.clone(),
+    (response, c) => c.stream(response.body),
+    (response, c) =>
+      c.stream(async (writer) => {
+        for await (const chunk of response.body) await writer.write(chunk);
+      }),
+  ];
+  for (const pass of passes) {
+    const rows = cursor();
+    const app = new App().get("/", async (c, next) => pass(await next(), c), rows.respond);
+    assertEquals([await (await app.request("/")).text(), rows.isCancelled], ["ab", false]);
+  }
+});
+
+Deno.test("a stream that middleware keeps is not cancelled", async () => {
+  const keeps = [
+    (response, _c, later) => ((clone) => later.then(() => clone.text()))(response.clone()),
+    (response) => response.text(),
+    (response, c, later) => {
+      const reading = later.then(() => response.text());
+      c.waitUntil(reading);
+      return reading;
+    },
+  ];
+  for (const keep of keeps) {
+    const later = Promise.withResolvers();
+    let kept;
+    const app = new App().get("/", async (c, next) => {
+      kept = keep(await next(), c, later.promise);
+      return c.text("Accepted", 202);
+    }, cursor().respond);
+
+    await (await app.request("/")).text();
+    later.resolve();
+    assertEquals(await kept, "ab", `${keep}`);
+  }
+});
+
+Deno.test("a stream that was cancelled with its response does not read as empty", async () => {
+  const rows = cursor();
+  let body;
+  const keeping = async (_c, next) => void ({ body } = await next());
+  await new App().get("/", replacing, keeping, rows.respond).request("/");
+  await until(() => rows.isCancelled);
+  await assertRejects(async () => await body.getReader().read(), TypeError);
+});
+
+ifAllowed.test("a silent stream is cancelled if its client has left before it", async () => {
+  for (const options of [{}, { http2: true }]) {
+    const leaving = new AbortController();
+    let isCancelled = false;
+    const app = new App().get("/", async (c) => {
+      const { signal } = c;
+      leaving.abort();
+      await until(() => signal.aborted);
+      return new Response(new ReadableStream({ cancel: () => void (isCancelled = true) }));
+    });
+    await using server = serve({ port: 0, http2: http2() }, app);
+    await using client = new HttpClient(options);
+
+    await assertRejects(() => client.request(server.url, { signal: leaving.signal }));
+    await until(() => isCancelled);
+  }
+});
+
+Deno.test("`HEAD` stops a producer whose clone is read, and that read fails", async () => {
+  for (const method of ["stream", "sse"]) {
+    let outcome;
+    const app = new App().use(async (_c, next) => {
+      (await next()).clone().text().then(() => outcome = "read", () => outcome = "failed");
+    }).get("/", (c) => c[method](({ signal }) => until(() => signal.aborted)));
+
+    assertEquals((await app.request("/", { method: "HEAD" })).status, 200);
+    await until(() => outcome !== undefined);
+    assertEquals(outcome, "failed");
+  }
+});
+
+Deno.test("`c.stream()` does not read as empty if its client has left before it", async () => {
+  const app = new App().get("/", (c) => c.stream((writer) => writer.write("a")));
+  const response = await app.request("/", { signal: AbortSignal.abort() });
+  await assertRejects(() => response.text());
 });
