@@ -1,7 +1,7 @@
 /** A stream's request as `LazyRequest` reads it. */
 import { boundAbortController } from "../../_internal/async_context.ts";
 import { HttpError } from "../http_error.ts";
-import { droppedBody, IncomingBody } from "../server/incoming_body.ts";
+import { droppedBody, IncomingBody } from "../server/body_source.ts";
 import type { RequestSource } from "../server/http1_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";

@@ -46,3 +46,21 @@ export function bindUnlessNative(source: ReadableStream<Uint8Array>): ReadableSt
   if (KEEPS_STREAMS || boundStreams.has(source)) return source;
   return isByteStream(source) ? source : bindStream(source);
 }
+
+/** Returns a stream with the same content, and calls `onEnd` when it ends, fails or is cancelled. */
+export function watchStream(
+  source: ReadableStream<Uint8Array>,
+  onEnd: () => void,
+): ReadableStream<Uint8Array> {
+  const reader = source.getReader();
+  reader.closed.then(onEnd, onEnd);
+  const watched = new ReadableStream<Uint8Array>({
+    async pull(controller) {
+      const { done, value } = await reader.read();
+      if (done) controller.close();
+      else controller.enqueue(value);
+    },
+    cancel: (reason) => reader.cancel(reason),
+  }, { highWaterMark: 0 });
+  return isStreaming(source) ? markStreaming(watched) : watched;
+}

@@ -2,7 +2,7 @@
 import { bindContext } from "../../_internal/async_context.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
-import { droppedBody, IncomingBody } from "./incoming_body.ts";
+import { droppedBody, IncomingBody } from "./body_source.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { HttpError } from "../http_error.ts";
 import type { Input } from "./http1_input.ts";
