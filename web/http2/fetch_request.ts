@@ -94,7 +94,7 @@ export class FetchRequest implements RequestSource {
   /** Discards what is left of the body after the response, unless a reader still wants it. */
   finishReading(): Promise<void> | void {
     const stream = this.#stream;
-    if (!this.bodyTaken) return stream.discard();
+    if (!this.body.isWanted) return stream.discard();
     if (stream.isRemoteDone && !stream.hasChunks) return;
 
     return this.body.finish(this.#limits.bodyTimeoutMs).then(() => stream.discard());

@@ -563,7 +563,7 @@ export class Http1Connection implements Wire {
     const output = this.#output;
     try {
       // A response that is made from the request's body: no interim one may follow its head.
-      if (exchange.bodyTaken) await exchange.sendContinue();
+      if (exchange.body.isWanted) await exchange.sendContinue();
       const bytes = typeof body === "string" ? Buffer.from(body) : body;
       const length = bytes instanceof ReadableStream ? -1 : bytes?.length ?? 0;
       const { text, keep, framing } = makeHead(

@@ -277,7 +277,7 @@ export class Exchange implements RequestSource {
   /** Drops what has arrived of the body, without waiting. */
   drainBuffered(): void {
     const { input } = this.#wire;
-    if (this.bodyTaken) return;
+    if (this.body.isWanted) return;
     this.body.drop();
     try {
       while (!this.bodyDone && !input.isEmpty) {

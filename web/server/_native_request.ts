@@ -11,7 +11,7 @@ import type { RequestSource } from "./http1_request.ts";
 
 type Lazy = Request & BodyReaders;
 type Init = RequestInit & { duplex?: "half"; cf?: unknown };
-type FrontClass = new (lazy: Lazy, init: Init | undefined) => Request;
+type FrontClass = new (lazy: Lazy, source: RequestSource, init: Init | undefined) => Request;
 
 /** Defined on first use, since Node.js loads its whole `fetch()` when `Request` is first named. */
 let Front: FrontClass | undefined;
@@ -19,10 +19,18 @@ let Front: FrontClass | undefined;
 function defineFront(): FrontClass {
   class NativeRequest extends Request {
     declare [BEHIND]: Lazy;
+    readonly #source: RequestSource;
 
-    constructor(lazy: Lazy, init: Init | undefined) {
+    constructor(lazy: Lazy, source: RequestSource, init: Init | undefined) {
       super(lazy.url, init);
       this[BEHIND] = lazy;
+      this.#source = source;
+    }
+
+    /** The stream's first read may come after the response. */
+    override get body(): Request["body"] {
+      if (this.#source.body !== undefined) this.#source.body.isReserved = true;
+      return super.body;
     }
 
     /** The URL as it was sent. The platform would resolve its dot segments. */
@@ -108,7 +116,7 @@ export function nativeRequest(
   if (cf !== undefined) (init ??= {}).cf = cf;
 
   Front ??= defineFront();
-  const request = new Front(lazy as Lazy, init);
+  const request = new Front(lazy as Lazy, source, init);
   if (abortsLater) source.onAbort!((reason) => abortLater(request, reason));
 
   const { headers } = request;

@@ -64,6 +64,8 @@ const PATIENCE_MS = 1_000;
 export class IncomingBody {
   /** The body has been, or is being, read. */
   isTaken = false;
+  /** The program has a stream that takes the body when it is first read. */
+  isReserved = false;
   /** Whether the request has called `waitUntil()`, so that a reader who pauses is likely to go on. */
   hasBackgroundWork = false;
   readonly #source: ChunkedRequest;
@@ -74,6 +76,11 @@ export class IncomingBody {
 
   constructor(source: ChunkedRequest) {
     this.#source = source;
+  }
+
+  /** Whether the body may have a reader. */
+  get isWanted(): boolean {
+    return this.isTaken || this.isReserved;
   }
 
   /** Makes a real request, which takes the body. `onCancel` is called if its reader gives up. */
@@ -125,7 +132,7 @@ export class IncomingBody {
    * no reader any more, and must then not hold up the connection.
    */
   async finish(bodyTimeoutMs: number): Promise<void> {
-    if (!this.isTaken || this.#isDropped) return this.drop();
+    if (!this.isWanted || this.#isDropped) return this.drop();
 
     let backlog!: ReadableStreamDefaultController<Bytes>;
     let wake = () => {};

@@ -47,6 +47,8 @@ export interface RequestSource {
   readonly takesText?: boolean;
   /** The body has been, or is being, read. */
   readonly bodyTaken: boolean;
+  /** Set `isReserved` to keep the server from discarding a body that is not taken yet. */
+  readonly body?: { isReserved: boolean };
   readonly signal: AbortSignal;
   /** Aborts together with `signal`, and costs less. */
   readonly lazySignal?: LazySignal;
