@@ -1,8 +1,11 @@
 /** The response of one request, as it passes from the handler through the middleware. */
 import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.ts";
 import { isDeno } from "../../_internal/runtime.ts";
+import { deadline, immediate, systemClock } from "../../_internal/time.ts";
 import { identityOf } from "../cookies.ts";
+import { isByteStream, watchStream } from "../request/bound_stream.ts";
 import { isSharedField } from "../request/headers.ts";
+import { bodyOf, hidesWholeBodies } from "../server/http1_response.ts";
 import { forgetOwner, hasCookies, isOwned, newOwner, noteOwner, ownerOf } from "./cookie_owners.ts";
 import { copyResponse, toPlatformResponse, withKnownLength } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
@@ -44,6 +47,7 @@ export class ResponseState {
   #hasMiddleware = false;
   /** Those that have not seen the final response yet, the innermost last. */
   #watchers: ResponseWatcher[] | undefined;
+  #unsent: UnsentBodies | undefined;
 
   constructor(request: Request) {
     this.request = request;
@@ -159,7 +163,7 @@ export class ResponseState {
     // A layer that kept the original: the copy has all that was set since.
     if (before !== undefined && response === this.#copied) return before;
 
-    const copy = copyResponse(response);
+    const copy = copyResponse(response, this);
     const owner = ownerOf(copy);
     if (owner !== undefined && owner !== this.#identity) {
       fieldsOf(copy).delete("set-cookie");
@@ -175,6 +179,25 @@ export class ResponseState {
     return this.#response = withHeaders(copy, staged, setEarly);
   }
 
+  /** Notes the stream of a response, to cancel it if another response is sent. */
+  noteStream(body: ReadableStream<Uint8Array> | null): void {
+    if (body !== null) this.#unsentBodies().add(body);
+  }
+
+  /** Keeps the streams of dropped responses readable until some work has ended. */
+  keepStreamsFor(work: Promise<unknown>): void {
+    this.#unsentBodies().waitFor(work);
+  }
+
+  #unsentBodies(): UnsentBodies {
+    return this.#unsent ??= new UnsentBodies(this.#isHandedOver);
+  }
+
+  /** Cancels the streams of all responses but the final one, and returns that in the form to send. */
+  dropOthers(final: Response): Response {
+    return this.#unsent?.close(final) ?? final;
+  }
+
   /** The value that was set for a header, which overrides a helper's default. */
   chosen(name: string): string | undefined {
     return this.#staged?.findLast((header) =>
@@ -186,6 +209,10 @@ export class ResponseState {
   discard(error: unknown): void {
     this.noteError(error);
     this.#takeDraft();
+    // A response that was assigned has not been copied yet.
+    const assigned = this.#assigned;
+    const body = assigned?.bodyUsed === false ? bodyOf(assigned) : null;
+    if (body instanceof ReadableStream) this.noteStream(body);
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = this.#assigned = undefined;
     this.#staged = this.#staged?.filter(fitsError);
@@ -245,8 +272,84 @@ export class ResponseState {
       if (this.#hasMiddleware) final = withKnownLength(final);
     }
 
-    this.#response = final;
+    this.#response = final = this.dropOthers(final);
     this.#isHandedOver = true;
     return final;
   }
+}
+
+type Body = ReadableStream<Uint8Array>;
+
+/** The wait where it cannot be known whether a stream will still be read. */
+const GRACE_MS = 1_000;
+
+/**
+ * Cancels the streams of responses that a request has dropped, since they may hold a cursor or a file.
+ * A stream that is locked has a reader, a pipe or a clone, and belongs to that. Any other is cancelled
+ * after the body that is sent, which may wrap it, and after the work of `c.waitUntil()`.
+ */
+class UnsentBodies {
+  readonly #streams = new Set<Body>();
+  /** Work that began before there was a stream. It may be the producer, and end only with it. */
+  readonly #earlyWork = new Set<Promise<unknown>>();
+  readonly #laterWork = new Set<Promise<unknown>>();
+  #isClosed: boolean;
+
+  /** `isClosed` tells whether the request has had its final response already. */
+  constructor(isClosed: boolean) {
+    this.#isClosed = isClosed;
+  }
+
+  /** Notes the stream of a response, which may be the one that is sent. */
+  add(stream: Body): void {
+    if (!this.#isClosed) return void this.#streams.add(stream);
+
+    // The middleware that has responded without it is yet to see it, and mostly takes it at once.
+    const cancel = () => Promise.allSettled(this.#earlyWork).then(() => this.#cancel([stream]));
+    immediate(() => {
+      if (!stream.locked) systemClock.after(GRACE_MS, cancel).unref();
+    });
+  }
+
+  /** Notes work that may read a stream after the response. */
+  waitFor(work: Promise<unknown>): void {
+    const pending = this.#streams.size === 0 && !this.#isClosed ? this.#earlyWork : this.#laterWork;
+    pending.add(work);
+    work.then(() => pending.delete(work), () => pending.delete(work));
+  }
+
+  /** Takes the final response, and returns it in the form to send. */
+  close(final: Response): Response {
+    this.#isClosed = true;
+    if (this.#streams.size === 0) return final;
+
+    const unread = [...this.#streams].filter((stream) => !stream.locked);
+    this.#streams.clear();
+    const sent = unread.length === 0 || final.bodyUsed ? null : bodyOf(final);
+    const unsent = unread.filter((stream) => stream !== sent);
+    if (unsent.length === 0) return final;
+
+    const cancel = () => void this.#cancel(unsent.reverse());
+    if (mayWrap(sent)) return new Response(watchStream(sent, cancel), final);
+    cancel();
+    return final;
+  }
+
+  async #cancel(streams: readonly Body[]): Promise<void> {
+    if (this.#earlyWork.size > 0) {
+      await deadline(Promise.allSettled(this.#earlyWork), GRACE_MS, () => {});
+    }
+    while (this.#laterWork.size > 0) await Promise.allSettled(this.#laterWork);
+
+    // The lock stays, so that a later reader gets an error instead of an empty body.
+    for (const stream of streams) {
+      if (!stream.locked) stream.getReader().cancel().catch(() => {});
+    }
+  }
+}
+
+/** Whether a body may be a program's stream, which can begin to read another at any time. */
+function mayWrap(body: unknown): body is Body {
+  if (!(body instanceof ReadableStream) || body.locked) return false;
+  return !(hidesWholeBodies() && isByteStream(body));
 }
