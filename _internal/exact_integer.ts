@@ -26,7 +26,8 @@ export function exactValue(source: string, number: number): number | bigint | un
 /** Most texts fail this simple test, which spares them the next one. */
 const LONG_DIGITS = /\d{16}/;
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16,}(?![\d.eE])/;
-const QUOTED_INTEGER = /"-?\d{16,}"/;
+/** Matches in a string too, but not in a fraction. */
+const LONG_WHOLE_PART = /[^\d.]\d{16}/;
 
 /** An escape, a quote or a number. A pattern for a whole string would overflow on a long one. */
 const TOKEN = /\\.|"|-?\d[\d.eE+-]*/g;
@@ -45,11 +46,8 @@ export function parseJson(text: string): unknown {
   const value = JSON.parse(text);
   if (!LONG_DIGITS.test(text)) return value;
 
-  const hasNumber = LONG_INTEGER.test(text);
-  if (typeof value === "object" && (hasNumber || QUOTED_INTEGER.test(text))) {
-    withLongDigits.add(value);
-  }
-  return hasNumber ? reviseLongNumbers(value, text, exactNumber) : value;
+  if (typeof value === "object" && LONG_WHOLE_PART.test(text)) withLongDigits.add(value);
+  return LONG_INTEGER.test(text) ? reviseLongNumbers(value, text, exactNumber) : value;
 }
 
 /** Replaces each number beyond 2^53 in the value of a JSON text by what `revise` makes of its source. */

@@ -4,7 +4,6 @@ import type { SchemaIssue } from "../../_internal/standard_schema.ts";
 import type { TimeZone } from "../../_internal/time_zone.ts";
 import { isEmptyFile, isEmptyInput } from "../request/empty_input.ts";
 import { isBox, isCheckedByDefault, MAX_GROUP_DEPTH, maySendNothing } from "./_checked_defaults.ts";
-import { TOO_LARGE, wouldRound } from "./_long_integers.ts";
 import { BOOLEANS, readJson, readText, Unreadable } from "./_scalars.ts";
 import {
   ANY,
@@ -189,12 +188,7 @@ export class Reading {
     }
     if (has(inputs, "any")) {
       if (has(inputs, "null") && isBlank(node)) return null;
-      if (this.#options.omitEmpty && isBlank(node)) return undefined;
-
-      const sent = asSent(node);
-      return typeof sent === "string" && wouldRound(inputs, sent)
-        ? new Unreadable(TOO_LARGE)
-        : sent;
+      return this.#options.omitEmpty && isBlank(node) ? undefined : asSent(node);
     }
     if (children !== undefined && !values.every(isEmptyInput)) {
       return new Unreadable("is sent both as a value and with keys");

@@ -1,7 +1,7 @@
 /** Reads the text of one field as a type that its schema takes. */
 import { mayHaveLongInteger, parseJson } from "../../_internal/exact_integer.ts";
 import { type TimeZone, toInstant, UTC } from "../../_internal/time_zone.ts";
-import { fitIntegers, TOO_LARGE, wouldRound } from "./_long_integers.ts";
+import { fitIntegers, keepsDigits, TOO_LARGE } from "./long_integers.ts";
 import { has, type Input } from "./_shape.ts";
 import { INSTANT, instantOf, isRepeated, parseLocalTime } from "./local_time.ts";
 
@@ -45,7 +45,7 @@ function plainDecimal(text: string): string | undefined {
 function toNumber(text: string): number | undefined {
   const number = NUMBER.test(text) ? Number(text) : NaN;
   // A long integer, such as an ID, would become its neighbour.
-  const isRounded = !Number.isSafeInteger(number) && /^-?\d+$/.test(text);
+  const isRounded = !Number.isSafeInteger(number) && /^-?\d+$/.test(text) && !keepsDigits(text);
   return Number.isFinite(number) && !isRounded ? number : undefined;
 }
 
@@ -132,5 +132,5 @@ export function readText(inputs: readonly Input[], text: string, zone?: TimeZone
     else if (value !== undefined) return value;
   }
 
-  return wouldRound(inputs, text) ? new Unreadable(TOO_LARGE) : asBoolean ?? text;
+  return asBoolean ?? text;
 }

@@ -8,7 +8,7 @@ import type { Field } from "../request/body_readers.ts";
 import { withoutMember } from "./_checked_defaults.ts";
 import { jsonSchemaInputs } from "./_json_schema_shape.ts";
 import { libraryInputs } from "./_library_shape.ts";
-import { fitIntegers } from "./_long_integers.ts";
+import { fitIntegers } from "./long_integers.ts";
 import { Reading, type ReadingOptions } from "./_reading.ts";
 import { ANY, has, type Input, lazyShape, type Shape } from "./_shape.ts";
 import { FieldNode, keysOf, SHOWN_FIELDS } from "./field_names.ts";

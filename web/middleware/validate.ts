@@ -1,3 +1,5 @@
+import { mayHaveLongInteger } from "../../_internal/exact_integer.ts";
+import { refuseRounded } from "../forms/long_integers.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import {
   checkSchema,
@@ -278,6 +280,10 @@ function withSpellings(headers: readonly Field[], names: readonly string[]): Fie
   return [...headers, ...respelled];
 }
 
+function hasLongDigits([, value]: Field): boolean {
+  return typeof value === "string" && /\d{16}/.test(value);
+}
+
 /** Adds the fields that could not be read. The schema's issues for those would only mislead. */
 function withUnread(
   result: SchemaResult<unknown>,
@@ -442,7 +448,9 @@ export function validate(
       const reader = readers.get(part)!;
       let result = await read(part, validator, reader, c);
       if (result.issues === undefined && part === "json") {
-        result = await check(part, validator, result.value);
+        const json = result.value;
+        result = await check(part, validator, json);
+        if (mayHaveLongInteger(json)) result = refuseRounded(json, result);
       } else if (result.issues === undefined) {
         const sent = result.value as readonly Field[];
         const fields = part === "headers" ? withSpellings(sent, headerNames) : sent;
@@ -452,7 +460,9 @@ export function validate(
           zone: zoneName === undefined ? undefined : zoneNamed(zoneName),
         });
         if (part === shownPart) onForm?.({ part, fields, read });
-        result = withUnread(await check(part, validator, read.value), read);
+        result = await check(part, validator, read.value);
+        if (fields.some(hasLongDigits)) result = refuseRounded(read.value, result);
+        result = withUnread(result, read);
       }
       if (result.issues === undefined) {
         valid[part] = result.value;

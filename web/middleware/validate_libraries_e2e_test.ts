@@ -334,3 +334,26 @@ Deno.test("A schema that converts to a number never rounds a long integer", asyn
   }
   assertEquals(await id(z.literal(id64).or(z.number()), `"${id64}"`), { id: id64 });
 });
+
+Deno.test("No transform rounds a long integer on its way to the handler", async () => {
+  const number = z.coerce.number();
+  const cases = [
+    [number, (digits) => ` +${digits} `],
+    [z.string().pipe(number), (digits) => digits],
+    [z.string().transform(Number), (digits) => `-${digits}`],
+    [z.preprocess((text) => text.split(","), z.array(number)), (digits) => `1,${digits}`],
+  ];
+  for (const [id, write] of cases) {
+    for (const [digits, isRefused] of [["9007199254740993", true], ["9007199254740992", false]]) {
+      const [schema, sent] = [z.object({ id }), { id: write(digits) }];
+      const expected = isRefused ? 400 : schema.parse(sent);
+      assertEquals(await received({ json: schema }, JSON.stringify(sent)), expected, sent.id);
+      assertEquals(await received({ form: schema }, sent), expected, sent.id);
+    }
+  }
+
+  const unwrapped = z.preprocess(({ data }) => data, z.object({ id: number }));
+  assertEquals(await received({ json: unwrapped }, '{"data":{"id":9007199254740993}}'), 400);
+  const round = await received({ form: z.object({ n: z.number() }) }, "n=10000000000000000");
+  assertEquals(round, { n: 1e16 });
+});
