@@ -155,9 +155,16 @@ export class EncodingRecords {
     const trusted = this.#trusted(encodings);
     if (trusted && encodings.uses.every((use) => allows(trusted.recorded, use))) return undefined;
 
-    return this.#coordinator.snapshot(options)
-      .then((snapshot) => readChecked(snapshot, encodings))
-      .then((recorded) => this.#keep(encodings, { recorded, isInUse: false }));
+    return this.#read(encodings, options);
+  }
+
+  async #read(encodings: Encodings, options: ReadOptions | undefined): Promise<void> {
+    const snapshot = await this.#coordinator.snapshot(options);
+    const recorded = await readChecked(snapshot, encodings);
+    // Another client may be about to choose the encodings of a new namespace.
+    if (hasAll(recorded, encodings.uses) || await hasEntries(snapshot, encodings.entries)) {
+      this.#keep(encodings, { recorded, isInUse: false });
+    }
   }
 
   /** Checks the encodings of a batch or a transaction, and sends it. */

@@ -402,9 +402,14 @@ ifAllowed.test("a namespace's encodings bind other clients, and come with a back
   await db.put(bytes("!old!=a"), codecs.number.encode(1));
   assertEquals(await readNumber("old"), 1);
 
+  await using early = await cluster.connect();
+  const numbers = early.namespace("texts", NUMBERS);
+  assertEquals(await numbers.get("a"), undefined);
+
   const texts = db.namespace("texts", UTF8);
   await Promise.all(Array.from({ length: 100 }, () => texts.put("a", "12345678")));
   await assertRejects(() => readNumber("texts"), DatabaseOptionsError, "utf8");
+  await assertRejects(() => numbers.get("a"), DatabaseOptionsError, "utf8");
   assertEquals((await db.admin.backup(`${folder.path}/backup`)).entries, 2);
 
   await db.delete(bytes("!old!=a"));
