@@ -527,7 +527,9 @@ export const codecs: { readonly [Name in keyof CodecTypes]: Codec<CodecTypes[Nam
       try {
         text = JSON.stringify(value);
       } catch (error) {
-        throw new EncodingError("json", (error as Error).message, { cause: error });
+        throw new EncodingError("json", `${(error as Error).message}; try "structured"`, {
+          cause: error,
+        });
       }
       if (text === undefined) {
         throw new EncodingError("json", `a value of type ${typeof value} has no JSON`);

@@ -1,11 +1,13 @@
 /** A job's checked options, and the way of its input into the table and back. */
 import type { Backoff } from "../../_internal/backoff.ts";
+import { isUnsafe } from "../../_internal/exact_integer.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, checkValue, type CustomRule, integer } from "../../_internal/options.ts";
 import { checkSchema, describePath, type StandardSchema } from "../../_internal/standard_schema.ts";
 import { BAD_QUERY, guarding } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
+import { parseExactly, stringifyExactly } from "../values/json_numbers.ts";
 import { Cron } from "./_cron.ts";
 import { findMissing, shapeOf } from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";
@@ -44,6 +46,16 @@ const RULES = {
 const POLICY = { ...guarding("input", "concurrency"), required: ["run"] };
 const SCHEDULE_RULES = { cron: "string", timeZone: "string", input: "any" } as const;
 const SCHEDULE_POLICY = { ...guarding("timeZone"), required: ["cron"] };
+
+/** Matches what `JSON.stringify()` writes for a number from 2^53 on. */
+const LARGE_VALUE = /\d{16}|e\+/;
+
+/** Puts a number in the place of a `bigint`. A small one is refused, since it would be read as one. */
+function withoutBigInt(_key: string, value: unknown): unknown {
+  if (typeof value !== "bigint") return value;
+  if (isUnsafe(Number(value))) return Number.MAX_VALUE;
+  throw new TypeError(`${value}n would be read as a number; pass a number or a string`);
+}
 
 /** The columns that hold a job's input. */
 export interface StoredInput {
@@ -106,7 +118,10 @@ export class Definition {
   #stringify(input: unknown): string | null {
     let json: string | null;
     try {
-      json = stringifyWhole(`queue the job ${this.name}`, input, { refusesText: true }) ?? null;
+      const action = `queue the job ${this.name}`;
+      // Only this one refuses what would be lost, and only the other writes large values exactly.
+      json = stringifyWhole(action, input, { refusesText: true, replacer: withoutBigInt }) ?? null;
+      if (json !== null && LARGE_VALUE.test(json)) json = stringifyExactly(input)!;
     } catch (cause) {
       this.#refuse(messageOf(cause).replace(/^Cannot queue the job \S+ /, ""), cause);
     }
@@ -122,7 +137,7 @@ export class Definition {
     const output = await this.#validate(input);
     if (input === null || shape === null) return output;
 
-    const given: unknown = JSON.parse(input);
+    const given = parseExactly(input);
     const missing = findMissing(JSON.parse(shape), output, given);
     // With the whole input in the output, what is missing was only a default of the other schema.
     if (missing === undefined || findMissing(shapeOf(given), output, given) === undefined) {
@@ -140,7 +155,7 @@ export class Definition {
       return undefined;
     }
 
-    const result = await checkSchema(this.#schema, json === null ? undefined : JSON.parse(json));
+    const result = await checkSchema(this.#schema, json === null ? undefined : parseExactly(json));
     if (result.issues === undefined) return result.value;
     const problems = result.issues.slice(0, MAX_ISSUES)
       .map(({ path, message }) => path?.length ? `${describePath(path)}: ${message}` : message);

@@ -1,5 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals, assertRejects } from "@std/assert";
+import { JsonSchema } from "../../../parser/json/mod.ts";
 import { JobQueue } from "../../jobs.ts";
 import { jobsTest } from "../_test_jobs.ts";
 import { NUMBER } from "../testdata/number_schema.ts";
@@ -22,6 +23,15 @@ jobsTest("A job that is queued past its transaction is refused at once", async (
   });
   await assertRejects(() => work, Error, "Out of stock");
   assertEquals([await queued, await jobs.list(db)], ["bad_query", []]);
+});
+
+jobsTest("A job keeps the large integers and numbers of its input", async (db, jobs) => {
+  const inputs = [];
+  const job = jobs.define("hook", { input: new JsonSchema(true), run: (got) => inputs.push(got) });
+  const event = { id: 1799417841016123456n, wei: [10n ** 22n], size: 2 ** 60, mole: 6.02e23 };
+  await job.enqueue(db, event);
+  await jobs.runDue(db);
+  assertEquals(inputs, [event]);
 });
 
 jobsTest("Two releases with different times run a daily job once", async (db, jobs, clock) => {
