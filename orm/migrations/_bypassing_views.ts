@@ -150,6 +150,7 @@ export interface BypassContext {
   readonly migration: string | undefined;
   /** Whether they undo a migration, and so only restore what was there. */
   readonly isUndoing: boolean;
+  readonly text: string;
   /** The texts of the migrations that follow in this run. */
   readonly later: readonly string[];
   /** The keys of the views that models declare, and so decide about. */
@@ -190,8 +191,12 @@ export class BypassWatch {
     const mayHaveNew = !context.isUndoing || this.#postponed.length > 0;
     if (!this.#hasPolicies || !mayHaveNew) return () => Promise.resolve();
 
-    const known = (await findBypasses(this.#connection))
-      .filter((bypass) => !isAmong(bypass, this.#postponed));
+    const present = await findBypasses(this.#connection);
+    // An earlier run may have let a bypass pass because this text seemed to close it.
+    const claimed = context.isUndoing || present.length === 0
+      ? []
+      : mendedIn([context.text], present);
+    const known = present.filter((bypass) => !isAmong(bypass, [...this.#postponed, ...claimed]));
     return () => this.#check(known, context);
   }
 

@@ -179,3 +179,15 @@ serverTest("a partition needs no consent once it is revoked or guarded", async (
     }
   }
 });
+
+serverTest("a migration that only seems to close a bypass is refused in every run", async () => {
+  await using db = open(await cluster.createDatabase());
+  const history = [
+    PARTITIONED,
+    { name: "0002_grant", up: GRANT },
+    { name: "0003_revoke", up: "REVOKE ALL ON listed FROM PUBLIC;" },
+  ];
+  for (let run = 0; run < 2; run++) {
+    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+  }
+});

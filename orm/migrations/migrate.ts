@@ -405,6 +405,7 @@ function withLock(
           migration: name,
           // A down file only returns to what there was.
           isUndoing: !step.isUp,
+          text,
           later: prepared.slice(history!.length + 1).map((later) => later.text),
           declared: declaredIn([...history!, text]),
           consent: options,
@@ -946,6 +947,7 @@ export async function pushSchema(
     const checkGuards = await new BypassWatch(connection, db.dialect).before({
       migration: undefined,
       isUndoing: false,
+      text: rest,
       later: [],
       declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
       consent: options,
