@@ -20,7 +20,7 @@ const CAST_TYPES: readonly (readonly [RegExp, string])[] = [
 const EXACT_TYPE = /^(?:text|bpchar|citext|uuid|varbit|numeric|decimal)$/i;
 
 /** A column's type without its size. A cast to `varchar(3)` would make "redwood" equal "red". */
-function castType(dialect: Dialect, { kind, databaseType }: ColumnDefinition): string {
+export function castType(dialect: Dialect, { kind, databaseType }: ColumnDefinition): string {
   const type = (databaseType ?? dialect.castName(kind)).replace(/ COLLATE .*/is, "")
     .replace(/(?<!float)\s*\([\d\s,]+\)/i, "");
   const [pattern, replacement] = CAST_TYPES.find(([pattern]) => pattern.test(type)) ?? [];

@@ -39,6 +39,7 @@ import { timeDefaults } from "./ddl/time_defaults.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
+import { castType } from "./current_setting.ts";
 import { and, eq } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
 import {
@@ -47,6 +48,7 @@ import {
   encode,
   identifier,
   join,
+  raw,
   Sql,
   sql,
   SqlSource,
@@ -111,10 +113,11 @@ const CONFLICT_RULES = {
   where: "any",
 } as const;
 
-/** The default that the database gives a column; `null` if it has none, or one that it must convert. */
-function comparableDefault({ definition }: Column): unknown {
-  const { default: content = null, makeDefault, kind } = definition;
-  return makeDefault || (content instanceof Sql && content.kind !== kind) ? null : content;
+/** The condition that a column has the default which the database gives it; none without a default. */
+function hasDefault(dialect: Dialect, column: Column): Sql | undefined {
+  const { default: content = null } = column.definition;
+  if (!(content instanceof Sql)) return content === null ? undefined : eq(column, content);
+  return sql`${column} = CAST((${content}) AS ${raw(castType(dialect, column.definition))})`;
 }
 
 interface InsertState {
@@ -676,6 +679,15 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
   }
 
+  /** Computes the defaults in an upsert's key, so that its check and its statement mean one row. */
+  #withMadeKey(row: NamedValues): NamedValues {
+    const made = (this.#state.conflict!.columns ?? []).flatMap(({ key }) => {
+      const makeDefault = this.#info.columns.get(key)?.definition.makeDefault;
+      return makeDefault === undefined || isSet(row, key) ? [] : [[key, makeDefault()]];
+    });
+    return made.length === 0 ? row : { ...row, ...Object.fromEntries(made) };
+  }
+
   /** The update that an upsert makes in a conflict; `undefined` unless plain values or defaults choose its row. */
   #asUpdate(
     row: NamedValues,
@@ -691,11 +703,16 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       const column = info.columns.get(key);
       if (column === undefined) return undefined;
 
-      const isGiven = isSet(row, key);
-      const content = isGiven ? row[key] : comparableDefault(column);
-      const isComputed = isGiven && (content instanceof Sql || content instanceof SqlSource);
-      if (content === null || isComputed) return undefined;
-      tests.push(eq(column, content));
+      const content = row[key];
+      if (content === null || content instanceof Sql || content instanceof SqlSource) {
+        return undefined;
+      }
+
+      const test = isSet(row, key)
+        ? eq(column, content)
+        : hasDefault(this.#executor.dialect, column);
+      if (test === undefined) return undefined;
+      tests.push(test);
     }
 
     const entries = Object.entries(set!).map(([key, content]) =>
@@ -722,6 +739,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       rows = values;
     }
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
+    if (this.#needsGuard(rows)) rows = [this.#withMadeKey(rows[0]!)];
 
     const { dialect } = this.#executor;
     const statements: CompiledQuery[] = [];

@@ -224,20 +224,23 @@ test("`transaction()` guards keys that the server fills in or pads", async ({ db
   const stock = table("stock", {
     shop: text().notNull().default(currentSetting("app.shop")),
     shelf: integer().notNull().default(1),
+    room: text().notNull().default(sql`1 + 1`),
+    floor: integer().notNull().defaultWith(() => 3),
     code: text().databaseType("char(8)").notNull(),
     count: integer(),
-  }, (t) => ({ primaryKey: [t.code, t.shop, t.shelf] }));
+  }, (t) => ({ primaryKey: [t.code, t.shop, t.shelf, t.room, t.floor] }));
   await db.createTables(stock);
   const red = db.actAs({ settings: { "app.shop": "red" } });
   await red.insert(stock).values({ code: "TEA", count: 1 }).run();
 
   const set = { count: 2 };
-  const key = and(eq(stock.code, "TEA"), eq(stock.shop, "red"), eq(stock.shelf, 1));
+  const columns = [stock.code, stock.shop, stock.shelf, stock.room, stock.floor];
+  const key = and(...["TEA", "red", 1, "2", 3].map((value, at) => eq(columns[at], value)));
   await assertOutcomes(red, "serialization", {
     update: (tx) => tx.update(stock).set(set).where(key).run(),
     upsert: (tx) =>
       tx.insert(stock).values({ code: "TEA" })
-        .onConflict({ columns: [stock.code, stock.shop, stock.shelf], set }).run(),
+        .onConflict({ columns, set }).run(),
   }, async (tx, write) => {
     await tx.select().from(stock).find();
     await other("UPDATE stock SET count = count + 100");
