@@ -1,14 +1,14 @@
 import { checkOptions } from "../_internal/options.ts";
 import type { JsonSchemaSource, StandardSchema } from "../_internal/standard_schema.ts";
 import { columnOf, fit, referringKeysOf } from "./statements/assignments.ts";
-import { DOUBLE_DIGITS } from "./values/decimal.ts";
+import { DOUBLE_DIGITS } from "./base/decimal.ts";
 import { check, elementOf } from "./values/encode.ts";
 import { guarding } from "./base/options.ts";
 import { checkPortable } from "./values/portable_values.ts";
 import { MOMENTS, writeInstant } from "./values/times.ts";
 import type { ColumnDefinition } from "./column.ts";
 import type { ValueKind } from "./values/value_kind.ts";
-import { hasRoundedInteger } from "./values/json_numbers.ts";
+import { hasRoundedInteger } from "./base/json_numbers.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Sql } from "./sql.ts";
 import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";

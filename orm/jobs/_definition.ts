@@ -7,7 +7,7 @@ import { checkOptions, checkValue, type CustomRule, integer } from "../../_inter
 import { checkSchema, describePath, type StandardSchema } from "../../_internal/standard_schema.ts";
 import { BAD_QUERY, guarding } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
-import { parseExactly, stringifyExactly } from "../values/json_numbers.ts";
+import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { Cron } from "./_cron.ts";
 import { findMissing, shapeOf } from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";

@@ -1,6 +1,6 @@
 /** PostgreSQL's arithmetic with days, moments and intervals, on the values that SQLite stores. */
 import { DAY_MS, daysInMonth, findTimeZone, toInstant } from "../../_internal/time_zone.ts";
-import { withoutKey } from "../values/decimal.ts";
+import { withoutKey } from "../base/decimal.ts";
 import { readInstant, readMoment, readStoredDay, writeMoment } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { readInterval } from "../wire/interval_text.ts";

@@ -1,5 +1,5 @@
 /** PostgreSQL's casts, on the values that SQLite stores. */
-import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../values/decimal.ts";
+import { DOUBLE_DIGITS, withoutKey, writeDecimal } from "../base/decimal.ts";
 import { elementOf } from "../values/encode.ts";
 import { isDated, readBoolean, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";

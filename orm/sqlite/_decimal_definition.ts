@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { DOUBLE_DIGITS } from "../values/decimal.ts";
+import { DOUBLE_DIGITS } from "../base/decimal.ts";
 import { tokensOf, unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import { DatabaseError } from "../errors.ts";

@@ -1,5 +1,5 @@
 /** Reads the arithmetic within an expression of a table's definition. */
-import { DOUBLE_DIGITS, writeDecimal } from "../values/decimal.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "../base/decimal.ts";
 import { unquote, writeTokens } from "../sql_text/sql_tokens.ts";
 import type { ColumnDefinition } from "../column.ts";
 import {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { DOUBLE_DIGITS } from "../values/decimal.ts";
+import { DOUBLE_DIGITS } from "../base/decimal.ts";
 import { quoteText } from "../sql_text/sql_tokens.ts";
 
 /** The value `units / divisor / 10 ** scale`, of which the first two are SQL for integers. */

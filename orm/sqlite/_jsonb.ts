@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { decimalKey, writeDecimal } from "../values/decimal.ts";
+import { decimalKey, writeDecimal } from "../base/decimal.ts";
 import { intervalLength } from "../values/times.ts";
 
 /** Parsed JSON in which each string and key starts with `s`, and a number is `n` and its digits. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { DOUBLE_DIGITS } from "../values/decimal.ts";
+import { DOUBLE_DIGITS } from "../base/decimal.ts";
 import { readInterval } from "../wire/interval_text.ts";
 
 type Spelling = (args: readonly string[]) => string | undefined;

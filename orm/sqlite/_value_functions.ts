@@ -1,12 +1,6 @@
 /** The functions by which SQLite casts, sorts and calculates with dates, intervals and JSON. */
 import { messageOf } from "../../_internal/message_of.ts";
-import {
-  decimalKey,
-  roundToDigits,
-  SEPARATOR,
-  withoutKey,
-  writeDecimal,
-} from "../values/decimal.ts";
+import { decimalKey, roundToDigits, SEPARATOR, withoutKey, writeDecimal } from "../base/decimal.ts";
 import { intervalLength } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { Interval } from "../wire/values.ts";

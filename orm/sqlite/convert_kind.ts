@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { roundDecimal, writeDecimal } from "../values/decimal.ts";
+import { roundDecimal, writeDecimal } from "../base/decimal.ts";
 import { check, elementOf, safeInteger } from "../values/encode.ts";
 import { quote, quoteText } from "../sql_text/sql_tokens.ts";
 import {

@@ -1,4 +1,4 @@
-import { withoutKey, withScale, writeDecimal } from "../values/decimal.ts";
+import { withoutKey, withScale, writeDecimal } from "../base/decimal.ts";
 import { check, checkStep, elementOf, readJson, safeInteger } from "../values/encode.ts";
 import {
   isFar,

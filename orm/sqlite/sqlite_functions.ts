@@ -9,7 +9,7 @@ import {
   withoutKey,
   withScale,
   writeDecimal,
-} from "../values/decimal.ts";
+} from "../base/decimal.ts";
 import {
   intervalLength,
   readBoolean,
@@ -19,7 +19,7 @@ import {
   readTime,
   writeMoment,
 } from "../values/times.ts";
-import { writeLargeNumber } from "../values/json_numbers.ts";
+import { writeLargeNumber } from "../base/json_numbers.ts";
 import type { ValueKind } from "../values/value_kind.ts";
 import { convertKind } from "./convert_kind.ts";
 import { fitSize, readLabel } from "./sqlite_sizes.ts";

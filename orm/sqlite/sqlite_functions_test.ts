@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
-import { decimalKey, DecimalSum, writeDecimal } from "../values/decimal.ts";
+import { decimalKey, DecimalSum, writeDecimal } from "../base/decimal.ts";
 import { like } from "./sqlite_functions.ts";
 import { integer, json, jsonContains, memory, numeric, sql, sum, table } from "../mod.ts";
 

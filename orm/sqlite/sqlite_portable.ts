@@ -1,5 +1,5 @@
 import { tokensOf } from "../sql_text/sql_tokens.ts";
-import { writeDecimal } from "../values/decimal.ts";
+import { writeDecimal } from "../base/decimal.ts";
 import { DatabaseError } from "../errors.ts";
 import { NATIVE_VALUES } from "./_native_values.ts";
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { decimalKey, fitWritten } from "../values/decimal.ts";
+import { decimalKey, fitWritten } from "../base/decimal.ts";
 import { elementOf } from "../values/encode.ts";
 import type { ColumnDefinition } from "../column.ts";
 import type { ValueKind } from "../values/value_kind.ts";

@@ -1,6 +1,6 @@
 /** The values on both sides of each limit, from a model's columns down to SQLite's functions. */
 import { assertEquals, assertThrows } from "@std/assert";
-import { calculateDecimals } from "../values/decimal.ts";
+import { calculateDecimals } from "../base/decimal.ts";
 import { check, checkStep, fitDecimal } from "../values/encode.ts";
 import { intervalLength, readMoment, writeInstant, writeTime } from "../values/times.ts";
 import type { ValueKind } from "../values/value_kind.ts";

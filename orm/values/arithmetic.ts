@@ -1,4 +1,4 @@
-import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "../base/decimal.ts";
 import {
   containsSum,
   DECIMAL_FRACTIONS,

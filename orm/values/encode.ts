@@ -1,6 +1,6 @@
 import { findJsonLoss } from "../../_internal/json_loss.ts";
-import { roundDecimal, writeDecimal } from "./decimal.ts";
-import { parseExactly, stringifyExactly } from "./json_numbers.ts";
+import { roundDecimal, writeDecimal } from "../base/decimal.ts";
+import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { temporalKindOf, temporalText } from "./temporal.ts";
 import { isFar, writeDay, writeInstant, writeInterval, writeTime } from "./times.ts";
 import type { ScalarKind, ValueKind } from "./value_kind.ts";

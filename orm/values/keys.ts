@@ -1,5 +1,5 @@
 /** Keys: the forms in which SQLite compares and sorts the values that it stores as text. */
-import { stringifyExactly } from "./json_numbers.ts";
+import { stringifyExactly } from "../base/json_numbers.ts";
 import { withPlainList } from "./kinds.ts";
 import type { Dialect, Wrapping } from "../dialect.ts";
 import type { ValueKind } from "./value_kind.ts";

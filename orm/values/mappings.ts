@@ -9,7 +9,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { ValueKind } from "./value_kind.ts";
 import type { Codec, Sql } from "../sql.ts";
-import { DOUBLE_DIGITS, writeDecimal } from "./decimal.ts";
+import { DOUBLE_DIGITS, writeDecimal } from "../base/decimal.ts";
 
 /** How the program's values relate to the stored numbers. */
 export interface Mapping {

@@ -26,7 +26,7 @@ import {
   value,
   valueFor,
 } from "../sql.ts";
-import { writeDecimal } from "./decimal.ts";
+import { writeDecimal } from "../base/decimal.ts";
 import { markEnumeration } from "./enumerations.ts";
 import { isInteger } from "./integer_sums.ts";
 import {

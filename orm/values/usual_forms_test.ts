@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../../_internal/testing/random.ts";
 import { drawSeeds } from "../../_internal/testing/seeds.ts";
 import { postgresDialect } from "../postgres/postgres_dialect.ts";
-import { roundDecimal, writeDecimal } from "./decimal.ts";
+import { roundDecimal, writeDecimal } from "../base/decimal.ts";
 import { check, fitDecimal } from "./encode.ts";
 
 function outcomeOf(call: () => unknown): unknown {

@@ -1,7 +1,7 @@
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { findJsonLoss } from "../../_internal/json_loss.ts";
 import { DatabaseError } from "../errors.ts";
-import { stringifyExactly } from "../values/json_numbers.ts";
+import { stringifyExactly } from "../base/json_numbers.ts";
 import { readText } from "./bytes.ts";
 import {
   EPOCH_MS,

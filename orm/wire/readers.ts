@@ -1,5 +1,5 @@
 import { DatabaseError } from "../errors.ts";
-import { parseExactly } from "../values/json_numbers.ts";
+import { parseExactly } from "../base/json_numbers.ts";
 import { type Bytes, malformed, readText } from "./bytes.ts";
 import { Interval, Range } from "./values.ts";
 import { readBinaryBytea, type Reader, size } from "./plain_readers.ts";
