@@ -63,7 +63,7 @@ export const PROGRAMS = {
 } satisfies Record<string, Program>;
 
 /** `bench/whole_app.ts` compares this program with its peers. */
-const WHOLE_APP = { sizeBytes: 660_979, path: "bench/whole_app/groundwork.mjs" };
+const WHOLE_APP = { sizeBytes: 729_263, path: "bench/whole_app/groundwork.mjs" };
 
 export interface Weight {
   /** The minified bundle, without code splitting. */
