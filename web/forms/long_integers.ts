@@ -79,16 +79,19 @@ export function fitIntegers(
   return root;
 }
 
-/** Returns the sizes of the numbers beyond 2^53 in a schema's output. */
-function largeNumbersIn(output: unknown): Set<number> {
+/** Returns the sizes of the numbers beyond 2^53 in a value. It calls no getter. */
+function largeNumbersIn(value: unknown): Set<number> {
   const numbers = new Set<number>();
   // A set visits what is added meanwhile, and each part of a cycle once.
-  const open = new Set<object>([[output]]);
+  const open = new Set<object>([[value]]);
   for (const holder of open) {
     if (ArrayBuffer.isView(holder)) continue;
 
-    const isCollection = holder instanceof Set || holder instanceof Map;
-    for (const member of isCollection ? holder : Object.values(holder)) {
+    const isCollection = Array.isArray(holder) || holder instanceof Set || holder instanceof Map;
+    const members = isCollection
+      ? holder
+      : Object.keys(holder).map((key) => Object.getOwnPropertyDescriptor(holder, key)?.value);
+    for (const member of members) {
       if (typeof member === "object" && member !== null) open.add(member);
       else if (typeof member === "number" && isUnsafe(member)) numbers.add(Math.abs(member));
     }
@@ -103,6 +106,7 @@ export function refuseRounded(
 ): SchemaResult<unknown> {
   const numbers = result.issues ? undefined : largeNumbersIn(result.value);
   if (!numbers?.size) return result;
+  for (const sent of largeNumbersIn(input)) numbers.delete(sent);
 
   const open: [unknown, Step][] = [[input, { key: "" }]];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {

@@ -357,3 +357,17 @@ Deno.test("No transform rounds a long integer on its way to the handler", async 
   const round = await received({ form: z.object({ n: z.number() }) }, "n=10000000000000000");
   assertEquals(round, { n: 1e16 });
 });
+
+Deno.test("A long integer that stays text passes beside a number or a getter", async () => {
+  const json = z.object({ id: z.number(), text: z.string() });
+  const post = { id: 1234567890123456800, text: "1234567890123456789" };
+  assertEquals(await received({ json }, JSON.stringify(post)), post);
+
+  const lazy = z.string().transform((id) => ({
+    id,
+    get row() {
+      throw new Error("Not loaded");
+    },
+  }));
+  assertEquals((await received({ json: lazy }, `"${post.text}"`)).id, post.text);
+});
