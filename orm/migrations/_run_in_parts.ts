@@ -183,6 +183,8 @@ export async function runInParts(run: StepRun): Promise<void> {
     } else {
       // After a kill, only this statement is in doubt.
       await (isPostgres ? runAlone : runStatement)(connection, statement);
+      // An earlier migration may have left a bypass for this one to close.
+      if (at === statements.length - 1) await run.checkGuards();
       await outsideTransaction(() => record(at + 1));
     }
   }

@@ -191,3 +191,17 @@ serverTest("a migration that only seems to close a bypass is refused in every ru
     await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
   }
 });
+
+serverTest(
+  "a migration without a transaction must also close the bypass that it names",
+  async () => {
+    await using db = open(await cluster.createDatabase());
+    const history = [
+      PARTITIONED,
+      { name: "0002_grant", up: GRANT },
+      { name: "0003_revoke", up: "-- no transaction\nREVOKE ALL ON listed FROM PUBLIC;" },
+    ];
+    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    await assertRejects(() => migrateUp(db, history, { resume: true }), DatabaseError, LOSS);
+  },
+);
