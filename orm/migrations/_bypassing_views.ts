@@ -171,6 +171,13 @@ function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass
   );
 }
 
+/** The bypasses that a text sets out to close. A view that it drops and makes again keeps its rights. */
+function claimedIn(text: string, bypasses: readonly Bypass[]): Bypass[] {
+  const drops = statementsOf(text, "postgres").filter((statement) => /^DROP\b/i.test(statement));
+  const dropped = mendedIn(drops, bypasses);
+  return mendedIn([text], bypasses).filter((bypass) => !dropped.includes(bypass));
+}
+
 /** Checks the migrations of one run. */
 export class BypassWatch {
   readonly #connection: DriverConnection;
@@ -195,7 +202,7 @@ export class BypassWatch {
     // An earlier run may have let a bypass pass because this text seemed to close it.
     const claimed = context.isUndoing || present.length === 0
       ? []
-      : mendedIn([context.text], present);
+      : claimedIn(context.text, present);
     const known = present.filter((bypass) => !isAmong(bypass, [...this.#postponed, ...claimed]));
     return () => this.#check(known, context);
   }
