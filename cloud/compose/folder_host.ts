@@ -9,7 +9,7 @@ import { runningProjects } from "../host/project_index.ts";
 import { reportingBin } from "../stack/watch_bin.ts";
 import { SHARED_FOLDER } from "../stack/set_aside.ts";
 import { detach } from "../stack/detach.ts";
-import { findRunning, FolderLock, type RunningInfo } from "../stack/running.ts";
+import { FolderLock, mayHoldFolder, type RunningInfo } from "../stack/running.ts";
 import { findOwnRunning, isOtherBuild } from "../stack/other_build.ts";
 import { commandFor, warnIfKilled } from "./folders.ts";
 import { interruptible, type Need, type Target, type Work } from "./session.ts";
@@ -59,7 +59,7 @@ async function workWith(
     return await interruptible(client.operations, work);
   } finally {
     const deadlineMs = systemClock.monotonic() + MAX_WAIT_MS;
-    const isThere = () => (findRunning(folder) as RunningInfo | undefined)?.pid === pid;
+    const isThere = () => mayHoldFolder(pid, folder);
     const isEnding = await client.release();
     while (isEnding && isThere() && systemClock.monotonic() < deadlineMs) await sleep(POLL_MS);
   }

@@ -121,6 +121,13 @@ export function findRunning(dataDir: string): RunningInfo | "starting" | undefin
   }
 }
 
+/** Whether the stack of a process may still hold a folder. */
+export function mayHoldFolder(pid: number, dataDir: string): boolean {
+  const running = findRunning(dataDir);
+  // A stack that stops deletes its file before it releases the lock, and so looks as if it starts.
+  return running === "starting" || running?.pid === pid;
+}
+
 /** Whether the last stack on a folder has ended without cleaning up, and none has run since. */
 export function wasKilled(dataDir: string): boolean {
   const hasInfo = () => existsSync(join(dataDir, INFO_FILE));
