@@ -52,6 +52,16 @@ function textOf(result, hasTies) {
   });
 }
 
+/** A constant outside an enumeration is refused while the expression is built. That is its outcome. */
+function caseOf(draw, drawer) {
+  try {
+    return draw(drawer);
+  } catch (error) {
+    if (!error.message.startsWith("The value must be one of")) throw error;
+    return { code: error.message, run: () => Promise.reject(error) };
+  }
+}
+
 async function outcomeOf(db, { code, run }) {
   try {
     return { text: textOf(await run(db), /\b(?:min|max)\(/.test(code)) };
@@ -82,7 +92,7 @@ async function compareExpressions(seed, { lite, server, unused }) {
     const [drawn, twin] = sides.map(({ db, random }) => {
       const drawer = new Drawer(random, (name) => things[name]);
       allowQueries(drawer, db);
-      const drawn = draw(drawer);
+      const drawn = caseOf(draw, drawer);
       for (const name of [...drawer.functions, ...drawer.columns]) unused.delete(name);
       return drawn;
     });
