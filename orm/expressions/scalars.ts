@@ -69,7 +69,7 @@ export function caseWhen<
 export function caseWhen<T>(
   branches: readonly (readonly [condition: Sql, result: Sql<T>])[],
   otherwise?: NoInfer<Sql<T | null>>,
-): Sql<T | null>;
+): NullableBy<T | null, null>;
 export function caseWhen<T>(
   branches: readonly (readonly [Sql, Sql<T>])[],
   otherwise?: Sql<T | null>,

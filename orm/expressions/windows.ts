@@ -295,7 +295,7 @@ export function lag<T>(
   expression: Sql<T>,
   offset = 1,
   otherwise?: NoInfer<Operand<T>>,
-): Sql<T | null> {
+): NullableBy<T | null, null> {
   return shifted("lag", expression, offset, otherwise);
 }
 
@@ -310,7 +310,7 @@ export function lead<T>(
   expression: Sql<T>,
   offset = 1,
   otherwise?: NoInfer<Operand<T>>,
-): Sql<T | null> {
+): NullableBy<T | null, null> {
   return shifted("lead", expression, offset, otherwise);
 }
 
@@ -343,7 +343,7 @@ export function lastValue<T, E = unknown>(expression: Sql<T> & E): FrameValue<T,
  *
  * @category Expressions
  */
-export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
+export function nthValue<T>(expression: Sql<T>, number: number): NullableBy<T | null, null> {
   const tail = `, ${whole(number, 1)})`;
   return withValuesOf(expression, ["nth_value(", ...typed(expression, true).chunks, tail]);
 }

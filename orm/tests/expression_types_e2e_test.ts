@@ -132,8 +132,9 @@ async function typeErrorsOf(lines) {
     env: { NO_COLOR: "1" },
   }).output();
 
+  // The notes that follow an error are indented, and point into other files.
   const errors = new TextDecoder().decode(stderr)
-    .matchAll(/^TS\d+ \[ERROR\]: (?<message>.*)[^]*?drawn\.ts:(?<line>\d+)/gm);
+    .matchAll(/^TS\d+ \[ERROR\]: (?<message>\S.*)[^]*?drawn\.ts:(?<line>\d+)/gm);
   return new Map(Array.from(errors, ({ groups }) => [groups.line - 1, groups.message]));
 }
 
@@ -159,7 +160,7 @@ async function checkExpressions(db, seed) {
       cases.push({ name, at: lines.length });
       lines.push(
         `{ ${drawer.declarations()} const x = ${code};`,
-        `const seen: orm.FieldValue<typeof x, Scope>[] = [${[...new Set(values.map(codeOf))]}]; }`,
+        `const found: orm.FieldValue<typeof x, Scope>[] = [${[...new Set(values.map(codeOf))]}]; }`,
       );
     }
   }
@@ -196,4 +197,19 @@ ifAllowed.test("The values of random expressions fit their types (seeded)", asyn
     assertEquals([...missed], []);
     assert(total.compiled >= total.cases * MIN_COMPILED_SHARE, JSON.stringify(total));
   }
+});
+
+ifAllowed.test("A comparison may be NULL if a function of untyped JSON may be", async () => {
+  const operands = [
+    "caseWhen([[firm.free, loose.data]])",
+    "over(lag(loose.data))",
+    "over(lead(loose.data))",
+    "over(nthValue(loose.data, 2))",
+  ];
+  const lines = operands.map((operand) =>
+    `{ const x = eq(${operand}, 1); const found: orm.FieldValue<typeof x, Scope> = null; }`
+  );
+
+  const errors = await typeErrorsOf([...PRELUDE, ...lines, "const control: string = null;"]);
+  assertEquals([...errors.keys()], [PRELUDE.length + lines.length]);
 });
