@@ -199,3 +199,14 @@ ifAllowed.test("A later alternative of zod does not open an object inside the fi
     assertEquals(await routeOf(schema)(value), { sent: schema.parse(value) });
   }
 });
+
+ifAllowed.test("A property that a strict object of zod drops still counts in choosing the alternative", async () => {
+  const guest = z.object({ role: z.literal("guest").optional() }).meta({ writeOnly: true });
+  for (const user of [z.object({ name: z.string() }), z.strictObject({ name: z.string() })]) {
+    const send = routeOf(z.union([z.object({ user: guest }), z.object({ user })]));
+    assertEquals(await send({ user: { name: "Ada", role: "admin" } }), {
+      sent: { user: { name: "Ada" } },
+    });
+    assertEquals(await send({ user: { name: "Ada", role: "guest" } }), { sent: {} });
+  }
+});

@@ -54,7 +54,9 @@ function structureOf(node: Node): Parts {
     : [];
   switch (def.type) {
     case "object": {
-      const signatures = def.catchall ? [{ value: def.catchall }] : [];
+      // The other members of a strict object are undeclared, as those of a plain object are.
+      const hasCatchall = def.catchall !== undefined && def.catchall._zod.def.type !== "never";
+      const signatures = hasCatchall ? [{ value: def.catchall }] : [];
       const isOptional = (name: string) => def.shape[name]!._zod.optin !== undefined;
       return { kind: "object", members: def.shape, signatures, isOptional };
     }

@@ -118,7 +118,7 @@ export class SkippedTransforms {
         continue;
       }
 
-      // A strict object of zod 4 forbids other members by their schema, and a record by their key.
+      // An object may forbid other members by their schema, and a record by their key.
       if (!isNamed && this.#tree.partsOf(schema).kind === "never") continue;
       if (!isNamed && unnamed?.key && (await this.#pick(unnamed.key, name)).misfit) continue;
 
