@@ -25,6 +25,16 @@ export interface Visit {
   waitUntil(work: Promise<unknown>): void;
 }
 
+/** An object that the program may still hold after a rollback. */
+interface Held {
+  readonly part: "values" | "flashes";
+  readonly name: string;
+  /** Its JSON at the last rollback. */
+  json?: string | undefined;
+  /** The value that the last rollback left under its name. */
+  successor?: unknown;
+}
+
 const EMPTY_JSON = '{"values":{},"flashes":{}}';
 
 /** Throws if a value would not come back from JSON as it is. */
@@ -67,6 +77,9 @@ export class SessionLink {
   #isUnsaved = false;
   /** Whether the request has failed, so that only `save()` can store a value after its response. */
   #hasFailed = false;
+  /** The first object that was read under each name. */
+  #firstRead: Map<string, object> | undefined;
+  #held: Map<object, Held> | undefined;
   /** Whether the last write has thrown. It may still have reached the store. */
   #isInDoubt = false;
   /** How the save at the middleware's end went. */
@@ -98,12 +111,19 @@ export class SessionLink {
     if (change === "rotated" || !hasSession || !this.#keeper.isInStore) throw tooLate();
   }
 
+  /** Notes an object that the program has read, and may change in place even after an error. */
+  noteObject(name: string, value: object): void {
+    this.#firstRead ??= new Map();
+    if (!this.#firstRead.has(name)) this.#firstRead.set(name, value);
+  }
+
   /** Notes a change. After the response, it is saved in the background. */
   note(session: Linked, change: Change): void {
     if (change === "rotated") this.#isRotated = true;
     if (change === "destroyed") {
       this.#isDestroyed = true;
       this.#isRotated = false;
+      this.#firstRead = this.#held = undefined;
     }
     this.#isUnsaved = true;
     if (this.#hasResponded) this.#saveSoon(session);
@@ -150,9 +170,11 @@ export class SessionLink {
     const isDue = this.#isUnsaved || this.#settling !== "failed";
     this.#isUnsaved = false;
     this.#isLate = true;
-    if (status >= 500) this.rollBack(session);
+    const lost = status >= 500 ? undefined : this.#lostChange(session);
+    if (status >= 500 || lost !== undefined) this.rollBack(session);
     try {
       if (isDue && this.#hasChanges(session)) await this.#commitOrRefuse(session);
+      if (lost !== undefined) throw lost;
     } catch (error) {
       // `onError` runs next, and a change that it tries must not hide this error.
       this.#isLate = false;
@@ -169,7 +191,8 @@ export class SessionLink {
 
   /**
    * Takes back what a failed request has set, unless `save()` has stored it. What it has removed
-   * stays removed, so that a logout holds and a one-time code is not used again.
+   * stays removed, so that a logout holds and a one-time code is not used again. An object that is
+   * unchanged stays the session's, so that middleware can change it after the error.
    */
   rollBack(session: Linked): void {
     this.#hasFailed = true;
@@ -183,11 +206,39 @@ export class SessionLink {
     for (const part of ["values", "flashes"] as const) {
       const before = saved[part] ?? {};
       for (const name of Object.keys(content[part])) {
+        const first = part === "values" ? this.#firstRead?.get(name) : undefined;
+        const objects = [first, content[part][name]].filter(isObject);
+        if (!this.#hasResponded) {
+          for (const object of objects) (this.#held ??= new Map()).set(object, { part, name });
+        }
+
         const wasDeleted = part === "values" && this.deletedNames.has(name);
-        if (Object.hasOwn(before, name) && !wasDeleted) content[part][name] = before[name];
-        else delete content[part][name];
+        if (Object.hasOwn(before, name) && !wasDeleted) {
+          content[part][name] = objects.find((object) => isSame(object, before[name])) ??
+            before[name];
+        } else delete content[part][name];
       }
     }
+
+    for (const [object, held] of this.#held ?? []) {
+      held.json = snapshotOf(object);
+      held.successor = content[held.part][held.name];
+    }
+  }
+
+  /** Returns the error for a change to an object that a rollback has taken out of the session. */
+  #lostChange(session: Linked): Error | undefined {
+    for (const [object, { part, name, json, successor }] of this.#held ?? []) {
+      const isSetSince = session[CONTENT]()[part][name] !== successor;
+      if (isSetSince || object === successor) continue;
+      if (snapshotOf(object) === json) continue;
+
+      return new Error(
+        `Cannot save the change to "${name}" in the session: an error has taken that object back. ` +
+          "After the error, get() it again, or set() it to keep its earlier changes too",
+      );
+    }
+    return undefined;
   }
 
   #savedContent(): Content {
@@ -227,6 +278,9 @@ export class SessionLink {
   save(session: Linked): Promise<void> {
     this.#isUnsaved = false;
     return this.#inTurn(async () => {
+      const lost = this.#lostChange(session);
+      if (lost !== undefined) throw lost;
+
       this.#undoJson = undefined;
       this.deletedNames.clear();
       if (this.#hasChanges(session)) {
@@ -250,7 +304,11 @@ export class SessionLink {
     return await this.#inTurn(async () => {
       using found = await this.#load();
       this.#savedJson = JSON.stringify(replace(found?.content));
-      this.#found = this.#undoJson = undefined;
+      this.#found =
+        this.#undoJson =
+        this.#firstRead =
+        this.#held =
+          undefined;
       this.deletedNames.clear();
       this.#isRotated = this.#isDestroyed = this.#isUnsaved = false;
       await this.#renew(found);
@@ -371,6 +429,28 @@ function isStorable(session: Linked): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+/** Whether an object would be stored as a saved value was. */
+function isSame(object: object, saved: unknown): boolean {
+  try {
+    return stringifyWhole("compare it", object, { refusesText: true }) === JSON.stringify(saved);
+  } catch {
+    return false;
+  }
+}
+
+/** Returns a text by which to notice a change. A failed request may have put anything in the object. */
+function snapshotOf(object: object): string | undefined {
+  try {
+    return JSON.stringify(object, (_, value) => typeof value === "bigint" ? `${value}` : value);
+  } catch {
+    return undefined;
   }
 }
 

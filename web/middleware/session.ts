@@ -219,6 +219,7 @@ export class Session<Values extends object = Record<string, unknown>> {
     this.#link?.readNames.add(name);
     const value = this.#content.values[name];
     const isObject = typeof value === "object" && value !== null;
+    if (isObject) this.#link?.noteObject(name, value);
     if (isObject && this.#state === "same" && !this.#snapshots.has(value)) {
       this.#snapshots.set(value, JSON.stringify(value));
     }
@@ -513,7 +514,8 @@ export class MemorySessionStore implements CustomSessionStore {
  * still could. It is then `private`, unless its `Cache-Control` has `public` or `s-maxage`.
  *
  * The values that a request has set are not kept if its status is 500 or more, or if it throws anything
- * but an `HttpError` or a `Response` below 500. What it has deleted or destroyed stays so.
+ * but an `HttpError` or a `Response` below 500. What it has deleted or destroyed stays so. A later
+ * change to an object that was taken back needs `set()`, or it fails the request.
  *
  * A cache that is full evicts a session, which logs that user out. Without `keys` or `store`, the
  * process keeps up to 100,000 sessions in memory. In Redis and Deno KV, processes that save a session

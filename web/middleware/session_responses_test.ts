@@ -114,6 +114,53 @@ for (const options of [{}, { keys: ["a secret of at least thirty-two bytes"] }])
     });
   });
 
+  /** Middleware that takes an object before `next()`, and adds to it after an error. */
+  const holding = (take, then = () => {}) => async (c, next) => {
+    const held = take(c.get("session"));
+    return await next().catch(() => {
+      held.push(9);
+      then(c.get("session"), held);
+      return c.redirect("/", 303);
+    });
+  };
+  const takeCart = (session) => session.get("cart");
+  const failAfter = (change) => (c) => (change(c.get("session")), fail());
+
+  Deno.test(`A change to an object that is held across an error is saved, in ${place}`, async () => {
+    const changes = [
+      () => {},
+      (session) => session.set("user", "ada"),
+      (session) => session.set("cart", [2]),
+    ];
+    const expected = { status: 303, values: { cart: [1, 9], code: 7 }, flashes: {} };
+    for (const change of changes) {
+      const parts = { inner: [holding(takeCart)], handler: failAfter(change) };
+      assertEquals(await outcomeOf(parts), expected, `${change}`);
+    }
+  });
+
+  Deno.test(`A change to an object that an error has taken back fails, in ${place}`, async () => {
+    const takes = [
+      ["cart", takeCart],
+      ["log", (session) => (session.set("log", []), session.get("log"))],
+      ["notes", (session, notes = []) => (session.flash("notes", notes), notes)],
+    ];
+    for (const [name, take] of takes) {
+      let message;
+      const outcome = await outcomeOf({
+        inner: [holding(take, (session) => session.set("seen", 1))],
+        handler: logInAnd(fail),
+        onError: (error, c) => ({ message } = error, c.text("Sorry", 500)),
+      });
+      assertEquals(outcome, { status: 500, values: { cart: [1] }, flashes: {} }, name);
+      assertEquals(message.includes(`"${name}"`) && message.includes("set()"), true, message);
+    }
+
+    const setting = holding(takeCart, (session, cart) => session.set("cart", cart));
+    const { status, values } = await outcomeOf({ inner: [setting], handler: logInAnd(fail) });
+    assertEquals([status, values], [303, { cart: [1, 2, 9] }]);
+  });
+
   Deno.test(`A handler that has timed out saves nothing new, in ${place}`, async () => {
     for (const side of ["outer", "inner"]) {
       const mayGoOn = Promise.withResolvers();
