@@ -31,6 +31,7 @@ export class FetchExchange implements ConnectionInfo {
   readonly #source: FetchRequest;
   #makeTrailers: (() => HeadersInit | Promise<HeadersInit>) | undefined;
   #completed: PromiseWithResolvers<void> | undefined;
+  #isComplete = false;
   #hasResponded = false;
   #upgrade: Upgrade | undefined;
 
@@ -66,7 +67,19 @@ export class FetchExchange implements ConnectionInfo {
   get completed(): Promise<void> {
     this.#completed ??= Promise.withResolvers();
     this.#completed.promise.catch(() => {});
+    if (this.#isComplete) this.#completed.resolve();
     return this.#completed.promise;
+  }
+
+  #complete(): void {
+    this.#isComplete = true;
+    this.#completed?.resolve();
+  }
+
+  #fail(error: unknown): void {
+    // A handler may ask for the promise later.
+    void this.completed;
+    this.#completed!.reject(error);
   }
 
   get trailers(): Promise<Headers> {
@@ -131,7 +144,7 @@ export class FetchExchange implements ConnectionInfo {
       const sending = this.#send(outgoing);
       if (sending !== undefined) await sending;
       const reading = this.#source.finishReading();
-      this.#completed?.resolve();
+      this.#complete();
       if (reading !== undefined) await reading;
     } catch (error) {
       await this.#breakOff(error, request);
@@ -140,7 +153,7 @@ export class FetchExchange implements ConnectionInfo {
 
   /** The response stopped halfway, or can't be sent: the client must not take it for complete. */
   async #breakOff(error: unknown, request: Request): Promise<void> {
-    this.#completed?.reject(error);
+    this.#fail(error);
     if (this.#stream.error !== undefined) return;
     this.#stream.cancel("internal_error");
     try {
@@ -158,7 +171,7 @@ export class FetchExchange implements ConnectionInfo {
     ]);
     stream.write(encoder.encode(`${error.message}\n`), true).catch(() => {});
     stream.discard();
-    this.#completed?.reject(error);
+    this.#fail(error);
   }
 
   async #handOver({ response, take }: Upgrade): Promise<void> {
@@ -171,10 +184,10 @@ export class FetchExchange implements ConnectionInfo {
     try {
       await take(tunnel);
       tunnel.close();
-      this.#completed?.resolve();
+      this.#complete();
     } catch (error) {
       this.#stream.cancel("connect_error");
-      this.#completed?.reject(error);
+      this.#fail(error);
     }
   }
 

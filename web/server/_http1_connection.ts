@@ -566,11 +566,14 @@ export class Http1Connection implements Wire {
       if (exchange.body.isWanted) await exchange.sendContinue();
       const bytes = typeof body === "string" ? Buffer.from(body) : body;
       const length = bytes instanceof ReadableStream ? -1 : bytes?.length ?? 0;
+      // A reader that has given up looks like one that pauses, so the next request goes elsewhere.
+      // After any other status, a client that is told to close might not finish its upload.
+      const isInTheWay = outgoing.status >= 400 && exchange.mayWaitForReader;
       const { text, keep, framing } = makeHead(
         exchange.head,
         outgoing,
         exchange.makeTrailers !== undefined ? -1 : length,
-        this.#keeps(exchange),
+        this.#keeps(exchange) && !isInTheWay,
         this.host.clock.dateLine,
       );
       if (text.length > output.room) await output.flush();

@@ -60,6 +60,7 @@ export class Exchange implements RequestSource {
   #continued: boolean;
   #signal: LazySignal | undefined;
   #completed: PromiseWithResolvers<void> | undefined;
+  #isComplete = false;
   #trailers: PromiseWithResolvers<Headers> | undefined;
   #forwarded: Forwarded | undefined;
 
@@ -107,6 +108,12 @@ export class Exchange implements RequestSource {
     return !this.#continued;
   }
 
+  /** Whether the connection's next request may have to wait for this body's reader. */
+  get mayWaitForReader(): boolean {
+    const remainingBytes = this.head.chunked ? Infinity : this.#remaining;
+    return !this.bodyDone && this.body.mayWaitForReader(remainingBytes);
+  }
+
   get lazySignal(): LazySignal {
     return this.#signal ??= new LazySignal();
   }
@@ -122,7 +129,9 @@ export class Exchange implements RequestSource {
   }
 
   get completed(): Promise<void> {
-    return (this.#completed ??= Promise.withResolvers()).promise;
+    this.#completed ??= Promise.withResolvers();
+    if (this.#isComplete) this.#completed.resolve();
+    return this.#completed.promise;
   }
 
   get trailers(): Promise<Headers> {
@@ -142,11 +151,12 @@ export class Exchange implements RequestSource {
 
   complete(error?: unknown): void {
     if (error === undefined) this.#completed?.resolve();
-    else if (this.#completed !== undefined) {
-      // A handler may have asked for the promise without waiting for it.
-      this.#completed.promise.catch(() => {});
-      this.#completed.reject(error);
+    else {
+      // A handler may ask for the promise later, or not wait for it.
+      this.completed.catch(() => {});
+      this.#completed!.reject(error);
     }
+    this.#isComplete = true;
     if (!this.bodyDone && this.bodyError === undefined) this.#fail(droppedBody());
   }
 

@@ -51,9 +51,11 @@ interface ChunkedRequest extends RequestSource {
 
 const EMPTY_BODY: Bytes = new Uint8Array(0);
 
+const BACKLOG_BYTES = 262_144;
+
 /** Bounds what waits in memory for a reader after the response. Each chunk counts for its object too. */
 const BACKLOG: QueuingStrategy<Bytes> = {
-  highWaterMark: 262_144,
+  highWaterMark: BACKLOG_BYTES,
   size: (chunk) => chunk.length + 128,
 };
 
@@ -81,6 +83,12 @@ export class IncomingBody {
   /** Whether the body may have a reader. */
   get isWanted(): boolean {
     return this.isTaken || this.isReserved;
+  }
+
+  /** Whether {@linkcode finish} may have to wait for a reader, with this much left to arrive. */
+  mayWaitForReader(remainingBytes: number): boolean {
+    // The other half is for the overhead of the chunks.
+    return this.isWanted && !this.#isDropped && remainingBytes > BACKLOG_BYTES / 2;
   }
 
   /** Makes a real request, which takes the body. `onCancel` is called if its reader gives up. */

@@ -205,6 +205,28 @@ ifAllowed.test("a body's stream that nobody reads does not hold up the next requ
   assertEquals((await textOf(socket.readable)).match(/HTTP\/1.1 401/g).length, 2);
 });
 
+ifAllowed.test("a refusal ends its connection if the next request could wait for a reader", async () => {
+  const app = new App().post("/:status", async (c) => {
+    await c.req.body.getReader().read();
+    return c.text("", Number(c.param("status")));
+  });
+  await using server = serve({ port: 0 }, app);
+
+  const cases = [
+    [415, "Content-Length: 1000000\r\n\r\na", true],
+    [415, "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n", true],
+    [415, "Content-Length: 100000\r\n\r\na", false],
+    [202, "Content-Length: 1000000\r\n\r\na", false],
+  ];
+  for (const [status, rest, closes] of cases) {
+    using socket = await Deno.connect({ hostname: "127.0.0.1", port: server.port });
+    await socket.write(encode(`POST /${status} HTTP/1.1\r\nHost: a\r\n${rest}`));
+    const head = new Uint8Array(1_000);
+    await socket.read(head);
+    assertEquals(/connection: close/i.test(new TextDecoder().decode(head)), closes, rest);
+  }
+});
+
 ifAllowed.test("HTTP/2: a body does not seem to end when its response breaks off", async () => {
   const failure = Promise.withResolvers();
   let body;
