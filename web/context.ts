@@ -35,6 +35,7 @@ import { fieldsOf, TextResponse } from "./response/text_response.ts";
 import type { HeaderMode, JsonResponse, ResponseWatcher } from "./response/types.ts";
 import { encodeLocation, pathOf, plainQueryValue, queryOf } from "./routing/path.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
+import { mayHaveStream } from "./server/http1_response.ts";
 import type { SseEvent, SseOptions, SseStream } from "./sse.ts";
 import type { ServeFileOptions } from "./static/types.ts";
 
@@ -1023,8 +1024,10 @@ export class Context<
    * @internal
    */
   [HAND_OVER](response: Response): Response {
-    const final = this.#response.handOver(response);
-    return this.#disconnect === undefined ? final : this.#disconnect.watch(final);
+    const handedOver = this.#response.handOver(response);
+    const final = this.#disconnect?.watch(handedOver) ?? handedOver;
+    if (mayHaveStream(final)) this.#response.cancelIfDropped(final, this.info);
+    return final;
   }
 
   /**

@@ -47,10 +47,15 @@ export function bindUnlessNative(source: ReadableStream<Uint8Array>): ReadableSt
   return isByteStream(source) ? source : bindStream(source);
 }
 
-/** Returns a stream with the same content, and calls `onEnd` when it ends, fails or is cancelled. */
+/**
+ * Returns a stream with the same content, and calls `onEnd` when it ends, fails or is cancelled.
+ *
+ * @param beforeCancel May read on in the source, which is cancelled when it has resolved.
+ */
 export function watchStream(
   source: ReadableStream<Uint8Array>,
   onEnd: () => void,
+  beforeCancel: (reader: ReadableStreamDefaultReader<Uint8Array>) => Promise<void>,
 ): ReadableStream<Uint8Array> {
   const reader = source.getReader();
   reader.closed.then(onEnd, onEnd);
@@ -60,7 +65,9 @@ export function watchStream(
       if (done) controller.close();
       else controller.enqueue(value);
     },
-    cancel: (reason) => reader.cancel(reason),
+    cancel(reason) {
+      beforeCancel(reader).then(() => reader.cancel(reason)).catch(() => {});
+    },
   }, { highWaterMark: 0 });
   return isStreaming(source) ? markStreaming(watched) : watched;
 }

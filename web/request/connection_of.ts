@@ -1,7 +1,7 @@
 /** The connection of a request, from whatever its host passes to a fetch handler. */
 import { isOwnHandler } from "../../_internal/net/request_stand_in.ts";
 import type { Bindings, ConnectionInfo, ExecutionContext } from "../handler.ts";
-import { servedConnectionOf, tracking } from "./request_link.ts";
+import { linkedConnectionOf, servedConnectionOf, tracking } from "./request_link.ts";
 
 /** The address of a client whose host does not tell it. It must not pass for a local one. */
 export const UNKNOWN_ADDRESS = "0.0.0.0";
@@ -105,6 +105,11 @@ export class HostConnection implements ConnectionInfo {
     return info instanceof HostConnection
       ? HostConnection.closingOf(info.#sources[0])
       : info?.closing;
+  }
+
+  /** The end of a request's exchange, also behind a wrapper that has passed on only the request. */
+  static completedOf(info: ConnectionInfo): Promise<void> | undefined {
+    return (info instanceof HostConnection ? linkedConnectionOf(info.#request) : info)?.completed;
   }
 
   waitUntil(work: Promise<unknown>): void {

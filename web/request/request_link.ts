@@ -30,6 +30,11 @@ export function linkConnection(request: Served, info: ConnectionInfo): Request {
   return request;
 }
 
+/** The connection with which this very object was given to a handler that is not ours. */
+export function linkedConnectionOf(request: Served): ConnectionInfo | undefined {
+  return request[CONNECTION];
+}
+
 /** The connection with which one of our servers or applications has received this very object. */
 export function servedConnectionOf(request: Served): ConnectionInfo | undefined {
   return request[CONTEXT]?.info ?? request[CONNECTION];

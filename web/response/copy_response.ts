@@ -25,10 +25,16 @@ const BODY_MEMBERS = [
 ] as const;
 
 interface StreamOwner {
-  noteStream(body: ReadableStream<Uint8Array> | null): void;
+  noteCopy(copy: Response): void;
 }
 
 const upgrades = new WeakSet<Response>();
+const takenOver = new WeakSet<Response>();
+
+/** Whether a request has copied a response, and so cancels its stream if that is not sent. */
+export function isTakenOver(response: Response): boolean {
+  return takenOver.has(response);
+}
 
 /** Marks a response that stands for one connection's upgrade, and that its server must get back. */
 export function markUpgrade(response: Response): Response {
@@ -45,7 +51,7 @@ export function isUpgrade(response: Response): boolean {
  * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
  * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
  *
- * @param owner Is told of the copy's body, if that is a stream.
+ * @param owner Is told of the copy, if its body is a stream.
  * @throws {TypeError} If the body has been read.
  */
 export function copyResponse(response: Response, owner?: StreamOwner): Response {
@@ -123,7 +129,8 @@ function copyPlatformResponse(response: Response, owner?: StreamOwner): Response
  * platform's `clone()` would lock that stream, and to split it in advance would buffer every body.
  */
 function shareStream(original: Response, copy: Response, owner?: StreamOwner): Response {
-  owner?.noteStream(copy.body);
+  if (owner !== undefined) takenOver.add(original);
+  owner?.noteCopy(copy);
   const value = () => cloneThrough(original, copy);
   Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
   return copy;

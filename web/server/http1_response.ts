@@ -240,6 +240,16 @@ export function isStreamedWhole(response: Response): boolean {
     wholeBody(response, deno.inner) !== undefined;
 }
 
+/** A test that costs less than {@linkcode bodyOf}. Bun sends a body more slowly once it is looked at. */
+export function mayHaveStream(response: Response): boolean {
+  if (response instanceof TextResponse) return false;
+  const { deno } = shortcuts ??= findShortcuts();
+  if (deno === undefined) return !("Bun" in globalThis);
+
+  const inner = (response as unknown as Slots)[deno.inner] as InnerResponse | undefined;
+  return inner?.body?.streamOrStatic instanceof ReadableStream;
+}
+
 /** Whether this runtime's responses give their text or bytes back only as a stream. */
 export function hidesWholeBodies(): boolean {
   const { deno, nodeState } = shortcuts ??= findShortcuts();

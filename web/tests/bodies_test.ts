@@ -353,6 +353,60 @@ ifAllowed.test("a silent stream is cancelled if its client has left before it", 
   }
 });
 
+Deno.test("an unread clone does not keep a stream open that its client has left", async () => {
+  const clonings = [
+    (response) => void response.clone(),
+    (response) => response.clone(),
+    (response) => void response.clone().clone(),
+  ];
+  for (const cloning of clonings) {
+    for (const method of ["GET", "HEAD"]) {
+      let isCancelled = false;
+      const endless = new ReadableStream({
+        pull: (controller) => controller.enqueue(new Uint8Array(65_536)),
+        cancel: () => void (isCancelled = true),
+      });
+      const app = new App()
+        .get("/", piping, (_c, next) => next().then(cloning), () => new Response(endless));
+
+      (await app.request("/", { method })).body?.cancel();
+      await until(() => isCancelled);
+    }
+  }
+});
+
+Deno.test("a kept clone stays whole if its client leaves a short stream", async () => {
+  let clone;
+  const keeping = async (_c, next) => void (clone = (await next()).clone());
+  const response = await new App().get("/", keeping, cursor().respond).request("/");
+  await response.body.cancel();
+  assertEquals(await clone.text(), "ab");
+});
+
+ifAllowed.test("a stream is cancelled if a wrapper of the application drops it", async () => {
+  const wrappers = [
+    async (app, request, info) => void await app.fetch(request, info),
+    async (app, request) => void await app.fetch(request),
+    // The application responds when the exchange is over.
+    (app, request, info, isOver) => void isOver.then(() => app.fetch(request, info)),
+  ];
+  const cases = wrappers.flatMap((wrap) => [[wrap, {}], [wrap, { http2: true }]]);
+  await Promise.all(cases.map(async ([wrap, options]) => {
+    const rows = cursor();
+    const app = new App().get("/", rows.respond);
+    const over = Promise.withResolvers();
+    await using server = serve({ port: 0, http2: http2() }, async (request, info) => {
+      await wrap(app, request, info, over.promise);
+      return new Response("No");
+    });
+    await using client = new HttpClient(options);
+
+    assertEquals(await (await client.request(server.url)).text(), "No");
+    over.resolve();
+    await until(() => rows.isCancelled);
+  }));
+});
+
 Deno.test("`HEAD` stops a producer whose clone is read, and that read fails", async () => {
   for (const method of ["stream", "sse"]) {
     let outcome;
