@@ -304,11 +304,8 @@ export class SessionLink {
     return await this.#inTurn(async () => {
       using found = await this.#load();
       this.#savedJson = JSON.stringify(replace(found?.content));
-      this.#found =
-        this.#undoJson =
-        this.#firstRead =
-        this.#held =
-          undefined;
+      this.#found = this.#undoJson = undefined;
+      this.#firstRead = this.#held = undefined;
       this.deletedNames.clear();
       this.#isRotated = this.#isDestroyed = this.#isUnsaved = false;
       await this.#renew(found);

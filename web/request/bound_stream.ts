@@ -47,15 +47,10 @@ export function bindUnlessNative(source: ReadableStream<Uint8Array>): ReadableSt
   return isByteStream(source) ? source : bindStream(source);
 }
 
-/**
- * Returns a stream with the same content, and calls `onEnd` when it ends, fails or is cancelled.
- *
- * @param beforeCancel May read on in the source, which is cancelled when it has resolved.
- */
+/** Returns a stream with the same content, and calls `onEnd` when it ends, fails or is cancelled. */
 export function watchStream(
   source: ReadableStream<Uint8Array>,
   onEnd: () => void,
-  beforeCancel: (reader: ReadableStreamDefaultReader<Uint8Array>) => Promise<void>,
 ): ReadableStream<Uint8Array> {
   const reader = source.getReader();
   reader.closed.then(onEnd, onEnd);
@@ -65,9 +60,7 @@ export function watchStream(
       if (done) controller.close();
       else controller.enqueue(value);
     },
-    cancel(reason) {
-      beforeCancel(reader).then(() => reader.cancel(reason)).catch(() => {});
-    },
+    cancel: (reason) => reader.cancel(reason),
   }, { highWaterMark: 0 });
   return isStreaming(source) ? markStreaming(watched) : watched;
 }

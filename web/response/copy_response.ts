@@ -25,7 +25,7 @@ const BODY_MEMBERS = [
 ] as const;
 
 interface StreamOwner {
-  noteCopy(copy: Response): void;
+  noteStream(body: ReadableStream<Uint8Array> | null): void;
 }
 
 const upgrades = new WeakSet<Response>();
@@ -51,7 +51,7 @@ export function isUpgrade(response: Response): boolean {
  * Returns a response with headers of its own. A whole body stays whole, and a program's stream is
  * bound to the present async context. An upgrade cannot be shared, so it is returned as it is.
  *
- * @param owner Is told of the copy, if its body is a stream.
+ * @param owner Is told of the copy's body, if that is a stream.
  * @throws {TypeError} If the body has been read.
  */
 export function copyResponse(response: Response, owner?: StreamOwner): Response {
@@ -130,7 +130,7 @@ function copyPlatformResponse(response: Response, owner?: StreamOwner): Response
  */
 function shareStream(original: Response, copy: Response, owner?: StreamOwner): Response {
   if (owner !== undefined) takenOver.add(original);
-  owner?.noteCopy(copy);
+  owner?.noteStream(copy.body);
   const value = () => cloneThrough(original, copy);
   Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });
   return copy;

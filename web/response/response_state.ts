@@ -181,11 +181,9 @@ export class ResponseState {
     return this.#response = withHeaders(copy, staged, setEarly);
   }
 
-  /** Notes a response with a stream, to cancel that if it is not sent to its end. */
-  noteCopy(copy: Response): void {
-    if (copy.body === null) return;
-    this.#unsentBodies().add(copy.body);
-    this.#unsentBodies().followClones(copy);
+  /** Notes the stream of a response, to cancel it if another response is sent. */
+  noteStream(body: ReadableStream<Uint8Array> | null): void {
+    if (body !== null) this.#unsentBodies().add(body);
   }
 
   /** Cancels the final response's stream if its exchange ends without it, as behind a wrapper. */
@@ -194,7 +192,7 @@ export class ResponseState {
     if (!mayWrap(body)) return;
 
     const onEnd = () => {
-      if (!body.locked && !final.bodyUsed && !isTakenOver(final)) this.#unsentBodies().add(body);
+      if (!body.locked && !final.bodyUsed && !isTakenOver(final)) this.noteStream(body);
     };
     HostConnection.completedOf(info)?.then(onEnd, onEnd);
   }
@@ -227,7 +225,7 @@ export class ResponseState {
     // A response that was assigned has not been copied yet.
     const assigned = this.#assigned;
     const body = assigned?.bodyUsed === false ? bodyOf(assigned) : null;
-    if (body instanceof ReadableStream) this.#unsentBodies().add(body);
+    if (body instanceof ReadableStream) this.noteStream(body);
     // The response that an outer layer may have had is void, but not what the layers had set.
     this.#response = this.#copied = this.#assigned = undefined;
     this.#staged = this.#staged?.filter(fitsError);
@@ -298,10 +296,6 @@ type Body = ReadableStream<Uint8Array>;
 /** The wait where it cannot be known whether a stream will still be read. */
 const GRACE_MS = 1_000;
 
-/** How much more of a stream is read for an unread clone, once the client has left. */
-const MAX_REST_BYTES = 16 * 1024 * 1024;
-const CHUNK_OVERHEAD_BYTES = 128;
-
 /**
  * Cancels the streams of responses that a request has dropped, since they may hold a cursor or a file.
  * A stream that is locked has a reader, a pipe or a clone, and belongs to that. Any other is cancelled
@@ -309,8 +303,6 @@ const CHUNK_OVERHEAD_BYTES = 128;
  */
 class UnsentBodies {
   readonly #streams = new Set<Body>();
-  /** Responses that were cloned, and their clones. Each keeps their common source open. */
-  readonly #clones = new Set<Response>();
   /** Work that began before there was a stream. It may be the producer, and end only with it. */
   readonly #earlyWork = new Set<Promise<unknown>>();
   readonly #laterWork = new Set<Promise<unknown>>();
@@ -332,20 +324,6 @@ class UnsentBodies {
     });
   }
 
-  /** Notes the clones that are made of a response until the request has its final response. */
-  followClones(response: Response): void {
-    const { clone } = response;
-    const value = () => {
-      const made = clone.call(response);
-      if (this.#isClosed) return made;
-
-      this.#clones.add(response).add(made);
-      this.followClones(made);
-      return made;
-    };
-    Reflect.defineProperty(response, "clone", { value, configurable: true, writable: true });
-  }
-
   /** Notes work that may read a stream after the response. */
   waitFor(work: Promise<unknown>): void {
     const pending = this.#streams.size === 0 && !this.#isClosed ? this.#earlyWork : this.#laterWork;
@@ -359,28 +337,15 @@ class UnsentBodies {
     if (this.#streams.size === 0) return final;
 
     const unread = [...this.#streams].filter((stream) => !stream.locked);
-    const clones = [...this.#clones].filter((clone) => clone !== final && isUnread(clone));
     this.#streams.clear();
-    this.#clones.clear();
-    const sent = unread.length + clones.length === 0 || final.bodyUsed ? null : bodyOf(final);
+    const sent = unread.length === 0 || final.bodyUsed ? null : bodyOf(final);
     const unsent = unread.filter((stream) => stream !== sent);
-    if (unsent.length + clones.length === 0) return final;
+    if (unsent.length === 0) return final;
 
     const cancel = () => void this.#cancel(unsent.reverse());
-    if (mayWrap(sent)) {
-      return new Response(watchStream(sent, cancel, (rest) => this.#release(clones, rest)), final);
-    }
+    if (mayWrap(sent)) return new Response(watchStream(sent, cancel), final);
     cancel();
     return final;
-  }
-
-  /**
-   * Keeps unread clones from holding a source open after the client has left. A cache's clone cannot
-   * be told from a forgotten one, so a source that ends soon is read to its end instead.
-   */
-  async #release(clones: Response[], rest: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
-    if (!clones.some(isUnread) || await deadline(readsToEnd(rest), GRACE_MS, () => false)) return;
-    void this.#cancel(clones.filter(isUnread).map((clone) => clone.body!));
   }
 
   async #cancel(streams: readonly Body[]): Promise<void> {
@@ -394,25 +359,6 @@ class UnsentBodies {
       if (!stream.locked) stream.getReader().cancel().catch(() => {});
     }
   }
-}
-
-function isUnread(response: Response): boolean {
-  return !response.bodyUsed && !response.body!.locked;
-}
-
-/** Reads on, and tells whether a stream ends within {@linkcode MAX_REST_BYTES}. */
-async function readsToEnd(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<boolean> {
-  try {
-    for (let sizeBytes = 0; sizeBytes < MAX_REST_BYTES;) {
-      const { done, value } = await reader.read();
-      if (done) return true;
-      sizeBytes += value.length + CHUNK_OVERHEAD_BYTES;
-    }
-  } catch {
-    // The clones get the error.
-    return true;
-  }
-  return false;
 }
 
 /** Whether a body may be a program's stream, which can begin to read another at any time. */

@@ -353,34 +353,14 @@ ifAllowed.test("a silent stream is cancelled if its client has left before it", 
   }
 });
 
-Deno.test("an unread clone does not keep a stream open that its client has left", async () => {
-  const clonings = [
-    (response) => void response.clone(),
-    (response) => response.clone(),
-    (response) => void response.clone().clone(),
-  ];
-  for (const cloning of clonings) {
-    for (const method of ["GET", "HEAD"]) {
-      let isCancelled = false;
-      const endless = new ReadableStream({
-        pull: (controller) => controller.enqueue(new Uint8Array(65_536)),
-        cancel: () => void (isCancelled = true),
-      });
-      const app = new App()
-        .get("/", piping, (_c, next) => next().then(cloning), () => new Response(endless));
-
-      (await app.request("/", { method })).body?.cancel();
-      await until(() => isCancelled);
-    }
-  }
-});
-
-Deno.test("a kept clone stays whole if its client leaves a short stream", async () => {
+Deno.test("a kept clone stays whole if its client leaves the stream", async () => {
   let clone;
   const keeping = async (_c, next) => void (clone = (await next()).clone());
   const response = await new App().get("/", keeping, cursor().respond).request("/");
-  await response.body.cancel();
+  // The cancellation of a cloned body resolves only when the clone is done too.
+  const cancelled = response.body.cancel();
   assertEquals(await clone.text(), "ab");
+  await cancelled;
 });
 
 ifAllowed.test("a stream is cancelled if a wrapper of the application drops it", async () => {
