@@ -29,6 +29,12 @@ interface StreamOwner {
 }
 
 const upgrades = new WeakSet<Response>();
+const takenOver = new WeakSet<Response>();
+
+/** Whether a request has copied a response, and so cancels its stream if that is not sent. */
+export function isTakenOver(response: Response): boolean {
+  return takenOver.has(response);
+}
 
 /** Marks a response that stands for one connection's upgrade, and that its server must get back. */
 export function markUpgrade(response: Response): Response {
@@ -123,6 +129,7 @@ function copyPlatformResponse(response: Response, owner?: StreamOwner): Response
  * platform's `clone()` would lock that stream, and to split it in advance would buffer every body.
  */
 function shareStream(original: Response, copy: Response, owner?: StreamOwner): Response {
+  if (owner !== undefined) takenOver.add(original);
   owner?.noteStream(copy.body);
   const value = () => cloneThrough(original, copy);
   Reflect.defineProperty(original, "clone", { value, configurable: true, writable: true });

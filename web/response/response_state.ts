@@ -3,11 +3,13 @@ import { type Guarded, UPGRADE_GUARD } from "../../_internal/net/request_copies.
 import { isDeno } from "../../_internal/runtime.ts";
 import { deadline, immediate, systemClock } from "../../_internal/time.ts";
 import { identityOf } from "../cookies.ts";
+import type { ConnectionInfo } from "../handler.ts";
 import { isByteStream, watchStream } from "../request/bound_stream.ts";
+import { HostConnection } from "../request/connection_of.ts";
 import { isSharedField } from "../request/headers.ts";
 import { bodyOf, hidesWholeBodies } from "../server/http1_response.ts";
 import { forgetOwner, hasCookies, isOwned, newOwner, noteOwner, ownerOf } from "./cookie_owners.ts";
-import { copyResponse, toPlatformResponse, withKnownLength } from "./copy_response.ts";
+import { copyResponse, isTakenOver, toPlatformResponse, withKnownLength } from "./copy_response.ts";
 import { isForeign } from "./decoded_response.ts";
 import {
   describesBody,
@@ -182,6 +184,17 @@ export class ResponseState {
   /** Notes the stream of a response, to cancel it if another response is sent. */
   noteStream(body: ReadableStream<Uint8Array> | null): void {
     if (body !== null) this.#unsentBodies().add(body);
+  }
+
+  /** Cancels the final response's stream if its exchange ends without it, as behind a wrapper. */
+  cancelIfDropped(final: Response, info: ConnectionInfo): void {
+    const body = final.bodyUsed ? null : bodyOf(final);
+    if (!mayWrap(body)) return;
+
+    const onEnd = () => {
+      if (!body.locked && !final.bodyUsed && !isTakenOver(final)) this.noteStream(body);
+    };
+    HostConnection.completedOf(info)?.then(onEnd, onEnd);
   }
 
   /** Keeps the streams of dropped responses readable until some work has ended. */
