@@ -39,8 +39,7 @@ import { timeDefaults } from "./ddl/time_defaults.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
-import { castType } from "./current_setting.ts";
-import { and, eq } from "./expressions.ts";
+import { and, eq, inArray } from "./expressions.ts";
 import type { ResultOf, Subquery } from "./query.ts";
 import {
   type CompiledQuery,
@@ -48,7 +47,6 @@ import {
   encode,
   identifier,
   join,
-  raw,
   Sql,
   sql,
   SqlSource,
@@ -101,8 +99,8 @@ export interface ConflictOptions<T extends TableBase> {
   where?: Sql;
 }
 
-/** The results of {@linkcode excluded}. */
-const EXCLUDED = new WeakSet<object>();
+/** The results of {@linkcode excluded}, with their columns. */
+const EXCLUDED = new WeakMap<object, Column>();
 
 const CONFLICT_POLICY = /* @__PURE__ */ guarding("where");
 const CONFLICT_RULES = {
@@ -113,11 +111,22 @@ const CONFLICT_RULES = {
   where: "any",
 } as const;
 
-/** The condition that a column has the default which the database gives it; none without a default. */
-function hasDefault(dialect: Dialect, column: Column): Sql | undefined {
-  const { default: content = null } = column.definition;
-  if (!(content instanceof Sql)) return content === null ? undefined : eq(column, content);
-  return sql`${column} = CAST((${content}) AS ${raw(castType(dialect, column.definition))})`;
+/** The types that store a key as it is given, or compare as if they did. */
+const EXACT_TYPES = /^(?:(?:ci)?text|(?:var)?char|uuid|(?:small|big)?int(?!erval))/i;
+
+/** The condition that a column has one of the rows' values; none if only the database knows them. */
+function hasValueOf(column: Column, rows: readonly NamedValues[]): Sql | undefined {
+  const { kind, precision, databaseType = "text" } = column.definition;
+  const mayBeRounded = precision !== undefined || !EXACT_TYPES.test(databaseType);
+  if (rows.length === 0 || mayBeRounded || kind === "json" || kind.endsWith("[]")) return undefined;
+
+  const values = rows.map((row) => isSet(row, column.key) ? row[column.key] : null);
+  if (values.some((content) => content === null || isComputed(content))) return undefined;
+  return values.length === 1 ? eq(column, values[0]) : inArray(column, values as never[]);
+}
+
+function isComputed(content: unknown): boolean {
+  return content instanceof Sql || content instanceof SqlSource;
 }
 
 interface InsertState {
@@ -153,7 +162,7 @@ interface InsertState {
  */
 export function excluded<T>(column: Column<T>): Sql<T> {
   const value = withValuesOf<T>(column, [{ type: "identifier", names: ["excluded", column.name] }]);
-  EXCLUDED.add(value);
+  EXCLUDED.set(value, column as Column);
   return value;
 }
 
@@ -391,7 +400,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
     const mayRepeatKeys = this.#keyColumns(rows) !== undefined;
     const needsValues = () =>
-      mayRepeatKeys || hasHooks(executor, "insert", info) || this.#needsGuard(rows) ||
+      mayRepeatKeys || hasHooks(executor, "insert", info) || this.#needsGuard() ||
       (conflict?.set !== undefined && hasHooks(executor, "update", info));
 
     return new PreparedChange<Row>(executor, {
@@ -670,61 +679,40 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return (isHooked ? this.#filledIn(given) : this).#send(given);
   }
 
-  /**
-   * Whether it is an upsert into a table that its transaction has read. The check of several rows
-   * would lock them in another order than the statement, and so cause deadlocks.
-   */
-  #needsGuard(rows: readonly NamedValues[]): boolean {
-    return rows.length === 1 && this.#state.conflict?.set !== undefined &&
+  /** Whether it is an upsert into a table that its transaction has read. */
+  #needsGuard(): boolean {
+    return this.#state.conflict?.set !== undefined &&
       GUARDS.get(this.#executor)?.hasRead(this.#info) === true;
   }
 
-  /** Computes the defaults in an upsert's key, so that its check and its statement mean one row. */
-  #withMadeKey(row: NamedValues): NamedValues {
-    const made = (this.#state.conflict!.columns ?? []).flatMap(({ key }) => {
-      const makeDefault = this.#info.columns.get(key)?.definition.makeDefault;
-      return makeDefault === undefined || isSet(row, key) ? [] : [[key, makeDefault()]];
-    });
-    return made.length === 0 ? row : { ...row, ...Object.fromEntries(made) };
-  }
-
-  /** The update that an upsert makes in a conflict; `undefined` unless plain values or defaults choose its row. */
+  /** The update that an upsert may make: of the rows that match what is given plainly of its key. */
   #asUpdate(
-    row: NamedValues,
+    rows: readonly NamedValues[],
     values: NamedValues,
     selection: Selection | undefined,
-  ): RowWrite | undefined {
+  ): RowWrite {
     const info = this.#info;
-    const { columns, indexWhere, where, set } = this.#state.conflict!;
-    if (columns === undefined || (indexWhere ?? where) !== undefined) return undefined;
-
-    const tests: Sql[] = [];
-    for (const { key } of columns) {
+    const { columns = [], indexWhere, where, set } = this.#state.conflict!;
+    const tests = columns.map(({ key }) => {
       const column = info.columns.get(key);
-      if (column === undefined) return undefined;
+      return column && hasValueOf(column, rows);
+    });
+    const isSuperset = rows.length !== 1 || tests.length === 0 || tests.includes(undefined) ||
+      (indexWhere ?? where) !== undefined;
 
-      const content = row[key];
-      if (content === null || content instanceof Sql || content instanceof SqlSource) {
-        return undefined;
-      }
-
-      const test = isSet(row, key)
-        ? eq(column, content)
-        : hasDefault(this.#executor.dialect, column);
-      if (test === undefined) return undefined;
-      tests.push(test);
-    }
-
-    const entries = Object.entries(set!).map(([key, content]) =>
-      EXCLUDED.has(content as object) ? [key, row[key]] : [key, content]
-    );
+    const entries = Object.entries(set!).map(([key, content]) => {
+      const source = EXCLUDED.get(content as object);
+      const row = source && rows.find((row) => !isComputed(row[source.key]));
+      return [key, row === undefined ? content : row[source!.key] ?? null];
+    });
     return {
       info,
       sources: [],
-      where: and(...tests),
+      where: and(sql`TRUE`, ...tests),
+      isSuperset,
       set: Object.fromEntries(entries),
       values,
-      returning: selection?.expressions,
+      returning: isSuperset ? undefined : selection?.expressions,
     };
   }
 
@@ -739,7 +727,6 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       rows = values;
     }
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
-    if (this.#needsGuard(rows)) rows = [this.#withMadeKey(rows[0]!)];
 
     const { dialect } = this.#executor;
     const statements: CompiledQuery[] = [];
@@ -752,8 +739,15 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
     const selection = fields && layOut(fields);
     const send = (to: Executor) => runAll(to, statements, selection?.wide ?? false);
-    const write = this.#needsGuard(rows) ? this.#asUpdate(rows[0]!, given, selection) : undefined;
-    const guarded = write && GUARDS.get(this.#executor)!.write(write, send);
+    const write = this.#needsGuard() ? this.#asUpdate(rows, given, selection) : undefined;
+    // A check keeps later calls behind one statement, and a savepoint behind several.
+    const guarded = write &&
+      (statements.length === 1
+        ? GUARDS.get(this.#executor)!.write(write, send)
+        : this.#executor.atomic(async (inner) => {
+          await GUARDS.get(inner)?.write(write, () => {});
+          return await send(inner);
+        }));
     const result = await (guarded ?? send(this.#executor))
       .catch((error) => Promise.reject(withProperties(error, info)));
     const outcome = {

@@ -97,11 +97,12 @@ export interface Executor {
 }
 
 /** A select that has run. */
-export interface RowRead {
-  readonly text: string;
+export interface RowRead extends CompiledQuery {
   /** The expression of each cell. One that is not a column may be left out. */
   readonly fields: readonly (Sql | undefined)[];
   readonly where: Sql | undefined;
+  /** Whether soft-deleted rows are known to be left out. */
+  readonly hidesDeleted?: boolean;
   /** A copy of the values of the named placeholders. */
   readonly values: Readonly<Record<string, unknown>>;
   readonly rows: readonly DriverValue[][];
@@ -113,6 +114,8 @@ export interface RowWrite {
   /** Other tables that the condition reads. */
   readonly sources: readonly TableInfo[];
   readonly where: Sql;
+  /** Whether the condition may also hold for rows that the write leaves alone. */
+  readonly isSuperset?: boolean;
   readonly set: Readonly<Record<string, unknown>>;
   /** The values of the named placeholders. */
   readonly values: Readonly<Record<string, unknown>>;

@@ -18,6 +18,7 @@ import {
   excluded,
   gt,
   integer,
+  isNull,
   json,
   lt,
   many,
@@ -259,7 +260,7 @@ test("`transaction()` does not confuse a row with its child table's", async ({ d
 test("`transaction()` guards a row again whose lock a savepoint gave up", async ({ db, other }) => {
   const outcome = await outcomeOf(db, async (tx) => {
     await readAda(tx);
-    await outcomeOf(tx, (inner) => setCredit(inner, 8));
+    await outcomeOf(tx, (inner) => setCredit(inner, 8).then(() => readAda(inner)));
     await other();
     await setCredit(tx, 7);
   });
@@ -308,32 +309,216 @@ test("`transaction()` lets an update pass that loses nothing", async ({ db, othe
   });
 });
 
-test("`transaction()` lets an update pass after any second read", async ({ db, other }) => {
+test("`transaction()` is settled only by a second read that locks", async ({ db, other }) => {
   const credit = { credit: users.credit };
   const rich = view("rich", (query) => query.select(credit).from(users));
   await db.createTables(rich);
-  await assertOutcomes(db, "passed", {
-    "the same": readAda,
-    "another key": (tx) => tx.select(credit).from(users).where(eq(users.name, "Ada")).find(),
-    "no key": (tx) => tx.select(credit).from(users).find(),
-    "either key": (tx) => tx.select(credit).from(users).where(or(eq(users.id, 5), isAda)).find(),
-    "an expression": (tx) => tx.select({ n: coalesce(users.credit, 0) }).from(users).find(),
-    "a lock": (tx) => tx.select().from(users).where(isAda).forUpdate().find(),
-    "a union": (tx) =>
-      tx.select({ id: teams.id, credit: teams.id }).from(teams)
-        .unionAll(tx.select({ id: users.id, ...credit }).from(users)).find(),
-    "a view": (tx) => tx.select().from(rich).find(),
-    "a stream": (tx) => Array.fromAsync(tx.select().from(users).stream()),
-    "a relation": (tx) => schema.find(tx, "teams", { with: { members: true } }),
-    "raw SQL": (tx) => tx.query(sql`SELECT * FROM users FOR UPDATE`),
-    "returning()": (tx) =>
-      tx.update(users).set({ credit: add(users.credit, 1) }).where(isAda).returning().find(),
-  }, async (tx, readAgain) => {
+  const lock = (tx) => tx.select().from(users).where(isAda).forUpdate().find();
+  const joined = (tx) => tx.select().from(teams).innerJoin(users, eq(users.team, teams.id));
+  const run = async (tx, readAgain) => {
     await readAda(tx);
     await other();
     await readAgain(tx);
     await setCredit(tx, 7);
+  };
+
+  const selects = {
+    "the same": (tx) => tx.select().from(users).where(isAda),
+    "another key": (tx) => tx.select(credit).from(users).where(eq(users.name, "Ada")),
+    "no key": (tx) => tx.select(credit).from(users),
+    "an expression": (tx) => tx.select({ n: coalesce(users.credit, 0) }).from(users),
+    "a view": (tx) => tx.select().from(rich),
+    "a join": joined,
+  };
+  const after = (read) => (tx, select) => run(tx, () => read(tx, select));
+  await assertOutcomes(db, "serialization", selects, after((tx, select) => select(tx).find()));
+  await assertOutcomes(db, "passed", selects, after((tx, select) => select(tx).forUpdate().find()));
+
+  await assertOutcomes(db, "serialization", {
+    "a union": (tx) => tx.select(credit).from(users).unionAll(tx.select(credit).from(users)).find(),
+    "a stream": (tx) => Array.fromAsync(tx.select().from(users).stream()),
+    "a relation": (tx) => schema.find(tx, "teams", { with: { members: true } }),
+    "raw SQL": (tx) => tx.query(sql`SELECT * FROM users`),
+    "a savepoint": (tx) => tx.transaction(readAda),
+    "a rollback": (tx) => outcomeOf(tx, readAda),
+    "a lock that was rolled back": (tx) => outcomeOf(tx, lock),
+    "a lock of another table": (tx) => joined(tx).forUpdate({ of: [teams] }).find(),
+    "a lock of another row": (tx) =>
+      tx.select().from(users).where(eq(users.id, 2)).forUpdate().find(),
+    "a change that is taken back": async (tx) => {
+      await readAda(tx);
+      await other("UPDATE users SET credit = credit - 100 WHERE id = 1");
+    },
+  }, run);
+  await assertOutcomes(db, "passed", {
+    "a savepoint": (tx) => tx.transaction(lock),
+    "a lock of one table": (tx) => joined(tx).forUpdate({ of: [users] }).find(),
+    "a subquery": (tx) => tx.select().from(tx.select().from(users).forUpdate().as("inner")).find(),
+    "raw SQL": (tx) => tx.query(sql`select * from users for update`),
+    "returning()": (tx) =>
+      tx.update(users).set({ credit: add(users.credit, 1) }).where(isAda).returning().find(),
+  }, run);
+});
+
+test("`transaction()` guards an upsert whose rows it cannot foresee", async ({ db, other }) => {
+  await db.script("CREATE FUNCTION shop() RETURNS text STABLE LANGUAGE sql AS $$ SELECT 'red' $$");
+  const parts = {
+    rounded: [numeric(5, 2).default(sql`1.0 / 3`)],
+    called: [text().default(sql`shop()`)],
+    undeclared: [text()],
+    generated: [text().generatedAs(sql`lower(name)`, { stored: true })],
+    computed: [text(), { part: sql`shop()` }],
+    shortened: [timestamp().databaseType("timestamptz(0)"), { part: new Date(1_100) }],
+  };
+  for (const [kind, [column, given]] of Object.entries(parts)) {
+    const t = table(kind, { part: column, name: text(), n: integer() }, (t) => ({
+      uniques: [[t.part, t.name]],
+    }));
+    await db.createTables(t);
+    if (kind === "undeclared") await other("ALTER TABLE undeclared ALTER part SET DEFAULT 'red'");
+    await db.insert(t).values(["a", "b"].map((name) => ({ ...given, name, n: 1 }))).run();
+
+    for (const [changed, expected] of [["a", "serialization"], ["b", "passed"]]) {
+      const outcome = await outcomeOf(db, async (tx) => {
+        await tx.select().from(t).find();
+        await other(`UPDATE ${kind} SET n = n + 1 WHERE name = '${changed}'`);
+        await tx.insert(t).values({ ...given, name: "a" })
+          .onConflict({ columns: [t.part, t.name], set: { n: 0 } }).run();
+      });
+      assertEquals(outcome, expected, kind);
+    }
+  }
+});
+
+test("`transaction()` guards each form of an upsert", async ({ db, other }) => {
+  const set = { credit: excluded(users.credit) };
+  const upsert = (ids, options = { columns: [users.id] }) => (tx) =>
+    tx.insert(users).values(ids.map((id) => ({ id, credit: 7 }))).onConflict({ set, ...options })
+      .run();
+  const forms = {
+    where: upsert([1], { columns: [users.id], where: lt(set.credit, users.credit) }),
+    indexWhere: upsert([1], { columns: [users.id], indexWhere: gt(users.id, 0) }),
+    constraint: upsert([1], { constraint: "users_pkey" }),
+    "several rows": upsert([3, 2, 1]),
+    "a repeated key": upsert([2, 1, 2]),
+    "a query": (tx) =>
+      tx.insert(users).select(tx.select({ id: teams.id }).from(teams))
+        .onConflict({ columns: [users.id], set: { credit: 7 } }).run(),
+  };
+  const after = (change) => async (tx, write) => {
+    await readAda(tx);
+    await other(change);
+    const [, credit] = await Promise.all([write(tx), creditOf(tx)]);
+    assertEquals(credit, 7);
+  };
+  await assertOutcomes(db, "serialization", forms, after());
+  await assertOutcomes(db, "passed", forms, after("UPDATE users SET credit = 0 WHERE id = 2"));
+});
+
+test("`transaction()` leaves rows unlocked that an upsert has not read", async ({ db, other }) => {
+  await db.transaction(async (tx) => {
+    await readAda(tx);
+    await tx.insert(users).values({ id: 1 })
+      .onConflict({ constraint: "users_pkey", set: { credit: 7 } }).run();
+    await other("SELECT 1 FROM users WHERE id = 2 FOR UPDATE NOWAIT");
   });
+  assertEquals(await creditOf(db), 7);
+});
+
+test("`transaction()` guards a row whose key is fixed by `eq()`", async ({ db, other }) => {
+  const keys = {
+    times: [timestamp(), new Date(0), new Date(1)],
+    amounts: [numeric(5, 2), "4", "5"],
+    bytes: [blob(), new Uint8Array([1]), new Uint8Array([2])],
+    padded: [text().databaseType("char(8)"), "TEA", "RUM"],
+  };
+  for (const [name, [column, key, otherKey]] of Object.entries(keys)) {
+    const t = table(name, { key: column.primaryKey(), n: integer() });
+    await db.createTables(t);
+    await db.insert(t).values([{ key, n: 1 }, { key: otherKey, n: -1 }]).run();
+
+    const read = (tx) => tx.select({ n: t.n }).from(t).where(eq(t.key, key));
+    const save = (change, between) => async (tx) => {
+      await read(tx).find();
+      await other(`UPDATE ${name} SET n = n * 2 WHERE ${change}`);
+      await between?.(tx);
+      await tx.update(t).set({ n: 0 }).all().run();
+    };
+    const lock = (tx) => read(tx).forUpdate().find();
+    assertEquals(await outcomeOf(db, save("n > 0")), "serialization", name);
+    assertEquals(await outcomeOf(db, save("n < 0")), "passed", name);
+    assertEquals(await outcomeOf(db, save("n > 0", lock)), "passed", name);
+  }
+
+  const times = table("times", { key: timestamp().primaryKey(), n: integer() });
+  const outcome = await outcomeOf(db, async (tx) => {
+    const time = new Date(0);
+    await tx.select({ n: times.n }).from(times).where(eq(times.key, time)).find();
+    time.setTime(1);
+    await tx.update(times).set({ n: 0 }).all().run();
+  });
+  assertEquals(outcome, "passed");
+});
+
+test("`transaction()` finds a row by a partial unique index", async ({ db, other }) => {
+  const visits = table("visits", { slot: text(), n: integer(), gone: timestamp() }, (t) => ({
+    softDelete: t.gone,
+    indexes: [{ columns: [t.slot], unique: true, where: isNull(t.gone) }],
+  }));
+  await db.createTables(visits);
+  await other("INSERT INTO visits VALUES ('9:00', 1, NULL), ('9:00', 1, now())");
+
+  const reads = {
+    returned: (tx) => tx.select().from(visits).find(),
+    pinned: (tx) => tx.select({ n: visits.n }).from(visits).where(eq(visits.slot, "9:00")).find(),
+  };
+  for (const [changed, expected] of [["NULL", "serialization"], ["NOT NULL", "passed"]]) {
+    await assertOutcomes(db, expected, reads, async (tx, read) => {
+      await read(tx);
+      await other(`UPDATE visits SET n = n + 1 WHERE gone IS ${changed}`);
+      await tx.update(visits).set({ n: 0 }).all().run();
+    });
+  }
+});
+
+test("`transaction()` tells rows apart whose key is not enforced", async ({ db, other }) => {
+  await other("CREATE TABLE twins (id int, n int); INSERT INTO twins VALUES (1, 1), (1, 2)");
+  const twins = table("twins", { id: integer().primaryKey(), n: integer() });
+  const read = (tx) => tx.select().from(twins);
+  const run = async (tx, step) => {
+    await step(tx);
+    await tx.update(twins).set({ n: 0 }).where(gt(twins.n, 1)).run();
+  };
+  const readThen = (next) => (tx) => read(tx).find().then(() => next(tx));
+
+  await assertOutcomes(db, "passed", {
+    "both": (tx) => read(tx).orderBy(twins.n).find(),
+    "the other": (tx) => read(tx).where(eq(twins.n, 1)).find(),
+    "an update": readThen((tx) => tx.update(twins).set({ n: -1 }).where(eq(twins.n, 1)).run()),
+    "a delete": readThen((tx) => tx.delete(twins).where(eq(twins.n, 1)).run()),
+  }, run);
+  const change = readThen(() => other("UPDATE twins SET n = n + 1 WHERE n > 1"));
+  await assertOutcomes(db, "serialization", { change }, run);
+});
+
+test("`transaction()` is not misled by a function's settings", async ({ db, other }) => {
+  await other(`CREATE FUNCTION localize(name text, value text) RETURNS text LANGUAGE sql
+    AS 'SELECT set_config(name, value, true)'`);
+  const fields = { id: users.id, seenAt: users.seenAt };
+  const save = (name, value, between) => async (tx) => {
+    await tx.select(fields).from(users).find();
+    await tx.query(sql`SELECT localize(${name}, ${value})`);
+    await between?.(tx);
+    await tx.update(users).set({ seenAt: new Date(5) }).where(isAda).run();
+  };
+
+  await assertOutcomes(db, "passed", {
+    "a zone": save("TimeZone", "Asia/Tokyo"),
+    "a second read": save("TimeZone", "Asia/Tokyo", readAda),
+    "a style": save("DateStyle", "German"),
+  });
+  const change = () => other(`UPDATE users SET "seenAt" = '2020-01-01Z'`);
+  assertEquals(await outcomeOf(db, save("TimeZone", "Asia/Tokyo", change)), "serialization");
 });
 
 test("`transaction()` does not take its own writes for another's", async ({ db }) => {
@@ -370,6 +555,7 @@ test("`transaction()` does not take its own writes for another's", async ({ db }
   }, async (tx, write) => {
     await readAda(tx);
     await write(tx);
+    await readAda(tx);
     await tx.update(users).set({ credit: 7, team: null }).where(isAda).run();
   });
 });

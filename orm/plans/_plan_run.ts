@@ -89,7 +89,7 @@ export class PlanRun {
       }
       const { rows } = await this.#session.execute(query, statement.wide, true);
       // A transaction combines no statements, so the cells are those of one select.
-      guard?.noteRead({ text: query.text, fields: columns, where, values, rows });
+      guard?.noteRead({ ...query, fields: columns, where, values, rows });
       const result = sectionsOf(statement, rows);
       this.isMisfit ||= result.hasRepeats;
       return result;

@@ -19,7 +19,7 @@ import type { CompiledQuery, Sql } from "../sql.ts";
 
 /** A select that is ready to run. */
 export interface Compiled {
-  readonly shape: SelectShape & { readonly where: Sql | undefined };
+  readonly shape: SelectShape & { readonly where: Sql | undefined; readonly deleted: boolean };
   readonly template: CheckedTemplate;
   readonly selection: Selection;
   /** Whether a read replica may serve it. */
@@ -190,8 +190,10 @@ export async function read(
   const cells = all.length > maxRows ? all.slice(0, maxRows) : all;
   guard?.noteRead({
     text: query.text,
+    parameters: query.parameters,
     fields: compiled.selection.expressions,
     where: shape.where,
+    hidesDeleted: !shape.deleted,
     values: bound,
     rows: cells,
   });
