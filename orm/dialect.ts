@@ -193,6 +193,8 @@ export interface Dialect {
   nullOrder(direction: "ASC" | "DESC"): string;
   /** Whether ON CONFLICT DO UPDATE must name its columns. */
   readonly conflictNeedsColumns: boolean;
+  /** Whether a row of an insert can have `DEFAULT` in place of a value. */
+  readonly hasDefaultKeyword: boolean;
   /** The expression of the present moment, as a timestamp is stored. */
   readonly now: string;
   /**

@@ -464,8 +464,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
-    const keys = keysOf(info, rows);
-    for (const key of timeDefaults(dialect, info).keys()) if (!keys.includes(key)) return undefined;
+    const keys = keysOf(info, rows).filter((key) =>
+      columnOf(info, key).definition.makeDefault || rows.some((row) => isSet(row, key))
+    );
+    const times = timeDefaults(dialect, info);
+    for (const key of times.keys()) if (!keys.includes(key)) return undefined;
 
     const columns = keys.map((key) => columnOf(info, key));
     if (columns.length === 0 || columns.some(({ definition }) => definition.generated)) {
@@ -479,6 +482,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
       const parameters = new Array<DriverValue>((end - start) * columns.length);
+      let omitted: Set<number> | undefined;
       let at = 0;
       for (let index = start; index < end; index++) {
         const row = rows[index]!;
@@ -487,15 +491,20 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           if (isInherited[column] && !Object.hasOwn(row, keys[column]!)) content = undefined;
           if (content === undefined) {
             const { definition } = columns[column]!;
-            if (definition.makeDefault) content = definition.makeDefault();
-            else if (definition.default !== undefined || definition.notNull) return undefined;
-            else content = null;
+            // The table may have a default that the model lacks, so NULL cannot stand in for it.
+            if (definition.makeDefault === undefined) {
+              if (!dialect.hasDefaultKeyword || times.has(keys[column]!)) return undefined;
+              (omitted ??= new Set()).add((index - start) * columns.length + column);
+              continue;
+            }
+            content = definition.makeDefault();
           }
           if (content instanceof Sql || content instanceof SqlSource) return undefined;
           parameters[at++] = content === null ? null : encoders[column]!(content);
         }
       }
-      const text = insertText(dialect, info, columns, end - start, tailText);
+      parameters.length = at;
+      const text = insertText(dialect, info, columns, end - start, tailText, omitted);
       result.push({ text, parameters });
     }
     return result;
@@ -855,28 +864,31 @@ const INSERT_TEXTS = new WeakMap<TableInfo, Map<string, string>>();
 const MAX_INSERT_TEXTS = 32;
 const MAX_KEPT_CHARACTERS = 65_536;
 
+/** @param omitted The cells that are `DEFAULT`, counted over all rows. */
 function insertText(
   dialect: Dialect,
   info: TableInfo,
   columns: readonly Column[],
   rows: number,
   tail: string,
+  omitted: ReadonlySet<number> | undefined,
 ): string {
   let texts = INSERT_TEXTS.get(info);
   if (texts === undefined) INSERT_TEXTS.set(info, texts = new Map());
   const names = columns.map(({ name }) => dialect.identifier(name)).join(", ");
   const key = `${dialect.name} ${rows} ${names}${tail}`;
-  let text = texts.get(key);
+  let text = omitted === undefined ? texts.get(key) : undefined;
   if (text !== undefined) return text;
+
+  let cell = 0;
   let number = 0;
-  const groups = Array.from(
-    { length: rows },
-    () => `(${columns.map(() => dialect.placeholder(++number, undefined, undefined)).join(", ")})`,
-  );
+  const nextCell = () =>
+    omitted?.has(cell++) ? "DEFAULT" : dialect.placeholder(++number, undefined, undefined);
+  const groups = Array.from({ length: rows }, () => `(${columns.map(nextCell).join(", ")})`);
   text = `INSERT INTO ${nameOf(info).prepare(dialect).text} (${names}) VALUES ${
     groups.join(", ")
   }${tail}`;
-  if (text.length <= MAX_KEPT_CHARACTERS) {
+  if (omitted === undefined && text.length <= MAX_KEPT_CHARACTERS) {
     if (texts.size >= MAX_INSERT_TEXTS) texts.clear();
     texts.set(key, text);
   }

@@ -134,6 +134,7 @@ export const sqliteDialect: Dialect = {
   nowAs: (kind) => NOW[kind],
   columnNames: "SELECT name FROM pragma_table_info(?)",
   conflictNeedsColumns: false,
+  hasDefaultKeyword: false,
   // A transaction that may write takes the lock now: taking it later may fail without remedy.
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",

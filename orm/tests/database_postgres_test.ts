@@ -277,3 +277,21 @@ serverTest(
     }
   },
 );
+
+postgresTest("A value that is left out gets a default that only the database has", async () => {
+  const tasks = table("tasks", { id: integer().primaryKey(), state: text() });
+  for (const url of [await cluster.createDatabase(), "sqlite::memory:", "engine::memory:"]) {
+    await using db = open(url);
+    await db.script("CREATE TABLE tasks (id integer PRIMARY KEY, state text DEFAULT 'new')");
+
+    await db.insert(tasks).values({ id: 1, state: undefined }).run();
+    await db.insert(tasks).values([{ id: 2 }, { id: 3, state: "done" }, { id: 4, state: null }])
+      .run();
+    await db.insert(tasks).values([{ id: 5, state: "done" }, { id: 6, state: undefined }]).run();
+    assertEquals(
+      (await db.select().from(tasks).orderBy(tasks.id).find()).map(({ state }) => state),
+      ["new", "new", "done", null, "done", "new"],
+      url,
+    );
+  }
+});
