@@ -457,11 +457,19 @@ export class TieredCache<K, V> implements Disposable {
       if (tags !== undefined) this.#copies.addTags(key, tags);
       const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
       const [value, leftMs] = await loading;
+      if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
       return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
     } catch (error) {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;
       return asStored(false);
     }
+  }
+
+  /** Has the copies dropped that would outlive the invalidation of a loaded value's tag. */
+  #announceLoad(notice: Notice<K>): void {
+    this.#dropHere(notice);
+    // A read must work while the backend is down.
+    this.#notices?.send(notice).catch(() => {});
   }
 
   /** Whether the entry that has overtaken a load would outlive the invalidation of one of its tags. */
@@ -520,8 +528,14 @@ export class TieredCache<K, V> implements Disposable {
     else if (!("key" in notice)) this.#copies.dropAll();
     else {
       for (const key of spellingsOf(notice.key as K)) {
-        this.#leases.revoke(key);
-        this.#copies.drop(key);
+        if (notice.loadedTags === undefined) {
+          this.#leases.revoke(key);
+          this.#copies.drop(key);
+        } else {
+          // A running read may have found the entry before the load.
+          this.#copies.reads.forget(key);
+          this.#copies.requireTags(key, notice.loadedTags);
+        }
       }
     }
   };

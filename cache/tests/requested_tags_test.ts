@@ -2,6 +2,7 @@
 /** `getOrLoad()` returns only values that its tags can invalidate. */
 import { assertEquals, assertRejects } from "@std/assert";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
+import { MemoryChannelBackend } from "../../web/mod.ts";
 import { over } from "./_test_tiers.ts";
 
 const TAGGED = { tags: ["seller:7"] };
@@ -81,4 +82,30 @@ Deno.test("the tags of a load that failed are not taken for those of a later ent
 
   await cache.invalidate("seller:7");
   assertEquals(await cache.get("k"), undefined);
+});
+
+Deno.test("`invalidate()` reaches a copy whose tag only another replica has requested", async () => {
+  for (const isShared of [false, true]) {
+    for (const tags of [undefined, ["shop"]]) {
+      for (const event of ["nothing", "eviction", "invalidation during the load"]) {
+        const entries = new Map();
+        const backend = new MemoryChannelBackend();
+        await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem() });
+        using first = isShared ? over(entries, { backend }) : over(db);
+        using second = isShared ? over(entries, { backend }) : over(db);
+        await first.getOrLoad("k", () => "old", { tags });
+        await first.getOrLoad("other", () => "kept", { tags });
+        if (event === "eviction") entries.delete("k");
+
+        const isEarly = event === "invalidation during the load";
+        await second.getOrLoad("k", async () => {
+          if (isEarly) await first.invalidate("seller:7");
+          return "old";
+        }, TAGGED);
+        if (!isEarly) await first.invalidate("seller:7");
+        assertEquals(await first.get("k"), undefined, `${isShared}, ${tags}, ${event}`);
+        assertEquals(await first.getOrLoad("other", () => "not a hit", { tags }), "kept");
+      }
+    }
+  }
 });

@@ -16,6 +16,8 @@ const READY_PATIENCE_MS = 500;
 export interface Notice<K> {
   readonly key?: K;
   readonly tags?: readonly string[];
+  /** The tags with which the key has been loaded. A copy that has them all may stay. */
+  readonly loadedTags?: readonly string[] | undefined;
 }
 
 /** One cache's end of the channel that its replicas share. */
