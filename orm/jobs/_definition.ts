@@ -9,7 +9,14 @@ import { BAD_QUERY, guarding } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { Cron } from "./_cron.ts";
-import { findMissing, shapeOf } from "./_shape.ts";
+import {
+  decodeShapes,
+  encodeShapes,
+  findMissing,
+  type Shape,
+  shapeOf,
+  watchReads,
+} from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";
 
 const MAX_INPUT_BYTES = 1_048_576;
@@ -60,7 +67,7 @@ function withoutBigInt(_key: string, value: unknown): unknown {
 /** The columns that hold a job's input. */
 export interface StoredInput {
   readonly input: string | null;
-  /** The shape of the schema's output where the job was queued, if that has properties. */
+  /** The properties that the schema read and returned where the job was queued, if any. */
   readonly shape: string | null;
 }
 
@@ -111,8 +118,10 @@ export class Definition {
 
   /** Like `encode()`, for an input that is already JSON. */
   async encodeJson(input: string | null): Promise<StoredInput> {
-    const shape = shapeOf(await this.#validate(input));
-    return { input, shape: input === null || shape.length === 0 ? null : JSON.stringify(shape) };
+    const { output, read } = await this.#validate(input);
+    // Taking the output's shape reads what the schema has only passed on.
+    const reads = shapeOf(read);
+    return { input, shape: input === null ? null : encodeShapes(shapeOf(output), reads) };
   }
 
   #stringify(input: unknown): string | null {
@@ -134,13 +143,20 @@ export class Definition {
 
   /** Returns the schema's output for a stored input, unless it lacks a property that the queuing side kept. */
   async decode({ input, shape }: StoredInput): Promise<unknown> {
-    const output = await this.#validate(input);
+    const { output, read } = await this.#validate(input);
+    // This also reads what the schema has only passed on, so the handler gets no getters.
+    shapeOf(output);
     if (input === null || shape === null) return output;
 
     const given = parseExactly(input);
-    const missing = findMissing(JSON.parse(shape), output, given);
-    // With the whole input in the output, what is missing was only a default of the other schema.
-    if (missing === undefined || findMissing(shapeOf(given), output, given) === undefined) {
+    const queued = decodeShapes(shape);
+    const missingIn = (found: unknown, wanted: Shape) => findMissing(wanted, found, given, output);
+    const missing = missingIn(output, queued.output) ?? missingIn(read, queued.reads);
+    // With the whole input read and in the output, only a default of the other schema is missing.
+    if (
+      missing === undefined ||
+      [output, read].every((all) => missingIn(all, shapeOf(given)) === undefined)
+    ) {
       return output;
     }
     this.#refuse(
@@ -149,14 +165,17 @@ export class Definition {
     );
   }
 
-  async #validate(json: string | null): Promise<unknown> {
+  /** Returns the schema's output, and the part of the input that has been read. */
+  async #validate(json: string | null): Promise<{ output: unknown; read: unknown }> {
     if (this.#schema === undefined) {
       if (json !== null) this.#refuse('it takes none; give its definition a schema as "input"');
-      return undefined;
+      return { output: undefined, read: undefined };
     }
 
-    const result = await checkSchema(this.#schema, json === null ? undefined : parseExactly(json));
-    if (result.issues === undefined) return result.value;
+    const input = json === null ? undefined : parseExactly(json);
+    const read = watchReads(input);
+    const result = await checkSchema(this.#schema, input);
+    if (result.issues === undefined) return { output: result.value, read };
     const problems = result.issues.slice(0, MAX_ISSUES)
       .map(({ path, message }) => path?.length ? `${describePath(path)}: ${message}` : message);
     this.#refuse(problems.join("; "), result.issues);

@@ -1,11 +1,14 @@
 /**
- * The properties of a schema's output. A job keeps them, so that a worker can tell whether its own
- * schema loses one.
+ * The properties that a schema has read in an input, and those of its output. A job keeps both, so
+ * that a worker can tell whether its own schema loses one.
  *
  * A shape is a list of places, each after its parent. The items of a list share the key `*`, so
  * `{ lines: [{ id: 1 }, { id: 2 }] }` has this one:
  *
  *     [[-1, "lines", 1], [0, "*", 2], [1, "id", 2]]
+ *
+ * The column `shape` has the output's shape. If the schema has read anything, one more place follows,
+ * which no value has and which carries the shape of the reads: `[-2, "", 0, reads]`.
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 
@@ -14,6 +17,45 @@ type Place = [parent: number, key: string, count: number];
 export type Shape = readonly Place[];
 
 const ROOT = -1;
+const READS = [-2, "", 0] as const;
+
+/** Returns the column `shape`. */
+export function encodeShapes(output: Shape, reads: Shape): string | null {
+  const places = reads.length === 0 ? output : [...output, [...READS, reads]];
+  return places.length === 0 ? null : JSON.stringify(places);
+}
+
+export function decodeShapes(column: string): { output: Shape; reads: Shape } {
+  const output = JSON.parse(column);
+  return { output, reads: output.at(-1)[0] === READS[0] ? output.pop()[READS.length] : [] };
+}
+
+/**
+ * Returns a copy of parsed JSON that gains each property when it is first read in the original. Only
+ * this shows what a transform has folded into another value. It uses getters that replace themselves,
+ * since a proxy would reach the handler, and `structuredClone()` refuses one.
+ */
+export function watchReads(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map(watchReads);
+
+  const read: Record<string, unknown> = Object.create(null);
+  for (const [key, child] of Object.entries(value)) {
+    const plain = { writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(value, key, {
+      get() {
+        read[key] ??= watchReads(child);
+        // This fails, harmlessly, if the schema has frozen the object.
+        Reflect.defineProperty(this, key, { ...plain, value: child });
+        return child;
+      },
+      set(next) {
+        Object.defineProperty(this, key, { ...plain, value: next });
+      },
+    });
+  }
+  return read;
+}
 
 function entriesOf(value: object): Iterable<readonly [unknown, unknown]> {
   if (value instanceof Map) return value;
@@ -64,11 +106,17 @@ function totalsOf(shape: Shape): Map<number, number> {
   return totals;
 }
 
-/** Returns the path of a place at which an output has less than a shape, such as `order.note`. */
-export function findMissing(shape: Shape, output: unknown, input: unknown): string | undefined {
-  const { places, blanks } = survey(output, shape);
+/** Returns the path of a place at which `found` has less than a shape, such as `order.note`. */
+export function findMissing(
+  shape: Shape,
+  found: unknown,
+  input: unknown,
+  output: unknown,
+): string | undefined {
+  const { places } = survey(found, shape);
   if (shape.every(([, , count], at) => places[at]![2] >= count)) return undefined;
 
+  const { blanks } = survey(output, shape);
   const given = survey(input, shape).places;
   const [before, after] = [totalsOf(shape), totalsOf(places)];
   const paths: (string | undefined)[] = [];

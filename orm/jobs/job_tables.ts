@@ -146,7 +146,7 @@ export function jobTables(options: JobTablesOptions = {}): [jobs: TableBase, typ
     input: text(),
     /** Texts that each end with U+001E. */
     errors: text().notNull().default(""),
-    /** JSON: the properties that the schema returned when the job was queued. See `_shape.ts`. */
+    /** JSON: the properties that the schema read and returned when the job was queued. See `_shape.ts`. */
     shape: text(),
   }, (t) => ({
     checks: { groundwork_jobs_format: portable(`format = ${FORMAT}`) },

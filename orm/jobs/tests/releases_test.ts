@@ -51,6 +51,22 @@ const ADDITIONS = [
     schema: (more) => z.object({ id, ...more }).transform((o) => new Map(Object.entries(o))),
     input: { id: 1, note: "a" },
   },
+  {
+    path: "note",
+    schema: (more) => z.object({ id, ...more }).transform((o) => ({ text: `${o.id} ${o.note}` })),
+    input: { id: 1, note: "a", extra: 1 },
+  },
+  {
+    path: "note",
+    schema: (more) => z.object({ id, ...more }).transform((o) => ({ note: "none", ...o })),
+    input: { id: 1, note: "a" },
+  },
+  {
+    path: "lines.*.note",
+    schema: (more) =>
+      z.object({ lines: z.array(z.object({ id, ...more })) }).transform((o) => JSON.stringify(o)),
+    input: { lines: [{ id: 1 }, { id: 2, note: "a" }] },
+  },
 ];
 
 jobsTest("A job with a new property is left to a worker that knows it", async (db, _, clock) => {
@@ -105,7 +121,14 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
   const byNewIds = (tags) => Object.fromEntries(tags.map((tag) => [crypto.randomUUID(), tag]));
   let checks = 0;
   const expiring = z.array(z.object({ id })).refine(() => checks++ === 0).optional();
+  let reads = 0;
+  const untilExpired = (tags) => reads++ === 0 ? tags : undefined;
   const pairs = [
+    [z.object({ id, tags: z.preprocess(untilExpired, z.array(z.object({ id })).optional()) })],
+    [z.preprocess((value) => structuredClone(value), object)],
+    [z.preprocess((value) => Object.assign(value, { id: "1" }), z.object({ id: z.string() }))],
+    [z.object({ tags: z.array(z.object({ id })) }), z.object({ tags: z.unknown() })],
+    [object, z.any().readonly()],
     [z.object({ id, tags: z.array(z.object({ id })).transform(byNewIds) })],
     [z.object({ id, tags: expiring.catch(undefined) })],
     [object],
