@@ -73,9 +73,9 @@ export class Batch {
   }
 
   /** Writes the batch, once. Errors as `Database.write()`. */
-  async write(options: WriteOptions = {}): Promise<void> {
-    if (this.#written) throw new DatabaseClosedError("batch");
+  write(options: WriteOptions = {}): Promise<void> {
+    if (this.#written) return Promise.reject(new DatabaseClosedError("batch"));
     this.#written = true;
-    await this.#write(this.#operations, options);
+    return this.#write(this.#operations, options);
   }
 }

@@ -28,7 +28,7 @@ import { recover, refuseOrphans } from "./recovery/recovery.ts";
 import { destroy, repair, type RepairReport } from "./recovery/repair.ts";
 import { EncodingRecord } from "./engine/encoding_record.ts";
 import { listOwnFiles } from "./recovery/own_files.ts";
-import { noteFailure, rejectWrite, throwIfUnhandled } from "./transactions/failed_writes.ts";
+import { rejectWrite, startWrite, throwIfUnhandled } from "./transactions/failed_writes.ts";
 import { decodingReaders } from "./reads/decoding_readers.ts";
 import { KeySource, PairSource, ValueSource } from "./reads/scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./recovery/version.ts";
@@ -553,16 +553,17 @@ export class Database implements AsyncDisposable {
   deleteRange(from: Uint8Array, to: Uint8Array, options?: WriteOptions): Promise<void>;
   /** Removes the keys of a range that has a bound; `{ gte: new Uint8Array() }` means all. */
   deleteRange(range: KeyRange, options?: WriteOptions): Promise<void>;
-  // deno-lint-ignore require-await -- errors must reject
-  async deleteRange(
+  deleteRange(
     first: Uint8Array | KeyRange,
     second?: Uint8Array | WriteOptions,
     third?: WriteOptions,
   ): Promise<void> {
-    if (first instanceof Uint8Array || second instanceof Uint8Array) {
-      return this.#write([rangeOperation(first, second as Uint8Array)], third);
-    }
-    return this.#write([rangeOperation(first)], second);
+    return startWrite(this, () => {
+      if (first instanceof Uint8Array || second instanceof Uint8Array) {
+        return this.#write([rangeOperation(first, second as Uint8Array)], third);
+      }
+      return this.#write([rangeOperation(first)], second);
+    });
   }
 
   /** A batch to fill and write. */
@@ -751,18 +752,16 @@ export class Database implements AsyncDisposable {
    * assertEquals(db.hasSync(Uint8Array.of(199)), true);
    * ```
    */
-  async ingest(run: SortedRun, options: LongOptions = {}): Promise<number> {
-    options = checkOptions("ingest()", options, LONG_RULES, POLICY);
-    try {
+  ingest(run: SortedRun, options: LongOptions = {}): Promise<number> {
+    return startWrite(this, () => {
+      const { signal } = checkOptions("ingest()", options, LONG_RULES, POLICY);
       this.#outerWrites.check();
-    } catch (error) {
-      throw noteFailure(this, error);
-    }
 
-    const before = this.#ingests;
-    const mine = before.then(() => ingest(this.#engine, run, options.signal));
-    this.#ingests = mine.then(() => {}, () => {});
-    return await mine;
+      const mine = this.#ingests.then(() => ingest(this.#engine, run, signal));
+      this.#ingests = mine.then(() => {}, () => {});
+      // The line above has handled `mine`, which would hide an error that the caller ignores.
+      return mine.then();
+    });
   }
 
   /** Bytes that the keys of a range take in tables, to about a block; what is in memory does not count. */
@@ -891,15 +890,17 @@ export class Database implements AsyncDisposable {
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,
   ): Promise<T>;
-  async transaction<T>(
+  transaction<T>(
     first: TransactionOptions | ((transaction: Transaction) => T | Promise<T>),
     second?: TransactionOptions | ((transaction: Transaction) => T | Promise<T>),
   ): Promise<T> {
     const [run, options] = typeof first === "function" ? [first, second] : [second, first];
-    if (typeof run !== "function") {
-      throw new DatabaseOptionsError("A transaction is a function that reads and writes");
-    }
-    return await this.#transactions.run(options as TransactionOptions | undefined ?? {}, run);
+    return startWrite(this, () => {
+      if (typeof run !== "function") {
+        throw new DatabaseOptionsError("A transaction is a function that reads and writes");
+      }
+      return this.#transactions.run(options as TransactionOptions | undefined ?? {}, run);
+    });
   }
 
   /**

@@ -20,6 +20,7 @@ export { hasNegativeZero, withPlainZero } from "./reads/negative_zero.ts";
 export {
   awaitRejections,
   noteFailure,
+  startWrite,
   throwIfUnhandled,
   unwatchWrites,
   watchOuterWrites,

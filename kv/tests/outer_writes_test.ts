@@ -47,8 +47,9 @@ Deno.test("every write through the database inside a transaction is refused", as
     () => db.transaction((inner) => inner.put(key, key)),
   ];
   for (const write of writes) {
-    const run = async () => void await write();
-    await assertRejects(() => db.transaction(run), DatabaseOptionsError, "inside a transaction");
+    for (const run of [async () => void await write(), () => void write()]) {
+      await assertRejects(() => db.transaction(run), DatabaseOptionsError, "inside a transaction");
+    }
   }
   assertEquals(db.sequence, before);
 

@@ -10,27 +10,26 @@ import { observeRejections, type RejectionObserver } from "../../_internal/unhan
 /** How far to follow the `cause` of a rejection, in search of a write's error. */
 const MAX_CAUSES = 8;
 
-/** The rejection of a write, which knows whether it was awaited or caught. */
-class FailedWrite extends Promise<never> {
+/** The outcome of a write, which knows whether it was awaited or caught. */
+class WatchedWrite<T> extends Promise<T> {
   static override get [Symbol.species](): PromiseConstructor {
     return Promise;
   }
 
-  readonly error: unknown;
+  hasFailed = false;
   isHandled = false;
 
-  constructor(error: unknown) {
-    super((_, reject) => reject(error));
-    this.error = error;
+  constructor(write: Promise<T>) {
+    super((resolve, reject) => write.then(resolve, reject));
     // The transaction reports it, so it must not end the process as well.
     super.then(undefined, () => {});
   }
 
-  override then<Fulfilled = never, Rejected = never>(
-    onFulfilled?: ((value: never) => Fulfilled | PromiseLike<Fulfilled>) | null,
+  override then<Fulfilled = T, Rejected = never>(
+    onFulfilled?: ((value: T) => Fulfilled | PromiseLike<Fulfilled>) | null,
     onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
   ): Promise<Fulfilled | Rejected> {
-    if (typeof onRejected !== "function") return this;
+    if (this.hasFailed && typeof onRejected !== "function") return this as never;
     this.isHandled = true;
     return super.then(onFulfilled, onRejected);
   }
@@ -39,10 +38,16 @@ class FailedWrite extends Promise<never> {
 /** The failed writes of one transaction. */
 class Failures implements RejectionObserver {
   readonly errors = new Set<unknown>();
-  readonly writes: FailedWrite[] = [];
+  readonly writes = new Map<WatchedWrite<unknown>, unknown>();
   /** The unhandled rejections that the errors have caused, with their reasons. */
   readonly uncaught = new Map<Promise<unknown>, unknown>();
   readonly stop: () => void = observeRejections(this);
+
+  add(write: WatchedWrite<unknown>, error: unknown): void {
+    write.hasFailed = true;
+    this.errors.add(error);
+    this.writes.set(write, error);
+  }
 
   onUnhandled(promise: Promise<unknown>, reason: unknown): void {
     let error = reason;
@@ -81,9 +86,13 @@ export function watchOuterWrites(database: object, running: () => object | undef
   RUNNING.set(database, running);
 }
 
-/** Returns the failures of the open transaction to which a write to the target belongs. */
-function failuresOf(target: object): Failures | undefined {
-  const transaction = RUNNING.get(target)?.() ?? target;
+/** Returns the transaction to which a write to the target belongs, or else the target. */
+function ownerOf(target: object): object {
+  return RUNNING.get(target)?.() ?? target;
+}
+
+/** Returns the failures of a transaction, if that is open. */
+function failuresOf(transaction: object): Failures | undefined {
   if (!WATCHED.has(transaction)) return undefined;
 
   const failures = WATCHED.get(transaction) ?? new Failures();
@@ -93,18 +102,38 @@ function failuresOf(target: object): Failures | undefined {
 
 /** Notes the error of a write, if it belongs to an open transaction, and returns it. */
 export function noteFailure(target: object, error: unknown): unknown {
-  failuresOf(target)?.errors.add(error);
+  failuresOf(ownerOf(target))?.errors.add(error);
   return error;
 }
 
 /** Returns the result of a write to a database or a transaction that has failed. */
 export function rejectWrite(target: object, error: unknown): Promise<never> {
-  const failures = failuresOf(target);
+  const failures = failuresOf(ownerOf(target));
   if (failures === undefined) return Promise.reject(error);
 
-  const write = new FailedWrite(error);
-  failures.errors.add(error);
-  failures.writes.push(write);
+  const write = new WatchedWrite<never>(Promise.reject(error));
+  failures.add(write, error);
+  return write;
+}
+
+/** Starts a write that may throw or reject. Either counts as for {@linkcode rejectWrite}. */
+export function startWrite<T>(target: object, start: () => Promise<T>): Promise<T> {
+  let running: Promise<T>;
+  try {
+    running = start();
+  } catch (error) {
+    return rejectWrite(target, error);
+  }
+  const owner = ownerOf(target);
+  if (!WATCHED.has(owner)) return running;
+
+  const write = new WatchedWrite(running);
+  running.catch((error) => {
+    const failures = failuresOf(owner);
+    failures?.add(write, error);
+    // A transaction's own write ends with it. Another one has nobody left to report its error.
+    if (failures === undefined && owner !== target && !write.isHandled) throw error;
+  });
   return write;
 }
 
@@ -120,7 +149,7 @@ export function throwIfUnhandled(transaction: object): void {
   if (failures === undefined) return;
 
   if (failures.uncaught.size > 0) throw failures.uncaught.values().next().value;
-  for (const write of failures.writes) {
-    if (!write.isHandled) throw write.error;
+  for (const [write, error] of failures.writes) {
+    if (!write.isHandled) throw error;
   }
 }

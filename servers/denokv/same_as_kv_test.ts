@@ -322,8 +322,27 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     });
     assertEquals(await counts.get("a"), 1);
   },
+  async "reports the failure of a write without `await` only through its transaction"(db) {
+    const counts = db.namespace("counts", NUMBERS);
+    await counts.put("a", 1);
+    for (
+      const slip of [
+        (tx) => tx.namespace(counts).put("b", "x"),
+        (tx) => tx.namespace(counts).delete(1),
+        (tx) => tx.namespace(counts).sum("a", 1n),
+        (tx) => tx.write([{ type: "put" }]),
+        (tx) => {
+          tx.namespace(counts).sum("a", 1);
+          throw new Error("Roll back");
+        },
+      ]
+    ) {
+      const run = (tx) => void [tx.namespace(counts).put("c", 1), slip(tx)];
+      await assertRejects(() => db.transaction(run), Error, "", String(slip));
+      assertEquals(await Array.fromAsync(counts.values()), [1]);
+    }
+  },
   async "refuses a write through the database inside a transaction"(db) {
-    using _listener = surviveRejections();
     const counts = db.namespace("counts", NUMBERS);
     const slips = [
       () => counts.put("b", 1),
@@ -331,6 +350,8 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
       () => counts.clear(),
       () => db.put(bytes("b"), bytes("1")),
       () => db.deleteRange({ gte: bytes("b") }),
+      () => db.delete(bytes("b")),
+      () => db.write([counts.putOperation("b", 1)]),
     ];
     for (const slip of slips) {
       for (const isAwaited of [true, false]) {

@@ -1,5 +1,6 @@
 import { PEM_TEXT } from "../../_internal/net/server_tls.ts";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
+import { startWrite } from "../../kv/internal.ts";
 import type {
   Encoded,
   Encoding,
@@ -105,8 +106,8 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
   }
 
   /** Stores a value, with `ttlMs` or `expires` for a limited time. */
-  async put(key: Uint8Array, value: Uint8Array, options?: PutOptions): Promise<void> {
-    await this.#access.write([BYTES.encoder.putOperation(key, value, options)]);
+  put(key: Uint8Array, value: Uint8Array, options?: PutOptions): Promise<void> {
+    return this.#write(() => [BYTES.encoder.putOperation(key, value, options)]);
   }
 
   /**
@@ -114,8 +115,8 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
    *
    * @ignore
    */
-  async replaceValue(key: Uint8Array, value: Uint8Array): Promise<void> {
-    await this.#access.update(key, () => value);
+  replaceValue(key: Uint8Array, value: Uint8Array): Promise<void> {
+    return startWrite(this.#access, () => this.#access.update(key, () => value));
   }
 
   /** Removes a key. */
@@ -127,20 +128,26 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
   deleteRange(from: Uint8Array, to: Uint8Array, options?: WriteOptions): Promise<void>;
   /** Removes the keys of a range in one transaction, whose limits apply. */
   deleteRange(range: KeyRange, options?: WriteOptions): Promise<void>;
-  async deleteRange(
+  deleteRange(
     first: Uint8Array | KeyRange,
     second?: Uint8Array | WriteOptions,
     third?: WriteOptions,
   ): Promise<void> {
-    await (first instanceof Uint8Array
-      ? this.write([rangeOperation(first, second as Uint8Array)], third)
-      : this.write([rangeOperation(first)], second as WriteOptions));
+    return first instanceof Uint8Array
+      ? this.#write(() => [rangeOperation(first, second as Uint8Array)], third)
+      : this.#write(() => [rangeOperation(first)], second as WriteOptions);
   }
 
   /** Applies all operations or none, whichever regions they are in. */
-  async write(operations: readonly Operation[], options?: WriteOptions): Promise<void> {
-    checkWriteOptions(options);
-    await this.#access.write(operations);
+  write(operations: readonly Operation[], options?: WriteOptions): Promise<void> {
+    return this.#write(() => operations, options);
+  }
+
+  #write(operations: () => readonly Operation[], options?: WriteOptions): Promise<void> {
+    return startWrite(this.#access, () => {
+      checkWriteOptions(options);
+      return this.#access.write(operations());
+    });
   }
 
   /**
@@ -153,7 +160,7 @@ export class ShardedClient extends ShardedReader<Uint8Array, Uint8Array>
     run: (transaction: ShardedTransaction) => T | Promise<T>,
     options?: TransactionOptions,
   ): Promise<T> {
-    return this.#access.transaction(run, options);
+    return startWrite(this.#access, () => this.#access.transaction(run, options));
   }
 
   /** Returns typed keys and values under a name. */

@@ -11,7 +11,7 @@ import {
   type PutOptions,
   type WriteOptions,
 } from "../../kv/mod.ts";
-import { noteFailure } from "../../kv/internal.ts";
+import { startWrite } from "../../kv/internal.ts";
 import { type Access, checkWriteOptions } from "./_access.ts";
 import { successor } from "./_keys.ts";
 import type { Layout } from "./_layout.ts";
@@ -48,23 +48,17 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
     return new ShardedNamespace(this.#access, this.#layout.namespace(name, options));
   }
 
-  /** Runs a write. A transaction learns of a failure, in case the program does not catch it. */
-  async #write<T>(run: () => Promise<T>): Promise<T> {
-    try {
-      return await run();
-    } catch (error) {
-      throw noteFailure(this.#access, error);
-    }
-  }
-
   /** Stores a value, with `ttlMs` or `expires` for a limited time. */
   put(key: K, value: V, options?: PutOptions): Promise<void> {
-    return this.#write(() => this.#access.write([this.putOperation(key, value, options)]));
+    return startWrite(
+      this.#access,
+      () => this.#access.write([this.putOperation(key, value, options)]),
+    );
   }
 
   /** Removes a key. */
   delete(key: K, options?: WriteOptions): Promise<void> {
-    return this.#write(() => {
+    return startWrite(this.#access, () => {
       checkWriteOptions(options);
       return this.#access.write([this.deleteOperation(key)]);
     });
@@ -72,7 +66,7 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
 
   /** Removes the keys of a range in one transaction, whose limits apply. */
   deleteRange(range: NamespaceRange<K>, options?: WriteOptions): Promise<void> {
-    return this.#write(() => {
+    return startWrite(this.#access, () => {
       checkWriteOptions(options);
       return this.#access.write([this.deleteRangeOperation(range)]);
     });
@@ -80,7 +74,7 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
 
   /** Removes all its keys and those of the namespaces inside it, in one transaction. */
   clear(options?: WriteOptions): Promise<void> {
-    return this.#write(() => {
+    return startWrite(this.#access, () => {
       checkWriteOptions(options);
       const from = this.deleteRangeOperation().from.subarray(0, -1);
       return this.#access.write([{
@@ -128,7 +122,7 @@ export class ShardedNamespace<K, V> extends ShardedReader<K, V> {
       result = stored === undefined ? amount : combine(old as Amount, amount) as V;
       return this.putOperation(key, result).value;
     };
-    return this.#write(() => {
+    return startWrite(this.#access, () => {
       checkWriteOptions(options);
       const encoded = this.encodeKey(key);
       return this.#access.update(encoded, change, this.#layout.originOf(key)).then(() => result);

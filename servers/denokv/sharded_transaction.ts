@@ -1,5 +1,5 @@
 import type { KeyRange, Operation, PutOptions, TransactionIsolation } from "../../kv/mod.ts";
-import { noteFailure } from "../../kv/internal.ts";
+import { noteFailure, startWrite } from "../../kv/internal.ts";
 import { type Access, rangeOperation } from "./_access.ts";
 import { BYTES } from "./_layout.ts";
 import { type ShardedNamespace, within } from "./sharded_namespace.ts";
@@ -50,9 +50,8 @@ export class ShardedTransaction extends ShardedReader<Uint8Array, Uint8Array> {
   }
 
   /** Applies several operations in order. */
-  // deno-lint-ignore require-await -- errors must reject
-  async write(operations: readonly Operation[]): Promise<void> {
-    this.#write(() => operations);
+  write(operations: readonly Operation[]): Promise<void> {
+    return startWrite(this.#access, () => this.#access.write(operations));
   }
 
   /** Returns a namespace of the client whose reads and writes belong to this transaction. */
