@@ -105,6 +105,7 @@ export class PreparedChange<Row> {
     pick: (result: ChangeResult) => T,
   ): Promise<T> {
     try {
+      this.#executor.checkEarly?.();
       const result = this.#preparation.runAnew(values, options) ??
         this.#runCompiled(values, options);
       if ("then" in result) return watched(this.#executor, result.then(pick));
@@ -244,18 +245,24 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
     return watched(this.#executor, this.#count(options));
   }
 
+  #start(options?: DeadlineOptions): Promise<ChangeResult> {
+    // The caller's transaction may end while a hook runs.
+    this.#executor?.checkEarly?.();
+    return this.execute(options);
+  }
+
   async #count(options: DeadlineOptions | undefined): Promise<number> {
     if (this.returnsRows()) {
       warnOfDroppedRows(
         "run() returns a count, even after returning(): write find() or first() to get the rows",
       );
     }
-    return (await this.execute(options)).changes;
+    return (await this.#start(options)).changes;
   }
 
   /** Runs it; returns the rows that `returning()` asked for. */
   find(options?: DeadlineOptions): Promise<Row[]> {
-    const read = async () => (await this.execute(options)).rows as Row[];
+    const read = async () => (await this.#start(options)).rows as Row[];
     return watched(this.#executor, read());
   }
 
@@ -277,7 +284,7 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
    * ```
    */
   first(options?: DeadlineOptions): Promise<Row | undefined> {
-    const read = async () => (await this.execute(options)).rows[0] as Row | undefined;
+    const read = async () => (await this.#start(options)).rows[0] as Row | undefined;
     return watched(this.#executor, read());
   }
 
@@ -321,7 +328,7 @@ export abstract class Change<Row> implements PromiseLike<Outcome<Row>> {
     onRejected?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
     const run = async () => {
-      const { changes, rows } = await this.execute();
+      const { changes, rows } = await this.#start();
       return (this.returnsRows() ? rows : changes) as Outcome<Row>;
     };
     return (this.#outcome ??= watched(this.#executor, run())).then(onFulfilled, onRejected);

@@ -9,7 +9,7 @@ import {
   streamWithDeadline,
   withDeadline,
 } from "./base/deadline.ts";
-import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
+import { refuseWithin, runEnclosed, watchWithin } from "./base/enclosing.ts";
 import type { KnownTables } from "./execution/lost_updates.ts";
 import { allowCombining, beginsEarly, combiningOf } from "./execution/shortcuts.ts";
 import { DATABASE_RULES, TRANSACTION_RULES } from "./_options.ts";
@@ -129,6 +129,15 @@ export class Database extends Session implements AsyncDisposable {
     if (this.#root.#transactions > 0) refuseWithin(this.#root);
   }
 
+  /**
+   * Leaves a refused call to the transaction that the caller is in. Returns the promise for the caller.
+   *
+   * @internal
+   */
+  override watch<T>(call: Promise<T>): Promise<T> {
+    return this.#root.#transactions > 0 ? watchWithin(this.#root, call) : call;
+  }
+
   /** Sends one statement. */
   protected override send(
     query: CompiledQuery,
@@ -173,7 +182,11 @@ export class Database extends Session implements AsyncDisposable {
    * assertEquals(await db.query(sql`SELECT n FROM a`), [{ n: 1 }]);
    * ```
    */
-  async script(text: string, options?: DeadlineOptions): Promise<void> {
+  script(text: string, options?: DeadlineOptions): Promise<void> {
+    return this.watch(this.#script(text, options));
+  }
+
+  async #script(text: string, options: DeadlineOptions | undefined): Promise<void> {
     this.check();
     if (typeof text === "string") this.#driver.checkScript?.(text);
     await withDeadline(this.#withDefault(checkDeadline("script()", options)), async (signal) => {
@@ -236,9 +249,16 @@ export class Database extends Session implements AsyncDisposable {
    * assertEquals(await db.select().from(users).count(), 2);
    * ```
    */
-  override async transaction<T>(
+  override transaction<T>(
     run: (transaction: Transaction) => Promise<T>,
     options: TransactionOptions = {},
+  ): Promise<T> {
+    return this.watch(this.#transact(run, options));
+  }
+
+  async #transact<T>(
+    run: (transaction: Transaction) => Promise<T>,
+    options: TransactionOptions,
   ): Promise<T> {
     this.check();
     options = checkOptions("transaction()", options, TRANSACTION_RULES, GUARDS_TRANSACTION);

@@ -331,11 +331,7 @@ export class Transaction extends Session {
   ): Promise<T> {
     let result: T;
     try {
-      result = await runEnclosed(
-        outer,
-        () => untilAborted(run(this), this.#signal),
-        (refusal) => this.#calls.follow(refusal),
-      );
+      result = await runEnclosed(outer, () => untilAborted(run(this), this.#signal), this.#calls);
       if (this.#calls.needFinish) await untilAborted(this.#calls.finish(), this.#signal);
       const ending = this.#end();
       if (ending !== undefined) await ending;

@@ -54,6 +54,49 @@ databaseTest("A read-only transaction refuses writes, and the next one takes the
   assertEquals(await write(false), 1);
 });
 
+databaseTest("A write on `db` without `await` fails only its transaction", async (db) => {
+  await db.createTables(numbers);
+  const insert = () => db.insert(numbers).values({ n: 2 });
+  const prepared = insert().prepare();
+  const slips = [
+    () => insert().run(),
+    () => insert().returning().first(),
+    () => prepared.run(),
+    () => db.run(sql`INSERT INTO numbers VALUES (2)`),
+    () => db.queryAs(numbers, sql`INSERT INTO numbers VALUES (2) RETURNING n`),
+    () => db.script("INSERT INTO numbers VALUES (2)"),
+    () => db.transaction((tx) => tx.insert(numbers).values({ n: 2 }).run()),
+  ];
+  for (const hasHook of [false, true]) {
+    // A hook must not delay the write until the transaction is over.
+    if (hasHook) db.hook("before", "insert", numbers, () => new Promise((go) => setTimeout(go)));
+    for (const slip of slips) {
+      const run = async (tx: Transaction) => {
+        await tx.insert(numbers).values({ n: 1 }).run();
+        slip();
+      };
+      await assertRejects(() => db.transaction(run), DatabaseError, "Refused to leave", `${slip}`);
+      assertEquals(await db.select().from(numbers).count(), 0);
+    }
+  }
+
+  await db.transaction(() => Promise.resolve(void insert().run().catch(() => {})));
+});
+
+databaseTest("A singleton that a failed transaction has started can still write", async (db) => {
+  await db.createTables(numbers);
+  const tick = Promise.withResolvers<void>();
+  let flushed: Promise<number> | undefined;
+  await assertRejects(() =>
+    db.transaction(() => {
+      flushed = tick.promise.then(() => db.insert(numbers).values({ n: 1 }).run());
+      return Promise.reject(new Error("Undo"));
+    })
+  );
+  tick.resolve();
+  assertEquals(await flushed, 1);
+});
+
 Deno.test("SQLite's error at COMMIT has its result code", async () => {
   await using db = memory();
   await db.script(

@@ -65,15 +65,15 @@ export class Calls {
     return this.#running > 0 || this.#unhandled !== undefined || this.#failures.length > 0;
   }
 
-  /** Returns the promise for the caller. A savepoint's late failure is the caller's to handle. */
-  add<T>(work: Promise<T>, isSavepoint: boolean): Promise<T> {
+  /** Returns the promise for the caller. The late failure of a savepoint, or a refusal, may be handled. */
+  add<T>(work: Promise<T>, mayHandleLate: boolean): Promise<T> {
     this.#running++;
     const call: Call<T> = new Call<T>((resolve, reject) => {
       work.then((value) => {
         resolve(value);
         this.#leave();
       }, (error) => {
-        const isLate = this.#hasReturned && !isSavepoint;
+        const isLate = this.#hasReturned && !mayHandleLate;
         if (isLate || !call.isObserved) this.#failures.push({ call, error, isLate });
         this.follow(error);
 

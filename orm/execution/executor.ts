@@ -86,6 +86,8 @@ export interface Executor {
     columns: readonly StoredColumn[],
     deadline?: DeadlineOptions,
   ): StoredColumn[] | Promise<StoredColumn[]>;
+  /** Refuses at once what a statement would be refused for, ahead of work that comes before it. */
+  checkEarly?(): void;
   /** Makes a transaction wait for a call before it commits. Returns the promise for the caller. */
   watch?<T>(call: Promise<T>): Promise<T>;
   /** The hooks on a table, `undefined` where there are none. */

@@ -91,7 +91,7 @@ const LIST_RULES = {
 
 /** Makes a transaction wait for a call. The call itself refuses what is not a session. */
 function watched<T>(session: Session, call: Promise<T>): Promise<T> {
-  return session instanceof Transaction ? session.watch(call) : call;
+  return session instanceof Session ? session.watch(call) : call;
 }
 
 /** A rule of options would not say what is wrong, since it takes a key for a secret. */
