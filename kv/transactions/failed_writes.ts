@@ -16,22 +16,36 @@ class WatchedWrite<T> extends Promise<T> {
     return Promise;
   }
 
-  hasFailed = false;
   isHandled = false;
+  readonly #owner: object;
+  /** Whether a failure after the transaction's end is of no interest. */
+  #endsWithOwner: boolean;
 
-  constructor(write: Promise<T>) {
+  constructor(write: Promise<T>, owner: object, endsWithOwner = false) {
     super((resolve, reject) => write.then(resolve, reject));
+    this.#owner = owner;
+    this.#endsWithOwner = endsWithOwner;
     // The transaction reports it, so it must not end the process as well.
-    super.then(undefined, () => {});
+    super.then(undefined, (error) => {
+      const failures = failuresOf(owner);
+      failures?.errors.add(error);
+      failures?.writes.set(this, error);
+      if (failures === undefined && !this.#endsWithOwner && !this.isHandled) throw error;
+    });
   }
 
   override then<Fulfilled = T, Rejected = never>(
     onFulfilled?: ((value: T) => Fulfilled | PromiseLike<Fulfilled>) | null,
     onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
   ): Promise<Fulfilled | Rejected> {
-    if (this.hasFailed && typeof onRejected !== "function") return this as never;
     this.isHandled = true;
-    return super.then(onFulfilled, onRejected);
+    const next = super.then(onFulfilled, onRejected);
+    if (typeof onRejected === "function") return next;
+
+    // An error of `onFulfilled` is not the write's, so only the write's may end with the transaction.
+    const passedOn = new WatchedWrite(next, this.#owner);
+    super.then(undefined, () => passedOn.#endsWithOwner = this.#endsWithOwner);
+    return passedOn;
   }
 }
 
@@ -42,12 +56,6 @@ class Failures implements RejectionObserver {
   /** The unhandled rejections that the errors have caused, with their reasons. */
   readonly uncaught = new Map<Promise<unknown>, unknown>();
   readonly stop: () => void = observeRejections(this);
-
-  add(write: WatchedWrite<unknown>, error: unknown): void {
-    write.hasFailed = true;
-    this.errors.add(error);
-    this.writes.set(write, error);
-  }
 
   onUnhandled(promise: Promise<unknown>, reason: unknown): void {
     let error = reason;
@@ -108,12 +116,9 @@ export function noteFailure(target: object, error: unknown): unknown {
 
 /** Returns the result of a write to a database or a transaction that has failed. */
 export function rejectWrite(target: object, error: unknown): Promise<never> {
-  const failures = failuresOf(ownerOf(target));
-  if (failures === undefined) return Promise.reject(error);
-
-  const write = new WatchedWrite<never>(Promise.reject(error));
-  failures.add(write, error);
-  return write;
+  const owner = ownerOf(target);
+  const write = Promise.reject(noteFailure(owner, error));
+  return WATCHED.has(owner) ? new WatchedWrite(write, owner, true) : write;
 }
 
 /** Starts a write that may throw or reject. Either counts as for {@linkcode rejectWrite}. */
@@ -125,16 +130,7 @@ export function startWrite<T>(target: object, start: () => Promise<T>): Promise<
     return rejectWrite(target, error);
   }
   const owner = ownerOf(target);
-  if (!WATCHED.has(owner)) return running;
-
-  const write = new WatchedWrite(running);
-  running.catch((error) => {
-    const failures = failuresOf(owner);
-    failures?.add(write, error);
-    // A transaction's own write ends with it. Another one has nobody left to report its error.
-    if (failures === undefined && owner !== target && !write.isHandled) throw error;
-  });
-  return write;
+  return WATCHED.has(owner) ? new WatchedWrite(running, owner, owner === target) : running;
 }
 
 /** If a write has failed, returns a promise for the time by which the runtime has reported its rejection. */

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { bindContext } from "../../_internal/async_context.ts";
 import { DatabaseOptionsError } from "../errors.ts";
+import { noteFailure } from "./failed_writes.ts";
 
 /** One run of a transaction's function. */
 export interface Attempt {
@@ -36,10 +37,16 @@ export class OuterWrites {
 
   /** Is called before each write through the database, and throws to refuse it. */
   check(): void {
-    if (this.running() === undefined) return;
-    throw new DatabaseOptionsError(
+    const transaction = this.running();
+    if (transaction !== undefined) this.refuse(transaction);
+  }
+
+  /** Refuses a write that was begun inside a transaction, which learns of that if it is still open. */
+  refuse(transaction: object): never {
+    const error = new DatabaseOptionsError(
       "Cannot write through the database inside a transaction: write through the function's " +
         "argument, as in tx.put() or tx.namespace(n).put(), or after the transaction",
     );
+    throw noteFailure(transaction, error);
   }
 }

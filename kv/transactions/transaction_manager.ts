@@ -221,11 +221,12 @@ export class TransactionManager {
       ? DEFAULT_RETRIES
       : checkValue("transaction()", "retries", options.retries, "nonNegative", RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
+    const outer = this.#outerWrites.running();
     try {
       for (let conflicts = 0;; conflicts++) {
         if (conflicts === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
         try {
-          return await this.#try(options, run, turn);
+          return await this.#try(options, run, turn, outer);
         } catch (error) {
           if (!(error instanceof TransactionConflictError && conflicts < retries)) throw error;
         }
@@ -239,6 +240,7 @@ export class TransactionManager {
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,
     turn: { end: (() => void) | undefined },
+    outer: object | undefined,
   ): Promise<T> {
     const { signal } = options;
     signal?.throwIfAborted();
@@ -253,6 +255,7 @@ export class TransactionManager {
       const reported = awaitRejections(transaction);
       if (reported) await reported;
       throwIfUnhandled(transaction);
+      if (outer !== undefined && hasWrites(transaction)) this.#outerWrites.refuse(outer);
 
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
         turn.end = await this.#turns.take(signal);

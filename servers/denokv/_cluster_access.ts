@@ -1,6 +1,6 @@
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
-import { noteFailure, OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
+import { OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
 import {
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -57,15 +57,6 @@ export class ClusterAccess implements Access {
     watchOuterWrites(this, () => this.#outerWrites.running());
   }
 
-  /** Refuses a write through the client inside a transaction, which learns of that. */
-  #refuseInside(): void {
-    try {
-      this.#outerWrites.check();
-    } catch (error) {
-      throw noteFailure(this, error);
-    }
-  }
-
   #usable(): void {
     if (this.#isClosed) throw new DatabaseClosedError("client");
   }
@@ -101,7 +92,7 @@ export class ClusterAccess implements Access {
   }
 
   write(given: readonly Operation[]): Promise<void> {
-    this.#refuseInside();
+    this.#outerWrites.check();
     const operations = copyOperations(given);
     if (operations.some(({ type }) => type === "deleteRange")) {
       return this.#retry({}, (draft) => draft.write(operations));
@@ -131,7 +122,7 @@ export class ClusterAccess implements Access {
     change: (old: Uint8Array | undefined) => Uint8Array,
     origin?: Origin,
   ): Promise<void> {
-    this.#refuseInside();
+    this.#outerWrites.check();
     return this.#retry({}, (draft) => draft.update(key, change, origin));
   }
 
@@ -144,12 +135,13 @@ export class ClusterAccess implements Access {
     }
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const { isolation = "serializable", readOnly = false } = options;
+    const outer = this.#outerWrites.running();
     return await this.#retry(options, async (draft) => {
       const transaction = new ShardedTransaction(draft, isolation, readOnly);
       const attempt = { transaction: draft, isRunning: true };
       try {
         const result = await this.#outerWrites.within(attempt, () => run(transaction));
-        if (draft.hasWrites) this.#refuseInside();
+        if (outer !== undefined && draft.hasWrites) this.#outerWrites.refuse(outer);
         return result;
       } finally {
         attempt.isRunning = false;

@@ -330,6 +330,7 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
         (tx) => tx.namespace(counts).put("b", "x"),
         (tx) => tx.namespace(counts).delete(1),
         (tx) => tx.namespace(counts).sum("a", 1n),
+        (tx) => tx.namespace(counts).sum("a", 1n).then(String),
         (tx) => tx.write([{ type: "put" }]),
         (tx) => {
           tx.namespace(counts).sum("a", 1);
@@ -368,6 +369,14 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     const nested = (run) => db.transaction(() => db.transaction(run));
     await assertRejects(() => nested((tx) => tx.put(bytes("b"), bytes("1"))), DatabaseOptionsError);
     assertEquals(await nested((tx) => tx.get(bytes("b"))), undefined);
+
+    const outerEnd = Promise.withResolvers();
+    let inner;
+    await db.transaction(() => {
+      inner = db.transaction((tx) => outerEnd.promise.then(() => tx.put(bytes("b"), bytes("1"))));
+    });
+    outerEnd.resolve();
+    await assertRejects(() => inner, DatabaseOptionsError, "inside");
   },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
