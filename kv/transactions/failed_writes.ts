@@ -38,6 +38,9 @@ class WatchedWrite<T> extends Promise<T> {
     onFulfilled?: ((value: T) => Fulfilled | PromiseLike<Fulfilled>) | null,
     onRejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
   ): Promise<Fulfilled | Rejected> {
+    const hasFailed = WATCHED.get(this.#owner)?.writes.has(this);
+    if (hasFailed && typeof onRejected !== "function") return this as never;
+
     this.isHandled = true;
     const next = super.then(onFulfilled, onRejected);
     if (typeof onRejected === "function") return next;
@@ -117,8 +120,14 @@ export function noteFailure(target: object, error: unknown): unknown {
 /** Returns the result of a write to a database or a transaction that has failed. */
 export function rejectWrite(target: object, error: unknown): Promise<never> {
   const owner = ownerOf(target);
-  const write = Promise.reject(noteFailure(owner, error));
-  return WATCHED.has(owner) ? new WatchedWrite(write, owner, true) : write;
+  const failures = failuresOf(owner);
+  if (failures === undefined) return Promise.reject(error);
+
+  // A synchronous transaction ends before the promise's handlers run.
+  const write = new WatchedWrite<never>(Promise.reject(error), owner, true);
+  failures.errors.add(error);
+  failures.writes.set(write, error);
+  return write;
 }
 
 /** Starts a write that may throw or reject. Either counts as for {@linkcode rejectWrite}. */
@@ -130,7 +139,8 @@ export function startWrite<T>(target: object, start: () => Promise<T>): Promise<
     return rejectWrite(target, error);
   }
   const owner = ownerOf(target);
-  return WATCHED.has(owner) ? new WatchedWrite(running, owner, owner === target) : running;
+  if (!WATCHED.has(owner) || running instanceof WatchedWrite) return running;
+  return new WatchedWrite(running, owner, owner === target);
 }
 
 /** If a write has failed, returns a promise for the time by which the runtime has reported its rejection. */
