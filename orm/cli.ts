@@ -10,6 +10,7 @@ import { importPathOf } from "../_internal/cli/deno_project.ts";
 import { runCommands } from "../_internal/cli/run_commands.ts";
 import { readLog } from "../_internal/cli/server_options.ts";
 import { formatTable } from "../_internal/cli/table.ts";
+import { messageOf } from "../_internal/message_of.ts";
 import { printable } from "./shell/box.ts";
 import { withErrorCodes } from "./shell/database_command.ts";
 import { importModels, runInProject } from "./shell/load_models.ts";
@@ -48,8 +49,9 @@ import { noMigrations, scanMigrations, setAside } from "./migrations/migration_f
 import { environmentPassword } from "./wire/environment.ts";
 import { parseConnectionUrl } from "./wire/connection_url.ts";
 
-const IN_MEMORY = "sqlite::memory:";
-const URL_HELP = "URL is sqlite:PATH, sqlite::memory: or postgres://USER:PASSWORD@HOST/DATABASE.";
+const POSTGRES_URL = /^(?:postgres(?:ql)?:\/\/|engine:.)/s;
+const URL_HELP =
+  "URL is sqlite:PATH, sqlite::memory:, engine:PATH or postgres://USER:PASSWORD@HOST/DATABASE.";
 
 /** Words a refusal to lose data with the flags that allow it. */
 function describeRefusal({ losses, migration, remedy }: LossError): string {
@@ -62,12 +64,21 @@ const databaseCommand = withErrorCodes((error) =>
   error instanceof LossError ? describeRefusal(error) : error.message
 );
 
-function openDatabase(url: string | undefined, create = false): Database {
-  if (url === undefined || !/^(?:sqlite:.|postgres(?:ql)?:\/\/)/s.test(url)) {
-    throw new UsageError("Give the database as sqlite:PATH or postgres://…");
+function openDatabase(url = "", create = false): Database {
+  if (/^sqlite:./s.test(url)) return open(url, create ? {} : { create });
+  if (!POSTGRES_URL.test(url)) {
+    throw new UsageError("Give the database as sqlite:PATH, engine:PATH or postgres://…");
   }
-  if (!url.startsWith("sqlite:")) return openPostgres(url);
-  return open(url, create ? {} : { create });
+  if (!url.startsWith("engine:")) return openPostgres(url);
+
+  // The engine makes a folder that is missing.
+  const path = url.slice("engine:".length);
+  try {
+    if (!create && path !== ":memory:") Deno.statSync(path);
+  } catch (cause) {
+    throw new DatabaseError("connection", `Cannot open ${path}: ${messageOf(cause)}`, { cause });
+  }
+  return open(url);
 }
 
 /** `PGPASSWORD` keeps a password off the command line. One in the URL wins, as in `psql`. */
@@ -85,7 +96,7 @@ function lookAt(url: string | undefined, mustExist: boolean): Database {
     const isMissing = error instanceof DatabaseError &&
       error.cause instanceof Deno.errors.NotFound;
     if (!isMissing || mustExist) throw error;
-    return open(IN_MEMORY);
+    return open(url!.startsWith("engine:") ? "engine::memory:" : "sqlite::memory:");
   }
 }
 
@@ -98,10 +109,10 @@ function openTarget(url: string | undefined): Database | undefined {
 function openShadow({ text }: Given<typeof MIGRATE_OPTIONS>): Database | undefined {
   const url = text["shadow-database"];
   if (url === undefined) return undefined;
-  if (![url, text.database ?? ""].every((one) => /^postgres(?:ql)?:\/\//.test(one))) {
-    throw new UsageError("--shadow-database and --database must both be postgres://…");
+  if (![url, text.database ?? ""].every((one) => POSTGRES_URL.test(one))) {
+    throw new UsageError("--shadow-database and --database must both be postgres://… or engine:…");
   }
-  return openPostgres(url);
+  return openDatabase(url);
 }
 
 async function readModels({ text, flags }: Given<typeof MODELS_OPTIONS>): Promise<TableBase[]> {
@@ -364,9 +375,7 @@ statement at a time, for what a transaction refuses, such as CREATE INDEX CONCUR
         const { folder, migrations } = await readMigrations(given);
         const tables = await readModels(given);
         const renames = renamesOf(given);
-        const isUrl = /^(?:postgres|sqlite:.)/.test(text.database ?? "");
-        await using db = openTarget(isUrl ? text.database : undefined);
-
+        await using db = openTarget(text.database);
         await using shadowDatabase = openShadow(given);
 
         const branches = await reportBranches(given, migrations, db, shadowDatabase);

@@ -52,6 +52,27 @@ ifAllowed.test("`main()` generates, applies, checks and takes back migrations", 
   }
 });
 
+ifAllowed.test("`main()` takes `engine:` for PostgreSQL, and no unknown URL for SQLite", async () => {
+  using folder = temporaryFolder();
+  const models = fromFileUrl(new URL("./examples/tasks.ts", import.meta.url));
+  const dir = `${folder.path}/m`;
+  const data = `${folder.path}/data`;
+  const migrate = async (url: string, ...args: string[]) =>
+    (await running("migrate", ...args, "--dir", dir, "--database", url, "--models", models)).code;
+
+  for (const url of ["mysql://127.0.0.1/app", "POSTGRES://127.0.0.1/app", "engine:", "app.db"]) {
+    assertEquals(await migrate(url, "generate", "start"), 2, url);
+  }
+  assertEquals(await migrate(`engine:${data}`, "generate", "start"), 0);
+  assertStringIncludes(await Deno.readTextFile(`${dir}/0001_start.up.sql`), "AS IDENTITY");
+  assertEquals(await migrate(`engine:${data}`, "status"), 0);
+  assertEquals(await migrate(`engine:${data}`, "adopt"), 1);
+  assertEquals(existsSync(data), false);
+
+  assertEquals(await migrate(`engine:${data}`, "up"), 0);
+  assertEquals(await migrate(`engine:${data}`, "check", "--shadow-database", "engine::memory:"), 0);
+});
+
 ifAllowed.test("The commands refuse models that SQLite treats differently (Deno)", async () => {
   using folder = temporaryFolder();
   const models = `${folder.path}/models.ts`;
