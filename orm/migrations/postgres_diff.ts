@@ -189,8 +189,17 @@ export function stableText(sql: string): string {
     );
 }
 
-const keysOf = (table: TableDescription | undefined) =>
-  new Set([...table?.constraints.values() ?? []].map(constraintMeaning));
+/** The columns that a foreign key's `SET NULL` clears. */
+function clearedBy({ sql, columns }: ConstraintDescription): readonly string[] {
+  const list = / ON DELETE SET NULL \((?<list>(?:"[^"]*"|[^")])+)\)/.exec(sql)?.groups?.list;
+  return list === undefined ? columns : tokensOf(list).filter((one) => one !== ",").map(unquote);
+}
+
+/** Whether a constraint does what a wanted one says. A key may clear fewer columns, but no others. */
+function fulfills(constraint: ConstraintDescription, wanted: ConstraintDescription): boolean {
+  return constraintMeaning(constraint) === constraintMeaning(wanted) &&
+    (!isForeign(wanted) || clearedBy(constraint).every((name) => clearedBy(wanted).includes(name)));
+}
 
 /** Whether a constraint's name was chosen by a person, not by PostgreSQL. */
 export const isNamed = (name: string): boolean => !/_(?:check|pkey|fkey|key)\d*$/.test(name);
@@ -201,9 +210,9 @@ function staysIn(
   name: string,
   constraint: ConstraintDescription,
 ): boolean {
-  const meaning = constraintMeaning(constraint);
   const namesake = isNamed(name) ? target?.constraints.get(name) : undefined;
-  return keysOf(target).has(meaning) && constraintMeaning(namesake ?? constraint) === meaning;
+  const candidates = namesake === undefined ? [...target?.constraints.values() ?? []] : [namesake];
+  return candidates.some((wanted) => fulfills(constraint, wanted));
 }
 
 /** The meaning of an index, whatever its name; whether it has only columns; those if it is unique. */
@@ -419,7 +428,11 @@ function addConstraints(change: TableChange, drops: readonly Drop[], foreign: bo
       drop.constraint.type === type && columnsKey(drop.constraint.columns) === columnsKey(columns)
     );
     const kept = isNamed(name) ? name : replaced?.name;
-    return kept === undefined ? `${add} ${sql}` : `${add} CONSTRAINT ${quote(kept)} ${sql}`;
+    // A key that only clears other columns stays as deferrable as it was.
+    const isSameKey = foreign && replaced && constraintMeaning(replaced.constraint) === meaning;
+    const options = isSameKey ? CONSTRAINT_OPTIONS.exec(replaced.constraint.sql)?.[0] : undefined;
+    const definition = options === undefined ? sql : sql.replace(CONSTRAINT_OPTIONS, "") + options;
+    return `${add} ${kept === undefined ? "" : `CONSTRAINT ${quote(kept)} `}${definition}`;
   });
   return [...declared, ...handWritten];
 }

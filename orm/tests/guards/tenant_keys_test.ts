@@ -162,6 +162,38 @@ serverTest("a database with a key across tenants works, and migrates to a safe k
   assertEquals(await db.select().from(replies).find(), [{ tenant: "red", ticketId: null }]);
 });
 
+serverTest("a key that clears the tenant too migrates to one that keeps it", async () => {
+  const models = pairedModels({ onDelete: "set null" });
+  const [tickets, replies] = models;
+  for (const action of ["SET NULL", "SET NULL (tenant, ticket_id)", "SET NULL DEFERRABLE"]) {
+    for (const isPush of [false, true]) {
+      await using db = open(await cluster.createDatabase());
+      const generate = (history) => orm.generateMigration(history, models, "step", {}, db);
+      const first = await generate([]);
+      const history = [{ ...first, up: first.up.replace(/SET NULL \(.*?\)/, action) }];
+      await orm.migrateUp(db, history);
+      await db.script(
+        "INSERT INTO tickets VALUES ('red', 1); INSERT INTO replies VALUES ('red', 1)",
+      );
+
+      if (isPush) await orm.pushSchema(db, models);
+      else {
+        history.push(await generate(history));
+        await orm.migrateUp(db, history);
+        await orm.migrateDown(db, history);
+        await orm.migrateUp(db, history);
+        assertEquals(await generate(history), undefined);
+      }
+      assertEquals((await orm.checkSchema(db, models)).statements, []);
+
+      await db.delete(tickets).where(orm.eq(tickets.id, 1)).run();
+      assertEquals(await db.select().from(replies).find(), [{ tenant: "red", ticketId: null }]);
+      const keys = await db.query(sql`SELECT condeferrable FROM pg_constraint WHERE contype = 'f'`);
+      assertEquals(keys, [{ condeferrable: action.endsWith("DEFERRABLE") }]);
+    }
+  }
+});
+
 postgresTest("`modelSource()` marks the keys that cross tenants", async () => {
   const options = { acrossTenants: true, onDelete: "cascade" };
   const cases = [
