@@ -4,16 +4,19 @@
  * grant on a partition, child or parent that has no row-level security of its own.
  *
  * The catalog is compared before and after the migration's statements, in their transaction. So it
- * does not matter who wrote the view, the grant and the policy, or in which order they arrive.
+ * does not matter who wrote the view, the grant and the policy, or in which order they arrive. If a
+ * later statement of the run may close a new bypass, the transaction stays open until it has.
  *
  * @module
  */
 import { tableKey } from "./_guard_records.ts";
+import { readLocalSettings, restoreLocally } from "./_session_settings.ts";
 import { statementsOf } from "./_step.ts";
 import { type Consent, guardLoss, LossError, refusedLosses } from "./losses.ts";
 import { read } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
+import { DatabaseError } from "../errors.ts";
 import { namesIn } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
@@ -24,6 +27,15 @@ const VIEW_REMEDY = "Revoke the view's grants, or give it security_invoker = tru
   "migration or a later one. A materialized view can only be revoked";
 const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or enable row-level " +
   "security on it too, in this migration or a later one";
+const COMMIT_REMEDY = "A statement needs a commit while the bypass is open. Move the statement " +
+  "that closes the bypass directly behind the one that opens it";
+
+/** The SQLSTATEs of what no transaction accepts, of a block's `COMMIT`, and of a new enum label. */
+const NEEDS_COMMIT = ["25001", "2D000", "55P04"];
+
+const INITIALLY_IMMEDIATE = `SELECT DISTINCT quote_ident(nspname) || '.' || quote_ident(conname)
+  FROM pg_constraint JOIN pg_namespace n ON n.oid = connamespace
+  WHERE condeferrable AND NOT condeferred AND has_schema_privilege(n.oid, 'USAGE')`;
 
 const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 
@@ -148,14 +160,13 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
 export interface BypassContext {
   /** The migration's name; none for a push. */
   readonly migration: string | undefined;
-  /** Whether they undo a migration, and so only restore what was there. */
-  readonly isUndoing: boolean;
   readonly text: string;
   /** The texts of the migrations that follow in this run. */
   readonly later: readonly string[];
   /** The keys of the views that models declare, and so decide about. */
   readonly declared: readonly string[];
   readonly consent: Consent;
+  readonly isDryRun: boolean;
 }
 
 /** The bypasses that a statement of some texts may close. */
@@ -171,58 +182,92 @@ function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass
   );
 }
 
-/** The bypasses that a text sets out to close. A view that it drops and makes again keeps its rights. */
-function claimedIn(text: string, bypasses: readonly Bypass[]): Bypass[] {
-  const drops = statementsOf(text, "postgres").filter((statement) => /^DROP\b/i.test(statement));
-  const dropped = mendedIn(drops, bypasses);
-  return mendedIn([text], bypasses).filter((bypass) => !dropped.includes(bypass));
+/** Undoes `SET CONSTRAINTS ALL IMMEDIATE`. PostgreSQL has no statement for the initial modes. */
+async function deferAgain(connection: DriverConnection): Promise<void> {
+  await connection.script("SET CONSTRAINTS ALL DEFERRED");
+  const names = (await read(connection, INITIALLY_IMMEDIATE)).flat();
+  if (names.length > 0) await connection.script(`SET CONSTRAINTS ${names.join(", ")} IMMEDIATE`);
 }
+
+/**
+ * Whether the open transaction may commit, given the statements of its migration that have yet to run.
+ * Throws a {@linkcode LossError} for a new bypass that nothing later in the run may close.
+ */
+export type CommitCheck = (rest?: () => readonly string[]) => Promise<boolean>;
 
 /** Checks the migrations of one run. */
 export class BypassWatch {
   readonly #connection: DriverConnection;
   readonly #hasPolicies: boolean;
-  /** The bypasses that this run has opened, and that a later migration of it may close. */
-  #postponed: readonly Bypass[] = [];
+  /** The bypasses that the open transaction has made without consent. */
+  #held: readonly Bypass[] = [];
 
   constructor(connection: DriverConnection, dialect: Dialect) {
     this.#connection = connection;
     this.#hasPolicies = dialect.name === "postgres";
   }
 
-  /**
-   * Notes the present bypasses. Returns a function to call before each commit of the text, which
-   * throws a {@linkcode LossError} for a new one.
-   */
-  async before(context: BypassContext): Promise<() => Promise<void>> {
-    const mayHaveNew = !context.isUndoing || this.#postponed.length > 0;
-    if (!this.#hasPolicies || !mayHaveNew) return () => Promise.resolve();
-
-    const present = await findBypasses(this.#connection);
-    // An earlier run may have let a bypass pass because this text seemed to close it.
-    const claimed = context.isUndoing || present.length === 0
-      ? []
-      : claimedIn(context.text, present);
-    const known = present.filter((bypass) => !isAmong(bypass, [...this.#postponed, ...claimed]));
-    return () => this.#check(known, context);
+  /** Whether the last check has kept the transaction open, so that nothing may commit it. */
+  get isHolding(): boolean {
+    return this.#held.length > 0;
   }
 
-  async #check(known: readonly Bypass[], context: BypassContext): Promise<void> {
+  /** Notes that the transaction was rolled back. */
+  reset(): void {
+    this.#held = [];
+  }
+
+  /** The error for a statement that would end the transaction which is kept open. */
+  refusal(migration: string | undefined): LossError {
+    return new LossError(this.#held.map(lossOf), migration, COMMIT_REMEDY);
+  }
+
+  /** Whether a statement has failed because the transaction is kept open. */
+  isCauseOf(error: unknown): boolean {
+    return this.isHolding && error instanceof DatabaseError &&
+      NEEDS_COMMIT.includes(error.sqlState ?? "");
+  }
+
+  /** Notes the present bypasses. Returns the check to call before each commit of the text. */
+  async before(context: BypassContext): Promise<CommitCheck> {
+    if (!this.#hasPolicies) return () => Promise.resolve(true);
+
+    const connection = this.#connection;
+    const known = (await findBypasses(connection)).filter((bypass) => !isAmong(bypass, this.#held));
+    const locals = await readLocalSettings(connection, context.text);
+    return async (rest = () => []) => {
+      // Deferred triggers would otherwise run in the commit, after the check.
+      await connection.script("SET CONSTRAINTS ALL IMMEDIATE");
+      this.#held = await this.#findNew(known, rest, context);
+
+      if (this.isHolding || context.isDryRun) {
+        // What follows expects a new transaction.
+        await restoreLocally(connection, locals);
+        await deferAgain(connection);
+      }
+      return !this.isHolding;
+    };
+  }
+
+  async #findNew(
+    known: readonly Bypass[],
+    rest: () => readonly string[],
+    context: BypassContext,
+  ): Promise<Bypass[]> {
     const { migration, later, declared, consent } = context;
     const isDeclared = ({ schema, name }: Bypass) =>
       declared.includes(name) || declared.includes(`${schema}.${name}`);
     const added = (await findBypasses(this.#connection))
-      .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass));
+      .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass))
+      .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
+    if (added.length === 0) return [];
 
-    this.#postponed = added.length === 0 ? [] : mendedIn(later, added);
+    const mended = mendedIn([...rest(), ...later], added);
+    const open = added.filter((bypass) => !mended.includes(bypass));
+    if (open.length === 0) return added;
 
-    const open = added.filter((bypass) => !this.#postponed.includes(bypass));
-    const refused = refusedLosses(open.map(lossOf), consent);
-    if (refused.length === 0) return;
-
-    const remedies = open.filter((bypass) => refused.includes(lossOf(bypass)))
-      .map(({ remedy }) => remedy);
-    throw new LossError(refused, migration, [...new Set(remedies)].join(". "));
+    const remedies = new Set(open.map(({ remedy }) => remedy));
+    throw new LossError(open.map(lossOf), migration, [...remedies].join(". "));
   }
 }
 

@@ -1,4 +1,5 @@
 /** Builds PostgreSQL's indexes without blocking writes, which no transaction can do. */
+import { editStatements } from "./_edit_statements.ts";
 import { FULL_NAME, NAME, nameOf, objectNameOf } from "./_postgres_names.ts";
 import { keyOf } from "./schema_diff.ts";
 import type { SchemaDescription } from "../ddl/schema_description.ts";
@@ -7,13 +8,14 @@ const CREATE_INDEX = new RegExp(
   `^CREATE (?<unique>UNIQUE )?INDEX (?<name>${NAME}) ON (?<table>${FULL_NAME}) `,
   "u",
 );
+const CONCURRENTLY = /(?<=^(?:CREATE|DROP)\s+(?:UNIQUE\s+)?INDEX)\s+CONCURRENTLY\b/i;
 const REFERENCES = new RegExp(String.raw` REFERENCES (?<table>${FULL_NAME})\(`, "u");
 
 const keyIn = (written: string) => keyOf(objectNameOf(written));
 
-/** A generated text whose indexes can be built in a transaction. */
+/** A text whose indexes can be built in a transaction. */
 export function withoutConcurrently(text: string): string {
-  return text.replaceAll(/^(CREATE (?:UNIQUE )?INDEX) CONCURRENTLY /gm, "$1 ");
+  return editStatements(text, "postgres", (statement) => statement.replace(CONCURRENTLY, ""));
 }
 
 /** Moves the indexes that the models ask to build concurrently behind a `COMMIT`. */

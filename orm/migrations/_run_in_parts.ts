@@ -6,6 +6,7 @@
  * @module
  */
 import { needsAllRows, runAlone, seeingAllRows } from "./_all_rows.ts";
+import type { BypassWatch, CommitCheck } from "./_bypassing_views.ts";
 import { withoutConcurrently } from "./_concurrent_indexes.ts";
 import { editStatements } from "./_edit_statements.ts";
 import type { MigrationLock } from "./_lock.ts";
@@ -25,7 +26,12 @@ import type { Migration } from "./migration.ts";
 /** Statements that every transaction accepts, and that must not be repeated after a kill. */
 const CHANGES_ROWS = /^(?:INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|COPY)\b/i;
 /** Statements that every transaction accepts, and that may open a way around a policy. */
-const CHANGES_ACCESS = /^(?:GRANT|ALTER\s+VIEW|ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b/i;
+const CHANGES_ACCESS = new RegExp(
+  String.raw`^(?:GRANT|REASSIGN|(?:CREATE|ALTER)\s+(?:\w+\s+){0,3}?VIEW|` +
+    String.raw`(?:CREATE|ALTER)\s+(?:SCHEMA|ROLE|USER|FOREIGN\s+TABLE)|` +
+    String.raw`ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b`,
+  "i",
+);
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
@@ -53,10 +59,12 @@ export interface StepRun {
   readonly progress: string | null;
   /** The settings that the step may change, as they were before it. */
   readonly settings: SessionSettings;
+  /** Whether the run began on a database without migrations, where an index blocks nobody. */
+  readonly isFresh: boolean;
+  readonly bypasses: BypassWatch;
+  readonly mayCommit: CommitCheck;
   /** Runs a part of the step's text, within a transaction. */
   apply(text: string): Promise<void>;
-  /** Throws if the open transaction lets a view bypass a policy. `apply()` does this itself. */
-  checkGuards(): Promise<void>;
 }
 
 /** Whether a text is not simply one transaction. */
@@ -111,9 +119,9 @@ async function dropInvalidIndex(connection: DriverConnection, statement: string)
   }
 }
 
-/** Runs a step from where it stopped, and leaves the connection in no transaction. */
+/** Runs a step from where it stopped, and leaves a transaction open only for a bypass. */
 export async function runInParts(run: StepRun): Promise<void> {
-  const { dialect, connection, lock, table, migration, step, settings } = run;
+  const { dialect, connection, lock, table, migration, step, settings, bypasses } = run;
   const statements = statementsIn(step.text, dialect.name);
   const isPostgres = dialect.name === "postgres";
   const controls = statements.map(({ text }) => transactionControlOf(text));
@@ -126,6 +134,14 @@ export async function runInParts(run: StepRun): Promise<void> {
     if (isDone && !step.isUp) return await table.remove(step.name);
     await table.save(migration, isDone ? null : marks[count]!);
   };
+  const begin = async () => {
+    if (!bypasses.isHolding) await lock.begin();
+  };
+  const commit = async (count: number) => {
+    const mayCommit = await run.mayCommit(() => statements.slice(count).map(({ text }) => text));
+    if (mayCommit || count === statements.length) await record(count);
+    if (mayCommit) await connection.script("COMMIT");
+  };
   // The role that a migration has taken may have no right to the table.
   const outsideTransaction = async (write: () => Promise<void>) => {
     if (!settings.has("role")) return await write();
@@ -137,10 +153,7 @@ export async function runInParts(run: StepRun): Promise<void> {
   };
 
   let isOpen = start === 0 ? !NO_TRANSACTION.test(step.text) : controls[start - 1]?.chains === true;
-  if (!isOpen) {
-    await record(start);
-    await connection.script("COMMIT");
-  }
+  if (!isOpen) await commit(start);
   for (const { text } of statements.slice(0, start)) {
     if (SETS_SESSION.test(text)) await connection.script(text);
   }
@@ -153,43 +166,41 @@ export async function runInParts(run: StepRun): Promise<void> {
     const statement = statements[at]!;
     const control = controls[at];
     if (control?.verb === "BEGIN") {
-      if (!isOpen) await connection.script(statement.text);
+      if (!isOpen && !bypasses.isHolding) await connection.script(statement.text);
       isOpen = true;
     } else if (control !== undefined) {
-      if (isOpen && control.verb === "COMMIT") {
-        await record(at + 1);
-        await connection.script("COMMIT");
-      } else {
+      if ((isOpen || bypasses.isHolding) && control.verb === "COMMIT") await commit(at + 1);
+      else if (bypasses.isHolding) throw bypasses.refusal(step.name);
+      else {
         if (isOpen) await connection.script("ROLLBACK");
         // The rollback may have taken the table with it.
         await outsideTransaction(() => table.prepare());
         await outsideTransaction(() => record(at + 1));
       }
       isOpen = control.chains;
-      if (isOpen) await lock.begin();
+      if (isOpen) await begin();
     } else if (isOpen) {
       await run.apply(parts[controls.slice(0, at).filter(Boolean).length]!);
       while (at + 1 < statements.length && controls[at + 1] === undefined) at++;
     } else if (
-      CHANGES_ROWS.test(statement.text) || CHANGES_ACCESS.test(statement.text) ||
+      bypasses.isHolding || CHANGES_ROWS.test(statement.text) ||
+      CHANGES_ACCESS.test(statement.text) ||
       (isPostgres && await needsAllRows(connection, statement))
     ) {
-      await lock.begin();
-      if (isPostgres) await seeingAllRows(connection, statement.text, (run) => run(statement));
+      await begin();
+      const isPlain = bypasses.isHolding && run.isFresh;
+      const text = isPlain ? withoutConcurrently(statement.text) : statement.text;
+      if (isPostgres) await seeingAllRows(connection, text, (run) => run({ ...statement, text }));
       else await runStatement(connection, statement);
-      await run.checkGuards();
-      await record(at + 1);
-      await connection.script("COMMIT");
+      await commit(at + 1);
     } else {
       // After a kill, only this statement is in doubt.
       await (isPostgres ? runAlone : runStatement)(connection, statement);
-      // An earlier migration may have left a bypass for this one to close.
-      if (at === statements.length - 1) await run.checkGuards();
-      await outsideTransaction(() => record(at + 1));
+      // A procedure may have opened a bypass, so the last record needs the check too.
+      isOpen = at === statements.length - 1;
+      await (isOpen ? begin() : outsideTransaction(() => record(at + 1)));
     }
   }
 
-  if (!isOpen) return;
-  await record(statements.length);
-  await connection.script("COMMIT");
+  if (isOpen) await commit(statements.length);
 }

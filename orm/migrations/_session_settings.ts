@@ -22,6 +22,7 @@ const SETTINGS = [
 
 const SET = /^SET\s+(?:SESSION\s+)?(?:"?(?<name>[\w.]+)"?\s*(?:=|TO\b)|TIME\s+ZONE\b)/i;
 const SET_CONFIG = /^SELECT\s+(?:pg_catalog\.)?set_config\s*\(\s*'(?<name>[\w.]+)'/i;
+const SETS_LOCALLY = /^(?:SET\s+LOCAL\b|SELECT\s[^]*\bset_config\b[^]*,\s*true\s*\))/i;
 /** The settings that end with their transaction, or that cannot be read. */
 const FLEETING = /^(?:transaction_(?!timeout)\w+|seed)$/;
 
@@ -37,18 +38,32 @@ function changedSettings(text: string): Set<string> {
   return new Set([...mentioned, ...assigned.filter((name) => !FLEETING.test(name))]);
 }
 
-/** Reads the settings that a migration's text may change. */
-export async function readSettings(
-  dialect: Dialect,
-  connection: DriverConnection,
-  text: string,
-): Promise<SessionSettings> {
+async function readValues(connection: DriverConnection, text: string): Promise<SessionSettings> {
   const settings = new Map<string, string | null>();
-  for (const name of dialect.name === "postgres" ? changedSettings(text) : []) {
+  for (const name of changedSettings(text)) {
     const rows = await read(connection, "SELECT current_setting($1, true)", name);
     settings.set(name, rows[0]![0] as string | null);
   }
   return settings;
+}
+
+/** Reads the settings that a migration's text may change. */
+export function readSettings(
+  dialect: Dialect,
+  connection: DriverConnection,
+  text: string,
+): Promise<SessionSettings> {
+  return readValues(connection, dialect.name === "postgres" ? text : "");
+}
+
+/** Reads the settings that a commit would restore. Every migration turns `row_security` off. */
+export function readLocalSettings(
+  connection: DriverConnection,
+  text: string,
+): Promise<SessionSettings> {
+  const locals = statementsOf(text, "postgres").filter((statement) => SETS_LOCALLY.test(statement));
+  const plain = locals.map((statement) => statement.replace(/^SET\s+LOCAL\b/i, "SET"));
+  return readValues(connection, [...plain, "SET row_security = off"].join("\n;"));
 }
 
 /** Gives the session its settings back. */

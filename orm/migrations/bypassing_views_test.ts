@@ -4,6 +4,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as orm from "../mod.ts";
 import { DatabaseError, generateMigration, migrateUp, open, sql, table, text } from "../mod.ts";
 import { cluster, postgresTest, serverTest } from "../postgres/_test_cluster.ts";
+import { pooledTest } from "../postgres/_test_pooled.ts";
 
 const plain = table("notes", { tenant: text() });
 const guarded = table("notes", { tenant: text() }, (t) => ({
@@ -180,28 +181,131 @@ serverTest("a partition needs no consent once it is revoked or guarded", async (
   }
 });
 
-serverTest("a migration that only seems to close a bypass is refused in every run", async () => {
-  await using db = open(await cluster.createDatabase());
-  const history = [
-    PARTITIONED,
-    { name: "0002_grant", up: GRANT },
-    { name: "0003_revoke", up: "REVOKE ALL ON listed FROM PUBLIC;" },
+const REVOKE = "REVOKE ALL ON listed FROM view_reader;";
+const ALONE = "-- no transaction\n";
+const INDEX = "CREATE TABLE more (n int); CREATE INDEX CONCURRENTLY more_n ON more (n);";
+const historyOf = (...texts) => [
+  PARTITIONED,
+  ...texts.map((up, at) => ({ name: `000${at + 2}_step`, up })),
+];
+
+postgresTest("a bypass is never committed while it waits for a later statement", async () => {
+  const seeming = "REVOKE ALL ON listed FROM PUBLIC;";
+  const failing = "SELECT 1 / 0;";
+  const label = "ALTER TYPE mood ADD VALUE 'sad';\nSELECT 'sad'::mood;";
+  const cases = [
+    [[GRANT, failing + REVOKE], "division by zero"],
+    [[GRANT, "SELECT 1;", failing, REVOKE], "division by zero"],
+    [[GRANT, ALONE + failing + REVOKE], "division by zero"],
+    [[GRANT, `SELECT 1; COMMIT AND CHAIN; ${failing}${REVOKE}`], "division by zero"],
+    [[ALONE + GRANT, failing + REVOKE], "division by zero"],
+    [[`${GRANT} COMMIT; ${failing}${REVOKE}`], "division by zero"],
+    [[GRANT, seeming], LOSS],
+    [[GRANT, ALONE + seeming], LOSS],
+    [[GRANT, ALONE + seeming + INDEX], LOSS],
+    [[GRANT, `SELECT 1; ROLLBACK; ${REVOKE}`], LOSS],
+    [[GRANT, `${ALONE} DO $$ BEGIN COMMIT; END $$;`, REVOKE], LOSS],
+    [["CREATE TYPE mood AS ENUM ('glad');", GRANT, label + failing, REVOKE], ""],
   ];
-  for (let run = 0; run < 2; run++) {
-    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+  for (const [texts, message] of cases) {
+    await using db = open(await cluster.createDatabase());
+    await migrateUp(db, [PARTITIONED]);
+    const reported = [];
+    const options = { resume: true, onMigration: (name) => reported.push(name) };
+    for (let run = 0; run < 2; run++) {
+      await assertRejects(() => migrateUp(db, historyOf(...texts), options), Error, message);
+      assertEquals(await seenByRed(db), "denied", texts.join());
+    }
+    const status = await orm.migrationStatus(db, historyOf(...texts));
+    const applied = status.filter(({ state }) => state === "applied").map(({ name }) => name);
+    assertEquals(reported, applied.slice(1));
   }
 });
 
-serverTest(
-  "a migration without a transaction must also close the bypass that it names",
-  async () => {
+serverTest("a history that opens and closes a bypass replays on a fresh database", async () => {
+  const deferred = `CREATE TABLE tree (id int PRIMARY KEY,
+    parent int REFERENCES tree DEFERRABLE INITIALLY DEFERRED); INSERT INTO tree VALUES (1, 1);`;
+  const cases = [
+    [ALONE + GRANT + REVOKE + INDEX],
+    [`${GRANT} COMMIT; BEGIN; ${REVOKE} COMMIT; ${INDEX}`],
+    [GRANT, ALONE + REVOKE + INDEX],
+    [GRANT, ALONE + INDEX, REVOKE],
+    [ALONE + GRANT, ALONE, "SELECT 1; COMMIT;", REVOKE],
+    [`${GRANT} SET LOCAL ROLE view_reader; COMMIT; ${REVOKE}`],
+    [`${GRANT} SET LOCAL TIME ZONE 'Asia/Tokyo';`, "SET row_security = off;", REVOKE],
+    [
+      deferred + GRANT,
+      "ALTER TABLE tree ADD n int; INSERT INTO tree VALUES (2, 3); INSERT INTO tree VALUES (3, 3);",
+      REVOKE,
+    ],
+  ];
+  const settings = sql`SELECT current_setting('row_security') a, current_setting('timezone') b`;
+  for (const texts of cases) {
+    await using db = open(await cluster.createDatabase(), { maxConnections: 1 });
+    const before = await db.query(settings);
+    const history = historyOf(...texts);
+    assertEquals(await migrateUp(db, history), history.map(({ name }) => name));
+    assertEquals(await migrateUp(db, history), []);
+    assertEquals(await seenByRed(db), "denied", texts.join());
+    assertEquals(await db.query(settings), before);
+  }
+});
+
+pooledTest("a bypass that waits for its end survives the pooler's change of locks", async (url) => {
+  await using db = open(url);
+  const history = historyOf(GRANT, ALONE + REVOKE + INDEX);
+  const reported = [];
+  const done = await migrateUp(db, history, { onMigration: (name) => reported.push(name) });
+  assertEquals(done, history.map(({ name }) => name));
+  assertEquals(reported, done);
+  assertEquals(await seenByRed(db), "denied");
+});
+
+serverTest("a bypass must be closed before a statement that needs a commit", async () => {
+  await using db = open(await cluster.createDatabase());
+  await migrateUp(db, [PARTITIONED]);
+  const late = historyOf(ALONE + GRANT + INDEX + REVOKE);
+  await assertRejects(() => migrateUp(db, late), DatabaseError, "Move the statement that closes");
+  assertEquals(await seenByRed(db), "denied");
+
+  await migrateUp(db, historyOf(ALONE + GRANT + REVOKE + INDEX), { resume: true });
+  assertEquals(await seenByRed(db), "denied");
+});
+
+postgresTest("a deferred trigger cannot open a bypass", async () => {
+  const trigger = `CREATE TABLE events (n int);
+    CREATE FUNCTION open_up() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN ${GRANT} RETURN NULL; END';
+    CREATE CONSTRAINT TRIGGER late AFTER INSERT ON events DEFERRABLE INITIALLY DEFERRED
+      FOR EACH ROW EXECUTE FUNCTION open_up();`;
+  const insert = "INSERT INTO events VALUES (1);";
+  for (const up of [insert, ALONE + insert, `${insert} COMMIT; SELECT 1;`, insert + REVOKE]) {
     await using db = open(await cluster.createDatabase());
-    const history = [
-      PARTITIONED,
-      { name: "0002_grant", up: GRANT },
-      { name: "0003_revoke", up: "-- no transaction\nREVOKE ALL ON listed FROM PUBLIC;" },
-    ];
-    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
-    await assertRejects(() => migrateUp(db, history, { resume: true }), DatabaseError, LOSS);
-  },
-);
+    await assertRejects(() => migrateUp(db, historyOf(trigger, up)), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), "denied", up);
+  }
+});
+
+serverTest("an accepted bypass needs no further consent when its rights are cut", async () => {
+  await using db = open(await cluster.createDatabase());
+  const grant = "GRANT SELECT, DELETE ON listed TO view_reader;";
+  await migrateUp(db, historyOf(grant), { allowLoss: [LOSS] });
+  const history = historyOf(
+    grant,
+    "REVOKE DELETE ON listed FROM view_reader;",
+    `${ALONE}REVOKE ALL ON ALL TABLES IN SCHEMA public FROM PUBLIC;`,
+  );
+  assertEquals(await migrateUp(db, history), ["0003_step", "0004_step"]);
+});
+
+serverTest("`migrateDown()` needs consent to stop where a bypass is open", async () => {
+  await using db = open(await cluster.createDatabase());
+  const history = [
+    PARTITIONED,
+    { name: "0002_grant", up: GRANT, down: REVOKE },
+    { name: "0003_revoke", up: REVOKE, down: GRANT },
+  ];
+  await migrateUp(db, history);
+  await assertRejects(() => orm.migrateDown(db, history), DatabaseError, LOSS);
+  assertEquals(await orm.migrateDown(db, history, { steps: 2 }), ["0003_revoke", "0002_grant"]);
+  assertEquals(await seenByRed(db), "denied");
+});

@@ -306,7 +306,8 @@ async function checkRevertible(
 
 /**
  * Runs steps one transaction each, so that a process that is killed leaves each of them done or not
- * begun, and the next run goes on from there.
+ * begun, and the next run goes on from there. The steps from one that opens a bypass to the one that
+ * closes it share a transaction.
  */
 function withLock(
   db: Database,
@@ -324,6 +325,7 @@ function withLock(
     const table = new StateTable(connection, dialect);
     const bypasses = new BypassWatch(connection, dialect);
     const done: string[] = [];
+    let committedCount = 0;
 
     // The rebased steps stay valid as long as the database goes through exactly these steps.
     let prepared: readonly Step[] = [];
@@ -363,7 +365,7 @@ function withLock(
 
       for (;;) {
         // On SQLite this is the lock: a concurrent run waits here, and then finds the step done.
-        if (!options.dryRun || done.length === 0) await lock.begin();
+        if (options.dryRun ? done.length === 0 : !bypasses.isHolding) await lock.begin();
         await table.prepare();
         const applied = await table.applied();
         const status = statusOf(dialect, migrations, applied);
@@ -399,16 +401,19 @@ function withLock(
         const progress = applied.get(name)?.progress ?? null;
         const commitsPartway = progress !== null || hasParts(text, dialect) ||
           splitNewLabels(text).early.length > 0;
-        if (commitsPartway && !options.dryRun && !await lock.extend()) continue;
+        if (commitsPartway && !options.dryRun && !await lock.extend()) {
+          done.length = committedCount;
+          bypasses.reset();
+          continue;
+        }
 
-        const checkGuards = await bypasses.before({
+        const mayCommit = await bypasses.before({
           migration: name,
-          // A down file only returns to what there was.
-          isUndoing: !step.isUp,
           text,
           later: prepared.slice(history!.length + 1).map((later) => later.text),
           declared: declaredIn([...history!, text]),
           consent: options,
+          isDryRun: Boolean(options.dryRun),
         });
         const run: StepRun = {
           dialect,
@@ -419,23 +424,26 @@ function withLock(
           step,
           progress,
           settings: await readSettings(dialect, connection, text),
-          async apply(text) {
-            await applyStep(db, connection, { ...step, text }, history!);
-            await checkGuards();
-          },
-          checkGuards,
+          isFresh: found.size === 0,
+          bypasses,
+          mayCommit,
+          apply: (text) => applyStep(db, connection, { ...step, text }, history!),
         };
         const restorePragmas = await keepPragmas(dialect, connection, text);
         try {
           await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
         } catch (error) {
           await settle(restorePragmas);
-          throw error;
+          throw bypasses.isCauseOf(error) ? bypasses.refusal(name) : error;
         }
         await restorePragmas();
         done.push(name);
-        options.onMigration?.(name);
+        if (bypasses.isHolding) continue;
+
+        for (const committed of done.slice(committedCount)) options.onMigration?.(committed);
+        committedCount = done.length;
       }
+      if (bypasses.isHolding) throw bypasses.refusal(done.at(-1));
       await connection.script(options.dryRun ? "ROLLBACK" : "COMMIT");
       return done;
     } catch (error) {
@@ -497,10 +505,13 @@ async function commitNewLabels(
   lock: MigrationLock,
   connection: DriverConnection,
   text: string,
+  isHolding = false,
 ): Promise<string> {
   const { early, rest } = splitNewLabels(text);
-  if (early.length === 0) return text;
-  for (const statement of [...early, "COMMIT"]) await connection.script(statement);
+  for (const statement of early) await connection.script(statement);
+  if (early.length === 0 || isHolding) return rest;
+
+  await connection.script("COMMIT");
   await lock.begin();
   return rest;
 }
@@ -548,11 +559,13 @@ function partedText(text: string): string {
   return NO_TRANSACTION.test(text) ? text : splitNewLabels(text).rest;
 }
 
-/** Runs a step in the transaction that is open, and commits it unless this is a dry run. */
+/** Runs a step in the transaction that is open, and commits it unless a dry run or a bypass forbids. */
 async function runStep(run: StepRun, isDryRun: boolean): Promise<void> {
   const { dialect, connection, table, migration, step, settings } = run;
   const keepsLabels = isDryRun || NO_TRANSACTION.test(step.text);
-  const text = keepsLabels ? step.text : await commitNewLabels(run.lock, connection, step.text);
+  const text = keepsLabels
+    ? step.text
+    : await commitNewLabels(run.lock, connection, step.text, run.bypasses.isHolding);
 
   // A dirty migration may have been corrected into one without parts.
   const isParted = run.progress !== null || hasParts(text, dialect);
@@ -568,9 +581,10 @@ async function runStep(run: StepRun, isDryRun: boolean): Promise<void> {
   }
 
   await (isParted ? rehearseParts(run) : run.apply(text));
+  const mayCommit = await run.mayCommit();
   await restoreSettings(connection, settings);
   await (step.isUp ? table.save(migration, null) : table.remove(step.name));
-  if (!isDryRun) await connection.script("COMMIT");
+  if (mayCommit && !isDryRun) await connection.script("COMMIT");
 }
 
 async function rollBack(connection: DriverConnection): Promise<void> {
@@ -593,7 +607,8 @@ async function settle(run: () => void | Promise<void>): Promise<void> {
  * generated. If two branches conflict, nothing is applied; see {@linkcode findBranches}.
  *
  * Each migration runs in a transaction. If it adds a label to a native enum and uses it, the label
- * is committed first, and stays after a failure.
+ * is committed first, and stays after a failure. A migration that lets a role read around a policy
+ * shares its transaction with those that follow, up to the one that closes the bypass.
  *
  * @throws {DatabaseError} With code `bad_query` if a step loses data without `allowLoss`, branches
  * conflict or cannot be tried without the SQL engine, or an applied migration's file was changed or is
@@ -946,11 +961,11 @@ export async function pushSchema(
     const rest = await commitNewLabels(lock, connection, migrationText({ statements, losses }));
     const checkGuards = await new BypassWatch(connection, db.dialect).before({
       migration: undefined,
-      isUndoing: false,
       text: rest,
       later: [],
       declared: models.map(infoOf).filter(({ view }) => view?.query).map(({ name }) => name),
       consent: options,
+      isDryRun: false,
     });
     await schemaDialectOf(db.dialect).apply(connection, rest, []);
     await checkGuards();
