@@ -159,13 +159,19 @@ export async function seeingAllRows(
   await lifts.restore();
 }
 
+/** Finds a procedure that may end its transaction. One that is written in C has no text to tell. */
+const COMMITTING_PROCEDURE = `SELECT 1 FROM pg_proc JOIN pg_language l ON l.oid = prolang
+  WHERE prokind = 'p' AND (lanname NOT IN ('sql', 'plpgsql') OR prosrc ~* 'commit|rollback')`;
+
 /** Whether a statement outside a transaction needs one of its own to see every row. */
 export async function needsAllRows(
   connection: DriverConnection,
   { text }: ScriptStatement,
 ): Promise<boolean> {
-  return MAY_READ.test(text) && !MAY_COMMIT.test(text) &&
-    (await guardedTables(connection)).length > 0;
+  const fitsTransaction = /^CALL\b/i.test(text)
+    ? (await read(connection, COMMITTING_PROCEDURE)).length === 0
+    : MAY_READ.test(text) && !MAY_COMMIT.test(text);
+  return fitsTransaction && (await guardedTables(connection)).length > 0;
 }
 
 /** The SQL engine's superuser stands in for production's owner, and so is refused the same. */
