@@ -13,6 +13,7 @@ import {
   decodeShapes,
   encodeShapes,
   findMissing,
+  isKeptIn,
   type Shape,
   shapeOf,
   watchReads,
@@ -85,6 +86,8 @@ export class Definition {
   /** The monotonic time from which a new schedule counts. */
   readonly definedMs: number;
   readonly #schema: StandardSchema | undefined;
+  /** Whether the schema has ever changed or dropped a value. Watching its reads triples its cost. */
+  #changesValues = false;
 
   constructor(name: string, given: JobOptions<unknown, unknown>, definedMs: number) {
     this.name = checkValue("define()", "name", name, NAME, BAD_QUERY);
@@ -172,10 +175,18 @@ export class Definition {
       return { output: undefined, read: undefined };
     }
 
-    const input = json === null ? undefined : parseExactly(json);
-    const read = watchReads(input);
+    const parse = () => json === null ? undefined : parseExactly(json);
+    const input = parse();
+    const isWatched = this.#changesValues;
+    const read = isWatched ? watchReads(input) : parse();
     const result = await checkSchema(this.#schema, input);
-    if (result.issues === undefined) return { output: result.value, read };
+    if (result.issues === undefined) {
+      if (isWatched || isKeptIn(read, result.value)) return { output: result.value, read };
+
+      this.#changesValues = true;
+      return await this.#validate(json);
+    }
+
     const problems = result.issues.slice(0, MAX_ISSUES)
       .map(({ path, message }) => path?.length ? `${describePath(path)}: ${message}` : message);
     this.#refuse(problems.join("; "), result.issues);

@@ -57,6 +57,16 @@ export function watchReads(value: unknown): unknown {
   return read;
 }
 
+/** Whether an output has each value of parsed JSON in the same place, so that none was folded away. */
+export function isKeptIn(input: unknown, output: unknown): boolean {
+  if (typeof input !== "object" || input === null) return input === undefined || input === output;
+  if (typeof output !== "object" || output === null) return false;
+
+  return Object.entries(input).every(([key, child]) =>
+    isKeptIn(child, Object.getOwnPropertyDescriptor(output, key)?.value)
+  );
+}
+
 function entriesOf(value: object): Iterable<readonly [unknown, unknown]> {
   if (value instanceof Map) return value;
   if (Array.isArray(value) || value instanceof Set) return Array.from(value, (item) => ["*", item]);
