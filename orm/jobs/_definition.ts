@@ -1,6 +1,7 @@
 /** A job's checked options, and the way of its input into the table and back. */
 import type { Backoff } from "../../_internal/backoff.ts";
 import { isUnsafe } from "../../_internal/exact_integer.ts";
+import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { stringifyWhole } from "../../_internal/json_loss.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { checkOptions, checkValue, type CustomRule, integer } from "../../_internal/options.ts";
@@ -10,17 +11,28 @@ import { DatabaseError } from "../errors.ts";
 import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { Cron } from "./_cron.ts";
 import {
+  type Addition,
+  additionsOf,
+  addTo,
   decodeShapes,
   encodeShapes,
   findMissing,
+  hasAddition,
   isKeptIn,
+  isSame,
+  parseInnerJson,
   type Shape,
   shapeOf,
+  sizeOf,
   watchReads,
 } from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";
 
 const MAX_INPUT_BYTES = 1_048_576;
+/** Defaults do not count against the limit of an input, but are not stored beyond this length. */
+const MAX_FILLED_LENGTH = 4 * MAX_INPUT_BYTES;
+/** A transform may make up new names without end. */
+const MAX_ADDED_NAMES = 256;
 const MAX_ISSUES = 5;
 /** About 300 years. It keeps every sum of times a safe integer. */
 const MAX_DURATION_MS = 1e13;
@@ -65,6 +77,22 @@ function withoutBigInt(_key: string, value: unknown): unknown {
   throw new TypeError(`${value}n would be read as a number; pass a number or a string`);
 }
 
+function parse(json: string | null): unknown {
+  return json === null ? undefined : parseExactly(json);
+}
+
+/** The same for a property in all items of a list, and in all values of a record. */
+function nameOf({ path }: Addition): string {
+  return `${path.length} ${path.at(-1)}`;
+}
+
+/** Returns an input with additions. Throws if JSON cannot hold them, or they are too long. */
+function fill(json: string | null, additions: readonly Addition[]): string {
+  const filled = stringifyExactly(addTo(parse(json), additions))!;
+  if (filled.length > MAX_FILLED_LENGTH) throw new RangeError("The defaults are too long");
+  return filled;
+}
+
 /** The columns that hold a job's input. */
 export interface StoredInput {
   readonly input: string | null;
@@ -88,6 +116,8 @@ export class Definition {
   readonly #schema: StandardSchema | undefined;
   /** Whether the schema has ever changed or dropped a value. Watching its reads triples its cost. */
   #changesValues = false;
+  /** Whether each name that the schema has added to an input is a default that can be stored. */
+  readonly #isDefault = new Map<string, boolean>();
 
   constructor(name: string, given: JobOptions<unknown, unknown>, definedMs: number) {
     this.name = checkValue("define()", "name", name, NAME, BAD_QUERY);
@@ -114,7 +144,7 @@ export class Definition {
     this.schedule = { cron: new Cron(cron, timeZone), input: this.#stringify(input) };
   }
 
-  /** Returns the columns for an input, having checked it in the form in which a worker will get it. */
+  /** Returns the columns for an input and its defaults, checked in the form in which a worker gets them. */
   async encode(input: unknown): Promise<StoredInput> {
     return await this.encodeJson(this.#stringify(input));
   }
@@ -124,7 +154,62 @@ export class Definition {
     const { output, read } = await this.#validate(input);
     // Taking the output's shape reads what the schema has only passed on.
     const reads = shapeOf(read);
-    return { input, shape: input === null ? null : encodeShapes(shapeOf(output), reads) };
+    const shape = shapeOf(output);
+    const stored = { input, shape: input === null ? null : encodeShapes(shape, reads) };
+    // An output that keeps the whole input, and has no more values, adds nothing.
+    if (input !== null && !this.#changesValues && sizeOf(shape) === sizeOf(reads)) return stored;
+
+    const additions = additionsOf(read, output);
+    if (additions.length === 0) return stored;
+    return await this.#withDefaults(input, output, additions) ?? stored;
+  }
+
+  /** Returns the columns for an input with the defaults among some additions, if there are any. */
+  async #withDefaults(json: string | null, output: unknown, additions: Addition[]) {
+    const groups = new Map<string, Addition[]>();
+    for (const addition of additions) {
+      getOrInsert(groups, nameOf(addition), () => []).push(addition);
+    }
+    for (const [name, group] of groups) {
+      if (this.#isDefault.has(name) || this.#isDefault.size >= MAX_ADDED_NAMES) continue;
+      // An error may be temporary, as in a check that asks a server, so it is not remembered.
+      const isDefault = await this.#areDefaults(json, output, group).catch(() => undefined);
+      if (isDefault !== undefined) this.#isDefault.set(name, isDefault);
+    }
+
+    const defaults = additions.filter((addition) => this.#isDefault.get(nameOf(addition)));
+    if (defaults.length === 0) return undefined;
+    try {
+      const input = fill(json, defaults);
+      const filled = await this.#validate(input);
+      const reads = shapeOf(filled.read);
+      if (!await this.#isUnchanged(json, output, filled.output, defaults)) return undefined;
+      return { input, shape: encodeShapes(shapeOf(filled.output), reads) };
+    } catch {
+      // The caller's input is valid, so the worker is left to add the defaults.
+      return undefined;
+    }
+  }
+
+  /** Whether additions can be part of an input, and are not computed whatever that input has. */
+  async #areDefaults(json: string | null, output: unknown, group: Addition[]): Promise<boolean> {
+    const run = (added: Addition[]) => checkSchema(this.#schema!, parse(fill(json, added)));
+    const filled = await run(group);
+    if (filled.issues || !await this.#isUnchanged(json, output, filled.value, group)) return false;
+
+    // Few schemas take this value, so it seldom reaches the user's checks.
+    const other = await run(group.map(({ path }) => ({ path, value: [[null]] }))).catch(() => null);
+    if (other === null || other.issues) return true;
+    return !group.every((addition) => hasAddition(other.value, addition));
+  }
+
+  /** Whether the output of an input with additions is that of the input alone. */
+  async #isUnchanged(json: string | null, output: unknown, filled: unknown, added: Addition[]) {
+    if (isSame(output, filled, output)) return true;
+    if (!added.every((addition) => hasAddition(filled, addition))) return false;
+
+    const repeated = await checkSchema(this.#schema!, parse(json));
+    return repeated.issues === undefined && isSame(output, filled, repeated.value);
   }
 
   #stringify(input: unknown): string | null {
@@ -155,13 +240,12 @@ export class Definition {
     const queued = decodeShapes(shape);
     const missingIn = (found: unknown, wanted: Shape) => findMissing(wanted, found, given, output);
     const missing = missingIn(output, queued.output) ?? missingIn(read, queued.reads);
-    // With the whole input read and in the output, only a default of the other schema is missing.
-    if (
-      missing === undefined ||
-      [output, read].every((all) => missingIn(all, shapeOf(given)) === undefined)
-    ) {
-      return output;
-    }
+    if (missing === undefined) return output;
+
+    // With the whole input read and in the output, only what the other schema adds is missing.
+    const has = (found: unknown, all: unknown) => missingIn(found, shapeOf(all)) === undefined;
+    if (has(read, given) && has(output, parseInnerJson(given, output))) return output;
+
     this.#refuse(
       `this worker's schema drops ${JSON.stringify(missing)}, which the job was queued with. ` +
         "Deploy a worker that knows it; to remove a property, keep it in the schema until its jobs are done",
@@ -175,10 +259,9 @@ export class Definition {
       return { output: undefined, read: undefined };
     }
 
-    const parse = () => json === null ? undefined : parseExactly(json);
-    const input = parse();
+    const input = parse(json);
     const isWatched = this.#changesValues;
-    const read = isWatched ? watchReads(input) : parse();
+    const read = isWatched ? watchReads(input) : parse(json);
     const result = await checkSchema(this.#schema, input);
     if (result.issues === undefined) {
       if (isWatched || isKeptIn(read, result.value)) return { output: result.value, read };

@@ -11,6 +11,7 @@
  * which no value has and which carries the shape of the reads: `[-2, "", 0, reads]`.
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { defineMember } from "../../_internal/records.ts";
 
 /** The index of the parent, a key, and the number of values there. */
 type Place = [parent: number, key: string, count: number];
@@ -67,6 +68,89 @@ export function isKeptIn(input: unknown, output: unknown): boolean {
   );
 }
 
+/** A value that an output has where its input has none: a default, or a computed property. */
+export interface Addition {
+  /** Begins with `input`, so that the whole input can be added too. */
+  readonly path: readonly string[];
+  readonly value: unknown;
+}
+
+function isContainer(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null;
+}
+
+function memberOf(value: unknown, key: string): unknown {
+  return isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined;
+}
+
+/** Lists what an output adds to parsed JSON. */
+export function additionsOf(input: unknown, output: unknown): Addition[] {
+  const additions: Addition[] = [];
+  const path: string[] = [];
+  const visit = (key: string, given: unknown, value: unknown) => {
+    if (given === undefined && value !== undefined) additions.push({ path: [...path, key], value });
+    if (!isContainer(given) || !isContainer(value)) return;
+    if (Array.isArray(given) !== Array.isArray(value)) return;
+
+    path.push(key);
+    for (const name of Object.keys(value)) visit(name, memberOf(given, name), value[name]);
+    path.pop();
+  };
+  visit("input", input, output);
+  return additions;
+}
+
+/** Puts additions into parsed JSON, which keeps the values that it has, and returns the result. */
+export function addTo(input: unknown, additions: readonly Addition[]): unknown {
+  const holder = { input };
+  for (const { path, value } of additions) {
+    const parent = path.slice(0, -1).reduce(memberOf, holder) as object;
+    if (memberOf(parent, path.at(-1)!) === undefined) defineMember(parent, path.at(-1)!, value);
+  }
+  return holder.input;
+}
+
+/** Whether an output has the value of an addition in its place. */
+export function hasAddition(output: unknown, { path, value }: Addition): boolean {
+  return isSame(value, path.reduce(memberOf, { input: output }), value);
+}
+
+/**
+ * Compares two outputs. `repeated` is from the same input as `first`, and where those two differ, as
+ * in a time or a random value, `second` may differ too.
+ */
+export function isSame(first: unknown, second: unknown, repeated: unknown): boolean {
+  if (Object.is(first, second)) return true;
+
+  const [left, right, again] = [first, second, repeated].map((value) => {
+    if (value instanceof Map || value instanceof Set) return [...value];
+    return isContainer(value) && typeof value.toJSON === "function" ? value.toJSON() : value;
+  });
+  const isUnstable = () => !isSame(first, repeated, first);
+  const [kind, otherKind] = [first, second].map((value) => Object.prototype.toString.call(value));
+  if (kind !== otherKind) return isUnstable();
+  if (!isContainer(left) || !isContainer(right)) return left === right || isUnstable();
+
+  return Object.keys({ ...left, ...right })
+    .every((key) => isSame(memberOf(left, key), memberOf(right, key), memberOf(again, key)));
+}
+
+/** Returns parsed JSON in which JSON text is parsed too, where an output has an object for it. */
+export function parseInnerJson(input: unknown, output: unknown): unknown {
+  if (!isContainer(output)) return input;
+  if (Array.isArray(input)) return input.map((item, at) => parseInnerJson(item, output[at]));
+  if (isContainer(input)) {
+    const parse = (key: string) => [key, parseInnerJson(input[key], memberOf(output, key))];
+    return Object.fromEntries(Object.keys(input).map(parse));
+  }
+
+  try {
+    return typeof input === "string" ? JSON.parse(input) : input;
+  } catch {
+    return input;
+  }
+}
+
 function entriesOf(value: object): Iterable<readonly [unknown, unknown]> {
   if (value instanceof Map) return value;
   if (Array.isArray(value) || value instanceof Set) return Array.from(value, (item) => ["*", item]);
@@ -107,6 +191,11 @@ function survey(value: unknown, known: Shape): { places: Shape; blanks: Set<numb
     }
   }
   return { places, blanks };
+}
+
+/** The number of values in a shape. */
+export function sizeOf(shape: Shape): number {
+  return shape.reduce((size, place) => size + place[2], 0);
 }
 
 /** The number of values directly below each parent. */

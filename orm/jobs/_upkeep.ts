@@ -2,13 +2,12 @@
 import type { Clock } from "../../_internal/time.ts";
 import type { Site } from "./_attempt.ts";
 import { Cron } from "./_cron.ts";
-import type { Definition, StoredInput } from "./_definition.ts";
+import type { Definition } from "./_definition.ts";
 import { NO_ORIGIN } from "./_origin.ts";
 import { newJobId } from "./_store.ts";
 
 interface Scheduled {
   readonly definition: Definition;
-  readonly input: StoredInput;
   /** The last firing that was read, and the time that follows from it. */
   firedMs?: number;
   nextMs?: number;
@@ -38,8 +37,8 @@ export class Upkeep {
     for (const definition of definitions) {
       const { name, schedule, definedMs } = definition;
       if (schedule !== undefined) {
-        const input = await definition.encodeJson(schedule.input);
-        this.#scheduled.set(name, { definition, input });
+        await definition.encodeJson(schedule.input);
+        this.#scheduled.set(name, { definition });
       }
       const ageMs = Math.floor(clock.monotonic() - definedMs);
       await store.register(db, name, schedule?.cron.text ?? "", ageMs);
@@ -80,11 +79,14 @@ export class Upkeep {
         if (goneMs > nowMs) continue;
       }
 
+      // Each job gets its own defaults. If the schema now refuses the input, that job reports it.
+      const input = await scheduled.definition.encodeJson(schedule!.input)
+        .catch(() => ({ input: schedule!.input, shape: null }));
       const job = {
         ...NO_ORIGIN,
         id: newJobId(),
         name,
-        ...scheduled.input,
+        ...input,
         priority,
         runAtMs: scheduled.nextMs,
         schedule: schedule!.cron.text,

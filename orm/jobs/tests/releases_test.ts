@@ -147,3 +147,105 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
     assertEquals(await jobs.runDue(db), { done: 1, errors: [] }, `Pair ${at}`);
   }
 });
+
+const key = z.string().default(() => crypto.randomUUID());
+const withTotal = (fields) => ({ ...fields, total: "computed" });
+
+/** Each has the input `{ id: 1 }`, and gets the default `key` and those in `stored`. */
+const DEFAULTS = [
+  { schema: z.object({ id, key }) },
+  { schema: z.object({ id, key }).transform(withTotal) },
+  { schema: z.strictObject({ id, key }).transform(withTotal) },
+  { schema: z.looseObject({ id, key }).transform(withTotal) },
+  { schema: z.object({ id, key }).transform((fields) => new Mail(fields)) },
+  { schema: z.object({ id, key, at: z.date().default(() => new Date(Math.random() * 1e12)) }) },
+  { schema: z.object({ id, key, tag: key.transform((text) => `#${text}`) }) },
+  { schema: z.object({ id, key, tags: z.set(id).default(new Set([1])) }) },
+  { schema: z.object({ id, key, text: z.string().default("a".repeat(5_000_000)) }) },
+  {
+    schema: z.object({ id, key, note })
+      .transform((o) => ({ ...o, note: o.note ?? "a", hasNote: o.note !== undefined })),
+  },
+  {
+    schema: z.object({ id, key, at: z.coerce.date().default(new Date(0)) }),
+    stored: { at: "1970-01-01T00:00:00.000Z" },
+  },
+];
+
+jobsTest("A job is stored with its defaults, and without computed values", async (db, _, clock) => {
+  for (const [at, { schema, stored }] of DEFAULTS.entries()) {
+    const { jobs, job, inputs } = release(clock, `job${at}`, schema);
+    for (let count = 0; count < 2; count++) {
+      await job.enqueue(db, { id: 1 });
+      const [{ input }] = await jobs.list(db, { name: `job${at}` });
+      await jobs.runDue(db);
+      assertEquals(JSON.parse(input), { id: 1, key: inputs[count].key, ...stored }, `Case ${at}`);
+    }
+  }
+});
+
+jobsTest("A job runs with the defaults of the release that queued it", async (db, _, clock) => {
+  const cases = [
+    [(unit) => z.object({ unit }), {}, { unit: "EUR" }],
+    [(unit) => z.array(z.object({ unit })), [{ unit: "a" }, {}], [{ unit: "a" }, { unit: "EUR" }]],
+    [(unit) => z.object({ unit }).prefault({}), undefined, { unit: "EUR" }],
+    [(unit) => unit, undefined, "EUR"],
+  ];
+  for (const [at, [schema, input, expected]] of cases.entries()) {
+    const [old, next] = ["EUR", "USD"]
+      .map((unit) => release(clock, `job${at}`, schema(z.string().default(unit))));
+    await old.job.enqueue(db, input);
+    await next.jobs.runDue(db);
+    assertEquals(next.inputs, [expected]);
+  }
+});
+
+jobsTest("A new default, or property in JSON text, waits for its worker", async (db, _, clock) => {
+  const inText = (schema) => z.string().transform((text) => JSON.parse(text)).pipe(schema);
+  const cases = [[(schema) => schema, { id: 1 }], [inText, '{"id":1,"dryRun":true}']];
+  for (const [at, [wrap, input]] of cases.entries()) {
+    const [old, next] = [{}, { dryRun: z.boolean().default(true) }]
+      .map((more) => release(clock, `job${at}`, wrap(z.object({ id, ...more }))));
+    await next.job.enqueue(db, input);
+    assertStringIncludes(String((await old.jobs.runDue(db)).errors), 'drops "dryRun"');
+  }
+});
+
+jobsTest("Each job of a schedule has its own defaults, also on a retry", async (db, _, clock) => {
+  const keys = [];
+  const { jobs } = release(clock, "digest", z.object({ key }), {
+    schedule: { cron: "0 * * * *", input: {} },
+    run(input) {
+      if (keys.push(input.key) === 1) throw new Error("Not now");
+    },
+  });
+  for (const stepMs of [3_600_000, 2_000, 3_600_000]) {
+    await clock.advance(stepMs);
+    await jobs.runDue(db);
+  }
+  assertEquals(keys.map((found) => found === keys[0]), [true, true, false]);
+});
+
+jobsTest(
+  "A check that fails once does not cost later jobs their defaults",
+  async (db, _, clock) => {
+    let checks = 0;
+    const check = () => ++checks !== 2 || Promise.reject(new Error("No connection"));
+    const schema = z.object({ unit: z.string().default("EUR") }).refine(check);
+    const { jobs, job } = release(clock, "mail", schema);
+    await job.enqueue(db, {});
+    await jobs.runDue(db);
+    await job.enqueue(db, {});
+    assertEquals((await jobs.list(db))[0].input, '{"unit":"EUR"}');
+  },
+);
+
+jobsTest("A schema that only computes properties runs once for a job", async (db, _, clock) => {
+  let runs = 0;
+  const schema = z.strictObject({ id }).transform((fields) => ({ ...fields, run: ++runs }));
+  const { job } = release(clock, "mail", schema);
+  await job.enqueue(db, { id: 1 });
+  runs = 0;
+  await job.enqueue(db, { id: 2 });
+  assertEquals(runs, 1);
+});
