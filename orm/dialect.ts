@@ -193,8 +193,14 @@ export interface Dialect {
   nullOrder(direction: "ASC" | "DESC"): string;
   /** Whether ON CONFLICT DO UPDATE must name its columns. */
   readonly conflictNeedsColumns: boolean;
-  /** Whether a row of an insert can have `DEFAULT` in place of a value. */
-  readonly hasDefaultKeyword: boolean;
+  /**
+   * Reads the expressions of a table's defaults, if a row of an insert cannot have `DEFAULT` in place
+   * of a value. Returns a function that gives the expression for a column's name.
+   */
+  readDefaults?(
+    table: { name: string; schema?: string | undefined },
+    read: (text: string, parameters: DriverValue[]) => Promise<DriverValue[][]>,
+  ): Promise<(column: string) => string>;
   /** The expression of the present moment, as a timestamp is stored. */
   readonly now: string;
   /**

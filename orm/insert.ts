@@ -135,6 +135,8 @@ interface InsertState {
   readonly query: SqlSource | undefined;
   readonly conflict: ConflictOptions<TableBase> | undefined;
   readonly fields: SelectionFields | undefined;
+  /** Gives the expression of a column's default, once the dialect has read it. */
+  readonly defaultOf?: (column: string) => string;
 }
 
 /**
@@ -398,9 +400,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   prepare(): PreparedChange<Row> {
     const { fields, conflict } = this.#state;
     const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
-    const mayRepeatKeys = this.#keyColumns(rows) !== undefined;
+    const isCompiledLate = this.#keyColumns(rows) !== undefined || this.#needsDefaults(rows);
     const needsValues = () =>
-      mayRepeatKeys || hasHooks(executor, "insert", info) || this.#needsGuard() ||
+      isCompiledLate || hasHooks(executor, "insert", info) || this.#needsGuard() ||
       (conflict?.set !== undefined && hasHooks(executor, "update", info));
 
     return new PreparedChange<Row>(executor, {
@@ -410,10 +412,31 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     });
   }
 
-  /** The statements and their parameters, as they are sent. */
+  /**
+   * The statements and their parameters. On SQLite, rows that leave out different columns are shown
+   * as several statements, but sent as one with the defaults that the table then has.
+   */
   compile(): CompiledQuery[] {
     return this.#batches(this.#rows()).flatMap((rows) =>
       this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}))
+    );
+  }
+
+  /** Gives the SQL for a value that a row leaves out; `undefined` if only the table knows it. */
+  #defaultOf(): InsertState["defaultOf"] {
+    return this.#executor.dialect.readDefaults ? this.#state.defaultOf : () => "DEFAULT";
+  }
+
+  /** Whether the rows fit one statement only with the expressions of the table's defaults. */
+  #needsDefaults(rows: readonly NamedValues[]): boolean {
+    if (this.#defaultOf() !== undefined || rows.length === 0) return false;
+    if (rows.length === 1 && this.#state.conflict === undefined) return false;
+
+    const keys = givenKeys(this.#info, rows);
+    // SQLite has no ON CONFLICT after DEFAULT VALUES.
+    if (keys.length === 0) return this.#state.conflict !== undefined;
+    return keys.some((key) =>
+      !columnOf(this.#info, key).definition.makeDefault && rows.some((row) => !isSet(row, key))
     );
   }
 
@@ -464,9 +487,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
-    const keys = keysOf(info, rows).filter((key) =>
-      columnOf(info, key).definition.makeDefault || rows.some((row) => isSet(row, key))
-    );
+    const keys = givenKeys(info, rows);
+    const defaultOf = this.#defaultOf();
     const times = timeDefaults(dialect, info);
     for (const key of times.keys()) if (!keys.includes(key)) return undefined;
 
@@ -482,7 +504,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
       const parameters = new Array<DriverValue>((end - start) * columns.length);
-      let omitted: Set<number> | undefined;
+      let omitted: Map<number, string> | undefined;
       let at = 0;
       for (let index = start; index < end; index++) {
         const row = rows[index]!;
@@ -490,11 +512,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           let content = row[keys[column]!];
           if (isInherited[column] && !Object.hasOwn(row, keys[column]!)) content = undefined;
           if (content === undefined) {
-            const { definition } = columns[column]!;
+            const { name, definition } = columns[column]!;
             // The table may have a default that the model lacks, so NULL cannot stand in for it.
             if (definition.makeDefault === undefined) {
-              if (!dialect.hasDefaultKeyword || times.has(keys[column]!)) return undefined;
-              (omitted ??= new Set()).add((index - start) * columns.length + column);
+              if (defaultOf === undefined || times.has(keys[column]!)) return undefined;
+              const place = (index - start) * columns.length + column;
+              (omitted ??= new Map()).set(place, defaultOf(name));
               continue;
             }
             content = definition.makeDefault();
@@ -544,16 +567,24 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       group = [];
       used = 0;
     };
+    const defaultOf = this.#defaultOf();
+    const shared = defaultOf && rows.length > 0 ? givenKeys(info, rows) : [];
+    if (this.#state.defaultOf && shared.length === 0) {
+      shared.push(info.columns.values().find(({ definition }) => !definition.generated)!.key);
+    }
     for (const row of rows) {
       const complete = withDefaults(info, row);
       for (const [key, time] of times) if (!Object.hasOwn(complete, key)) complete[key] = time;
 
-      const own = Object.keys(complete);
+      const own = [...new Set([...shared, ...Object.keys(complete)])];
       const mine = JSON.stringify(own);
       if (mine !== signature || used + own.length > room || own.length === 0) flush();
       signature = mine;
       keys = own;
-      const cells = own.map((key) => cell(columnOf(info, key), complete[key]));
+      const cells = own.map((key) => {
+        const column = columnOf(info, key);
+        return key in complete ? cell(column, complete[key]) : new Sql([defaultOf!(column.name)]);
+      });
       used += cells.length;
       group.push(new Sql(["(", ...join(cells).chunks, ")"]));
     }
@@ -738,6 +769,39 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
 
     const { dialect } = this.#executor;
+    const selection = fields && layOut(fields);
+    const result = await this.#write(rows, given, selection)
+      .catch((error) => Promise.reject(withProperties(error, info)));
+    const outcome = {
+      changes: result.changes,
+      rows: selection ? selection.mapper(dialect)(result.rows) : [],
+    };
+    for (const hook of this.#executor.hooks("after", "insert", info) ?? []) {
+      await hook({ ...event("insert", info), values: [...rows], ...outcome });
+    }
+    return outcome;
+  }
+
+  async #write(
+    rows: readonly NamedValues[],
+    given: NamedValues,
+    selection: Selection | undefined,
+  ): ReturnType<typeof runAll> {
+    const info = this.#info;
+    if (this.#needsDefaults(rows)) {
+      const [kept, values] = [rows.map((row) => snapshot({ ...row })), snapshot(given)];
+      const { conflict } = this.#next({ rows: [] }).#filledIn(given).#state;
+      // The transaction keeps the table from changing between the two statements.
+      return await this.#executor.atomic(async (inner) => {
+        const defaultOf = await inner.dialect.readDefaults!(
+          { name: info.name, schema: info.options.schema },
+          async (text, parameters) => (await inner.execute({ text, parameters }, false)).rows,
+        );
+        return await new Insert(inner, info, { ...this.#state, conflict, defaultOf })
+          .#write(kept, values, selection);
+      });
+    }
+
     const statements: CompiledQuery[] = [];
     // There are several only on PostgreSQL, where binding never waits.
     for (const batch of this.#batches(rows)) {
@@ -746,7 +810,6 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         statements.push(statement);
       }
     }
-    const selection = fields && layOut(fields);
     const send = (to: Executor) => runAll(to, statements, selection?.wide ?? false);
     const write = this.#needsGuard() ? this.#asUpdate(rows, given, selection) : undefined;
     // A check keeps later calls behind one statement, and a savepoint behind several.
@@ -757,16 +820,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           await GUARDS.get(inner)?.write(write, () => {});
           return await send(inner);
         }));
-    const result = await (guarded ?? send(this.#executor))
-      .catch((error) => Promise.reject(withProperties(error, info)));
-    const outcome = {
-      changes: result.changes,
-      rows: selection ? selection.mapper(dialect)(result.rows) : [],
-    };
-    for (const hook of this.#executor.hooks("after", "insert", info) ?? []) {
-      await hook({ ...event("insert", info), values: [...rows], ...outcome });
-    }
-    return outcome;
+    return await (guarded ?? send(this.#executor));
   }
 }
 
@@ -846,6 +900,13 @@ function keysOf(
   return [...all];
 }
 
+/** The properties for which some row has a value, or the program makes one. */
+function givenKeys(info: TableInfo, rows: readonly NamedValues[]): string[] {
+  return keysOf(info, rows).filter((key) =>
+    columnOf(info, key).definition.makeDefault || rows.some((row) => isSet(row, key))
+  );
+}
+
 const MAKERS = new WeakMap<TableInfo, boolean>();
 
 function hasMakers(info: TableInfo): boolean {
@@ -864,14 +925,14 @@ const INSERT_TEXTS = new WeakMap<TableInfo, Map<string, string>>();
 const MAX_INSERT_TEXTS = 32;
 const MAX_KEPT_CHARACTERS = 65_536;
 
-/** @param omitted The cells that are `DEFAULT`, counted over all rows. */
+/** @param omitted The SQL of the cells without a value, by their place among all cells. */
 function insertText(
   dialect: Dialect,
   info: TableInfo,
   columns: readonly Column[],
   rows: number,
   tail: string,
-  omitted: ReadonlySet<number> | undefined,
+  omitted: ReadonlyMap<number, string> | undefined,
 ): string {
   let texts = INSERT_TEXTS.get(info);
   if (texts === undefined) INSERT_TEXTS.set(info, texts = new Map());
@@ -883,7 +944,7 @@ function insertText(
   let cell = 0;
   let number = 0;
   const nextCell = () =>
-    omitted?.has(cell++) ? "DEFAULT" : dialect.placeholder(++number, undefined, undefined);
+    omitted?.get(cell++) ?? dialect.placeholder(++number, undefined, undefined);
   const groups = Array.from({ length: rows }, () => `(${columns.map(nextCell).join(", ")})`);
   text = `INSERT INTO ${nameOf(info).prepare(dialect).text} (${names}) VALUES ${
     groups.join(", ")

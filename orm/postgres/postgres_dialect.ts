@@ -74,7 +74,6 @@ export const postgresDialect: Dialect = {
   // Views and checks keep the text that they have in existing databases.
   schemaText: (expression) => expression.replaceAll(NOW_ROUNDED, "CURRENT_TIMESTAMP"),
   conflictNeedsColumns: true,
-  hasDefaultKeyword: true,
   hasTable: "SELECT 1 FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') " +
     "AND pg_catalog.pg_table_is_visible(oid) AND relname = $1",
   hasTableInSchema: "SELECT 1 FROM pg_catalog.pg_tables WHERE tablename = $1 AND schemaname = $2",

@@ -9,7 +9,7 @@ import {
   readTime,
   writeMoment,
 } from "../values/times.ts";
-import { quote } from "../sql_text/sql_tokens.ts";
+import { quote, quoteText, unquote } from "../sql_text/sql_tokens.ts";
 import { DECIMAL_OPERATORS, UNREADABLE_SUM } from "./sqlite_functions.ts";
 import { portable } from "./sqlite_portable.ts";
 import type { Dialect, DriverValue, Wrapping } from "../dialect.ts";
@@ -22,6 +22,10 @@ import { timeTemplate } from "./_plain_times.ts";
 import { compareDecimals } from "./_decimal_template.ts";
 import { refuseDifference } from "./_differences.ts";
 import { createTables } from "./_create_tables.ts";
+
+/** A default that is written like a name, which SQLite takes for a text. */
+const NAME_AS_DEFAULT =
+  /^(?:["`[]|(?!(?:NULL|TRUE|FALSE|CURRENT_(?:TIME|DATE|TIMESTAMP))$)[\p{L}_][\p{L}\w$]*$)/iu;
 
 const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   integer: "INTEGER",
@@ -134,7 +138,21 @@ export const sqliteDialect: Dialect = {
   nowAs: (kind) => NOW[kind],
   columnNames: "SELECT name FROM pragma_table_info(?)",
   conflictNeedsColumns: false,
-  hasDefaultKeyword: false,
+  async readDefaults({ name, schema = null }, read): Promise<(column: string) => string> {
+    // A primary key without an index is the rowid, which ignores its default.
+    const rows = await read(
+      `SELECT lower(name), dflt_value FROM pragma_table_info(?, ?) WHERE dflt_value NOT NULL
+        AND (NOT pk OR EXISTS (SELECT 1 FROM pragma_index_list(?, ?) WHERE origin = 'pk'))`,
+      [name, schema, name, schema],
+    );
+    const defaults = new Map(rows as [string, string][]);
+    return (column) => {
+      const text = defaults.get(column.replace(/[A-Z]/g, (letter) => letter.toLowerCase()));
+      if (text === undefined) return "NULL";
+      // The expression may end in a line comment.
+      return NAME_AS_DEFAULT.test(text) ? quoteText(unquote(text)) : `(${text}\n)`;
+    };
+  },
   // A transaction that may write takes the lock now: taking it later may fail without remedy.
   begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
   allowWrites: "PRAGMA query_only = OFF",

@@ -4,6 +4,7 @@ import {
   bigint,
   DatabaseError,
   eq,
+  type InferInsert,
   integer,
   now,
   numeric,
@@ -292,6 +293,47 @@ postgresTest("A value that is left out gets a default that only the database has
       (await db.select().from(tasks).orderBy(tasks.id).find()).map(({ state }) => state),
       ["new", "new", "done", null, "done", "new"],
       url,
+    );
+  }
+});
+
+postgresTest("Rows that leave out different columns are one statement", async () => {
+  const nodes = table("nodes", { id: integer().primaryKey(), parent: integer(), state: text() });
+  for (const url of [await cluster.createDatabase(), "sqlite::memory:", "engine::memory:"]) {
+    await using db = open(url);
+    const insert = (rows: InferInsert<typeof nodes>[]) => db.insert(nodes).values(rows);
+    const prepared = insert([{ id: 5, parent: 6 }, { id: 6, state: "done" }]).prepare();
+
+    for (const state of ["new", "it's ?"]) {
+      await db.script(`DROP TABLE IF EXISTS nodes; CREATE TABLE nodes (id integer PRIMARY KEY,
+        parent integer REFERENCES nodes, state text DEFAULT '${state.replace("'", "''")}')`);
+      await insert([{ id: 1, parent: 2, state: "done" }, { id: 2 }]).run();
+      await db.insert(nodes).values([{ id: 3, parent: sql`2 + 2` }, { state: "done", id: 4 }])
+        .run();
+      await prepared.run();
+      assertEquals(
+        (await db.select().from(nodes).orderBy(nodes.id).find()).map((row) => row.state),
+        ["done", state, state, "done", state, "done"],
+        url,
+      );
+    }
+  }
+});
+
+Deno.test("SQLite's defaults are the same in a row among others and in an upsert", async () => {
+  const t = table("t", { id: integer().primaryKey(), a: text() });
+  await using db = open("sqlite::memory:");
+  const presets = ["word", '"a ""b"', "[c]", "`d`", "true", "NULL", "-1", "x''", "(1 -- one\n)"];
+  for (const preset of presets) {
+    await db.script(`DROP TABLE IF EXISTS t; CREATE TABLE t (id INTEGER PRIMARY KEY DEFAULT 9,
+      A DEFAULT ${preset}); INSERT INTO t DEFAULT VALUES`);
+    await db.insert(t).values([{}, { id: 3, a: "given" }]).run();
+    await db.insert(t).values({}).onConflict({}).run();
+    await db.insert(t).values({ a: undefined }).onConflict({ set: { a: "set" } }).prepare().run();
+    assertEquals(
+      await db.query(sql`SELECT id FROM t WHERE a IS (SELECT a FROM t WHERE id = 1)`),
+      [{ id: 1 }, { id: 2 }, { id: 4 }, { id: 5 }],
+      preset,
     );
   }
 });
