@@ -175,13 +175,15 @@ export async function runAll(
   executor: Executor,
   statements: readonly CompiledQuery[],
   wide: boolean,
+  send = (to: Executor, statement: CompiledQuery): DriverResult | Promise<DriverResult> =>
+    to.execute(statement, wide),
 ): Promise<Pick<DriverResult, "rows" | "changes">> {
-  if (statements.length === 1) return await executor.execute(statements[0]!, wide);
+  if (statements.length === 1) return await send(executor, statements[0]!);
   return await executor.atomic(async (inner) => {
     const rows: DriverValue[][] = [];
     let changes = 0;
     for (const statement of statements) {
-      const result = await inner.execute(statement, wide);
+      const result = await send(inner, statement);
       for (const row of result.rows) rows.push(row);
       changes += result.changes;
     }

@@ -35,6 +35,7 @@ import {
 } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
+import type { DriverResult } from "./driver.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
@@ -127,6 +128,31 @@ function hasValueOf(column: Column, rows: readonly NamedValues[]): Sql | undefin
 
 function isComputed(content: unknown): boolean {
   return content instanceof Sql || content instanceof SqlSource;
+}
+
+/** A term of an upsert's condition, which the guard against lost updates replaces with its own. */
+const WATCH_MARK = "'groundwork.watch'";
+
+/** An update for the guard, and whether its condition may also hold for rows that are left alone. */
+type Upsert = RowWrite & { readonly isSuperset: boolean };
+
+/** Sends one statement of an upsert through its transaction's guard. */
+function sendGuarded(
+  executor: Executor,
+  query: CompiledQuery,
+  wide: boolean,
+  write: Upsert,
+): DriverResult | Promise<DriverResult> {
+  let result: DriverResult | undefined;
+  const watch: RowWrite["watch"] = async (to, before, after) => {
+    const text = query.text.replace(WATCH_MARK, () => before) +
+      `${write.returning ? "," : " RETURNING"} ${after}`;
+    result = await to.execute({ ...query, text }, wide);
+    return result.rows.map((row) => row.pop()!);
+  };
+  const send = (to: Executor) => result ?? to.execute(query, wide);
+  return GUARDS.get(executor)?.write(write.isSuperset ? { ...write, watch } : write, send) ??
+    send(executor);
 }
 
 interface InsertState {
@@ -730,7 +756,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     rows: readonly NamedValues[],
     values: NamedValues,
     selection: Selection | undefined,
-  ): RowWrite {
+  ): Upsert {
     const info = this.#info;
     const { columns = [], indexWhere, where, set } = this.#state.conflict!;
     const tests = columns.map(({ key }) => {
@@ -752,8 +778,16 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       isSuperset,
       set: Object.fromEntries(entries),
       values,
-      returning: isSuperset ? undefined : selection?.expressions,
+      returning: selection?.expressions,
     };
+  }
+
+  /** A copy whose update passes {@linkcode WATCH_MARK} for each row that it changes. */
+  #watched(): Insert<T, Row> {
+    const conflict = this.#state.conflict!;
+    const mark = new Sql([WATCH_MARK]);
+    const where = sql`CASE WHEN (${conflict.where ?? sql`TRUE`}\n) THEN ${mark} IS NOT NULL END`;
+    return this.#next({ conflict: { ...conflict, where } });
   }
 
   async #send(given: NamedValues): Promise<ChangeResult> {
@@ -803,24 +837,24 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
 
     const statements: CompiledQuery[] = [];
+    const writes = this.#needsGuard() ? new Map<CompiledQuery, Upsert>() : undefined;
     // There are several only on PostgreSQL, where binding never waits.
     for (const batch of this.#batches(rows)) {
-      const bound = this.#compilePlain(batch) ?? bindTemplates(this.#templates(batch), given);
+      const write = writes && this.#asUpdate(batch, given, selection);
+      const insert = write?.isSuperset ? this.#watched() : this;
+      const bound = insert.#compilePlain(batch) ?? bindTemplates(insert.#templates(batch), given);
       for (const statement of bound instanceof Promise ? await bound : bound) {
         statements.push(statement);
+        writes?.set(statement, write!);
       }
     }
-    const send = (to: Executor) => runAll(to, statements, selection?.wide ?? false);
-    const write = this.#needsGuard() ? this.#asUpdate(rows, given, selection) : undefined;
-    // A check keeps later calls behind one statement, and a savepoint behind several.
-    const guarded = write &&
-      (statements.length === 1
-        ? GUARDS.get(this.#executor)!.write(write, send)
-        : this.#executor.atomic(async (inner) => {
-          await GUARDS.get(inner)?.write(write, () => {});
-          return await send(inner);
-        }));
-    return await (guarded ?? send(this.#executor));
+    const wide = selection?.wide ?? false;
+    return await runAll(
+      this.#executor,
+      statements,
+      wide,
+      writes && ((to, statement) => sendGuarded(to, statement, wide, writes.get(statement)!)),
+    );
   }
 }
 

@@ -18,6 +18,8 @@ export interface Key {
   readonly unique: readonly string[];
   /** Those that the condition of a partial index tests, which may be NULL. */
   readonly tested: readonly string[];
+  /** Whether `unique` lacks columns that a policy may fix, so that it holds only for some roles. */
+  readonly isConfined?: boolean;
 }
 
 /** Gives the cell of a column in one row; `undefined` if it is unknown. */
@@ -47,10 +49,10 @@ export function mentions(text: string, name: string): boolean {
 
 const KEYS = /* @__PURE__ */ new WeakMap<TableInfo, readonly Key[]>();
 
-/** The unique keys of a table, from the primary key to the partial indexes. */
+/** The unique keys of a table, from the primary key to the partial indexes, and then the confined. */
 export function keysOf(info: TableInfo): readonly Key[] {
   return getOrInsert(KEYS, info, () => {
-    const { uniques = [], indexes = [] } = info.options;
+    const { uniques = [], indexes = [], policies = [] } = info.options;
     const all = [...info.columns.values()];
     const keys: { columns: readonly unknown[]; where?: Sql | undefined }[] = [
       { columns: primaryKeyOf(info) },
@@ -58,7 +60,7 @@ export function keysOf(info: TableInfo): readonly Key[] {
       ...uniques.map((columns) => ({ columns })),
       ...indexes.filter(({ unique }) => unique),
     ];
-    return keys
+    const whole = keys
       .filter(({ columns }) =>
         columns.length > 0 && columns.every((part) => part instanceof Column)
       )
@@ -70,7 +72,30 @@ export function keysOf(info: TableInfo): readonly Key[] {
         return { unique, tested };
       })
       .sort((first, second) => first.tested.length - second.tested.length);
+
+    // A role may pass by one policy of several, so each column is also left out by itself.
+    const words = policies.flatMap((policy) => equationsIn(policy.clauses(), info)).join(" ");
+    const confined = whole.flatMap(({ unique, tested }) => {
+      const named = unique.filter((name) => mentions(words, name));
+      return [...named.map((name) => [name]), ...named.length > 1 ? [named] : []].map((fixed) => (
+        { unique: unique.filter((name) => !fixed.includes(name)), tested, isConfined: true }
+      ));
+    });
+    return [
+      ...whole,
+      ...confined.sort((first, second) => second.unique.length - first.unique.length),
+    ];
   });
+}
+
+/** The terms of a policy that equate something with a value, and not with another table's column. */
+function equationsIn({ chunks }: Sql, { name }: TableInfo): string[] {
+  const isForeign = (chunk: SqlChunk) =>
+    typeof chunk === "object" && chunk.type === "identifier" && chunk.names[0] !== name;
+  return chunks.map((chunk) => isForeign(chunk) ? KEY_SEPARATOR : wordsOf(chunk)).join(" ")
+    .split(/\b(?:AND|OR|USING|CHECK|WHERE|ON)\b/i)
+    .map((term) => term.split(/\bSELECT\b/i, 1)[0]!)
+    .filter((term) => /(?<![<>!])=(?!\s*ANY\b)/i.test(term) && !term.includes(KEY_SEPARATOR));
 }
 
 function wordsOf(chunk: SqlChunk): string {
@@ -90,7 +115,7 @@ export function textOf(cell: unknown): string {
 
 /** The text of a row's key; `undefined` if a part is unknown, or a unique part is NULL. */
 export function idOf({ unique, tested }: Key, cellOf: CellOf): string | undefined {
-  let id: string | undefined;
+  let id = unique.length === 0 ? "" : undefined;
   for (const name of unique) {
     const cell = cellOf(name);
     if (cell === undefined || cell === null) return undefined;

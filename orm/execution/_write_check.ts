@@ -6,7 +6,7 @@ import type { Dialect, DriverValue } from "../dialect.ts";
 import { DatabaseError } from "../errors.ts";
 import { type CompiledQuery, Sql, SqlSource } from "../sql.ts";
 import { isSet } from "../statements/assignments.ts";
-import { sourceSql } from "../table.ts";
+import { nameOf, sourceSql } from "../table.ts";
 import type { Executor, RowWrite } from "./executor.ts";
 import { type CellOf, definitionOf, idOf, type Key, KEY_SEPARATOR, partsOf } from "./_row_keys.ts";
 import {
@@ -27,8 +27,20 @@ const MAX_CHECKED_ROWS = 1_000;
  * value that the session's new settings cannot read.
  */
 const CANNOT_TELL = /^(?:42|0A|22)/;
+/** The local setting that carries a row from an upsert's condition to its `RETURNING`. */
+const OLD_ROW = "'groundwork.old_row'";
 /** How a column is overwritten: with the current time, or with any other value of the program's. */
 type Overwrite = "time" | "value";
+
+/** The value that the program gives a column; `undefined` if the database computes it. */
+function plainOf(content: unknown, values: RowWrite["values"]): unknown {
+  if (!(content instanceof Sql)) return content instanceof SqlSource ? undefined : content;
+
+  const [only, more] = content.chunks;
+  if (typeof only !== "object" || more !== undefined) return undefined;
+  if (only.type === "placeholder") return values[only.name];
+  return only.type === "parameter" ? only.value : undefined;
+}
 
 /** The columns, by name, to which a write gives a value that may depend on an earlier read. */
 export function overwrittenBy(
@@ -39,15 +51,8 @@ export function overwrittenBy(
   for (const [key, { name, definition }] of info.columns) {
     if (!isSet(set, key) || definition.makeOnUpdate || key === info.options.version?.key) continue;
 
-    let content = set[key];
-    if (content instanceof SqlSource) continue;
-    if (content instanceof Sql) {
-      const [only, more] = content.chunks;
-      if (typeof only !== "object" || more !== undefined) continue;
-      if (only.type === "placeholder") content = values[only.name];
-      else if (only.type === "parameter") content = only.value;
-      else continue;
-    }
+    const content = plainOf(set[key], values);
+    if (content === undefined) continue;
 
     const timeMs = content instanceof Date
       ? content.getTime()
@@ -64,6 +69,9 @@ interface Found extends Seen {
   readonly values: Cell["values"];
   /** Whether one of the values is not the row's. */
   readonly differs: boolean;
+  readonly row: DriverValue[];
+  /** Whether the write may change the row's key, under which the cell would not be found again. */
+  readonly isMoved: boolean;
 }
 
 /**
@@ -94,24 +102,36 @@ export class Check {
     entry: Entry,
   ): Promise<void> {
     if (this.#columns.length === 0) return;
-    const rows = await this.#lock(executor);
+    const rows = await this.#rows(executor);
     const found = this.#find(rows);
+    if (found.length === 0) return;
 
-    // A transaction without an ID had written nothing before the lock, so every change is another's.
-    const hasWritten = rows[0]?.at(-1) !== null;
     // `updatedAt: new Date()` does not depend on the old time, but `usedAt` may depend on a NULL.
-    const doubts = found.filter(({ name, values, differs }) =>
-      differs && (overwritten.get(name) !== "time" || values.includes(null))
-    );
-    for (const { cells, id } of await this.#confirm(executor, doubts, hasWritten)) {
-      setCell(cells, id, [OUTDATED], entry);
-    }
+    const matters = ({ name, values }: Found) =>
+      overwritten.get(name) !== "time" || values.includes(null);
+    const outdate = (changed: Found[]) => {
+      for (const { cells, id } of changed.filter(matters)) setCell(cells, id, [OUTDATED], entry);
+    };
+    // A transaction without an ID had written nothing before the lock, so every change is another's.
+    const hasWritten = rows[0]!.at(-1) !== null;
+    const doubts = found.filter((cell) => cell.differs && matters(cell));
+    outdate(await this.#confirm(executor, doubts, hasWritten));
 
     const isOutdated = ({ cells, id }: Found) => cellAt(cells, id)?.values[0] === OUTDATED;
-    const lost = found.find((cell) => isOutdated(cell) && overwritten.has(cell.name));
-    if (lost !== undefined) throw lostUpdate(this.#write.info.name, lost.name);
+    const refuseLoss = (written: Found[]) => {
+      const lost = written.find((cell) =>
+        isOutdated(cell) && (overwritten.has(cell.name) || cell.isMoved)
+      );
+      if (lost !== undefined) throw lostUpdate(this.#write.info.name, lost.name);
+      return written;
+    };
+    const written = this.#write.watch === undefined
+      ? refuseLoss(found)
+      : await executor.atomic(async (inner) =>
+        refuseLoss(await this.#watch(inner, found, outdate))
+      );
 
-    for (const cell of found) {
+    for (const cell of written) {
       const isReadAgain = this.#write.returning?.some((field) =>
         !(field instanceof Column) || field.name === cell.name
       );
@@ -119,48 +139,95 @@ export class Check {
     }
   }
 
-  /** Locks the rows as the write would. The last cell is the transaction's ID before that. */
-  async #lock(executor: Executor): Promise<DriverValue[][]> {
+  /**
+   * Selects the rows of the write, and locks them in its order unless it is watched. The last cell is
+   * the transaction's ID before that.
+   */
+  async #rows(executor: Executor): Promise<DriverValue[][]> {
     const { dialect } = executor;
-    const { info, isSuperset } = this.#write;
-    const id = ", (SELECT txid_current_if_assigned())";
-    const lock = ` FOR NO KEY UPDATE OF ${dialect.identifier(info.alias)}`;
-    const limit = ` LIMIT ${MAX_CHECKED_ROWS + 1}`;
-    const rows = await this.#select(executor, this.#target, id, isSuperset ? limit : limit + lock);
-    const isAll = rows.length <= MAX_CHECKED_ROWS;
-    if (isAll && !isSuperset) return rows;
-
-    // Only rows that were read are locked, in the order of their keys, which avoids most deadlocks.
-    const read = isAll
-      ? this.#find(rows)
-      : this.#columns.flatMap(({ key, cells }) => Array.from(cells.keys(), (id) => ({ key, id })));
-    if (read.length === 0) return [];
+    const { info, watch } = this.#write;
+    const texts = `, ${this.#texts(dialect, info.alias)}, set_config(${OLD_ROW}, 'null', true)`;
+    const extra = `${watch ? texts : ""}, (SELECT txid_current_if_assigned())`;
+    const lock = watch ? "" : ` FOR NO KEY UPDATE OF ${dialect.identifier(info.alias)}`;
+    // A LIMIT on the scan itself could give it another plan, and so another order, than the write's.
+    const scan = `WITH "groundwork.rows" AS (SELECT ${this.#list(dialect, this.#names)}${extra}
+      ${this.#target.text}${lock})`;
+    const read = async (list: string) => {
+      const text = `${scan} SELECT ${list} FROM "groundwork.rows" LIMIT ${MAX_CHECKED_ROWS + 1}`;
+      return (await executor.execute({ ...this.#target, text }, true)).rows;
+    };
+    const rows = await read("*");
+    if (rows.length <= MAX_CHECKED_ROWS) return rows;
+    if (!watch) await read("count(*)");
 
     const parameters = [...this.#target.parameters];
-    const tests = Array.from(Map.groupBy(read, ({ key }) => key), ([{ unique }, all]) => {
-      const ids = Array.from(new Set(all.map(({ id }) => id)), (id) => id.split(KEY_SEPARATOR));
+    const tests = Array.from(Map.groupBy(this.#columns, ({ key }) => key), ([{ unique }, all]) => {
+      const seen = new Set(all.flatMap(({ cells }) => [...cells.keys()]));
+      const ids = Array.from(seen, (id) => id.split(KEY_SEPARATOR));
       return unique.map((name, at) => {
         const parts = [...new Set(ids.map((id) => id[at]))];
         const number = parameters.push(dialect.encodeList("text", parts));
         // PostgreSQL has no arrays of arrays.
         const isArray = definitionOf(info, name)?.kind.endsWith("[]");
         return `${this.#list(dialect, [name])}${isArray ? "::text" : ""} = ANY($${number})`;
-      }).join(" AND ");
+      }).join(" AND ") || "FALSE"; // A key without columns identifies none of so many rows.
     });
     this.#target = { text: `${this.#target.text} AND (${tests.join(" OR ")})`, parameters };
-    const order = ` ORDER BY ${this.#list(dialect, read[0]!.key.unique)}`;
-    return await this.#select(executor, this.#target, id, order + lock);
+    return await this.#select(executor, this.#target, extra, lock);
+  }
+
+  /** Sends an upsert, and returns the cells of the rows that it has updated. */
+  async #watch(
+    executor: Executor,
+    found: Found[],
+    outdate: (changedSinceSelect: Found[]) => void,
+  ): Promise<Found[]> {
+    const texts = this.#texts(executor.dialect, this.#write.info.name);
+    const reports = await this.#write.watch!(
+      executor,
+      `set_config(${OLD_ROW}, ${texts}, true)`,
+      `'[' || current_setting(${OLD_ROW}) || ',' || ${texts} || ']'`,
+    );
+    const updates = reports.map((text) => JSON.parse(text as string) as DriverValue[][])
+      .filter(([before]) => before !== null).map((rows) => rows.map((row) => this.#cellOf(row)));
+
+    const updatesByKey = new Map<Key, Map<string | undefined, CellOf[][]>>();
+    const written: Found[] = [];
+    const changed: Found[] = [];
+    for (const cell of found) {
+      const { name, key, row } = cell;
+      const selected = this.#cellOf(JSON.parse(row[this.#names.length] as string));
+      const group = () => Map.groupBy(updates, ([before]) => idOf(key, before!));
+      // An inserted row repeats the setting of the update before it, so only the first one counts.
+      const [before, after] = getOrInsert(updatesByKey, key, group).get(idOf(key, selected))?.[0] ??
+        [];
+      if (before === undefined) continue;
+
+      written.push({ ...cell, isMoved: idOf(key, before) !== idOf(key, after!) });
+      if (before(name) !== selected(name)) changed.push(cell);
+    }
+
+    // The change is certain, but not that a confined key stands for one row.
+    const doubts = changed.filter(({ key }) => key.isConfined);
+    outdate(changed.filter(({ key }) => !key.isConfined));
+    outdate(await this.#confirm(executor, doubts, false, true));
+    return written;
   }
 
   /** The cells that another transaction has changed. None, where the server does not tell. */
-  async #confirm(executor: Executor, doubts: Found[], hasWritten: boolean): Promise<Found[]> {
+  async #confirm(
+    executor: Executor,
+    doubts: Found[],
+    hasWritten: boolean,
+    isCertain = false,
+  ): Promise<Found[]> {
     if (doubts.length === 0) return [];
     try {
       // A role with rights to single columns may not read `xmin`, which must not end the transaction.
       return await executor.atomic(async (inner) => {
         const changed: Found[][] = [];
         for (const [key, cells] of Map.groupBy(doubts, ({ key }) => key)) {
-          changed.push(await this.#changed(inner, key, cells, hasWritten));
+          changed.push(await this.#changed(inner, key, cells, hasWritten, isCertain));
         }
         return changed.flat();
       });
@@ -176,6 +243,7 @@ export class Check {
     key: Key,
     doubts: Found[],
     hasWritten: boolean,
+    isCertain: boolean,
   ): Promise<Found[]> {
     const { dialect } = executor;
     // `xmin` is the low 32 bits of the writer's ID, which is within 2^31 of this transaction's.
@@ -185,15 +253,21 @@ export class Check {
       ? `txid_status(txid_current() + ${distance}) = 'committed'`
       : true;
     const parts = this.#list(dialect, key.unique);
-    const text = `${
-      this.#from(dialect)
-    } WHERE (${parts}) IN (SELECT ${parts} ${this.#target.text})`;
+    // A confined key identifies a row only if the policies apply, and hide all others with that key.
+    const table = dialect.literal(nameOf(this.#write.info).prepare(dialect).text);
+    const applies = key.isConfined ? `row_security_active(${table}) AND ` : "";
+    const hasKey = parts === ""
+      ? `EXISTS (SELECT 1 ${this.#target.text}) LIMIT 2`
+      : `(${parts}) IN (SELECT ${parts} ${this.#target.text})`;
+    const text = `${this.#from(dialect)} WHERE ${applies}${hasKey}`;
     const rows = await this.#select(executor, { ...this.#target, text }, `, ${isCommitted}`, "");
     const rowsById = Map.groupBy(rows, (row) => idOf(key, this.#cellOf(row)));
 
     const foreign = doubts.filter(({ id }) =>
-      rowsById.get(id)?.every((row) => row.at(-1) === true)
+      rowsById.get(id)?.every((row, at) => row.at(-1) === true && !(key.isConfined && at > 0))
     );
+    if (isCertain) return foreign;
+
     const printed = await this.#printed(executor, foreign);
     const isEnforced = this.#indexes.some((names) =>
       names.every((name) => key.unique.includes(name))
@@ -250,11 +324,20 @@ export class Check {
     return names.map((name) => `${alias}.${dialect.identifier(name)}`).join(", ");
   }
 
+  /** The SQL for a JSON array with the texts of a row's cells. */
+  #texts(dialect: Dialect, table: string): string {
+    const alias = dialect.identifier(table);
+    const cells = this.#names.map((name) => `${alias}.${dialect.identifier(name)}::text`);
+    return `to_json(ARRAY[${cells.join(", ")}])::text`;
+  }
+
   #cellOf(row: DriverValue[]): CellOf {
     return (name) => row[this.#names.indexOf(name)];
   }
 
   #find(rows: readonly DriverValue[][]): Found[] {
+    const { info, set, values: given } = this.#write;
+    const assigned = [...info.columns.values()].filter(({ key }) => isSet(set, key));
     const found: Found[] = [];
     for (const row of rows) {
       const cellOf = this.#cellOf(row);
@@ -264,7 +347,11 @@ export class Check {
         if (!values?.length) continue;
 
         const differs = values[0] !== OUTDATED && values.some((old) => !isSame(old, cellOf(name)));
-        found.push({ name, key, cells, id: id!, values, differs });
+        const isMoved = assigned.some((column) =>
+          partsOf(key).includes(column.name) &&
+          !isSame(plainOf(set[column.key], given), cellOf(column.name))
+        );
+        found.push({ name, key, cells, id: id!, values, differs, row, isMoved });
       }
     }
     return found;

@@ -116,8 +116,12 @@ export interface RowWrite {
   /** Other tables that the condition reads. */
   readonly sources: readonly TableInfo[];
   readonly where: Sql;
-  /** Whether the condition may also hold for rows that the write leaves alone. */
-  readonly isSuperset?: boolean;
+  /**
+   * Present if the condition may also hold for rows that the write leaves alone. Sends the upsert
+   * with `before` evaluated on each row that it is about to update, and returns the cell `after` of
+   * each row that it has written. The guard calls it at most once.
+   */
+  readonly watch?: (executor: Executor, before: string, after: string) => Promise<DriverValue[]>;
   readonly set: Readonly<Record<string, unknown>>;
   /** The values of the named placeholders. */
   readonly values: Readonly<Record<string, unknown>>;

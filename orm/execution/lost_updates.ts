@@ -7,6 +7,9 @@
  * the driver's, so no mapping can blur them. The server tells a difference from the transaction's own
  * work, such as a trigger's.
  *
+ * An upsert's rows cannot be locked ahead without a deadlock, since it waits for new keys between
+ * them. So the select takes no lock, and the upsert itself reports the rows as it has met them.
+ *
  * A write may be computed from any earlier read, so a plain read adds to what was seen of a cell.
  * Only a read with a lock replaces it.
  *

@@ -22,6 +22,7 @@ import {
   json,
   lt,
   many,
+  matchesSetting,
   now,
   numeric,
   one,
@@ -29,6 +30,7 @@ import {
   or,
   outsideTransaction,
   placeholder,
+  policy,
   raw,
   real,
   Schema,
@@ -397,6 +399,7 @@ test("`transaction()` guards each form of an upsert", async ({ db, other }) => {
       .run();
   const forms = {
     where: upsert([1], { columns: [users.id], where: lt(set.credit, users.credit) }),
+    "a comment": upsert([1], { columns: [users.id], where: sql`TRUE -- always` }),
     indexWhere: upsert([1], { columns: [users.id], indexWhere: gt(users.id, 0) }),
     constraint: upsert([1], { constraint: "users_pkey" }),
     "several rows": upsert([3, 2, 1]),
@@ -421,6 +424,209 @@ test("`transaction()` leaves rows unlocked that an upsert has not read", async (
     await tx.insert(users).values({ id: 1 })
       .onConflict({ constraint: "users_pkey", set: { credit: 7 } }).run();
     await other("SELECT 1 FROM users WHERE id = 2 FOR UPDATE NOWAIT");
+  });
+  assertEquals(await creditOf(db), 7);
+});
+
+test("`transaction()` guards a row whose key is fixed by a policy", async ({ db, other }) => {
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  const tenantTable = (name, keyOf) =>
+    table(name, {
+      tenant: text().notNull().default(currentSetting("app.tenant")),
+      sku: text().notNull(),
+      qty: integer(),
+    }, (t) => ({
+      primaryKey: keyOf(t),
+      policies: [
+        policy("own", { using: matchesSetting(t.tenant, "app.tenant") }),
+        policy("staff", { using: eq(currentSetting("app.tenant"), "all") }),
+      ],
+      grants: { [role]: ["select", "insert", "update"] },
+    }));
+  await db.script(`CREATE ROLE ${role}`);
+  const as = (tenant) => db.actAs({ role, settings: { "app.tenant": tenant } });
+
+  const keys = { stock: (t) => [t.tenant, t.sku], quotas: (t) => [t.tenant] };
+  for (const [name, keyOf] of Object.entries(keys)) {
+    const t = tenantTable(name, keyOf);
+    await db.createTables(t);
+    await other(`INSERT INTO ${name} VALUES ('red', 'a', 1), ('blue', 'a', -1)`);
+    const set = { qty: 0 };
+    const reads = [
+      (tx) => tx.select({ qty: t.qty }).from(t).where(eq(t.sku, "a")).find(),
+      (tx) => tx.select({ sku: t.sku, qty: t.qty }).from(t).find(),
+    ];
+    const writes = {
+      update: (tx) => tx.update(t).set(set).where(gt(t.qty, 0)).run(),
+      upsert: (tx) =>
+        tx.insert(t).values({ tenant: sql`'red'`, sku: "a" })
+          .onConflict({ columns: keyOf(t), set }).run(),
+    };
+    for (const read of reads) {
+      const after = (tenant) => async (tx, write) => {
+        await read(tx);
+        await other(`UPDATE ${name} SET qty = qty * 2 WHERE tenant = '${tenant}'`);
+        await write(tx);
+      };
+      await assertOutcomes(as("red"), "serialization", writes, after("red"));
+      for (const handle of [as("red"), as("all"), db]) {
+        await assertOutcomes(handle, "passed", writes, after("blue"));
+      }
+    }
+
+    const replace = async (tx) => {
+      await tx.select({ sku: t.sku, qty: t.qty }).from(t).where(lt(t.qty, 0)).find();
+      await tx.delete(t).where(lt(t.qty, 0)).run();
+      await writes.update(tx);
+    };
+    assertEquals(await outcomeOf(db, replace), "passed");
+  }
+});
+
+test("`transaction()` takes no key for fixed that a policy only tests", async ({ db }) => {
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  const t = table("notes", { id: integer().primaryKey(), n: integer() }, (t) => ({
+    policies: [
+      policy("listed", { using: sql`${t.id} IN (SELECT ${users.id} FROM users)` }),
+      policy("joined", { using: sql`EXISTS (SELECT 1 FROM users WHERE ${users.id} = ${t.id})` }),
+    ],
+  }));
+  await db.createTables(t);
+  await db.script(`CREATE ROLE ${role}; GRANT ALL ON notes, users TO ${role};
+    INSERT INTO notes VALUES (1, 1), (2, 2)`);
+
+  const outcome = await outcomeOf(db.actAs({ role }), async (tx) => {
+    await tx.select({ n: t.n }).from(t).where(eq(t.n, 1)).find();
+    await tx.delete(t).where(eq(t.n, 1)).run();
+    await tx.update(t).set({ n: 0 }).all().run();
+  });
+  assertEquals(outcome, "passed");
+});
+
+const upsertByName = (tx, names, set = { credit: 7 }) =>
+  tx.insert(users).values(names.map((name, at) => ({ id: 10 + at, name })))
+    .onConflict({ columns: [users.name], set }).run();
+
+test("`transaction()` locks no row ahead of an upsert", async ({ db }) => {
+  for (const first of ["Alan", "Abel"]) {
+    const rival = await db.reserve();
+    await rival.script(`BEGIN; INSERT INTO users (id, name) VALUES (3, '${first}')
+      ON CONFLICT (name) DO UPDATE SET team = 1`);
+    const outcome = outcomeOf(db, async (tx) => {
+      await tx.select().from(users).find();
+      await upsertByName(tx, [first, "Ada"]);
+    });
+
+    await untilBlocked(db);
+    const error = await rival.script("SELECT 1 FROM users WHERE id = 1 FOR UPDATE NOWAIT")
+      .then(() => undefined, (error) => error);
+    await rival.script("ROLLBACK");
+    rival.release();
+    assertEquals([error, await outcome], [undefined, "passed"], first);
+  }
+});
+
+test("`transaction()` locks many rows in the order of the update", async ({ db }) => {
+  await db.script("INSERT INTO users (id, credit) SELECT generate_series(1200, 3, -1), 0");
+  const rival = await db.reserve();
+  await rival.script("BEGIN; SELECT 1 FROM users WHERE id = 50 FOR UPDATE");
+  const outcome = outcomeOf(db, async (tx) => {
+    await tx.select().from(users).find();
+    await tx.update(users).set({ credit: 7 }).all().run();
+  });
+
+  await untilBlocked(db);
+  const error = await rival.script("SELECT 1 FROM users WHERE id = 3 FOR UPDATE NOWAIT")
+    .then(() => undefined, (error) => error);
+  await rival.script("ROLLBACK");
+  rival.release();
+  assertEquals([error, await outcome], [undefined, "passed"]);
+});
+
+test("`transaction()` notices a commit that its upsert has waited for", async ({ db }) => {
+  const names = ["Abel", "Ada", "Zoe", "Alan"];
+  const upsertTeam = (tx) => upsertByName(tx, names, { team: 2 });
+  const cases = [
+    ["serialization", (tx) => upsertByName(tx, names)],
+    ["serialization", (tx) => upsertTeam(tx).then(() => setCredit(tx, 7))],
+    ["passed", upsertTeam],
+    ["passed", async (tx) => {
+      await upsertByName(tx, names).catch(() => {});
+      assertEquals((await tx.select().from(users).find()).length, 2);
+    }],
+  ];
+  for (const [expected, write] of cases) {
+    const rival = await db.reserve();
+    await rival.script("BEGIN; UPDATE users SET credit = credit + 1 WHERE id = 1");
+    const outcome = outcomeOf(db, (tx) => tx.select().from(users).find().then(() => write(tx)));
+
+    await untilBlocked(db);
+    await rival.script("COMMIT");
+    rival.release();
+    assertEquals(await outcome, expected, String(write));
+  }
+});
+
+test("`transaction()` blames an upsert only for the rows it updates", async ({ db, other }) => {
+  const t = table("items", {
+    id: integer().primaryKey(),
+    ean: text().unique(),
+    size: numeric(6, 2).unique(),
+    qty: integer(),
+  });
+  await db.createTables(t);
+  await db.insert(t).values([{ size: "0.5", qty: 1 }, { ean: "2", size: "1.5", qty: 1 }]).run();
+  const upsert = (column, rows, where) => async (tx) => {
+    await tx.select().from(t).find();
+    await other("UPDATE items SET qty = qty + 1 WHERE id = 1");
+    const written = await tx.insert(t).values(rows)
+      .onConflict({ columns: [column], set: { qty: 5 }, ...where && { where } })
+      .returning({ size: t.size }).find();
+    assertEquals(written.length, where ? 0 : [rows].flat().length);
+  };
+
+  await assertOutcomes(db, "passed", {
+    "no id": upsert(t.id, { qty: 5 }),
+    "no key": upsert(t.ean, [{ ean: "2" }, { qty: 5 }]),
+    "null": upsert(t.ean, { ean: null }),
+    "a decimal": upsert(t.size, { size: "1.5" }),
+    "compare and set": upsert(t.id, { id: 1 }, eq(t.qty, 0)),
+  });
+  await other("ALTER TABLE items ADD UNIQUE NULLS NOT DISTINCT (ean)");
+  await assertOutcomes(db, "serialization", {
+    "a rounded decimal": upsert(t.size, { size: "0.501" }),
+    "NULLS NOT DISTINCT": upsert(t.ean, { ean: null }),
+  });
+});
+
+test("`transaction()` does not lose sight of a row whose key changes", async ({ db, other }) => {
+  const update = (name) => (tx) => tx.update(users).set({ name }).where(isAda).run();
+  const upsert = (name) => (tx) =>
+    tx.insert(users).values([{ id: 3, name: "Zoe" }, { id: 1, name }])
+      .onConflict({ columns: [users.id], set: { name: excluded(users.name) } }).run();
+  const run = async (tx, rename) => {
+    await tx.select({ credit: users.credit }).from(users).where(eq(users.name, "Ada")).find();
+    await other();
+    await rename(tx);
+  };
+
+  await assertOutcomes(db, "serialization", {
+    update: update("Eve"),
+    expression: update(sql`upper(name)`),
+    upsert: upsert("Eve"),
+  }, (tx, rename) => run(tx, rename).then(() => setCredit(tx, 7)));
+  await assertOutcomes(db, "passed", { update: update("Ada"), upsert: upsert("Ada") }, run);
+});
+
+test("`transaction()` does not take an upsert's trigger for another writer", async ({ db }) => {
+  await db.script(`
+    CREATE FUNCTION reward() RETURNS trigger LANGUAGE plpgsql
+      AS 'BEGIN UPDATE users SET credit = credit + 1 WHERE id = 1; RETURN NEW; END';
+    CREATE TRIGGER rewards AFTER INSERT ON users FOR EACH ROW EXECUTE FUNCTION reward();
+  `);
+  await db.transaction(async (tx) => {
+    await readAda(tx);
+    await upsertByName(tx, ["Zoe", "Zoe", "Ada"]);
   });
   assertEquals(await creditOf(db), 7);
 });
