@@ -35,6 +35,7 @@ import {
 } from "./change.ts";
 import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
+import type { DriverResult } from "./driver.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
 import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
@@ -129,12 +130,39 @@ function isComputed(content: unknown): boolean {
   return content instanceof Sql || content instanceof SqlSource;
 }
 
+/** A term of an upsert's condition, which the guard against lost updates replaces with its own. */
+const WATCH_MARK = "'groundwork.watch'";
+
+/** An update for the guard, and whether its condition may also hold for rows that are left alone. */
+type Upsert = RowWrite & { readonly isSuperset: boolean };
+
+/** Sends one statement of an upsert through its transaction's guard. */
+function sendGuarded(
+  executor: Executor,
+  query: CompiledQuery,
+  wide: boolean,
+  write: Upsert,
+): DriverResult | Promise<DriverResult> {
+  let result: DriverResult | undefined;
+  const watch: RowWrite["watch"] = async (to, before, after) => {
+    const text = query.text.replace(WATCH_MARK, () => before) +
+      `${write.returning ? "," : " RETURNING"} ${after}`;
+    result = await to.execute({ ...query, text }, wide);
+    return result.rows.map((row) => row.pop()!);
+  };
+  const send = (to: Executor) => result ?? to.execute(query, wide);
+  return GUARDS.get(executor)?.write(write.isSuperset ? { ...write, watch } : write, send) ??
+    send(executor);
+}
+
 interface InsertState {
   /** `undefined` until `values()` was called. */
   readonly rows: readonly Readonly<Record<string, unknown>>[] | undefined;
   readonly query: SqlSource | undefined;
   readonly conflict: ConflictOptions<TableBase> | undefined;
   readonly fields: SelectionFields | undefined;
+  /** Gives the expression of a column's default, once the dialect has read it. */
+  readonly defaultOf?: (column: string) => string;
 }
 
 /**
@@ -398,9 +426,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   prepare(): PreparedChange<Row> {
     const { fields, conflict } = this.#state;
     const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
-    const mayRepeatKeys = this.#keyColumns(rows) !== undefined;
+    const isCompiledLate = this.#keyColumns(rows) !== undefined || this.#needsDefaults(rows);
     const needsValues = () =>
-      mayRepeatKeys || hasHooks(executor, "insert", info) || this.#needsGuard() ||
+      isCompiledLate || hasHooks(executor, "insert", info) || this.#needsGuard() ||
       (conflict?.set !== undefined && hasHooks(executor, "update", info));
 
     return new PreparedChange<Row>(executor, {
@@ -410,10 +438,31 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     });
   }
 
-  /** The statements and their parameters, as they are sent. */
+  /**
+   * The statements and their parameters. On SQLite, rows that leave out different columns are shown
+   * as several statements, but sent as one with the defaults that the table then has.
+   */
   compile(): CompiledQuery[] {
     return this.#batches(this.#rows()).flatMap((rows) =>
       this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}))
+    );
+  }
+
+  /** Gives the SQL for a value that a row leaves out; `undefined` if only the table knows it. */
+  #defaultOf(): InsertState["defaultOf"] {
+    return this.#executor.dialect.readDefaults ? this.#state.defaultOf : () => "DEFAULT";
+  }
+
+  /** Whether the rows fit one statement only with the expressions of the table's defaults. */
+  #needsDefaults(rows: readonly NamedValues[]): boolean {
+    if (this.#defaultOf() !== undefined || rows.length === 0) return false;
+    if (rows.length === 1 && this.#state.conflict === undefined) return false;
+
+    const keys = givenKeys(this.#info, rows);
+    // SQLite has no ON CONFLICT after DEFAULT VALUES.
+    if (keys.length === 0) return this.#state.conflict !== undefined;
+    return keys.some((key) =>
+      !columnOf(this.#info, key).definition.makeDefault && rows.some((row) => !isSet(row, key))
     );
   }
 
@@ -464,9 +513,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const tailText = this.#plainTail();
     if (tailText === undefined) return undefined;
 
-    const keys = keysOf(info, rows).filter((key) =>
-      columnOf(info, key).definition.makeDefault || rows.some((row) => isSet(row, key))
-    );
+    const keys = givenKeys(info, rows);
+    const defaultOf = this.#defaultOf();
     const times = timeDefaults(dialect, info);
     for (const key of times.keys()) if (!keys.includes(key)) return undefined;
 
@@ -482,7 +530,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
       const parameters = new Array<DriverValue>((end - start) * columns.length);
-      let omitted: Set<number> | undefined;
+      let omitted: Map<number, string> | undefined;
       let at = 0;
       for (let index = start; index < end; index++) {
         const row = rows[index]!;
@@ -490,11 +538,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
           let content = row[keys[column]!];
           if (isInherited[column] && !Object.hasOwn(row, keys[column]!)) content = undefined;
           if (content === undefined) {
-            const { definition } = columns[column]!;
+            const { name, definition } = columns[column]!;
             // The table may have a default that the model lacks, so NULL cannot stand in for it.
             if (definition.makeDefault === undefined) {
-              if (!dialect.hasDefaultKeyword || times.has(keys[column]!)) return undefined;
-              (omitted ??= new Set()).add((index - start) * columns.length + column);
+              if (defaultOf === undefined || times.has(keys[column]!)) return undefined;
+              const place = (index - start) * columns.length + column;
+              (omitted ??= new Map()).set(place, defaultOf(name));
               continue;
             }
             content = definition.makeDefault();
@@ -544,16 +593,24 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       group = [];
       used = 0;
     };
+    const defaultOf = this.#defaultOf();
+    const shared = defaultOf && rows.length > 0 ? givenKeys(info, rows) : [];
+    if (this.#state.defaultOf && shared.length === 0) {
+      shared.push(info.columns.values().find(({ definition }) => !definition.generated)!.key);
+    }
     for (const row of rows) {
       const complete = withDefaults(info, row);
       for (const [key, time] of times) if (!Object.hasOwn(complete, key)) complete[key] = time;
 
-      const own = Object.keys(complete);
+      const own = [...new Set([...shared, ...Object.keys(complete)])];
       const mine = JSON.stringify(own);
       if (mine !== signature || used + own.length > room || own.length === 0) flush();
       signature = mine;
       keys = own;
-      const cells = own.map((key) => cell(columnOf(info, key), complete[key]));
+      const cells = own.map((key) => {
+        const column = columnOf(info, key);
+        return key in complete ? cell(column, complete[key]) : new Sql([defaultOf!(column.name)]);
+      });
       used += cells.length;
       group.push(new Sql(["(", ...join(cells).chunks, ")"]));
     }
@@ -699,7 +756,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     rows: readonly NamedValues[],
     values: NamedValues,
     selection: Selection | undefined,
-  ): RowWrite {
+  ): Upsert {
     const info = this.#info;
     const { columns = [], indexWhere, where, set } = this.#state.conflict!;
     const tests = columns.map(({ key }) => {
@@ -721,8 +778,16 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       isSuperset,
       set: Object.fromEntries(entries),
       values,
-      returning: isSuperset ? undefined : selection?.expressions,
+      returning: selection?.expressions,
     };
+  }
+
+  /** A copy whose update passes {@linkcode WATCH_MARK} for each row that it changes. */
+  #watched(): Insert<T, Row> {
+    const conflict = this.#state.conflict!;
+    const mark = new Sql([WATCH_MARK]);
+    const where = sql`CASE WHEN (${conflict.where ?? sql`TRUE`}\n) THEN ${mark} IS NOT NULL END`;
+    return this.#next({ conflict: { ...conflict, where } });
   }
 
   async #send(given: NamedValues): Promise<ChangeResult> {
@@ -738,26 +803,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
 
     const { dialect } = this.#executor;
-    const statements: CompiledQuery[] = [];
-    // There are several only on PostgreSQL, where binding never waits.
-    for (const batch of this.#batches(rows)) {
-      const bound = this.#compilePlain(batch) ?? bindTemplates(this.#templates(batch), given);
-      for (const statement of bound instanceof Promise ? await bound : bound) {
-        statements.push(statement);
-      }
-    }
     const selection = fields && layOut(fields);
-    const send = (to: Executor) => runAll(to, statements, selection?.wide ?? false);
-    const write = this.#needsGuard() ? this.#asUpdate(rows, given, selection) : undefined;
-    // A check keeps later calls behind one statement, and a savepoint behind several.
-    const guarded = write &&
-      (statements.length === 1
-        ? GUARDS.get(this.#executor)!.write(write, send)
-        : this.#executor.atomic(async (inner) => {
-          await GUARDS.get(inner)?.write(write, () => {});
-          return await send(inner);
-        }));
-    const result = await (guarded ?? send(this.#executor))
+    const result = await this.#write(rows, given, selection)
       .catch((error) => Promise.reject(withProperties(error, info)));
     const outcome = {
       changes: result.changes,
@@ -767,6 +814,47 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       await hook({ ...event("insert", info), values: [...rows], ...outcome });
     }
     return outcome;
+  }
+
+  async #write(
+    rows: readonly NamedValues[],
+    given: NamedValues,
+    selection: Selection | undefined,
+  ): ReturnType<typeof runAll> {
+    const info = this.#info;
+    if (this.#needsDefaults(rows)) {
+      const [kept, values] = [rows.map((row) => snapshot({ ...row })), snapshot(given)];
+      const { conflict } = this.#next({ rows: [] }).#filledIn(given).#state;
+      // The transaction keeps the table from changing between the two statements.
+      return await this.#executor.atomic(async (inner) => {
+        const defaultOf = await inner.dialect.readDefaults!(
+          { name: info.name, schema: info.options.schema },
+          async (text, parameters) => (await inner.execute({ text, parameters }, false)).rows,
+        );
+        return await new Insert(inner, info, { ...this.#state, conflict, defaultOf })
+          .#write(kept, values, selection);
+      });
+    }
+
+    const statements: CompiledQuery[] = [];
+    const writes = this.#needsGuard() ? new Map<CompiledQuery, Upsert>() : undefined;
+    // There are several only on PostgreSQL, where binding never waits.
+    for (const batch of this.#batches(rows)) {
+      const write = writes && this.#asUpdate(batch, given, selection);
+      const insert = write?.isSuperset ? this.#watched() : this;
+      const bound = insert.#compilePlain(batch) ?? bindTemplates(insert.#templates(batch), given);
+      for (const statement of bound instanceof Promise ? await bound : bound) {
+        statements.push(statement);
+        writes?.set(statement, write!);
+      }
+    }
+    const wide = selection?.wide ?? false;
+    return await runAll(
+      this.#executor,
+      statements,
+      wide,
+      writes && ((to, statement) => sendGuarded(to, statement, wide, writes.get(statement)!)),
+    );
   }
 }
 
@@ -846,6 +934,13 @@ function keysOf(
   return [...all];
 }
 
+/** The properties for which some row has a value, or the program makes one. */
+function givenKeys(info: TableInfo, rows: readonly NamedValues[]): string[] {
+  return keysOf(info, rows).filter((key) =>
+    columnOf(info, key).definition.makeDefault || rows.some((row) => isSet(row, key))
+  );
+}
+
 const MAKERS = new WeakMap<TableInfo, boolean>();
 
 function hasMakers(info: TableInfo): boolean {
@@ -864,14 +959,14 @@ const INSERT_TEXTS = new WeakMap<TableInfo, Map<string, string>>();
 const MAX_INSERT_TEXTS = 32;
 const MAX_KEPT_CHARACTERS = 65_536;
 
-/** @param omitted The cells that are `DEFAULT`, counted over all rows. */
+/** @param omitted The SQL of the cells without a value, by their place among all cells. */
 function insertText(
   dialect: Dialect,
   info: TableInfo,
   columns: readonly Column[],
   rows: number,
   tail: string,
-  omitted: ReadonlySet<number> | undefined,
+  omitted: ReadonlyMap<number, string> | undefined,
 ): string {
   let texts = INSERT_TEXTS.get(info);
   if (texts === undefined) INSERT_TEXTS.set(info, texts = new Map());
@@ -883,7 +978,7 @@ function insertText(
   let cell = 0;
   let number = 0;
   const nextCell = () =>
-    omitted?.has(cell++) ? "DEFAULT" : dialect.placeholder(++number, undefined, undefined);
+    omitted?.get(cell++) ?? dialect.placeholder(++number, undefined, undefined);
   const groups = Array.from({ length: rows }, () => `(${columns.map(nextCell).join(", ")})`);
   text = `INSERT INTO ${nameOf(info).prepare(dialect).text} (${names}) VALUES ${
     groups.join(", ")
