@@ -899,7 +899,8 @@ export class Database implements AsyncDisposable {
       if (typeof run !== "function") {
         throw new DatabaseOptionsError("A transaction is a function that reads and writes");
       }
-      return this.#transactions.run(options as TransactionOptions | undefined ?? {}, run);
+      const given = options as TransactionOptions | undefined ?? {};
+      return this.#outerWrites.nest(this.#transactions.run(given, run), given.readOnly);
     });
   }
 

@@ -4,14 +4,28 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { bindContext } from "../../_internal/async_context.ts";
+import { deadline } from "../../_internal/time.ts";
 import { DatabaseOptionsError } from "../errors.ts";
 import { noteFailure } from "./failed_writes.ts";
+
+/** How long a commit waits for nested transactions, which may only read and be waiting for it. */
+export const NESTED_PATIENCE_MS = 1_000;
 
 /** One run of a transaction's function. */
 export interface Attempt {
   readonly transaction: object;
   /** Whether the function has yet to end. What it has left running may write freely after that. */
   isRunning: boolean;
+  /** The running transactions that the function has begun, and that may yet write. */
+  nested?: Set<Promise<unknown>>;
+  /** The commit's wait for those transactions, once it has begun. */
+  waiting?: Promise<unknown>;
+}
+
+/** If the function has left nested transactions running, returns a promise for the time to commit. */
+export function awaitNested(attempt: Attempt): Promise<unknown> | undefined {
+  if (!attempt.nested?.size) return undefined;
+  return attempt.waiting = deadline(Promise.all(attempt.nested), NESTED_PATIENCE_MS, () => {});
 }
 
 /** Watches the transactions of one database. */
@@ -33,6 +47,21 @@ export class OuterWrites {
   running(): object | undefined {
     const attempt = this.#current.getStore();
     return attempt?.isRunning ? attempt.transaction : undefined;
+  }
+
+  /** Makes the caller's transaction, if there is one, wait for the outcome of another. */
+  nest<T>(running: Promise<T>, readOnly: boolean | undefined): Promise<T> {
+    const attempt = this.#current.getStore();
+    if (!attempt?.isRunning || readOnly) return running;
+
+    const ended = running.catch((error) => noteFailure(attempt.transaction, error));
+    const nested = attempt.nested ??= new Set();
+    nested.add(ended);
+    return running.finally(() => {
+      nested.delete(ended);
+      // The caller may write next, which must not get ahead of the commit that it has delayed.
+      return attempt.waiting;
+    });
   }
 
   /** Is called before each write through the database, and throws to refuse it. */

@@ -10,7 +10,7 @@ import type { Clock } from "../../_internal/time.ts";
 import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import type { Attempt, OuterWrites } from "./outer_writes.ts";
+import { type Attempt, awaitNested, type OuterWrites } from "./outer_writes.ts";
 import { notePendingUses } from "../engine/owners.ts";
 import { awaitRejections, throwIfUnhandled, watchOuterWrites } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
@@ -252,6 +252,8 @@ export class TransactionManager {
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
+      const nested = awaitNested(attempt);
+      if (nested) await nested;
       const reported = awaitRejections(transaction);
       if (reported) await reported;
       throwIfUnhandled(transaction);

@@ -1,6 +1,6 @@
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
-import { OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
+import { awaitNested, OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
 import {
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -136,17 +136,21 @@ export class ClusterAccess implements Access {
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const { isolation = "serializable", readOnly = false } = options;
     const outer = this.#outerWrites.running();
-    return await this.#retry(options, async (draft) => {
+    const running = this.#retry(options, async (draft) => {
       const transaction = new ShardedTransaction(draft, isolation, readOnly);
       const attempt = { transaction: draft, isRunning: true };
       try {
         const result = await this.#outerWrites.within(attempt, () => run(transaction));
+        attempt.isRunning = false;
+        const nested = awaitNested(attempt);
+        if (nested) await nested;
         if (outer !== undefined && draft.hasWrites) this.#outerWrites.refuse(outer);
         return result;
       } finally {
         attempt.isRunning = false;
       }
     });
+    return await this.#outerWrites.nest(running, readOnly);
   }
 
   async #begin({ isolation, readOnly = false, signal }: TransactionOptions): Promise<Draft> {

@@ -2,10 +2,13 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
 import { captureContext } from "../../_internal/async_context.ts";
+import { turn } from "../../_internal/event_loop.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { surviveRejections } from "../../_internal/testing/rejections.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { NESTED_PATIENCE_MS } from "../../kv/internal.ts";
 import {
   codecs,
   Database,
@@ -377,6 +380,40 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     });
     outerEnd.resolve();
     await assertRejects(() => inner, DatabaseOptionsError, "inside");
+  },
+  async "undoes a transaction that has left a nested one to write"(db) {
+    using _rejections = surviveRejections();
+    // A slow machine must not outlast the wait.
+    const { after } = systemClock;
+    using _patience = stub(
+      systemClock,
+      "after",
+      (delayMs, run) => after(delayMs === NESTED_PATIENCE_MS ? 600_000 : delayMs, run),
+    );
+    const key = bytes("b");
+    const read = () => db.transaction((tx) => turn().then(() => tx.get(key)));
+    const write = () => db.transaction((tx) => tx.get(key).then(turn).then(() => tx.put(key, key)));
+    const leaving = (slip) => db.transaction((tx) => void [tx.put(bytes("a"), key), slip()]);
+
+    const slips = [
+      write,
+      async () => void await write(),
+      () => [read(), write()],
+      () => db.transaction(() => void write()),
+    ];
+    for (const slip of slips) {
+      await assertRejects(() => leaving(slip), DatabaseOptionsError, "inside", `${slip}`);
+      assertEquals(await keysOf(db.keys()), "");
+    }
+
+    await leaving(read);
+    await leaving(() => write().catch(() => {}));
+    const outerEnd = Promise.withResolvers();
+    let inner;
+    await leaving(() => inner = db.transaction(() => outerEnd.promise, { readOnly: true }));
+    outerEnd.resolve();
+    await inner;
+    assertEquals(await keysOf(db.keys()), "a");
   },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
