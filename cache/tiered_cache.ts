@@ -14,10 +14,10 @@ import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts"
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
-import { joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
+import { hasLeftTags, joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
 import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
-import { nameOf } from "./tiered/tier.ts";
+import { nameOf, type Written } from "./tiered/tier.ts";
 
 export type { CacheDatabase, CacheStore };
 
@@ -88,6 +88,17 @@ export interface TieredEntryOptions {
   ttlMs?: number;
   /** Names by which {@linkcode TieredCache.invalidate} finds the entry. @default {none} */
   tags?: readonly string[];
+}
+
+/** A value from the store or from a loader. */
+interface Outcome<V> {
+  readonly value: V;
+  readonly tags: Tags;
+  /** The lifetime of its copy. */
+  readonly ttlMs: number;
+  readonly needsReload: boolean;
+  /** The entry that a load has offered to the store. */
+  readonly entry?: Written<unknown> | undefined;
 }
 
 /** The first tier on each local cache, and the prefix whose keys it holds. */
@@ -402,13 +413,13 @@ export class TieredCache<K, V> implements Disposable {
       };
       const filling = { key, lease, ttlMs: terms.ttlMs, tags: running.tags };
       let outcome = await this.#readOrLoad(filling, call, isReload);
-      if (lease.isOvertaken && await this.#hasLostTags(filling)) {
+      if (lease.isOvertaken && await this.#lostTags(filling)) {
         // Neither value can take the other's tags: it may be older than their last invalidation.
         lease.isOvertaken = false;
         outcome = await this.#readOrLoad(filling, call, isReload);
-        if (lease.isOvertaken && await this.#hasLostTags(filling)) {
-          await this.#guard.attempt(key, this.#entries.delete(key));
-        }
+        // To remove the entry would lose its tags, and the replicas would start over for ever.
+        const tags = lease.isOvertaken && await this.#lostTags(filling);
+        if (tags) await this.#guard.attempt(key, this.#entries.leaveTags(key, outcome.entry, tags));
       }
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;
@@ -426,12 +437,12 @@ export class TieredCache<K, V> implements Disposable {
     return handOut(value);
   }
 
-  /** Returns a value, its tags and the lifetime of its copy. In a reload, the callers already have an old value. */
+  /** Reads a key from the store, or else loads it. In a reload, the callers already have an old value. */
   async #readOrLoad(
     filling: Terms & { key: K; lease: Lease },
     load: (stale?: V) => V | Promise<V>,
     isReload: boolean,
-  ): Promise<{ value: V; tags: Tags; ttlMs: number; needsReload: boolean }> {
+  ): Promise<Outcome<V>> {
     const { key, ttlMs } = filling;
     const { engine } = this.#copies;
     const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
@@ -439,7 +450,8 @@ export class TieredCache<K, V> implements Disposable {
     const askedMs = engine.now();
     const found = await this.#read(key, ttlMs);
     const isValid = found !== UNAVAILABLE && found.freshMs > -Infinity;
-    const storedTags = isValid ? tagsOf(found) : undefined;
+    const isTagsOnly = found !== UNAVAILABLE && hasLeftTags(found);
+    const storedTags = isValid || isTagsOnly ? tagsOf(found) : undefined;
     const isTagMissing = lacksTags(storedTags, filling.tags);
     const freshMs = !isValid || isTagMissing ? -Infinity : found.freshMs;
     const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
@@ -453,12 +465,12 @@ export class TieredCache<K, V> implements Disposable {
     if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
 
     try {
-      const tags = isTagMissing ? joinTags(storedTags, filling.tags) : filling.tags;
+      const tags = isTagMissing || isTagsOnly ? joinTags(storedTags, filling.tags) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
       const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
-      const [value, leftMs] = await loading;
+      const [value, leftMs, entry] = await loading;
       if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
-      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
+      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false, entry };
     } catch (error) {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;
       return asStored(false);
@@ -472,15 +484,14 @@ export class TieredCache<K, V> implements Disposable {
     this.#notices?.send(notice).catch(() => {});
   }
 
-  /** Whether the entry that has overtaken a load would outlive the invalidation of one of its tags. */
-  async #hasLostTags(
-    { key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease },
-  ): Promise<boolean> {
-    if (tags === undefined || !lease.isHeld) return false;
+  /** If the entry that has overtaken a load lacks one of its tags, returns the tags of both. */
+  async #lostTags({ key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease }): Promise<Tags> {
+    if (tags === undefined || !lease.isHeld) return undefined;
 
     const found = await this.#read(key, ttlMs);
-    if (found === UNAVAILABLE || found.freshMs === -Infinity) return false;
-    return lease.isHeld && lacksTags(tagsOf(found), tags);
+    if (found === UNAVAILABLE || !lease.isHeld) return undefined;
+    if (found.freshMs === -Infinity && !hasLeftTags(found)) return undefined;
+    return lacksTags(tagsOf(found), tags) ? joinTags(tagsOf(found), tags) : undefined;
   }
 
   #read(key: K, ttlMs: number): Promise<Found<V> | typeof UNAVAILABLE> {

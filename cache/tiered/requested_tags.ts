@@ -1,5 +1,6 @@
 /** How the tags that `getOrLoad()` requests relate to those of the entry that it finds. */
 import type { Found } from "./shared_entries.ts";
+import { NO_TOKEN } from "./tier.ts";
 
 export type Tags = readonly string[] | undefined;
 
@@ -9,6 +10,11 @@ const MAX_KEPT_TAGS = 32;
 /** Returns the tags of the entry that a read has found. */
 export function tagsOf({ stored }: Found<unknown>): Tags {
   return stored?.tags?.map(([tag]) => tag);
+}
+
+/** Whether a read has found no value, but the tags that overtaken loads have left for the next. */
+export function hasLeftTags({ stored }: Found<unknown>): boolean {
+  return stored?.tags?.[0]?.[1] === NO_TOKEN;
 }
 
 /** Whether a value with the `present` tags would outlive the invalidation of a `requested` one. */

@@ -2,7 +2,14 @@ import { callerClock } from "../../_internal/time.ts";
 import type { Lease, LocalLeases } from "./leases.ts";
 import { seal } from "./read_only.ts";
 import { type StoreGuard, UNAVAILABLE } from "./store_guard.ts";
-import type { Marks, SharedLease, Stored, Tier, Written } from "./tier.ts";
+import {
+  type Marks,
+  NO_TOKEN,
+  type SharedLease,
+  type Stored,
+  type Tier,
+  type Written,
+} from "./tier.ts";
 import { Versions } from "./versions.ts";
 
 /** The outcome of a read. */
@@ -75,9 +82,12 @@ export class SharedEntries<K, V> {
   /**
    * Loads a value and stores it. The lease is lost or overtaken if the key was written meanwhile.
    *
-   * @returns The value as other processes read it, and how long it is still fresh.
+   * @returns The value as other processes read it, and how long it is still fresh, and the entry for it.
    */
-  async load(filling: Filling<K, V>, load: () => V | Promise<V>): Promise<[V, freshMs: number]> {
+  async load(
+    filling: Filling<K, V>,
+    load: () => V | Promise<V>,
+  ): Promise<[V, freshMs: number, entry?: Written<unknown> | undefined]> {
     const { key, lease, found, ttlMs } = filling;
     // The store may be back when the load ends, but without a lease it could undo a write there.
     const taken = found === UNAVAILABLE ? UNAVAILABLE : await this.#prepare(filling, found);
@@ -99,7 +109,7 @@ export class SharedEntries<K, V> {
       );
       isAnswered = outcome !== UNAVAILABLE;
       if (outcome === false) lease.isOvertaken = true;
-      return [value, ttlMs - (callerClock.monotonic() - sinceMs)];
+      return [value, ttlMs - (callerClock.monotonic() - sinceMs), fitting];
     } finally {
       if (!isAnswered && taken !== UNAVAILABLE) void taken.shared?.release();
     }
@@ -117,6 +127,16 @@ export class SharedEntries<K, V> {
       this.#entryOf(content, { generation, tags }, ttlMs)
     );
     return this.#write(key, entry ?? this.#entryOf(content, {}, ttlMs));
+  }
+
+  /** Replaces a key's entry by an invalid one, which passes tags on to the next load. */
+  leaveTags(
+    key: K,
+    entry: Written<unknown> | undefined,
+    tags: readonly string[],
+  ): Promise<unknown> {
+    const marks = { tags: tags.map((tag) => [tag, NO_TOKEN] as const) };
+    return this.#write(key, entry && { ...entry, marks });
   }
 
   delete(key: K): Promise<unknown> {

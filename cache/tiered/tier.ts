@@ -46,6 +46,8 @@ export interface Tokens {
 
 /** The name of the token that `clear()` replaces. A tag is never empty. */
 export const GENERATION = "";
+/** A token that no tag has. An entry with it is invalid, and only there for its tags. */
+export const NO_TOKEN = "";
 
 /** A store. `Content` is a value in the store's form. */
 export interface Tier<K, V, Content = unknown> {
