@@ -3,6 +3,7 @@ import type { ChannelBackend } from "../_internal/channels/types.ts";
 import type { DenoKv } from "../_internal/deno_kv/types.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, checkValue } from "../_internal/options.ts";
+import { abortable } from "../_internal/sync/abortable.ts";
 import { ENTRY_RULES } from "./_options.ts";
 import type { Cache, Loader, LoadOptions } from "./cache.ts";
 import type { CacheEngine } from "./engine/cache_engine.ts";
@@ -10,7 +11,14 @@ import type { CacheStore } from "./tiered/cache_store.ts";
 import { chooseTier, claimKeys } from "./tiered/choose_tier.ts";
 import { Copies } from "./tiered/copies.ts";
 import type { CacheDatabase } from "./tiered/database_tier.ts";
-import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts";
+import {
+  enclosingLeases,
+  giveUp,
+  type Lease,
+  type LocalLeases,
+  localLeasesOf,
+  runLoader,
+} from "./tiered/leases.ts";
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
@@ -243,6 +251,14 @@ export class TieredCache<K, V> implements Disposable {
    */
   async get(key: K): Promise<V | undefined> {
     const { engine, reads } = this.#copies;
+    const outer = enclosingLeases();
+    if (outer !== undefined && (engine.freshMs(key) > 0 || reads.has(key))) {
+      const found = await this.#confirm(key, this.#ttlMs, outer);
+      if (found !== UNAVAILABLE) {
+        return found.freshMs > 0 ? handOut(found.stored!.value) : undefined;
+      }
+    }
+
     const copy = engine.get(key);
     if (copy !== undefined) return handOut(copy);
 
@@ -286,6 +302,11 @@ export class TieredCache<K, V> implements Disposable {
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
 
     const { engine } = this.#copies;
+    const outer = enclosingLeases();
+    if (outer !== undefined && engine.holds(key)) {
+      return this.#getOrLoadInLoader(key, loader, terms, { ...options }, outer);
+    }
+
     const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
     if (copy !== undefined) return Promise.resolve(handOut(copy));
@@ -384,6 +405,48 @@ export class TieredCache<K, V> implements Disposable {
     return { ttlMs: options?.ttlMs ?? this.#ttlMs, tags };
   }
 
+  /**
+   * A copy or a running load may be older than a write whose notice has yet to arrive. A value that is
+   * made from it would be stored as current, and outlast the notice. So the store has the last word.
+   */
+  async #getOrLoadInLoader(
+    key: K,
+    loader: Loader<K, V>,
+    terms: Terms,
+    options: LoadOptions,
+    outer: readonly Lease[],
+  ): Promise<V> {
+    const earlier = this.#copies.loadOf(key);
+    const value = await this.#getOrLoadSlowly(key, loader, terms, { ...options });
+    const found = await abortable(this.#confirm(key, terms.ttlMs, outer), options.signal);
+    if (found === UNAVAILABLE) return value;
+
+    const copyMs = this.#copies.engine.freshMs(key);
+    const isUsable = found.freshMs > (copyMs > 0 ? 0 : -Infinity);
+    if (isUsable && !lacksTags(tagsOf(found), terms.tags)) return handOut(found.stored!.value);
+    if (copyMs <= 0 && copyMs > -Infinity) {
+      // The stale copy may be all that is left while its source is down.
+      giveUp(outer);
+      return value;
+    }
+
+    // Loaders that find this together share the load that the first of them begins.
+    if (copyMs > 0 || this.#copies.loadOf(key) === earlier) this.#copies.drop(key);
+    if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
+    return await this.#getOrLoadSlowly(key, loader, terms, options);
+  }
+
+  /** Reads a key for a loader. If that fails, the copy will do, but not for a value that is cached. */
+  async #confirm(
+    key: K,
+    ttlMs: number,
+    outer: readonly Lease[],
+  ): Promise<Found<V> | typeof UNAVAILABLE> {
+    const found = await this.#read(key, ttlMs).catch((): typeof UNAVAILABLE => UNAVAILABLE);
+    if (found === UNAVAILABLE) giveUp(outer);
+    return found;
+  }
+
   /** `copy` has the options of the local copy, whose lifetime the load sets. */
   async #getOrLoadSlowly(
     key: K,
@@ -467,7 +530,10 @@ export class TieredCache<K, V> implements Disposable {
     try {
       const tags = isTagMissing || isTagsOnly ? joinTags(storedTags, filling.tags) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
-      const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
+      // Without the store nothing is shared, so the loader may use any copy.
+      const call = () =>
+        found === UNAVAILABLE ? load(stored) : runLoader(filling.lease, () => load(stored));
+      const loading = this.#entries.load({ ...filling, tags, found }, call);
       const [value, leftMs, entry] = await loading;
       if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
       return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false, entry };

@@ -2,6 +2,7 @@
 /** Replicas of a `TieredCache` on each store: lifetimes, stale values, tags, and what a value is. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { stub } from "@std/testing/mock";
+import { turn } from "../../_internal/event_loop.ts";
 import { Random } from "../../_internal/random.ts";
 import { isDeno } from "../../_internal/runtime.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
@@ -287,6 +288,98 @@ const CASES = {
   },
 };
 
+/** Loads on several replicas at once, each with its own tag. Returns how many loaders were called. */
+async function loadTogether(replicas) {
+  let loads = 0;
+  const load = () => turn().then(() => ++loads);
+  await Promise.all(replicas.map((cache, at) => cache.getOrLoad("k", load, { tags: [`${at}`] })));
+  return loads;
+}
+
+const PRODUCT = { tags: ["product"] };
+
+/** The cases of loads that overlap, or that run inside each other. */
+const LOAD_CASES = {
+  async "replicas with different tags come to share one entry"(rig) {
+    for (const count of [3, 8]) {
+      const options = { ttlMs: HOUR_MS, prefix: `${count}:` };
+      const replicas = () => Array.from({ length: count }, () => rig.replica(options));
+      for (let round = 0; round < count; round++) await loadTogether(replicas());
+      assertEquals(await loadTogether(replicas()), 0);
+
+      await rig.replica(options).invalidate("1");
+      assertEquals(await rig.replica(options).get("k"), undefined);
+    }
+  },
+
+  async "a loader gets no copy that another replica has invalidated"(rig) {
+    const writes = [
+      (rows) => rows.invalidate("product"),
+      (rows) => rows.delete("row"),
+      (rows) => rows.set("row", "new", PRODUCT),
+      (rows) => rows.clear(),
+    ];
+    const reads = [
+      (rows) => rows.getOrLoad("row", () => "new", PRODUCT),
+      async (rows) => await rows.get("row") ?? "new",
+    ];
+    let serial = 0;
+    const replica = (prefix) => rig.replica({ ttlMs: HOUR_MS, prefix });
+    for (const [write, read] of writes.flatMap((write) => reads.map((read) => [write, read]))) {
+      for (const held of ["old", undefined, "a running load"]) {
+        for (const isOneCache of [true, false]) {
+          const prefix = `${++serial}:`;
+          const pagePrefix = isOneCache ? prefix : `pages${prefix}`;
+          const rows = replica(prefix);
+          const pages = isOneCache ? rows : replica(pagePrefix);
+          const load = await startLoad(rows, "row", PRODUCT.tags);
+          if (held !== "a running load") await load.finish(held);
+          await write(replica(prefix));
+
+          await pages.getOrLoad("page", async () => {
+            await turn();
+            return (await Promise.all([read(rows), load.finish("old")]))[0];
+          }, PRODUCT);
+          assertEquals(await replica(pagePrefix).get("page"), "new", `${write}, ${read}, ${held}`);
+        }
+      }
+    }
+  },
+
+  async "loaders share the load of a key that they all read"(rig) {
+    const cache = rig.replica();
+    let loads = 0;
+    const row = () => cache.getOrLoad("row", () => turn().then(() => ++loads), PRODUCT);
+    for (const round of [1, 2]) {
+      const pages = ["a", "b", "c"].map((key) => cache.getOrLoad(key, row, PRODUCT));
+      assertEquals(await Promise.all(pages), [round, round, round]);
+      await rig.replica().invalidate("product");
+      for (const key of ["a", "b", "c"]) await cache.delete(key);
+    }
+  },
+
+  async "a value is not cached if the store could not confirm a copy in it"(rig) {
+    const cache = rig.replica();
+    await cache.getOrLoad("row", () => "old");
+    const part = async () => {
+      rig.isDown = true;
+      const row = await cache.getOrLoad("row", fail);
+      rig.isDown = false;
+      return row;
+    };
+    assertEquals(await cache.getOrLoad("page", () => cache.getOrLoad("part", part)), "old");
+    assertEquals([await cache.get("part"), await cache.get("page")], [undefined, undefined]);
+  },
+
+  async "a loader gets a stale value while its source is down"(rig) {
+    const cache = rig.replica({ ttlMs: HOUR_MS, staleIfErrorMs: 5 * HOUR_MS });
+    await cache.getOrLoad("row", () => "old");
+    await rig.pass(2);
+    await cache.getOrLoad("page", () => cache.getOrLoad("row", fail));
+    assertEquals(await rig.replica().get("page"), "old");
+  },
+};
+
 /** The cases that a `Map` is spared, since it holds the values themselves. */
 const SERIALIZING_CASES = {
   async "a value that would change is refused"(rig) {
@@ -428,7 +521,7 @@ async function simulate(name, seed) {
 }
 
 for (const name of Object.keys(STORES)) {
-  const cases = { ...CASES, ...name !== "a Map" && SERIALIZING_CASES };
+  const cases = { ...CASES, ...LOAD_CASES, ...name !== "a Map" && SERIALIZING_CASES };
   for (const [title, check] of Object.entries(cases)) {
     ifAllowed.test(`On ${name}, ${title}`, async () => {
       await using rig = await openRig(name);

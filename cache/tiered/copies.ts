@@ -88,6 +88,11 @@ export class Copies<K, V> {
     return load;
   }
 
+  /** Returns the load that a caller would join. */
+  loadOf(key: K): RunningLoad | undefined {
+    return this.#loads.get(key);
+  }
+
   /** Whether a load's value may become the key's copy. */
   isLatest(key: K, load: RunningLoad): boolean {
     return this.#loads.get(key) === load;

@@ -2,7 +2,10 @@
  * Leases, which keep a slow load from undoing a later write (Nishtala et al., "Scaling Memcache at Facebook", 2013). A load takes a
  * lease on its key before it begins. A write or a removal revokes the lease, and the load may then store nothing.
  */
+import type { AsyncLocalStorage } from "node:async_hooks";
+import { builtIn } from "../../_internal/built_in.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
+import { isDeno, isWorkerd } from "../../_internal/runtime.ts";
 import { Fills } from "./_fills.ts";
 import type { Notice } from "./notices.ts";
 
@@ -63,4 +66,38 @@ const localLeases = new WeakMap<object, Map<string, LocalLeases>>();
 export function localLeasesOf(store: object, prefix: string): LocalLeases {
   const byPrefix = getOrInsert(localLeases, store, () => new Map());
   return getOrInsert(byPrefix, prefix, () => new LocalLeases());
+}
+
+/** The leases of each running loader and of the loaders around it. The list is emptied at its end. */
+let enclosing: AsyncLocalStorage<Lease[]> | undefined;
+let runningLoaders = 0;
+
+/** Returns the leases of the loads, in any cache, whose values may be made from what the caller reads. */
+export function enclosingLeases(): readonly Lease[] | undefined {
+  if (runningLoaders === 0) return undefined;
+
+  const leases = enclosing!.getStore();
+  return leases?.length ? leases : undefined;
+}
+
+/** Calls a loader, whose reads find its lease with {@linkcode enclosingLeases}. */
+export async function runLoader<V>(lease: Lease, load: () => V | Promise<V>): Promise<V> {
+  const hooks = enclosing ? undefined : builtIn("node:async_hooks");
+  enclosing ??= hooks && new hooks.AsyncLocalStorage();
+  if (enclosing === undefined) return await load();
+
+  const leases = [...enclosingLeases()?.filter(({ isHeld }) => isHeld) ?? [], lease];
+  runningLoaders++;
+  try {
+    return await enclosing.run(leases, load);
+  } finally {
+    leases.length = 0;
+    // Before Node.js 24, an enabled storage slows every promise of the process.
+    if (--runningLoaders === 0 && !isDeno() && !isWorkerd()) enclosing.disable();
+  }
+}
+
+/** Keeps loads from caching their values. */
+export function giveUp(leases: readonly Lease[]): void {
+  for (const lease of leases) lease[Symbol.dispose]();
 }
