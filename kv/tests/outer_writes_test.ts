@@ -70,6 +70,7 @@ Deno.test("a write that follows a nested read comes after the outer commit", asy
   await db.transaction(async (tx) => {
     await tx.namespace(goods).put("stock", 4);
     restocked = restock();
+    db.transaction(() => turn().then(turn).then(turn));
   }, { retries: 0 });
   await restocked;
   assertEquals(await goods.get("stock"), 9);
