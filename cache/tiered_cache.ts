@@ -3,6 +3,7 @@ import type { ChannelBackend } from "../_internal/channels/types.ts";
 import type { DenoKv } from "../_internal/deno_kv/types.ts";
 import { getOrInsert } from "../_internal/get_or_insert.ts";
 import { checkOptions, checkValue } from "../_internal/options.ts";
+import { abortable } from "../_internal/sync/abortable.ts";
 import { ENTRY_RULES } from "./_options.ts";
 import type { Cache, Loader, LoadOptions } from "./cache.ts";
 import type { CacheEngine } from "./engine/cache_engine.ts";
@@ -10,14 +11,21 @@ import type { CacheStore } from "./tiered/cache_store.ts";
 import { chooseTier, claimKeys } from "./tiered/choose_tier.ts";
 import { Copies } from "./tiered/copies.ts";
 import type { CacheDatabase } from "./tiered/database_tier.ts";
-import { type Lease, type LocalLeases, localLeasesOf } from "./tiered/leases.ts";
+import {
+  enclosingLeases,
+  giveUp,
+  type Lease,
+  type LocalLeases,
+  localLeasesOf,
+  runLoader,
+} from "./tiered/leases.ts";
 import { type Notice, Notices } from "./tiered/notices.ts";
 import { handOut } from "./tiered/read_only.ts";
 import type { RedisStoreClient } from "./tiered/redis_tier.ts";
-import { joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
+import { hasLeftTags, joinTags, lacksTags, type Tags, tagsOf } from "./tiered/requested_tags.ts";
 import { type Found, SharedEntries, type Terms } from "./tiered/shared_entries.ts";
 import { StoreGuard, UNAVAILABLE } from "./tiered/store_guard.ts";
-import { nameOf } from "./tiered/tier.ts";
+import { nameOf, type Written } from "./tiered/tier.ts";
 
 export type { CacheDatabase, CacheStore };
 
@@ -88,6 +96,17 @@ export interface TieredEntryOptions {
   ttlMs?: number;
   /** Names by which {@linkcode TieredCache.invalidate} finds the entry. @default {none} */
   tags?: readonly string[];
+}
+
+/** A value from the store or from a loader. */
+interface Outcome<V> {
+  readonly value: V;
+  readonly tags: Tags;
+  /** The lifetime of its copy. */
+  readonly ttlMs: number;
+  readonly needsReload: boolean;
+  /** The entry that a load has offered to the store. */
+  readonly entry?: Written<unknown> | undefined;
 }
 
 /** The first tier on each local cache, and the prefix whose keys it holds. */
@@ -232,6 +251,14 @@ export class TieredCache<K, V> implements Disposable {
    */
   async get(key: K): Promise<V | undefined> {
     const { engine, reads } = this.#copies;
+    const outer = enclosingLeases();
+    if (outer !== undefined && (engine.freshMs(key) > 0 || reads.has(key))) {
+      const found = await this.#confirm(key, this.#ttlMs, outer);
+      if (found !== UNAVAILABLE) {
+        return found.freshMs > 0 ? handOut(found.stored!.value) : undefined;
+      }
+    }
+
     const copy = engine.get(key);
     if (copy !== undefined) return handOut(copy);
 
@@ -275,6 +302,11 @@ export class TieredCache<K, V> implements Disposable {
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
 
     const { engine } = this.#copies;
+    const outer = enclosingLeases();
+    if (outer !== undefined && engine.holds(key)) {
+      return this.#getOrLoadInLoader(key, loader, terms, { ...options }, outer);
+    }
+
     const isUsable = engine.freshMs(key) > (engine.options.refreshAheadMs ?? 0);
     const copy = isUsable && !options?.signal?.aborted ? engine.get(key) : undefined;
     if (copy !== undefined) return Promise.resolve(handOut(copy));
@@ -373,6 +405,48 @@ export class TieredCache<K, V> implements Disposable {
     return { ttlMs: options?.ttlMs ?? this.#ttlMs, tags };
   }
 
+  /**
+   * A copy or a running load may be older than a write whose notice has yet to arrive. A value that is
+   * made from it would be stored as current, and outlast the notice. So the store has the last word.
+   */
+  async #getOrLoadInLoader(
+    key: K,
+    loader: Loader<K, V>,
+    terms: Terms,
+    options: LoadOptions,
+    outer: readonly Lease[],
+  ): Promise<V> {
+    const earlier = this.#copies.loadOf(key);
+    const value = await this.#getOrLoadSlowly(key, loader, terms, { ...options });
+    const found = await abortable(this.#confirm(key, terms.ttlMs, outer), options.signal);
+    if (found === UNAVAILABLE) return value;
+
+    const copyMs = this.#copies.engine.freshMs(key);
+    const isUsable = found.freshMs > (copyMs > 0 ? 0 : -Infinity);
+    if (isUsable && !lacksTags(tagsOf(found), terms.tags)) return handOut(found.stored!.value);
+    if (copyMs <= 0 && copyMs > -Infinity) {
+      // The stale copy may be all that is left while its source is down.
+      giveUp(outer);
+      return value;
+    }
+
+    // Loaders that find this together share the load that the first of them begins.
+    if (copyMs > 0 || this.#copies.loadOf(key) === earlier) this.#copies.drop(key);
+    if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
+    return await this.#getOrLoadSlowly(key, loader, terms, options);
+  }
+
+  /** Reads a key for a loader. If that fails, the copy will do, but not for a value that is cached. */
+  async #confirm(
+    key: K,
+    ttlMs: number,
+    outer: readonly Lease[],
+  ): Promise<Found<V> | typeof UNAVAILABLE> {
+    const found = await this.#read(key, ttlMs).catch((): typeof UNAVAILABLE => UNAVAILABLE);
+    if (found === UNAVAILABLE) giveUp(outer);
+    return found;
+  }
+
   /** `copy` has the options of the local copy, whose lifetime the load sets. */
   async #getOrLoadSlowly(
     key: K,
@@ -402,13 +476,13 @@ export class TieredCache<K, V> implements Disposable {
       };
       const filling = { key, lease, ttlMs: terms.ttlMs, tags: running.tags };
       let outcome = await this.#readOrLoad(filling, call, isReload);
-      if (lease.isOvertaken && await this.#hasLostTags(filling)) {
+      if (lease.isOvertaken && await this.#lostTags(filling)) {
         // Neither value can take the other's tags: it may be older than their last invalidation.
         lease.isOvertaken = false;
         outcome = await this.#readOrLoad(filling, call, isReload);
-        if (lease.isOvertaken && await this.#hasLostTags(filling)) {
-          await this.#guard.attempt(key, this.#entries.delete(key));
-        }
+        // To remove the entry would lose its tags, and the replicas would start over for ever.
+        const tags = lease.isOvertaken && await this.#lostTags(filling);
+        if (tags) await this.#guard.attempt(key, this.#entries.leaveTags(key, outcome.entry, tags));
       }
       copy.ttlMs = outcome.ttlMs;
       isStale = outcome.needsReload;
@@ -426,12 +500,12 @@ export class TieredCache<K, V> implements Disposable {
     return handOut(value);
   }
 
-  /** Returns a value, its tags and the lifetime of its copy. In a reload, the callers already have an old value. */
+  /** Reads a key from the store, or else loads it. In a reload, the callers already have an old value. */
   async #readOrLoad(
     filling: Terms & { key: K; lease: Lease },
     load: (stale?: V) => V | Promise<V>,
     isReload: boolean,
-  ): Promise<{ value: V; tags: Tags; ttlMs: number; needsReload: boolean }> {
+  ): Promise<Outcome<V>> {
     const { key, ttlMs } = filling;
     const { engine } = this.#copies;
     const { refreshAheadMs = 0, staleWhileRevalidateMs = 0, staleIfErrorMs = 0 } = engine.options;
@@ -439,7 +513,8 @@ export class TieredCache<K, V> implements Disposable {
     const askedMs = engine.now();
     const found = await this.#read(key, ttlMs);
     const isValid = found !== UNAVAILABLE && found.freshMs > -Infinity;
-    const storedTags = isValid ? tagsOf(found) : undefined;
+    const isTagsOnly = found !== UNAVAILABLE && hasLeftTags(found);
+    const storedTags = isValid || isTagsOnly ? tagsOf(found) : undefined;
     const isTagMissing = lacksTags(storedTags, filling.tags);
     const freshMs = !isValid || isTagMissing ? -Infinity : found.freshMs;
     const stored = freshMs === -Infinity ? undefined : (found as Found<V>).stored!.value;
@@ -453,12 +528,15 @@ export class TieredCache<K, V> implements Disposable {
     if (!isReload && freshMs > -staleWhileRevalidateMs) return asStored(true);
 
     try {
-      const tags = isTagMissing ? joinTags(storedTags, filling.tags) : filling.tags;
+      const tags = isTagMissing || isTagsOnly ? joinTags(storedTags, filling.tags) : filling.tags;
       if (tags !== undefined) this.#copies.addTags(key, tags);
-      const loading = this.#entries.load({ ...filling, tags, found }, () => load(stored));
-      const [value, leftMs] = await loading;
+      // Without the store nothing is shared, so the loader may use any copy.
+      const call = () =>
+        found === UNAVAILABLE ? load(stored) : runLoader(filling.lease, () => load(stored));
+      const loading = this.#entries.load({ ...filling, tags, found }, call);
+      const [value, leftMs, entry] = await loading;
       if (filling.tags !== undefined) this.#announceLoad({ key, loadedTags: filling.tags });
-      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false };
+      return { value, tags, ttlMs: Math.min(leftMs, this.#copyMs), needsReload: false, entry };
     } catch (error) {
       if (isReload || freshMs <= -staleIfErrorMs) throw error;
       return asStored(false);
@@ -472,15 +550,14 @@ export class TieredCache<K, V> implements Disposable {
     this.#notices?.send(notice).catch(() => {});
   }
 
-  /** Whether the entry that has overtaken a load would outlive the invalidation of one of its tags. */
-  async #hasLostTags(
-    { key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease },
-  ): Promise<boolean> {
-    if (tags === undefined || !lease.isHeld) return false;
+  /** If the entry that has overtaken a load lacks one of its tags, returns the tags of both. */
+  async #lostTags({ key, lease, ttlMs, tags }: Terms & { key: K; lease: Lease }): Promise<Tags> {
+    if (tags === undefined || !lease.isHeld) return undefined;
 
     const found = await this.#read(key, ttlMs);
-    if (found === UNAVAILABLE || found.freshMs === -Infinity) return false;
-    return lease.isHeld && lacksTags(tagsOf(found), tags);
+    if (found === UNAVAILABLE || !lease.isHeld) return undefined;
+    if (found.freshMs === -Infinity && !hasLeftTags(found)) return undefined;
+    return lacksTags(tagsOf(found), tags) ? joinTags(tagsOf(found), tags) : undefined;
   }
 
   #read(key: K, ttlMs: number): Promise<Found<V> | typeof UNAVAILABLE> {
