@@ -43,14 +43,23 @@ const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 const isUnlimited = (role: string) =>
   `EXISTS (SELECT 1 FROM pg_roles WHERE oid = ${role} AND (rolsuper OR rolbypassrls))`;
 
-/** Whether a list of privileges has a role besides the owner of `v` to which policies apply. */
-const hasLimitedRole = (privileges: string) =>
-  `EXISTS (SELECT 1 FROM aclexplode(${privileges}) p
-    WHERE p.grantee <> v.relowner AND NOT ${isUnlimited("p.grantee")})`;
-
-/** Whether such a role has a privilege on the view or table `v`, or on one of its columns. */
-const IS_GRANTED = `(${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
-  WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}))`;
+/**
+ * The privileges on some relations and their columns, for each role besides the owner to which
+ * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation.
+ */
+const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privilege_type,
+    c.number::text, c.name
+  FROM pg_class v
+  CROSS JOIN LATERAL (SELECT 0 AS number, '' AS name, v.relacl AS acl UNION ALL
+    SELECT attnum, attname::text, attacl FROM pg_attribute
+    WHERE attrelid = v.oid AND NOT attisdropped) c
+  CROSS JOIN LATERAL aclexplode(c.acl) p
+  JOIN (SELECT oid, rolname::text AS name FROM pg_roles WHERE NOT (rolsuper OR rolbypassrls)
+    UNION ALL SELECT 0::oid, 'public') r ON CASE WHEN r.oid = 0 OR grantee = 0
+      THEN r.oid = grantee ELSE pg_has_role(r.oid, grantee, 'USAGE') END
+  WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND v.relowner NOT IN (grantee, r.oid)
+    AND (v.relkind <> 'm' OR privilege_type = 'SELECT')
+  ORDER BY 3, 5, 7`;
 
 /**
  * The tables that share rows with a guarded one, as its partitions, children or parents at any depth.
@@ -70,7 +79,7 @@ const RELATIVES = `below (id, guarded) AS (
 /** A row for each view and each guarded table or other view that it reads. It takes no locks. */
 const SOURCES = `WITH RECURSIVE ${RELATIVES}
   SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
-    coalesce(v.reloptions::text, ''), ${IS_GRANTED},
+    coalesce(v.reloptions::text, ''),
     s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text ELSE guarded END,
     NOT s.relrowsecurity OR ${isUnlimited("v.relowner")}
       OR NOT s.relforcerowsecurity AND pg_has_role(v.relowner, s.relowner, 'USAGE')
@@ -85,13 +94,13 @@ const SOURCES = `WITH RECURSIVE ${RELATIVES}
     AND (guarded IS NOT NULL OR s.relkind IN ('v', 'm'))
   ORDER BY 2, 3, 8`;
 
-/** The relatives of guarded tables that a role can use without any policy. */
+/** The relatives of guarded tables that have no row-level security of their own. */
 const OPEN_RELATIVES = `WITH RECURSIVE ${RELATIVES}
   SELECT v.oid::text, nspname::text, v.relname::text, guarded
   FROM relatives
   JOIN pg_class v ON v.oid = relatives.id
   JOIN pg_namespace n ON n.oid = v.relnamespace
-  WHERE NOT v.relrowsecurity AND ${IS_GRANTED}
+  WHERE NOT v.relrowsecurity
   ORDER BY 2, 3`;
 
 type RelativeRow = [id: string, schema: string, name: string, guardedTable: string];
@@ -102,19 +111,40 @@ type SourceRow = [
   name: string,
   isMaterialized: unknown,
   options: string,
-  isGranted: unknown,
   sourceId: string,
   guardedTable: string | null,
   isOwnerExempt: unknown,
 ];
 
-/** A view or a table that shows a role the rows which a table's policies hide from it. */
-interface Bypass {
+type GrantRow = [
+  id: string,
+  roleId: string,
+  role: string,
+  isInherited: unknown,
+  privilege: string,
+  columnId: string,
+  column: string,
+];
+
+/** A view or a table that shows the rows which a table's policies hide. */
+interface OpenRelation {
   readonly id: string;
   readonly schema: string;
   readonly name: string;
   readonly table: string;
   readonly remedy: string;
+}
+
+/** One role's privilege on such a relation. */
+interface Bypass extends OpenRelation {
+  readonly roleId: string;
+  readonly role: string;
+  /** Whether the role has it as a member of another. */
+  readonly isInherited: boolean;
+  readonly privilege: string;
+  readonly columnId: string;
+  /** Empty for the whole relation. */
+  readonly column: string;
 }
 
 const isInvoker = (options: string) => /security_invoker=(?:t|on|y|1)/i.test(options);
@@ -125,7 +155,7 @@ function bypassedTables(rows: readonly SourceRow[]): Map<string, string> {
   const bypassed = new Map<string, string>();
   for (let count = -1; count < reached.size + bypassed.size;) {
     count = reached.size + bypassed.size;
-    for (const [id, , , isMaterialized, options, , sourceId, guarded, isOwnerExempt] of rows) {
+    for (const [id, , , isMaterialized, options, sourceId, guarded, isOwnerExempt] of rows) {
       const table = guarded ?? reached.get(sourceId);
       if (table === undefined) continue;
       reached.set(id, table);
@@ -142,18 +172,29 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
 
   const rows = await read(connection, SOURCES) as SourceRow[];
   const tables = bypassedTables(rows);
-  const bypasses = new Map<string, Bypass>();
-  for (const [id, schema, name, , options, isGranted] of rows) {
+  const relations = new Map<string, OpenRelation>();
+  for (const [id, schema, name, , options] of rows) {
     const table = tables.get(id);
     // A view that turns the option off is meant to cross tenants.
-    if (table === undefined || !isGranted || options.includes("security_invoker")) continue;
-    bypasses.set(id, { id, schema, name, table, remedy: VIEW_REMEDY });
+    if (table === undefined || options.includes("security_invoker")) continue;
+    relations.set(id, { id, schema, name, table, remedy: VIEW_REMEDY });
   }
 
   for (const [id, schema, name, table] of await read(connection, OPEN_RELATIVES) as RelativeRow[]) {
-    bypasses.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
+    relations.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
   }
-  return [...bypasses.values()];
+  if (relations.size === 0) return [];
+
+  const grants = await read(connection, GRANTS, [...relations.keys()].join()) as GrantRow[];
+  return grants.map(([id, roleId, role, isInherited, privilege, columnId, column]) => ({
+    ...relations.get(id)!,
+    roleId,
+    role,
+    isInherited: Boolean(isInherited),
+    privilege,
+    columnId,
+    column,
+  }));
 }
 
 /** The circumstances of the statements that are about to run. */
@@ -177,8 +218,10 @@ function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass
       names: [...namesIn(statement), ...namesIn(statement.toLowerCase())],
       isForSchema: ALL_TABLES.test(statement),
     }));
-  return bypasses.filter(({ schema, name }) =>
-    mends.some(({ names, isForSchema }) => names.includes(isForSchema ? schema : name))
+  return bypasses.filter(({ schema, name, role, isInherited }) =>
+    mends.some(({ names, isForSchema }) =>
+      names.includes(isForSchema ? schema : name) || (isInherited && names.includes(role))
+    )
   );
 }
 
@@ -219,7 +262,7 @@ export class BypassWatch {
 
   /** The error for a statement that would end the transaction which is kept open. */
   refusal(migration: string | undefined): LossError {
-    return new LossError(this.#held.map(lossOf), migration, COMMIT_REMEDY);
+    return new LossError(lossesOf(this.#held), migration, COMMIT_REMEDY);
   }
 
   /** Whether a statement has failed because the transaction is kept open. */
@@ -233,7 +276,8 @@ export class BypassWatch {
     if (!this.#hasPolicies) return () => Promise.resolve(true);
 
     const connection = this.#connection;
-    const known = (await findBypasses(connection)).filter((bypass) => !isAmong(bypass, this.#held));
+    const held = new Set(this.#held.map(keyOf));
+    const known = (await findBypasses(connection)).filter((bypass) => !held.has(keyOf(bypass)));
     const locals = await readLocalSettings(connection, context.text);
     return async (rest = () => []) => {
       // Deferred triggers would otherwise run in the commit, after the check.
@@ -257,8 +301,12 @@ export class BypassWatch {
     const { migration, later, declared, consent } = context;
     const isDeclared = ({ schema, name }: Bypass) =>
       declared.includes(name) || declared.includes(`${schema}.${name}`);
-    const added = (await findBypasses(this.#connection))
-      .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass))
+    // Roles belong to the whole server, where others may add members at any time.
+    const isOfStep = ({ isInherited, role }: Bypass) =>
+      !isInherited || this.#held.some((held) => held.role === role) ||
+      context.text.toLowerCase().includes(role.toLowerCase());
+    const added = beyond(known, await findBypasses(this.#connection))
+      .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
     if (added.length === 0) return [];
 
@@ -267,16 +315,30 @@ export class BypassWatch {
     if (open.length === 0) return added;
 
     const remedies = new Set(open.map(({ remedy }) => remedy));
-    throw new LossError(open.map(lossOf), migration, [...remedies].join(". "));
+    const gainers = `It gives access to ${[...new Set(open.map(({ role }) => role))].join(", ")}`;
+    throw new LossError(lossesOf(open), migration, [gainers, ...remedies].join(". "));
   }
 }
 
-/** A view keeps its OID when it is renamed, and its name when it is created again. */
-function isAmong({ id, schema, name }: Bypass, others: readonly Bypass[]): boolean {
-  return others.some((other) =>
-    other.id === id || (other.schema === schema && other.name === name)
+const keyOf = ({ id, columnId, roleId, privilege }: Bypass) =>
+  [id, columnId, roleId, privilege].join();
+
+/** The bypasses that allow more than the known ones do. */
+function beyond(known: readonly Bypass[], present: readonly Bypass[]): Bypass[] {
+  // A view keeps its OID when it is renamed, and its name when it is created again.
+  const keysOf = (bypass: Bypass) => {
+    const { schema, name, column, roleId, privilege } = bypass;
+    return [keyOf(bypass), JSON.stringify([schema, name, column, roleId, privilege])];
+  };
+  const keys = new Set(known.flatMap(keysOf));
+  return present.filter((bypass) =>
+    ![bypass, { ...bypass, columnId: "0", column: "" }]
+      .flatMap((wider) => [...keysOf(wider), ...keysOf({ ...wider, roleId: "0" })])
+      .some((key) => keys.has(key))
   );
 }
+
+const lossesOf = (bypasses: readonly Bypass[]) => [...new Set(bypasses.map(lossOf))];
 
 function lossOf({ schema, name, table }: Bypass): string {
   return guardLoss(tableKey(name, schema), `bypasses the policies of ${table}`);

@@ -160,7 +160,7 @@ serverTest("a grant cannot bypass policies through a partition, a child or a par
     assertStringIncludes(message, "Revoke the grants on the partition");
 
     await migrateUp(db, history, { allowLoss: [LOSS] });
-    await migrateUp(db, [...history, { name: "0003_again", up: GRANT }]);
+    await migrateUp(db, [...history, { name: "0003_again", up: COLUMN }]);
   }
 });
 
@@ -309,4 +309,65 @@ serverTest("`migrateDown()` needs consent to stop where a bypass is open", async
   await assertRejects(() => orm.migrateDown(db, history), DatabaseError, LOSS);
   assertEquals(await orm.migrateDown(db, history, { steps: 2 }), ["0003_revoke", "0002_grant"]);
   assertEquals(await seenByRed(db), "denied");
+});
+
+const ANALYST = ROLE.split("\n")[0].replace("view_reader", "view_analyst");
+const FOR_ANALYST = GRANT.replace("view_reader", "view_analyst");
+const FOR_PUBLIC = GRANT.replace("view_reader", "PUBLIC");
+const COLUMN = GRANT.replace("SELECT", "SELECT (tenant)");
+
+/** Applies a bypass with consent, and returns the history with further steps. */
+async function afterAccepted(db, start, accepted, texts) {
+  const history = [start, ...historyOf(ANALYST + accepted, ...texts).slice(1)];
+  await migrateUp(db, history.slice(0, 2), { allowLoss: [LOSS] });
+  return history;
+}
+
+serverTest("an accepted bypass needs consent for a further role or privilege", async () => {
+  const cases = [
+    [START, MATERIALIZED + FOR_ANALYST, [GRANT_ALL], "denied"],
+    [START, MATERIALIZED + FOR_ANALYST, [FOR_PUBLIC], "denied"],
+    [START, VIEW + FOR_ANALYST, [`DROP VIEW listed; ${VIEW}${COLUMN}`], "denied"],
+    [START, VIEW + FOR_ANALYST, [GRANT, "REVOKE ALL ON listed FROM view_analyst;"], "denied"],
+    [START, VIEW + GRANT.replace("SELECT", "INSERT"), [GRANT], "denied"],
+    [PARTITIONED, GRANT, [GRANT.replace("SELECT", "DELETE")], 2],
+    [PARTITIONED, COLUMN, [GRANT], 2],
+  ];
+  for (const [start, accepted, texts, seen] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, start, accepted, texts);
+    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), seen, texts.join());
+
+    await migrateUp(db, history, { allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), 2, texts.join());
+  }
+});
+
+serverTest("an accepted bypass needs consent for a further member of its role", async () => {
+  await using db = open(await cluster.createDatabase());
+  const role = `member_${crypto.randomUUID().slice(0, 8)}`;
+  const join = `CREATE ROLE ${role}; GRANT view_analyst TO ${role};`;
+  const texts = [join, REVOKE, `REVOKE view_analyst FROM ${role}; DROP ROLE ${role};`];
+  const history = await afterAccepted(db, START, MATERIALIZED + FOR_ANALYST, texts);
+  await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, role);
+  await assertRejects(() => migrateUp(db, history, { steps: 2 }), DatabaseError, role);
+  assertEquals((await migrateUp(db, history)).length, 3);
+});
+
+serverTest("an accepted bypass needs no consent if nobody gains by a step", async () => {
+  const cases = [
+    [START, VIEW + GRANT, [`DROP VIEW listed; ${VIEW}${GRANT}`]],
+    [START, VIEW + FOR_PUBLIC, [`REVOKE ALL ON listed FROM PUBLIC; ${GRANT}`]],
+    [START, VIEW + GRANT, [REVOKE + COLUMN]],
+    [START, VIEW + FOR_ANALYST, [INVOKER.replace("true", "false") + GRANT]],
+    [START, MATERIALIZED + GRANT, [GRANT.replace("SELECT", "ALL")]],
+    [PARTITIONED, GRANT, [FOR_PUBLIC, "REVOKE ALL ON listed FROM PUBLIC;"]],
+    [PARTITIONED, COLUMN, ["ALTER TABLE notes RENAME tenant TO t;"]],
+  ];
+  for (const [start, accepted, texts] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, start, accepted, texts);
+    assertEquals((await migrateUp(db, history)).length, texts.length);
+  }
 });
