@@ -11,7 +11,7 @@
  */
 import { tableKey } from "./_guard_records.ts";
 import { readLocalSettings, restoreLocally } from "./_session_settings.ts";
-import { statementsOf } from "./_step.ts";
+import { statementsOf, type Step } from "./_step.ts";
 import { type Consent, guardLoss, LossError, refusedLosses } from "./losses.ts";
 import { read } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
@@ -23,15 +23,21 @@ const MAY_MEND =
   /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
+const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;
+const ON_COMMIT = new RegExp(
+  String.raw`\bTEMP(?:ORARY)?\s+TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?(?:pg_temp\.)?` +
+    String
+      .raw`(?<name>"(?:[^"]|"")+"|[\p{L}_][\p{L}\w$]*)[^;]*?\bON\s+COMMIT\s+(?<action>DROP|DELETE)\b`,
+  "giu",
+);
+
 const VIEW_REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this " +
   "migration or a later one. A materialized view can only be revoked";
 const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or enable row-level " +
   "security on it too, in this migration or a later one";
-const COMMIT_REMEDY = "A statement needs a commit while the bypass is open. Move the statement " +
-  "that closes the bypass directly behind the one that opens it";
-
-/** The SQLSTATEs of what no transaction accepts, of a block's `COMMIT`, and of a new enum label. */
-const NEEDS_COMMIT = ["25001", "2D000", "55P04"];
+const COMMIT_REMEDY = "Move the statement that closes the bypass directly behind the one that " +
+  "opens it, if a commit is needed there and no database has applied these files";
+const MAX_QUOTED_LENGTH = 120;
 
 const INITIALLY_IMMEDIATE = `SELECT DISTINCT quote_ident(nspname) || '.' || quote_ident(conname)
   FROM pg_constraint JOIN pg_namespace n ON n.oid = connamespace
@@ -202,17 +208,17 @@ export interface BypassContext {
   /** The migration's name; none for a push. */
   readonly migration: string | undefined;
   readonly text: string;
-  /** The texts of the migrations that follow in this run. */
-  readonly later: readonly string[];
+  /** The migrations that follow in this run. */
+  readonly later: readonly Pick<Step, "name" | "text">[];
   /** The keys of the views that models declare, and so decide about. */
   readonly declared: readonly string[];
   readonly consent: Consent;
   readonly isDryRun: boolean;
 }
 
-/** The bypasses that a statement of some texts may close. */
-function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass[] {
-  const mends = texts.flatMap((text) => statementsOf(text, "postgres"))
+/** The bypasses that a statement of a text may close. */
+function mendedIn(text: string, bypasses: readonly Bypass[]): Bypass[] {
+  const mends = statementsOf(text, "postgres")
     .filter((statement) => MAY_MEND.test(statement))
     .map((statement) => ({
       names: [...namesIn(statement), ...namesIn(statement.toLowerCase())],
@@ -223,6 +229,24 @@ function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass
       names.includes(isForSchema ? schema : name) || (isInherited && names.includes(role))
     )
   );
+}
+
+/** Carries out the `ON COMMIT` clauses of some statements. The catalog does not record them. */
+async function endTemporaryTables(
+  connection: DriverConnection,
+  statements: readonly string[],
+): Promise<void> {
+  const tables = statements.filter((statement) => CREATES_TEMPORARY.test(statement))
+    .flatMap((statement) => [...statement.matchAll(ON_COMMIT)]);
+  const emptied: string[] = [];
+  for (const { name, action } of tables.map(({ groups }) => groups!)) {
+    const table = `pg_temp.${name}`;
+    if (/DROP/i.test(action!)) await connection.script(`DROP TABLE IF EXISTS ${table} CASCADE`);
+    else if ((await read(connection, "SELECT to_regclass($1)::text", table))[0]![0] !== null) {
+      emptied.push(table);
+    }
+  }
+  if (emptied.length > 0) await connection.script(`TRUNCATE ${emptied.join(", ")}`);
 }
 
 /** Undoes `SET CONSTRAINTS ALL IMMEDIATE`. PostgreSQL has no statement for the initial modes. */
@@ -244,6 +268,10 @@ export class BypassWatch {
   readonly #hasPolicies: boolean;
   /** The bypasses that the open transaction has made without consent. */
   #held: readonly Bypass[] = [];
+  /** The migration that opened the first of them. */
+  #opener: string | undefined;
+  /** The migration that may close the last of them. */
+  #closer: string | undefined;
 
   constructor(connection: DriverConnection, dialect: Dialect) {
     this.#connection = connection;
@@ -261,14 +289,25 @@ export class BypassWatch {
   }
 
   /** The error for a statement that would end the transaction which is kept open. */
-  refusal(migration: string | undefined): LossError {
-    return new LossError(lossesOf(this.#held), migration, COMMIT_REMEDY);
+  refusal(migration: string | undefined, statement?: string): LossError {
+    return new LossError(lossesOf(this.#held), migration, this.#describeSharing(statement));
   }
 
-  /** Whether a statement has failed because the transaction is kept open. */
-  isCauseOf(error: unknown): boolean {
-    return this.isHolding && error instanceof DatabaseError &&
-      NEEDS_COMMIT.includes(error.sqlState ?? "");
+  /** Adds to the error of a statement that it ran in the transaction which is kept open. */
+  explain(error: unknown): void {
+    if (!this.isHolding || !(error instanceof DatabaseError) || error instanceof LossError) return;
+
+    const flags = lossesOf(this.#held).map((loss) => `--allow-loss-of ${JSON.stringify(loss)}`);
+    error.message += `. ${this.#describeSharing(error.query)}. To commit the bypass in between ` +
+      `instead, add ${flags.join(" ")} (allowLoss in a program)`;
+  }
+
+  #describeSharing(statement: string | undefined): string {
+    const start = statement?.replace(/(?<=password)[^]*/i, "").replace(/\s+/g, " ")
+      .slice(0, MAX_QUOTED_LENGTH);
+    return (start === undefined ? "" : `The statement that failed is: ${start}. `) +
+      `Migration ${this.#opener} opens a bypass and ${this.#closer} closes it, so the statements ` +
+      `between share a transaction. ${COMMIT_REMEDY}`;
   }
 
   /** Notes the present bypasses. Returns the check to call before each commit of the text. */
@@ -279,13 +318,20 @@ export class BypassWatch {
     const held = new Set(this.#held.map(keyOf));
     const known = (await findBypasses(connection)).filter((bypass) => !held.has(keyOf(bypass)));
     const locals = await readLocalSettings(connection, context.text);
+    const statements = statementsOf(context.text, "postgres");
+    let checkedCount = 0;
     return async (rest = () => []) => {
       // Deferred triggers would otherwise run in the commit, after the check.
       await connection.script("SET CONSTRAINTS ALL IMMEDIATE");
-      this.#held = await this.#findNew(known, rest, context);
+      if (!this.isHolding) this.#opener = context.migration;
+      const waiting = rest();
+      this.#held = await this.#findNew(known, waiting, context);
+      const ran = statements.slice(checkedCount, statements.length - waiting.length);
+      checkedCount += ran.length;
 
       if (this.isHolding || context.isDryRun) {
         // What follows expects a new transaction.
+        await endTemporaryTables(connection, ran);
         await restoreLocally(connection, locals);
         await deferAgain(connection);
       }
@@ -295,7 +341,7 @@ export class BypassWatch {
 
   async #findNew(
     known: readonly Bypass[],
-    rest: () => readonly string[],
+    rest: readonly string[],
     context: BypassContext,
   ): Promise<Bypass[]> {
     const { migration, later, declared, consent } = context;
@@ -310,9 +356,15 @@ export class BypassWatch {
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
     if (added.length === 0) return [];
 
-    const mended = mendedIn([...rest(), ...later], added);
-    const open = added.filter((bypass) => !mended.includes(bypass));
-    if (open.length === 0) return added;
+    let open = added;
+    for (const { name, text } of [{ name: migration, text: rest.join("\n;") }, ...later]) {
+      const mended = new Set(mendedIn(text, open));
+      open = open.filter((bypass) => !mended.has(bypass));
+      if (open.length > 0) continue;
+
+      this.#closer = name;
+      return added;
+    }
 
     const remedies = new Set(open.map(({ remedy }) => remedy));
     const gainers = `It gives access to ${[...new Set(open.map(({ role }) => role))].join(", ")}`;

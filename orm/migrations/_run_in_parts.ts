@@ -170,7 +170,7 @@ export async function runInParts(run: StepRun): Promise<void> {
       isOpen = true;
     } else if (control !== undefined) {
       if ((isOpen || bypasses.isHolding) && control.verb === "COMMIT") await commit(at + 1);
-      else if (bypasses.isHolding) throw bypasses.refusal(step.name);
+      else if (bypasses.isHolding) throw bypasses.refusal(step.name, statement.text);
       else {
         if (isOpen) await connection.script("ROLLBACK");
         // The rollback may have taken the table with it.

@@ -371,3 +371,40 @@ serverTest("an accepted bypass needs no consent if nobody gains by a step", asyn
     assertEquals((await migrateUp(db, history)).length, texts.length);
   }
 });
+
+serverTest("migrations that share a transaction have their own temporary tables", async () => {
+  const create = "CREATE TEMP TABLE tmp ON COMMIT DROP AS SELECT 1;";
+  const emptied = `CREATE TEMPORARY TABLE IF NOT EXISTS "T t" (n int UNIQUE) ON COMMIT DELETE ROWS;
+    INSERT INTO "T t" VALUES (1);`;
+  const cases = [
+    [create, create, `DO $$ BEGIN ${create} END $$;`, `${create} DROP TABLE tmp;`],
+    [emptied, emptied, 'DROP TABLE "T t";'],
+    [`${create} COMMIT; CREATE TEMP TABLE tmp (n int); COMMIT; DROP TABLE tmp;`],
+  ];
+  for (const texts of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(GRANT, ...texts, REVOKE);
+    assertEquals((await migrateUp(db, history)).length, history.length);
+  }
+});
+
+postgresTest("a failure in a shared transaction names the migrations and the flag", async () => {
+  const create = "DO $$ BEGIN EXECUTE 'CREATE TEMP TABLE ' || 'tmp () ON COMMIT DROP'; END $$";
+  const cases = [["ALTER TYPE mood ADD VALUE 'sad'", "SELECT 'sad'::mood"], [create, create]];
+  for (const [first, second] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf("CREATE TYPE mood AS ENUM ('glad');", GRANT, first, second, REVOKE);
+    const { message } = await assertRejects(() => migrateUp(db, history), DatabaseError);
+    const parts = [
+      "0003_step opens",
+      "0006_step closes",
+      "Cannot apply migration 0005_step",
+      second,
+      "share a transaction",
+      `--allow-loss-of "${LOSS}"`,
+    ];
+    for (const part of parts) assertStringIncludes(message, part);
+    await migrateUp(db, history, { allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), "denied");
+  }
+});

@@ -410,7 +410,7 @@ function withLock(
         const mayCommit = await bypasses.before({
           migration: name,
           text,
-          later: prepared.slice(history!.length + 1).map((later) => later.text),
+          later: prepared.slice(history!.length + 1),
           declared: declaredIn([...history!, text]),
           consent: options,
           isDryRun: Boolean(options.dryRun),
@@ -434,7 +434,8 @@ function withLock(
           await namingFailure(step, () => runStep(run, Boolean(options.dryRun)));
         } catch (error) {
           await settle(restorePragmas);
-          throw bypasses.isCauseOf(error) ? bypasses.refusal(name) : error;
+          bypasses.explain(error);
+          throw error;
         }
         await restorePragmas();
         done.push(name);
