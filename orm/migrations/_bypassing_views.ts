@@ -17,7 +17,7 @@ import { read } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { namesIn } from "../sql_text/sql_tokens.ts";
+import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
   /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
@@ -262,6 +262,12 @@ async function deferAgain(connection: DriverConnection): Promise<void> {
  */
 export type CommitCheck = (rest?: () => readonly string[]) => Promise<boolean>;
 
+/** The bypasses that a migration has found, and may keep. */
+interface Baseline {
+  readonly known: readonly Bypass[];
+  readonly context: BypassContext;
+}
+
 /** Checks the migrations of one run. */
 export class BypassWatch {
   readonly #connection: DriverConnection;
@@ -272,6 +278,10 @@ export class BypassWatch {
   #opener: string | undefined;
   /** The migration that may close the last of them. */
   #closer: string | undefined;
+  /** What the present migration is compared with. */
+  #baseline: Baseline | undefined;
+  /** That of a block which may have committed since the last check that found nothing. */
+  #blockBaseline: Baseline | undefined;
 
   constructor(connection: DriverConnection, dialect: Dialect) {
     this.#connection = connection;
@@ -286,6 +296,45 @@ export class BypassWatch {
   /** Notes that the transaction was rolled back. */
   reset(): void {
     this.#held = [];
+  }
+
+  /** Notes that a block or procedure is about to run outside a transaction. */
+  noteBlock(): void {
+    this.#blockBaseline = this.#baseline;
+  }
+
+  /** After a rollback, revokes what such a block has opened, and adds that to the run's error. */
+  async revokeCommitted(error: unknown): Promise<void> {
+    const baseline = this.#blockBaseline;
+    if (baseline === undefined) return;
+    const opened = await this.#findRefused(baseline);
+    if (opened.length === 0) return;
+
+    // Revoking a table's privilege also takes it from the columns.
+    const direct = opened.filter(({ isInherited }) => !isInherited);
+    const keys = new Set(direct.map(keyOf));
+    const kept = baseline.known.filter((bypass) =>
+      !bypass.isInherited && keys.has(keyOf({ ...bypass, columnId: "0" }))
+    );
+    const statements = [
+      ...direct.map((bypass) => `REVOKE ${grantOf(bypass, "FROM")} CASCADE`),
+      ...kept.map((bypass) => `GRANT ${grantOf(bypass, "TO")}`),
+    ];
+    let left = opened;
+    try {
+      await this.#connection.script(statements.join(";"));
+      left = await this.#findRefused(baseline);
+    } finally {
+      const leftKeys = new Set(left.map(keyOf));
+      const revoked = direct.filter((bypass) => !leftKeys.has(keyOf(bypass)));
+      const list = (bypasses: Bypass[]) => bypasses.map((open) => grantOf(open, "TO")).join("; ");
+      let note = `A block or procedure of ${baseline.context.migration} has committed a bypass, ` +
+        "and runs again when you resume";
+      if (revoked.length > 0) note += `. These grants are now revoked: ${list(revoked)}`;
+      if (left.length > 0) note += `. Revoke this access by hand first: ${list(left)}`;
+      if (error instanceof Error) error.message += `. ${note}`;
+      if (error instanceof LossError) error.remedy += `. ${note}`;
+    }
   }
 
   /** The error for a statement that would end the transaction which is kept open. */
@@ -317,6 +366,7 @@ export class BypassWatch {
     const connection = this.#connection;
     const held = new Set(this.#held.map(keyOf));
     const known = (await findBypasses(connection)).filter((bypass) => !held.has(keyOf(bypass)));
+    const baseline = this.#baseline = { known, context };
     const locals = await readLocalSettings(connection, context.text);
     const statements = statementsOf(context.text, "postgres");
     let checkedCount = 0;
@@ -325,7 +375,8 @@ export class BypassWatch {
       await connection.script("SET CONSTRAINTS ALL IMMEDIATE");
       if (!this.isHolding) this.#opener = context.migration;
       const waiting = rest();
-      this.#held = await this.#findNew(known, waiting, context);
+      this.#held = await this.#findNew(baseline, waiting);
+      if (!this.isHolding) this.#blockBaseline = undefined;
       const ran = statements.slice(checkedCount, statements.length - waiting.length);
       checkedCount += ran.length;
 
@@ -339,21 +390,23 @@ export class BypassWatch {
     };
   }
 
-  async #findNew(
-    known: readonly Bypass[],
-    rest: readonly string[],
-    context: BypassContext,
-  ): Promise<Bypass[]> {
-    const { migration, later, declared, consent } = context;
+  /** The new bypasses that lack consent. */
+  async #findRefused({ known, context }: Baseline): Promise<Bypass[]> {
+    const { declared, consent } = context;
     const isDeclared = ({ schema, name }: Bypass) =>
       declared.includes(name) || declared.includes(`${schema}.${name}`);
     // Roles belong to the whole server, where others may add members at any time.
     const isOfStep = ({ isInherited, role }: Bypass) =>
       !isInherited || this.#held.some((held) => held.role === role) ||
       context.text.toLowerCase().includes(role.toLowerCase());
-    const added = beyond(known, await findBypasses(this.#connection))
+    return beyond(known, await findBypasses(this.#connection))
       .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
+  }
+
+  async #findNew(baseline: Baseline, rest: readonly string[]): Promise<Bypass[]> {
+    const { migration, later } = baseline.context;
+    const added = await this.#findRefused(baseline);
     if (added.length === 0) return [];
 
     let open = added;
@@ -388,6 +441,13 @@ function beyond(known: readonly Bypass[], present: readonly Bypass[]): Bypass[] 
       .flatMap((wider) => [...keysOf(wider), ...keysOf({ ...wider, roleId: "0" })])
       .some((key) => keys.has(key))
   );
+}
+
+/** The words that follow `GRANT` or `REVOKE`. */
+function grantOf(bypass: Bypass, preposition: "TO" | "FROM"): string {
+  const { privilege, column, role } = bypass;
+  const columns = column === "" ? "" : ` (${quote(column)})`;
+  return `${privilege}${columns} ON ${qualified(bypass)} ${preposition} ${quote(role)}`;
 }
 
 const lossesOf = (bypasses: readonly Bypass[]) => [...new Set(bypasses.map(lossOf))];

@@ -32,6 +32,8 @@ const CHANGES_ACCESS = new RegExp(
     String.raw`ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b`,
   "i",
 );
+/** Statements that may commit by themselves. */
+const RUNS_BLOCK = /^(?:DO|CALL)\b/i;
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
@@ -193,10 +195,16 @@ export async function runInParts(run: StepRun): Promise<void> {
       if (isPostgres) await seeingAllRows(connection, text, (run) => run({ ...statement, text }));
       else await runStatement(connection, statement);
       await commit(at + 1);
+    } else if (isPostgres && RUNS_BLOCK.test(statement.text)) {
+      // It counts as done only after the check, so that a resumed run meets the same refusal.
+      bypasses.noteBlock();
+      await runAlone(connection, statement);
+      await begin();
+      await commit(at + 1);
     } else {
       // After a kill, only this statement is in doubt.
       await (isPostgres ? runAlone : runStatement)(connection, statement);
-      // A procedure may have opened a bypass, so the last record needs the check too.
+      // A function may have opened a bypass, so the last record needs the check too.
       isOpen = at === statements.length - 1;
       await (isOpen ? begin() : outsideTransaction(() => record(at + 1)));
     }

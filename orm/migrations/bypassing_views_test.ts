@@ -408,3 +408,46 @@ postgresTest("a failure in a shared transaction names the migrations and the fla
     assertEquals(await seenByRed(db), "denied");
   }
 });
+
+const committing = (text) => `DO $$ BEGIN ${text} COMMIT; END $$;`;
+
+serverTest("a grant that a block has committed is revoked, and refused again", async () => {
+  const procedure = `CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ${COLUMN} COMMIT; END';`;
+  const cases = [
+    [[committing(GRANT)], LOSS],
+    [[`${committing(FOR_PUBLIC)} VACUUM notes; SELECT 1;`], LOSS],
+    [[`${procedure} CALL p(); SELECT 1;`], LOSS],
+    [[committing(`${GRANT} COMMIT; PERFORM 1 / 0;`)], "division by zero"],
+    [[committing(GRANT), `SELECT 1 / 0; ${REVOKE}`], "division by zero"],
+  ];
+  for (const [[first, ...rest], message] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(ALONE + first, ...rest);
+    for (let run = 0; run < 2; run++) {
+      const error = await assertRejects(() => migrateUp(db, history, { resume: true }), Error);
+      assertEquals(await seenByRed(db), "denied", first);
+      assertStringIncludes(error.message, message);
+      assertStringIncludes(error.message, "now revoked: SELECT");
+    }
+    if (message !== LOSS) continue;
+
+    await migrateUp(db, history, { resume: true, allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), 2, first);
+  }
+});
+
+serverTest(
+  "a refused block leaves the accepted grants, and a later step may close it",
+  async () => {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, PARTITIONED, COLUMN, [
+      ALONE + committing(GRANT),
+      REVOKE,
+    ]);
+    await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), 2);
+
+    await migrateUp(db, history, { resume: true });
+    assertEquals(await seenByRed(db), "denied");
+  },
+);

@@ -27,7 +27,7 @@ export class LossError extends DatabaseError {
   /** The migrations that would lose it; none for a push. */
   readonly migration: string | undefined;
   /** A way to avoid the losses. */
-  readonly remedy: string | undefined;
+  remedy: string | undefined;
 
   constructor(losses: readonly string[], migration: string | undefined, remedy?: string) {
     const refusal = `Refused to ${harmOf(losses)} without allowLoss: ${losses.join("; ")}`;

@@ -449,6 +449,7 @@ function withLock(
       return done;
     } catch (error) {
       await rollBack(connection);
+      await settle(() => bypasses.revokeCommitted(error));
       throw error;
     } finally {
       await settle(() => lock.release());
