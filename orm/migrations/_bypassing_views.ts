@@ -43,6 +43,9 @@ const INITIALLY_IMMEDIATE = `SELECT DISTINCT quote_ident(nspname) || '.' || quot
   FROM pg_constraint JOIN pg_namespace n ON n.oid = connamespace
   WHERE condeferrable AND NOT condeferred AND has_schema_privilege(n.oid, 'USAGE')`;
 
+const OWNER_AND_ROLE = `SELECT relowner::regrole::text, current_setting('role')
+  FROM pg_class WHERE oid = to_regclass($1)`;
+
 const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 
 /** Whether a role is exempt from all policies. */
@@ -238,15 +241,15 @@ async function endTemporaryTables(
 ): Promise<void> {
   const tables = statements.filter((statement) => CREATES_TEMPORARY.test(statement))
     .flatMap((statement) => [...statement.matchAll(ON_COMMIT)]);
-  const emptied: string[] = [];
   for (const { name, action } of tables.map(({ groups }) => groups!)) {
     const table = `pg_temp.${name}`;
-    if (/DROP/i.test(action!)) await connection.script(`DROP TABLE IF EXISTS ${table} CASCADE`);
-    else if ((await read(connection, "SELECT to_regclass($1)::text", table))[0]![0] !== null) {
-      emptied.push(table);
+    const verb = /DROP/i.test(action!) ? "DROP TABLE" : "TRUNCATE";
+    // The migration may have taken another role since.
+    for (const [owner, role] of await read(connection, OWNER_AND_ROLE, table)) {
+      await connection.script(`SET LOCAL ROLE ${owner}; ${verb} ${table} CASCADE`);
+      await restoreLocally(connection, new Map([["role", role as string]]));
     }
   }
-  if (emptied.length > 0) await connection.script(`TRUNCATE ${emptied.join(", ")}`);
 }
 
 /** Undoes `SET CONSTRAINTS ALL IMMEDIATE`. PostgreSQL has no statement for the initial modes. */

@@ -378,6 +378,7 @@ serverTest("migrations that share a transaction have their own temporary tables"
     INSERT INTO "T t" VALUES (1);`;
   const cases = [
     [create, create, `DO $$ BEGIN ${create} END $$;`, `${create} DROP TABLE tmp;`],
+    [`${create} SET ROLE view_reader;`, `SET LOCAL ROLE view_reader; ${create}`, create],
     [emptied, emptied, 'DROP TABLE "T t";'],
     [`${create} COMMIT; CREATE TEMP TABLE tmp (n int); COMMIT; DROP TABLE tmp;`],
   ];
