@@ -11,31 +11,40 @@
  */
 import { tableKey } from "./_guard_records.ts";
 import { readLocalSettings, restoreLocally } from "./_session_settings.ts";
-import { statementsOf } from "./_step.ts";
+import { statementsOf, type Step } from "./_step.ts";
 import { type Consent, guardLoss, LossError, refusedLosses } from "./losses.ts";
 import { read } from "./schema_diff.ts";
 import type { Dialect } from "../dialect.ts";
 import type { DriverConnection } from "../driver.ts";
 import { DatabaseError } from "../errors.ts";
-import { namesIn } from "../sql_text/sql_tokens.ts";
+import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
   /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
+const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;
+const ON_COMMIT = new RegExp(
+  String.raw`\bTEMP(?:ORARY)?\s+TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?(?:pg_temp\.)?` +
+    String
+      .raw`(?<name>"(?:[^"]|"")+"|[\p{L}_][\p{L}\w$]*)[^;]*?\bON\s+COMMIT\s+(?<action>DROP|DELETE)\b`,
+  "giu",
+);
+
 const VIEW_REMEDY = "Revoke the view's grants, or give it security_invoker = true, in this " +
   "migration or a later one. A materialized view can only be revoked";
 const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or enable row-level " +
   "security on it too, in this migration or a later one";
-const COMMIT_REMEDY = "A statement needs a commit while the bypass is open. Move the statement " +
-  "that closes the bypass directly behind the one that opens it";
-
-/** The SQLSTATEs of what no transaction accepts, of a block's `COMMIT`, and of a new enum label. */
-const NEEDS_COMMIT = ["25001", "2D000", "55P04"];
+const COMMIT_REMEDY = "Move the statement that closes the bypass directly behind the one that " +
+  "opens it, if a commit is needed there and no database has applied these files";
+const MAX_QUOTED_LENGTH = 120;
 
 const INITIALLY_IMMEDIATE = `SELECT DISTINCT quote_ident(nspname) || '.' || quote_ident(conname)
   FROM pg_constraint JOIN pg_namespace n ON n.oid = connamespace
   WHERE condeferrable AND NOT condeferred AND has_schema_privilege(n.oid, 'USAGE')`;
+
+const OWNER_AND_ROLE = `SELECT relowner::regrole::text, current_setting('role')
+  FROM pg_class WHERE oid = to_regclass($1)`;
 
 const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 
@@ -43,14 +52,23 @@ const HAS_GUARDS = "SELECT 1 FROM pg_class WHERE relrowsecurity LIMIT 1";
 const isUnlimited = (role: string) =>
   `EXISTS (SELECT 1 FROM pg_roles WHERE oid = ${role} AND (rolsuper OR rolbypassrls))`;
 
-/** Whether a list of privileges has a role besides the owner of `v` to which policies apply. */
-const hasLimitedRole = (privileges: string) =>
-  `EXISTS (SELECT 1 FROM aclexplode(${privileges}) p
-    WHERE p.grantee <> v.relowner AND NOT ${isUnlimited("p.grantee")})`;
-
-/** Whether such a role has a privilege on the view or table `v`, or on one of its columns. */
-const IS_GRANTED = `(${hasLimitedRole("v.relacl")} OR EXISTS (SELECT 1 FROM pg_attribute a
-  WHERE a.attrelid = v.oid AND ${hasLimitedRole("a.attacl")}))`;
+/**
+ * The privileges on some relations and their columns, for each role besides the owner to which
+ * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation.
+ */
+const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privilege_type,
+    c.number::text, c.name
+  FROM pg_class v
+  CROSS JOIN LATERAL (SELECT 0 AS number, '' AS name, v.relacl AS acl UNION ALL
+    SELECT attnum, attname::text, attacl FROM pg_attribute
+    WHERE attrelid = v.oid AND NOT attisdropped) c
+  CROSS JOIN LATERAL aclexplode(c.acl) p
+  JOIN (SELECT oid, rolname::text AS name FROM pg_roles WHERE NOT (rolsuper OR rolbypassrls)
+    UNION ALL SELECT 0::oid, 'public') r ON CASE WHEN r.oid = 0 OR grantee = 0
+      THEN r.oid = grantee ELSE pg_has_role(r.oid, grantee, 'USAGE') END
+  WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND v.relowner NOT IN (grantee, r.oid)
+    AND (v.relkind <> 'm' OR privilege_type = 'SELECT')
+  ORDER BY 3, 5, 7`;
 
 /**
  * The tables that share rows with a guarded one, as its partitions, children or parents at any depth.
@@ -70,7 +88,7 @@ const RELATIVES = `below (id, guarded) AS (
 /** A row for each view and each guarded table or other view that it reads. It takes no locks. */
 const SOURCES = `WITH RECURSIVE ${RELATIVES}
   SELECT DISTINCT v.oid::text, nspname::text, v.relname::text, v.relkind = 'm',
-    coalesce(v.reloptions::text, ''), ${IS_GRANTED},
+    coalesce(v.reloptions::text, ''),
     s.oid::text, CASE WHEN s.relrowsecurity THEN s.relname::text ELSE guarded END,
     NOT s.relrowsecurity OR ${isUnlimited("v.relowner")}
       OR NOT s.relforcerowsecurity AND pg_has_role(v.relowner, s.relowner, 'USAGE')
@@ -85,13 +103,13 @@ const SOURCES = `WITH RECURSIVE ${RELATIVES}
     AND (guarded IS NOT NULL OR s.relkind IN ('v', 'm'))
   ORDER BY 2, 3, 8`;
 
-/** The relatives of guarded tables that a role can use without any policy. */
+/** The relatives of guarded tables that have no row-level security of their own. */
 const OPEN_RELATIVES = `WITH RECURSIVE ${RELATIVES}
   SELECT v.oid::text, nspname::text, v.relname::text, guarded
   FROM relatives
   JOIN pg_class v ON v.oid = relatives.id
   JOIN pg_namespace n ON n.oid = v.relnamespace
-  WHERE NOT v.relrowsecurity AND ${IS_GRANTED}
+  WHERE NOT v.relrowsecurity
   ORDER BY 2, 3`;
 
 type RelativeRow = [id: string, schema: string, name: string, guardedTable: string];
@@ -102,19 +120,40 @@ type SourceRow = [
   name: string,
   isMaterialized: unknown,
   options: string,
-  isGranted: unknown,
   sourceId: string,
   guardedTable: string | null,
   isOwnerExempt: unknown,
 ];
 
-/** A view or a table that shows a role the rows which a table's policies hide from it. */
-interface Bypass {
+type GrantRow = [
+  id: string,
+  roleId: string,
+  role: string,
+  isInherited: unknown,
+  privilege: string,
+  columnId: string,
+  column: string,
+];
+
+/** A view or a table that shows the rows which a table's policies hide. */
+interface OpenRelation {
   readonly id: string;
   readonly schema: string;
   readonly name: string;
   readonly table: string;
   readonly remedy: string;
+}
+
+/** One role's privilege on such a relation. */
+interface Bypass extends OpenRelation {
+  readonly roleId: string;
+  readonly role: string;
+  /** Whether the role has it as a member of another. */
+  readonly isInherited: boolean;
+  readonly privilege: string;
+  readonly columnId: string;
+  /** Empty for the whole relation. */
+  readonly column: string;
 }
 
 const isInvoker = (options: string) => /security_invoker=(?:t|on|y|1)/i.test(options);
@@ -125,7 +164,7 @@ function bypassedTables(rows: readonly SourceRow[]): Map<string, string> {
   const bypassed = new Map<string, string>();
   for (let count = -1; count < reached.size + bypassed.size;) {
     count = reached.size + bypassed.size;
-    for (const [id, , , isMaterialized, options, , sourceId, guarded, isOwnerExempt] of rows) {
+    for (const [id, , , isMaterialized, options, sourceId, guarded, isOwnerExempt] of rows) {
       const table = guarded ?? reached.get(sourceId);
       if (table === undefined) continue;
       reached.set(id, table);
@@ -142,18 +181,29 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
 
   const rows = await read(connection, SOURCES) as SourceRow[];
   const tables = bypassedTables(rows);
-  const bypasses = new Map<string, Bypass>();
-  for (const [id, schema, name, , options, isGranted] of rows) {
+  const relations = new Map<string, OpenRelation>();
+  for (const [id, schema, name, , options] of rows) {
     const table = tables.get(id);
     // A view that turns the option off is meant to cross tenants.
-    if (table === undefined || !isGranted || options.includes("security_invoker")) continue;
-    bypasses.set(id, { id, schema, name, table, remedy: VIEW_REMEDY });
+    if (table === undefined || options.includes("security_invoker")) continue;
+    relations.set(id, { id, schema, name, table, remedy: VIEW_REMEDY });
   }
 
   for (const [id, schema, name, table] of await read(connection, OPEN_RELATIVES) as RelativeRow[]) {
-    bypasses.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
+    relations.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
   }
-  return [...bypasses.values()];
+  if (relations.size === 0) return [];
+
+  const grants = await read(connection, GRANTS, [...relations.keys()].join()) as GrantRow[];
+  return grants.map(([id, roleId, role, isInherited, privilege, columnId, column]) => ({
+    ...relations.get(id)!,
+    roleId,
+    role,
+    isInherited: Boolean(isInherited),
+    privilege,
+    columnId,
+    column,
+  }));
 }
 
 /** The circumstances of the statements that are about to run. */
@@ -161,25 +211,45 @@ export interface BypassContext {
   /** The migration's name; none for a push. */
   readonly migration: string | undefined;
   readonly text: string;
-  /** The texts of the migrations that follow in this run. */
-  readonly later: readonly string[];
+  /** The migrations that follow in this run. */
+  readonly later: readonly Pick<Step, "name" | "text">[];
   /** The keys of the views that models declare, and so decide about. */
   readonly declared: readonly string[];
   readonly consent: Consent;
   readonly isDryRun: boolean;
 }
 
-/** The bypasses that a statement of some texts may close. */
-function mendedIn(texts: readonly string[], bypasses: readonly Bypass[]): Bypass[] {
-  const mends = texts.flatMap((text) => statementsOf(text, "postgres"))
+/** The bypasses that a statement of a text may close. */
+function mendedIn(text: string, bypasses: readonly Bypass[]): Bypass[] {
+  const mends = statementsOf(text, "postgres")
     .filter((statement) => MAY_MEND.test(statement))
     .map((statement) => ({
       names: [...namesIn(statement), ...namesIn(statement.toLowerCase())],
       isForSchema: ALL_TABLES.test(statement),
     }));
-  return bypasses.filter(({ schema, name }) =>
-    mends.some(({ names, isForSchema }) => names.includes(isForSchema ? schema : name))
+  return bypasses.filter(({ schema, name, role, isInherited }) =>
+    mends.some(({ names, isForSchema }) =>
+      names.includes(isForSchema ? schema : name) || (isInherited && names.includes(role))
+    )
   );
+}
+
+/** Carries out the `ON COMMIT` clauses of some statements. The catalog does not record them. */
+async function endTemporaryTables(
+  connection: DriverConnection,
+  statements: readonly string[],
+): Promise<void> {
+  const tables = statements.filter((statement) => CREATES_TEMPORARY.test(statement))
+    .flatMap((statement) => [...statement.matchAll(ON_COMMIT)]);
+  for (const { name, action } of tables.map(({ groups }) => groups!)) {
+    const table = `pg_temp.${name}`;
+    const verb = /DROP/i.test(action!) ? "DROP TABLE" : "TRUNCATE";
+    // The migration may have taken another role since.
+    for (const [owner, role] of await read(connection, OWNER_AND_ROLE, table)) {
+      await connection.script(`SET LOCAL ROLE ${owner}; ${verb} ${table} CASCADE`);
+      await restoreLocally(connection, new Map([["role", role as string]]));
+    }
+  }
 }
 
 /** Undoes `SET CONSTRAINTS ALL IMMEDIATE`. PostgreSQL has no statement for the initial modes. */
@@ -195,12 +265,26 @@ async function deferAgain(connection: DriverConnection): Promise<void> {
  */
 export type CommitCheck = (rest?: () => readonly string[]) => Promise<boolean>;
 
+/** The bypasses that a migration has found, and may keep. */
+interface Baseline {
+  readonly known: readonly Bypass[];
+  readonly context: BypassContext;
+}
+
 /** Checks the migrations of one run. */
 export class BypassWatch {
   readonly #connection: DriverConnection;
   readonly #hasPolicies: boolean;
   /** The bypasses that the open transaction has made without consent. */
   #held: readonly Bypass[] = [];
+  /** The migration that opened the first of them. */
+  #opener: string | undefined;
+  /** The migration that may close the last of them. */
+  #closer: string | undefined;
+  /** What the present migration is compared with. */
+  #baseline: Baseline | undefined;
+  /** That of a block which may have committed since the last check that found nothing. */
+  #blockBaseline: Baseline | undefined;
 
   constructor(connection: DriverConnection, dialect: Dialect) {
     this.#connection = connection;
@@ -217,15 +301,65 @@ export class BypassWatch {
     this.#held = [];
   }
 
-  /** The error for a statement that would end the transaction which is kept open. */
-  refusal(migration: string | undefined): LossError {
-    return new LossError(this.#held.map(lossOf), migration, COMMIT_REMEDY);
+  /** Notes that a block or procedure is about to run outside a transaction. */
+  noteBlock(): void {
+    this.#blockBaseline = this.#baseline;
   }
 
-  /** Whether a statement has failed because the transaction is kept open. */
-  isCauseOf(error: unknown): boolean {
-    return this.isHolding && error instanceof DatabaseError &&
-      NEEDS_COMMIT.includes(error.sqlState ?? "");
+  /** After a rollback, revokes what such a block has opened, and adds that to the run's error. */
+  async revokeCommitted(error: unknown): Promise<void> {
+    const baseline = this.#blockBaseline;
+    if (baseline === undefined) return;
+    const opened = await this.#findRefused(baseline);
+    if (opened.length === 0) return;
+
+    // Revoking a table's privilege also takes it from the columns.
+    const direct = opened.filter(({ isInherited }) => !isInherited);
+    const keys = new Set(direct.map(keyOf));
+    const kept = baseline.known.filter((bypass) =>
+      !bypass.isInherited && keys.has(keyOf({ ...bypass, columnId: "0" }))
+    );
+    const statements = [
+      ...direct.map((bypass) => `REVOKE ${grantOf(bypass, "FROM")} CASCADE`),
+      ...kept.map((bypass) => `GRANT ${grantOf(bypass, "TO")}`),
+    ];
+    let left = opened;
+    try {
+      await this.#connection.script(statements.join(";"));
+      left = await this.#findRefused(baseline);
+    } finally {
+      const leftKeys = new Set(left.map(keyOf));
+      const revoked = direct.filter((bypass) => !leftKeys.has(keyOf(bypass)));
+      const list = (bypasses: Bypass[]) => bypasses.map((open) => grantOf(open, "TO")).join("; ");
+      let note = `A block or procedure of ${baseline.context.migration} has committed a bypass, ` +
+        "and runs again when you resume";
+      if (revoked.length > 0) note += `. These grants are now revoked: ${list(revoked)}`;
+      if (left.length > 0) note += `. Revoke this access by hand first: ${list(left)}`;
+      if (error instanceof Error) error.message += `. ${note}`;
+      if (error instanceof LossError) error.remedy += `. ${note}`;
+    }
+  }
+
+  /** The error for a statement that would end the transaction which is kept open. */
+  refusal(migration: string | undefined, statement?: string): LossError {
+    return new LossError(lossesOf(this.#held), migration, this.#describeSharing(statement));
+  }
+
+  /** Adds to the error of a statement that it ran in the transaction which is kept open. */
+  explain(error: unknown): void {
+    if (!this.isHolding || !(error instanceof DatabaseError) || error instanceof LossError) return;
+
+    const flags = lossesOf(this.#held).map((loss) => `--allow-loss-of ${JSON.stringify(loss)}`);
+    error.message += `. ${this.#describeSharing(error.query)}. To commit the bypass in between ` +
+      `instead, add ${flags.join(" ")} (allowLoss in a program)`;
+  }
+
+  #describeSharing(statement: string | undefined): string {
+    const start = statement?.replace(/(?<=password)[^]*/i, "").replace(/\s+/g, " ")
+      .slice(0, MAX_QUOTED_LENGTH);
+    return (start === undefined ? "" : `The statement that failed is: ${start}. `) +
+      `Migration ${this.#opener} opens a bypass and ${this.#closer} closes it, so the statements ` +
+      `between share a transaction. ${COMMIT_REMEDY}`;
   }
 
   /** Notes the present bypasses. Returns the check to call before each commit of the text. */
@@ -233,15 +367,25 @@ export class BypassWatch {
     if (!this.#hasPolicies) return () => Promise.resolve(true);
 
     const connection = this.#connection;
-    const known = (await findBypasses(connection)).filter((bypass) => !isAmong(bypass, this.#held));
+    const held = new Set(this.#held.map(keyOf));
+    const known = (await findBypasses(connection)).filter((bypass) => !held.has(keyOf(bypass)));
+    const baseline = this.#baseline = { known, context };
     const locals = await readLocalSettings(connection, context.text);
+    const statements = statementsOf(context.text, "postgres");
+    let checkedCount = 0;
     return async (rest = () => []) => {
       // Deferred triggers would otherwise run in the commit, after the check.
       await connection.script("SET CONSTRAINTS ALL IMMEDIATE");
-      this.#held = await this.#findNew(known, rest, context);
+      if (!this.isHolding) this.#opener = context.migration;
+      const waiting = rest();
+      this.#held = await this.#findNew(baseline, waiting);
+      if (!this.isHolding) this.#blockBaseline = undefined;
+      const ran = statements.slice(checkedCount, statements.length - waiting.length);
+      checkedCount += ran.length;
 
       if (this.isHolding || context.isDryRun) {
         // What follows expects a new transaction.
+        await endTemporaryTables(connection, ran);
         await restoreLocally(connection, locals);
         await deferAgain(connection);
       }
@@ -249,34 +393,67 @@ export class BypassWatch {
     };
   }
 
-  async #findNew(
-    known: readonly Bypass[],
-    rest: () => readonly string[],
-    context: BypassContext,
-  ): Promise<Bypass[]> {
-    const { migration, later, declared, consent } = context;
+  /** The new bypasses that lack consent. */
+  async #findRefused({ known, context }: Baseline): Promise<Bypass[]> {
+    const { declared, consent } = context;
     const isDeclared = ({ schema, name }: Bypass) =>
       declared.includes(name) || declared.includes(`${schema}.${name}`);
-    const added = (await findBypasses(this.#connection))
-      .filter((bypass) => !isAmong(bypass, known) && !isDeclared(bypass))
+    // Roles belong to the whole server, where others may add members at any time.
+    const isOfStep = ({ isInherited, role }: Bypass) =>
+      !isInherited || this.#held.some((held) => held.role === role) ||
+      context.text.toLowerCase().includes(role.toLowerCase());
+    return beyond(known, await findBypasses(this.#connection))
+      .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
+  }
+
+  async #findNew(baseline: Baseline, rest: readonly string[]): Promise<Bypass[]> {
+    const { migration, later } = baseline.context;
+    const added = await this.#findRefused(baseline);
     if (added.length === 0) return [];
 
-    const mended = mendedIn([...rest(), ...later], added);
-    const open = added.filter((bypass) => !mended.includes(bypass));
-    if (open.length === 0) return added;
+    let open = added;
+    for (const { name, text } of [{ name: migration, text: rest.join("\n;") }, ...later]) {
+      const mended = new Set(mendedIn(text, open));
+      open = open.filter((bypass) => !mended.has(bypass));
+      if (open.length > 0) continue;
+
+      this.#closer = name;
+      return added;
+    }
 
     const remedies = new Set(open.map(({ remedy }) => remedy));
-    throw new LossError(open.map(lossOf), migration, [...remedies].join(". "));
+    const gainers = `It gives access to ${[...new Set(open.map(({ role }) => role))].join(", ")}`;
+    throw new LossError(lossesOf(open), migration, [gainers, ...remedies].join(". "));
   }
 }
 
-/** A view keeps its OID when it is renamed, and its name when it is created again. */
-function isAmong({ id, schema, name }: Bypass, others: readonly Bypass[]): boolean {
-  return others.some((other) =>
-    other.id === id || (other.schema === schema && other.name === name)
+const keyOf = ({ id, columnId, roleId, privilege }: Bypass) =>
+  [id, columnId, roleId, privilege].join();
+
+/** The bypasses that allow more than the known ones do. */
+function beyond(known: readonly Bypass[], present: readonly Bypass[]): Bypass[] {
+  // A view keeps its OID when it is renamed, and its name when it is created again.
+  const keysOf = (bypass: Bypass) => {
+    const { schema, name, column, roleId, privilege } = bypass;
+    return [keyOf(bypass), JSON.stringify([schema, name, column, roleId, privilege])];
+  };
+  const keys = new Set(known.flatMap(keysOf));
+  return present.filter((bypass) =>
+    ![bypass, { ...bypass, columnId: "0", column: "" }]
+      .flatMap((wider) => [...keysOf(wider), ...keysOf({ ...wider, roleId: "0" })])
+      .some((key) => keys.has(key))
   );
 }
+
+/** The words that follow `GRANT` or `REVOKE`. */
+function grantOf(bypass: Bypass, preposition: "TO" | "FROM"): string {
+  const { privilege, column, role } = bypass;
+  const columns = column === "" ? "" : ` (${quote(column)})`;
+  return `${privilege}${columns} ON ${qualified(bypass)} ${preposition} ${quote(role)}`;
+}
+
+const lossesOf = (bypasses: readonly Bypass[]) => [...new Set(bypasses.map(lossOf))];
 
 function lossOf({ schema, name, table }: Bypass): string {
   return guardLoss(tableKey(name, schema), `bypasses the policies of ${table}`);

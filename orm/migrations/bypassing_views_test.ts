@@ -160,7 +160,7 @@ serverTest("a grant cannot bypass policies through a partition, a child or a par
     assertStringIncludes(message, "Revoke the grants on the partition");
 
     await migrateUp(db, history, { allowLoss: [LOSS] });
-    await migrateUp(db, [...history, { name: "0003_again", up: GRANT }]);
+    await migrateUp(db, [...history, { name: "0003_again", up: COLUMN }]);
   }
 });
 
@@ -310,3 +310,145 @@ serverTest("`migrateDown()` needs consent to stop where a bypass is open", async
   assertEquals(await orm.migrateDown(db, history, { steps: 2 }), ["0003_revoke", "0002_grant"]);
   assertEquals(await seenByRed(db), "denied");
 });
+
+const ANALYST = ROLE.split("\n")[0].replace("view_reader", "view_analyst");
+const FOR_ANALYST = GRANT.replace("view_reader", "view_analyst");
+const FOR_PUBLIC = GRANT.replace("view_reader", "PUBLIC");
+const COLUMN = GRANT.replace("SELECT", "SELECT (tenant)");
+
+/** Applies a bypass with consent, and returns the history with further steps. */
+async function afterAccepted(db, start, accepted, texts) {
+  const history = [start, ...historyOf(ANALYST + accepted, ...texts).slice(1)];
+  await migrateUp(db, history.slice(0, 2), { allowLoss: [LOSS] });
+  return history;
+}
+
+serverTest("an accepted bypass needs consent for a further role or privilege", async () => {
+  const cases = [
+    [START, MATERIALIZED + FOR_ANALYST, [GRANT_ALL], "denied"],
+    [START, MATERIALIZED + FOR_ANALYST, [FOR_PUBLIC], "denied"],
+    [START, VIEW + FOR_ANALYST, [`DROP VIEW listed; ${VIEW}${COLUMN}`], "denied"],
+    [START, VIEW + FOR_ANALYST, [GRANT, "REVOKE ALL ON listed FROM view_analyst;"], "denied"],
+    [START, VIEW + GRANT.replace("SELECT", "INSERT"), [GRANT], "denied"],
+    [PARTITIONED, GRANT, [GRANT.replace("SELECT", "DELETE")], 2],
+    [PARTITIONED, COLUMN, [GRANT], 2],
+  ];
+  for (const [start, accepted, texts, seen] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, start, accepted, texts);
+    await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), seen, texts.join());
+
+    await migrateUp(db, history, { allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), 2, texts.join());
+  }
+});
+
+serverTest("an accepted bypass needs consent for a further member of its role", async () => {
+  await using db = open(await cluster.createDatabase());
+  const role = `member_${crypto.randomUUID().slice(0, 8)}`;
+  const join = `CREATE ROLE ${role}; GRANT view_analyst TO ${role};`;
+  const texts = [join, REVOKE, `REVOKE view_analyst FROM ${role}; DROP ROLE ${role};`];
+  const history = await afterAccepted(db, START, MATERIALIZED + FOR_ANALYST, texts);
+  await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, role);
+  await assertRejects(() => migrateUp(db, history, { steps: 2 }), DatabaseError, role);
+  assertEquals((await migrateUp(db, history)).length, 3);
+});
+
+serverTest("an accepted bypass needs no consent if nobody gains by a step", async () => {
+  const cases = [
+    [START, VIEW + GRANT, [`DROP VIEW listed; ${VIEW}${GRANT}`]],
+    [START, VIEW + FOR_PUBLIC, [`REVOKE ALL ON listed FROM PUBLIC; ${GRANT}`]],
+    [START, VIEW + GRANT, [REVOKE + COLUMN]],
+    [START, VIEW + FOR_ANALYST, [INVOKER.replace("true", "false") + GRANT]],
+    [START, MATERIALIZED + GRANT, [GRANT.replace("SELECT", "ALL")]],
+    [PARTITIONED, GRANT, [FOR_PUBLIC, "REVOKE ALL ON listed FROM PUBLIC;"]],
+    [PARTITIONED, COLUMN, ["ALTER TABLE notes RENAME tenant TO t;"]],
+  ];
+  for (const [start, accepted, texts] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, start, accepted, texts);
+    assertEquals((await migrateUp(db, history)).length, texts.length);
+  }
+});
+
+serverTest("migrations that share a transaction have their own temporary tables", async () => {
+  const create = "CREATE TEMP TABLE tmp ON COMMIT DROP AS SELECT 1;";
+  const emptied = `CREATE TEMPORARY TABLE IF NOT EXISTS "T t" (n int UNIQUE) ON COMMIT DELETE ROWS;
+    INSERT INTO "T t" VALUES (1);`;
+  const cases = [
+    [create, create, `DO $$ BEGIN ${create} END $$;`, `${create} DROP TABLE tmp;`],
+    [`${create} SET ROLE view_reader;`, `SET LOCAL ROLE view_reader; ${create}`, create],
+    [emptied, emptied, 'DROP TABLE "T t";'],
+    [`${create} COMMIT; CREATE TEMP TABLE tmp (n int); COMMIT; DROP TABLE tmp;`],
+  ];
+  for (const texts of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(GRANT, ...texts, REVOKE);
+    assertEquals((await migrateUp(db, history)).length, history.length);
+  }
+});
+
+postgresTest("a failure in a shared transaction names the migrations and the flag", async () => {
+  const create = "DO $$ BEGIN EXECUTE 'CREATE TEMP TABLE ' || 'tmp () ON COMMIT DROP'; END $$";
+  const cases = [["ALTER TYPE mood ADD VALUE 'sad'", "SELECT 'sad'::mood"], [create, create]];
+  for (const [first, second] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf("CREATE TYPE mood AS ENUM ('glad');", GRANT, first, second, REVOKE);
+    const { message } = await assertRejects(() => migrateUp(db, history), DatabaseError);
+    const parts = [
+      "0003_step opens",
+      "0006_step closes",
+      "Cannot apply migration 0005_step",
+      second,
+      "share a transaction",
+      `--allow-loss-of "${LOSS}"`,
+    ];
+    for (const part of parts) assertStringIncludes(message, part);
+    await migrateUp(db, history, { allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), "denied");
+  }
+});
+
+const committing = (text) => `DO $$ BEGIN ${text} COMMIT; END $$;`;
+
+serverTest("a grant that a block has committed is revoked, and refused again", async () => {
+  const procedure = `CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ${COLUMN} COMMIT; END';`;
+  const cases = [
+    [[committing(GRANT)], LOSS],
+    [[`${committing(FOR_PUBLIC)} VACUUM notes; SELECT 1;`], LOSS],
+    [[`${procedure} CALL p(); SELECT 1;`], LOSS],
+    [[committing(`${GRANT} COMMIT; PERFORM 1 / 0;`)], "division by zero"],
+    [[committing(GRANT), `SELECT 1 / 0; ${REVOKE}`], "division by zero"],
+  ];
+  for (const [[first, ...rest], message] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(ALONE + first, ...rest);
+    for (let run = 0; run < 2; run++) {
+      const error = await assertRejects(() => migrateUp(db, history, { resume: true }), Error);
+      assertEquals(await seenByRed(db), "denied", first);
+      assertStringIncludes(error.message, message);
+      assertStringIncludes(error.message, "now revoked: SELECT");
+    }
+    if (message !== LOSS) continue;
+
+    await migrateUp(db, history, { resume: true, allowLoss: [LOSS] });
+    assertEquals(await seenByRed(db), 2, first);
+  }
+});
+
+serverTest(
+  "a refused block leaves the accepted grants, and a later step may close it",
+  async () => {
+    await using db = open(await cluster.createDatabase());
+    const history = await afterAccepted(db, PARTITIONED, COLUMN, [
+      ALONE + committing(GRANT),
+      REVOKE,
+    ]);
+    await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), 2);
+
+    await migrateUp(db, history, { resume: true });
+    assertEquals(await seenByRed(db), "denied");
+  },
+);
