@@ -18,7 +18,7 @@ import { type DeclaredJson, jsonText } from "../response/json_text.ts";
 import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
-import { type Constraints, hasType, isContainer, meetsLimits, Shapes } from "./_response_shapes.ts";
+import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
@@ -37,11 +37,6 @@ type Schemas = Readonly<
 // floor-ignore: a response's text is not a user's file
 const BOM = /^\uFEFF/;
 const JSON_TYPE = /^[^;]*[/+]json\s*(?:;|$)/i;
-
-const EXCUSES = ["default", "writeOnly"] as const;
-/** The keywords that {@linkcode Shapes} follows itself, and those that depend on them. */
-const SHAPE_KEYWORD =
-  /^(?:\$.*|(?:all|any|one)Of|required|properties|items|prefixItems|additional.*|unevaluated.*|maxProperties|propertyNames)$/;
 
 /** The key under which a route declares a status. */
 function keyOf(status: number, declared: ReadonlyMap<string, unknown>): string {
@@ -118,11 +113,7 @@ function filterOf(
   if (schema["~judge"] !== undefined) {
     return (body) => {
       const judge = schema["~judge"]!() as SchemaJudge;
-      const constraints: Constraints = (keywords, value) => {
-        const rest = Object.entries(keywords).filter(([name]) => !SHAPE_KEYWORD.test(name));
-        return judge.admits(Object.fromEntries(rest), value);
-      };
-      return new Branches(judge.reader, judge, constraints).pick(body);
+      return new Branches(judge.reader, judge).pick(body);
     };
   }
 
@@ -170,10 +161,9 @@ async function pickByChecks(
 ): Promise<unknown> {
   const verdicts = new Verdicts(checks);
   while (true) {
-    const constraints: Constraints = (keywords, value) => verdicts.passes(keywords, value);
-    const shapes = new Shapes(reader, constraints);
+    const shapes = new Shapes(reader, (keywords, value) => verdicts.passes(keywords, value));
     const admits = (schema: Subschema, value: unknown) => shapes.fits(schema, value);
-    const picked = new Branches(reader, { admits }, constraints).pick(body);
+    const picked = new Branches(reader, { admits }).pick(body);
     if (await verdicts.settle()) return picked;
   }
 }
@@ -214,23 +204,15 @@ class Branches implements Chooser {
   readonly #reader: SchemaReader;
   readonly #judge: Partial<SchemaJudge>;
   readonly #shapes: Shapes;
-  /** The shapes without their `writeOnly` and defaulted properties, which a handler may leave out. */
+  /** The shapes without their `writeOnly` properties, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
-  readonly #constraints: Constraints;
-  /** The shapes with constraints, for a value that lacks defaults, or `writeOnly` properties too. */
-  #incomplete: { defaulted: Shapes; sent: Shapes } | undefined;
 
-  constructor(
-    reader: SchemaReader,
-    judge: Partial<SchemaJudge>,
-    constraints: Constraints = meetsLimits,
-  ) {
-    this.#constraints = constraints;
+  constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
     this.#reader = reader;
     this.#judge = judge;
     this.prefersFirst = judge.satisfies === undefined;
     this.#shapes = new Shapes(reader);
-    this.#sentShapes = new Shapes(reader, undefined, EXCUSES);
+    this.#sentShapes = new Shapes(reader, undefined, { needsWriteOnly: false });
   }
 
   /** Returns the part of the body that may be sent. */
@@ -270,49 +252,23 @@ class Branches implements Chooser {
 
   /** A scalar that belongs to no alternative is sent unless one that comes close is `writeOnly`. */
   #alternativesOf(union: Subschema[], value: unknown): Subschema[] {
-    const fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
+    let fitting = union.filter((branch) => this.#shapes.fits(branch, value));
+    if (fitting.length === 0) {
+      fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
+    }
     if (fitting.length === 1) return fitting;
 
     const { admits } = this.#judge;
-    const complete = this.#sentShapes.hasExcused
-      ? fitting.filter((branch) => this.#shapes.fits(branch, value))
-      : fitting;
-    this.isAmbiguous ||= admits === undefined && isContainer(value) && complete.length !== 1;
-    const valid = complete.filter((branch) => admits?.(branch, value) ?? true);
-    const admitted = complete === fitting
-      ? valid
-      : fitting.filter((branch) =>
-        complete.includes(branch)
-          ? valid.includes(branch)
-          : this.#admitsIncomplete(branch, valid, value)
-      );
+    this.isAmbiguous ||= admits === undefined && isContainer(value);
+    const admitted = fitting.filter((branch) => admits?.(branch, value) ?? true);
     if (admitted.length > 0) {
       return admitted.filter((branch, index) =>
         index === 0 || !this.prefersFirst || !isRecord(value) || !this.#isOpen(branch)
       );
     }
 
-    if (complete.length === 1) return complete;
     if (isContainer(value)) throw new TypeError("it fits no alternative of its schema");
     return fitting.length > 0 ? fitting : union;
-  }
-
-  /**
-   * Whether an alternative applies to a value that lacks some of its properties. One that misses a
-   * `writeOnly` property must name more of the value than the valid ones, or `{ password }` would
-   * apply to every object.
-   */
-  #admitsIncomplete(branch: Subschema, valid: Subschema[], value: unknown): boolean {
-    // The whole validator decides.
-    if (valid.length === 0 && this.#judge.admits === undefined) return true;
-
-    const { defaulted, sent } = this.#incomplete ??= {
-      defaulted: new Shapes(this.#reader, this.#constraints, ["default"]),
-      sent: new Shapes(this.#reader, this.#constraints, EXCUSES),
-    };
-    if (!sent.fits(branch, value)) return false;
-    return valid.length === 0 || defaulted.fits(branch, value) ||
-      sent.namesMore([branch], valid, value);
   }
 
   /** Whether a schema lets an object have any property. */

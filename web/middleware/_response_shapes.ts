@@ -1,5 +1,6 @@
 /** Tells which alternatives of a union a part of a response belongs to. */
 import {
+  isWriteOnly,
   type Keywords,
   type SchemaReader,
   type Subschema,
@@ -10,9 +11,6 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 /** Checks the constraints of one schema on one value, without those of its subschemas. */
 export type Constraints = (keywords: Keywords, value: unknown) => boolean;
 
-/** A keyword of a required property that lets a response lack it. */
-type Excuse = "default" | "writeOnly";
-
 /** Tells whether a parsed value has the `type` of a schema. */
 export function hasType(schema: Keywords, value: unknown): boolean {
   if (schema.type === undefined) return true;
@@ -21,24 +19,6 @@ export function hasType(schema: Keywords, value: unknown): boolean {
   if (value === null) return types.includes("null");
   if (Array.isArray(value)) return types.includes("array");
   return types.includes(typeof value) || Number.isInteger(value) && types.includes("integer");
-}
-
-/** Checks the limits that JSON Schema shows, for a library whose own checks cannot run apart. */
-export function meetsLimits(keywords: Keywords, value: unknown): boolean {
-  const { pattern, format } = keywords;
-  const limits = keywords as Record<string, number | undefined>;
-  if (typeof value === "string" && (pattern ?? format) !== undefined) {
-    if (typeof pattern !== "string" || !new RegExp(pattern).test(value)) return false;
-  }
-
-  const size = typeof value === "string" || Array.isArray(value) ? value.length : value;
-  if (typeof size !== "number") return true;
-
-  const { exclusiveMinimum = -Infinity, exclusiveMaximum = Infinity, multipleOf } = limits;
-  const least = limits.minimum ?? limits.minLength ?? limits.minItems ?? -Infinity;
-  const most = limits.maximum ?? limits.maxLength ?? limits.maxItems ?? Infinity;
-  return size >= least && size <= most && size > exclusiveMinimum && size < exclusiveMaximum &&
-    (multipleOf === undefined || size % multipleOf === 0);
 }
 
 /** Whether a parsed value is an object or an array. */
@@ -52,18 +32,15 @@ export function isContainer(value: unknown): value is object {
  * remembers the verdict of each reference, which keeps the work linear on a recursive schema.
  */
 export class Shapes {
-  /** Whether a value has lacked a required property, and was excused. */
-  hasExcused = false;
   readonly #reader: SchemaReader;
   readonly #constraints: Constraints | undefined;
-  readonly #excuses: readonly Excuse[];
-  readonly #excused = new Map<Subschema | undefined, boolean>();
+  readonly #needsWriteOnly: boolean;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
   /** @param constraints What else a value must pass. */
-  constructor(reader: SchemaReader, constraints?: Constraints, excuses: readonly Excuse[] = []) {
-    this.#excuses = excuses;
+  constructor(reader: SchemaReader, constraints?: Constraints, { needsWriteOnly = true } = {}) {
+    this.#needsWriteOnly = needsWriteOnly;
     this.#reader = reader;
     this.#constraints = constraints;
   }
@@ -85,52 +62,6 @@ export class Shapes {
 
     if (isContainer(value) && !this.#partsFit(keywords, value)) return false;
     return this.#constraints?.(keywords, value) ?? true;
-  }
-
-  /** Whether some schemas name a property of a value, at any depth, that some others do not. */
-  namesMore(schemas: Subschema[], others: Subschema[], value: unknown): boolean {
-    if (!isContainer(value) || schemas.length === 0) return false;
-
-    const sides = [this.#flatten(schemas), this.#flatten(others)];
-    return Object.entries(value).some(([name, part]) => {
-      const [isNamed, isNamedByOthers] = sides.map((side) =>
-        side.some(({ properties = {} }) => Object.hasOwn(properties as Keywords, name))
-      );
-      const [inner, innerOthers] = sides.map((side) =>
-        side.map((keywords) => schemaOfPart(keywords, value, name))
-          .filter((schema) => schema !== undefined)
-      );
-      return isNamed && !isNamedByOthers || this.namesMore(inner!, innerOthers!, part);
-    });
-  }
-
-  /** Lists some schemas with all that they refer to or combine. */
-  #flatten(schemas: (Subschema | undefined)[]): Keywords[] {
-    const found = new Set(schemas);
-    const flat: Keywords[] = [];
-    for (const schema of found) {
-      if (typeof schema !== "object") continue;
-
-      const keywords = this.#reader.keywordsOf(schema);
-      flat.push(keywords);
-      if (typeof keywords.$ref === "string") found.add(this.#reader.targetOf(keywords));
-      for (const inner of [...unionsOf(keywords), keywords.allOf as Subschema[] ?? []].flat()) {
-        found.add(inner);
-      }
-    }
-    return flat;
-  }
-
-  #excusesAbsence(schema: Subschema | undefined): boolean {
-    const excuses = (keywords: Keywords) =>
-      this.#excuses.some((name) => name === "default" ? name in keywords : keywords[name] === true);
-    const isExcused = getOrInsert(
-      this.#excused,
-      schema,
-      () => this.#flatten([schema]).some(excuses),
-    );
-    this.hasExcused ||= isExcused;
-    return isExcused;
   }
 
   #fitsTarget(keywords: Keywords, value: unknown): boolean {
@@ -160,7 +91,9 @@ export class Shapes {
 
     const required = (keywords.required ?? []) as string[];
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
-    const mayLack = (name: string) => this.#excusesAbsence(properties[name]);
+    const mayLack = (name: string) =>
+      !this.#needsWriteOnly &&
+      isWriteOnly(properties[name], (referring) => this.#reader.targetOf(referring));
     if (!required.every((name) => Object.hasOwn(value, name) || mayLack(name))) return false;
 
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
@@ -168,13 +101,6 @@ export class Shapes {
       this.fits(Object.hasOwn(properties, name) ? properties[name] : others as Subschema, member)
     );
   }
-}
-
-function schemaOfPart(keywords: Keywords, value: object, name: string): Subschema | undefined {
-  const [named = {}, rest] = Array.isArray(value)
-    ? [keywords.prefixItems, keywords.items]
-    : [keywords.properties, keywords.additionalProperties];
-  return (Object.hasOwn(named as Keywords, name) ? (named as Keywords)[name] : rest) as Subschema;
 }
 
 /** Compares a value with a literal, and goes no deeper than the literal. */

@@ -1,9 +1,8 @@
 // @ts-nocheck: tests need no type annotations
 /** Strict routes with drawn JSON Schemas and schemas of zod. Ajv decides which subschemas apply. */
-import { assert, assertEquals, equal } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { Ajv2020 } from "npm:ajv@8.21.0/dist/2020.js";
 import { z } from "npm:zod@4.6.7";
-import { isWriteOnly, resolveLocalReference } from "../../_internal/declared_properties.ts";
 import { Random } from "../../_internal/random.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { drawSeeds, IS_SHORT_FORM } from "../../_internal/testing/seeds.ts";
@@ -25,23 +24,6 @@ const SEEDS = [...Array.from({ length: CASES }, (_, index) => index + 1), 487_52
 const VALUES_PER_CASE = 10;
 
 const ajv = new Ajv2020(AJV_OPTIONS);
-const secondAjv = new Ajv2020(AJV_OPTIONS);
-
-/** Returns a schema that requires no `writeOnly` property. */
-function withOptionalSecrets(root) {
-  const targetOf = ({ $ref }) => resolveLocalReference(root, $ref);
-  return JSON.parse(JSON.stringify(root, (_key, schema) => {
-    if (!Array.isArray(schema?.required)) return schema;
-    const isNeeded = (name) => !isWriteOnly(schema.properties?.[name], targetOf);
-    return { ...schema, required: schema.required.filter(isNeeded) };
-  }));
-}
-
-function expectedOf(judge, value) {
-  return judge.survey(value).marked.has("")
-    ? { logged: "Cannot send the 200 response: all of it is writeOnly" }
-    : { sent: judge.reduce(value) };
-}
 
 /** Returns a function that sends a value through a strict route. */
 function routeOf(schema) {
@@ -78,18 +60,11 @@ async function runCases(draw) {
       if (!judge.isValid(value)) continue;
 
       const { marked } = judge.survey(value);
-      const actual = await send(value);
-      let expected = expectedOf(judge, value);
-      if (!equal(actual, expected)) {
-        // An alternative may also apply without its `writeOnly` properties.
-        const options = { isResponse: true, isLibrary };
-        expected = expectedOf(
-          new Applicable(secondAjv, withOptionalSecrets(judged), options),
-          value,
-        );
-      }
+      const expected = marked.has("")
+        ? { logged: "Cannot send the 200 response: all of it is writeOnly" }
+        : { sent: judge.reduce(value) };
       const context = `seed ${seed}: ${JSON.stringify({ source, value })}`;
-      assertEquals(actual, expected, context);
+      assertEquals(await send(value), expected, context);
       if (!marked.has("")) seen[marked.size > 0 ? "withheld" : "sent"]++;
     }
   }

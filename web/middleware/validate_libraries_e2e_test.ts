@@ -6,7 +6,6 @@ import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { JsonSchema } from "../../parser/json/mod.ts";
 import { App } from "../app.ts";
 import { openApi } from "../openapi.ts";
 import { validate } from "./validate.ts";
@@ -195,83 +194,6 @@ ifAllowed.test("A handler need not fetch the `writeOnly` property that an altern
   assertEquals(await send(User.nullable(), { name: "Ada", ...HASH }), { name: "Ada" });
 });
 
-const MARK = { writeOnly: true };
-
-/** Each library's union of `{ id }` and of a user, who has a name and a member of `absent`. */
-const USER_UNIONS = {
-  zod: {
-    absent: [
-      z.string().meta(MARK),
-      z.string().default("en"),
-      z.string().prefault("en"),
-      z.string().default("en").nullable(),
-      z.string().default("en").pipe(z.string()),
-    ],
-    unions(more) {
-      const Ref = z.strictObject({ id: z.number() });
-      const User = Ref.extend({ name: z.string().regex(/^A/), more });
-      const refined = User.refine(({ id }) => id === 1);
-      return [[Ref, User], [User, Ref], [Ref.strip(), User.strip()], [Ref, refined]]
-        .map((options) => z.union(options));
-    },
-  },
-  valibot: {
-    absent: [v.pipe(v.string(), v.metadata(MARK)), v.optional(v.string(), "en")],
-    unions(more) {
-      const Ref = v.object({ id: v.number() });
-      const User = v.object({ id: v.number(), name: v.pipe(v.string(), v.regex(/^A/)), more });
-      return [[Ref, User], [User, Ref]].map((options) => toStandardJsonSchema(v.union(options)));
-    },
-  },
-  arktype: {
-    absent: [type("string").configure(MARK), "string = 'en'"],
-    unions: (more) => [
-      type({ id: "number", "+": "reject" }).or({ id: "number", name: /^A/, more }),
-    ],
-  },
-  "JSON Schema": {
-    absent: [{ type: "string", ...MARK }, { type: "string", default: "en" }],
-    unions(more) {
-      const object = (properties) => ({ properties, required: Object.keys(properties) });
-      const ref = object({ id: { type: "number" } });
-      const user = object({ ...ref.properties, name: { type: "string", pattern: "^A" }, more });
-      return [{ anyOf: [ref, user] }, { oneOf: [{ $ref: "#/$defs/user" }, ref], $defs: { user } }]
-        .map((source) => JsonSchema.strict(source));
-    },
-  },
-};
-
-for (const [library, { absent, unions }] of Object.entries(USER_UNIONS)) {
-  ifAllowed.test(`An absent \`writeOnly\` or defaulted member rules out no alternative of ${library}`, async () => {
-    const ada = { id: 1, name: "Ada" };
-    const options = { transforms: "skip" };
-    for (const [at, schema] of absent.flatMap(unions).entries()) {
-      assertEquals(await send(schema, { ...ada, ...HASH }, options), ada, `case ${at}`);
-      assertEquals(await send(schema, { id: 1, name: "Bob" }, options), { id: 1 }, `case ${at}`);
-    }
-  });
-}
-
-ifAllowed.test("An alternative without its `writeOnly` member needs another sign that it applies", async () => {
-  const [text, secret] = [z.string(), z.string().meta(MARK)];
-  const Token = z.object({ token: text });
-  const User = Token.extend({ name: text, secret });
-  const [token, ada] = [{ token: "t" }, { token: "t", name: "Ada" }];
-  const cases = [
-    [[z.looseObject({ secret }), Token], { ...token, ...HASH }, token],
-    [[z.object({ secret }).meta(MARK), Token], token, token],
-    [[z.object({ token: secret, secret }), Token], token, token],
-    [[z.object({ token: secret, lang: text.default("en") }), Token], token, {}],
-    [[Token.loose(), Token.extend({ pin: secret, secret })], { ...token, pin: "1" }, token],
-    [[Token, User.refine(({ name }) => name === "root")], ada, token],
-    [[Token.array(), User.array()], [ada], [ada]],
-    [[z.record(text, User), z.record(text, Token)], { a: ada }, { a: ada }],
-  ];
-  for (const [at, [options, value, sent]] of cases.entries()) {
-    assertEquals(await send(z.union(options), value), sent, `case ${at}`);
-  }
-});
-
 const UPLOADS = {
   "z.file()": z.object({ photo: z.file().mime(["image/png"]).optional() }),
   "z.instanceof()": z.object({ photo: z.instanceof(File).optional() }),
@@ -448,4 +370,16 @@ Deno.test("A long integer that stays text passes beside a number or a getter", a
     },
   }));
   assertEquals((await received({ json: lazy }, `"${post.text}"`)).id, post.text);
+});
+
+ifAllowed.test("A public view sends nothing of a private one that the value only nearly fits", async () => {
+  const Public = z.object({ id: z.number() });
+  const absentMembers = [
+    z.string().meta({ writeOnly: true }),
+    z.literal("private").default("private"),
+  ];
+  for (const absent of absentMembers) {
+    const Private = Public.extend({ email: z.string(), absent });
+    assertEquals(await send(z.union([Public, Private]), { id: 1, email: "a@b" }), { id: 1 });
+  }
 });
