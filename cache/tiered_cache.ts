@@ -182,6 +182,8 @@ export class TieredCache<K, V> implements Disposable {
   /** How long a copy is used before the store is read again. */
   readonly #copyMs: number;
   readonly #releaseKeys: () => void;
+  /** The keys that each outermost load has loaded again. To repeat that could take exponential time. */
+  readonly #reloaded = new WeakMap<Lease, Set<K>>();
 
   /** Puts a `Deno.Kv` behind a local cache, which alone decides the types of keys and values. */
   constructor(local: Cache<K, V>, store: DenoKv, options?: TieredCacheOptions<K>);
@@ -303,7 +305,7 @@ export class TieredCache<K, V> implements Disposable {
 
     const { engine } = this.#copies;
     const outer = enclosingLeases();
-    if (outer !== undefined && engine.holds(key)) {
+    if (outer !== undefined && engine.holds(key) && !this.#reloaded.get(outer[0]!)?.has(key)) {
       return this.#getOrLoadInLoader(key, loader, terms, { ...options }, outer);
     }
 
@@ -433,7 +435,10 @@ export class TieredCache<K, V> implements Disposable {
     // Loaders that find this together share the load that the first of them begins.
     if (copyMs > 0 || this.#copies.loadOf(key) === earlier) this.#copies.drop(key);
     if (terms.tags !== undefined) this.#copies.requireTags(key, terms.tags);
-    return await this.#getOrLoadSlowly(key, loader, terms, options);
+    const reloaded = await this.#getOrLoadSlowly(key, loader, terms, options);
+    // The list is empty if the loader has ended without waiting for this.
+    if (outer.length > 0) getOrInsert(this.#reloaded, outer[0]!, () => new Set()).add(key);
+    return reloaded;
   }
 
   /** Reads a key for a loader. If that fails, the copy will do, but not for a value that is cached. */

@@ -358,6 +358,18 @@ const LOAD_CASES = {
     }
   },
 
+  async "the loaders within one load repeat a load of `undefined` only once"(rig) {
+    const cache = rig.replica();
+    const loads = new Array(10).fill(0);
+    const visit = (at) =>
+      cache.getOrLoad(`${at}`, async () => {
+        loads[at]++;
+        if (at >= 2) await visit(at - 1).then(() => visit(at - 2));
+      });
+    await visit(9);
+    assertEquals(Math.max(...loads), 2);
+  },
+
   async "a value is not cached if the store could not confirm a copy in it"(rig) {
     const cache = rig.replica();
     await cache.getOrLoad("row", () => "old");
