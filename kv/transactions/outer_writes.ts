@@ -22,9 +22,16 @@ export interface Attempt {
   waiting?: Promise<unknown>;
 }
 
+/** Shared by the attempts of a transaction. If each one waited, it could conflict for ever. */
+export interface Patience {
+  isSpent: boolean;
+}
+
 /** If the function has left nested transactions running, returns a promise for the time to commit. */
-export function awaitNested(attempt: Attempt): Promise<unknown> | undefined {
-  if (!attempt.nested?.size) return undefined;
+export function awaitNested(attempt: Attempt, patience: Patience): Promise<unknown> | undefined {
+  if (!attempt.nested?.size || patience.isSpent) return undefined;
+
+  patience.isSpent = true;
   return attempt.waiting = deadline(Promise.all(attempt.nested), NESTED_PATIENCE_MS, () => {});
 }
 

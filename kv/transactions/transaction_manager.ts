@@ -10,7 +10,7 @@ import type { Clock } from "../../_internal/time.ts";
 import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { type Attempt, awaitNested, type OuterWrites } from "./outer_writes.ts";
+import { type Attempt, awaitNested, type OuterWrites, type Patience } from "./outer_writes.ts";
 import { notePendingUses } from "../engine/owners.ts";
 import { awaitRejections, throwIfUnhandled, watchOuterWrites } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
@@ -222,11 +222,12 @@ export class TransactionManager {
       : checkValue("transaction()", "retries", options.retries, "nonNegative", RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
     const outer = this.#outerWrites.running();
+    const patience: Patience = { isSpent: false };
     try {
       for (let conflicts = 0;; conflicts++) {
         if (conflicts === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
         try {
-          return await this.#try(options, run, turn, outer);
+          return await this.#try(options, run, turn, outer, patience);
         } catch (error) {
           if (!(error instanceof TransactionConflictError && conflicts < retries)) throw error;
         }
@@ -241,6 +242,7 @@ export class TransactionManager {
     run: (transaction: Transaction) => T | Promise<T>,
     turn: { end: (() => void) | undefined },
     outer: object | undefined,
+    patience: Patience,
   ): Promise<T> {
     const { signal } = options;
     signal?.throwIfAborted();
@@ -252,7 +254,7 @@ export class TransactionManager {
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
-      const nested = awaitNested(attempt);
+      const nested = awaitNested(attempt, patience);
       if (nested) await nested;
       const reported = awaitRejections(transaction);
       if (reported) await reported;

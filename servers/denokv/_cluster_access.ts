@@ -136,13 +136,14 @@ export class ClusterAccess implements Access {
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const { isolation = "serializable", readOnly = false } = options;
     const outer = this.#outerWrites.running();
+    const patience = { isSpent: false };
     const running = this.#retry(options, async (draft) => {
       const transaction = new ShardedTransaction(draft, isolation, readOnly);
       const attempt = { transaction: draft, isRunning: true };
       try {
         const result = await this.#outerWrites.within(attempt, () => run(transaction));
         attempt.isRunning = false;
-        const nested = awaitNested(attempt);
+        const nested = awaitNested(attempt, patience);
         if (nested) await nested;
         if (outer !== undefined && draft.hasWrites) this.#outerWrites.refuse(outer);
         return result;

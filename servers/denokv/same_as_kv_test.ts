@@ -415,6 +415,29 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     await inner;
     assertEquals(await keysOf(db.keys()), "a");
   },
+  async "waits for a nested reader in one attempt only"(db) {
+    const key = bytes("a");
+    const { after } = systemClock;
+    let waits = 0;
+    const outside = captureContext();
+    const end = Promise.withResolvers();
+    const readers = [];
+    using _patience = stub(systemClock, "after", (delayMs, run) => {
+      const isWait = delayMs === NESTED_PATIENCE_MS && new Error().stack.includes("awaitNested");
+      if (isWait) waits++;
+      return after(isWait ? 0 : delayMs, run);
+    });
+
+    await db.transaction(async (tx) => {
+      await tx.get(key);
+      if (readers.length < 2) await outside.run(() => db.put(key, key));
+      tx.put(key, key);
+      readers.push(db.transaction(() => end.promise));
+    });
+    end.resolve();
+    await Promise.all(readers);
+    assertEquals([readers.length, waits], [3, 1]);
+  },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
     for (
