@@ -54,7 +54,8 @@ const isUnlimited = (role: string) =>
 
 /**
  * The privileges on some relations and their columns, for each role besides the owner to which
- * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation.
+ * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation. An owner that has no guarded
+ * table of its own counts as a member who may select.
  */
 const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privilege_type,
     c.number::text, c.name
@@ -68,6 +69,10 @@ const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privi
       THEN r.oid = grantee ELSE pg_has_role(r.oid, grantee, 'USAGE') END
   WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND v.relowner NOT IN (grantee, r.oid)
     AND (v.relkind <> 'm' OR privilege_type = 'SELECT')
+  UNION ALL SELECT v.oid::text, r.oid::text, rolname::text, true, 'SELECT', '0', ''
+  FROM pg_class v JOIN pg_roles r ON r.oid = v.relowner AND NOT (rolsuper OR rolbypassrls)
+  WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND NOT EXISTS (SELECT 1 FROM pg_class g
+    WHERE g.relrowsecurity AND pg_has_role(r.oid, g.relowner, 'USAGE'))
   ORDER BY 3, 5, 7`;
 
 /**

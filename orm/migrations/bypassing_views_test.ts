@@ -452,3 +452,13 @@ serverTest(
     assertEquals(await seenByRed(db), "denied");
   },
 );
+
+serverTest("a new owner of a bypass needs consent, unless it owns a guarded table", async () => {
+  const handOver = (name) => `ALTER TABLE ${name} OWNER TO view_reader;`;
+  for (const [start, setUp] of [[START, MATERIALIZED], [PARTITIONED, ""]]) {
+    await using db = open(await cluster.createDatabase());
+    const migrate = (text) => migrateUp(db, [start, { name: "0002_owner", up: setUp + text }]);
+    await assertRejects(() => migrate(handOver("listed")), DatabaseError, LOSS);
+    assertEquals(await migrate(handOver("listed") + handOver("notes")), ["0002_owner"]);
+  }
+});
