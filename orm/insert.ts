@@ -759,7 +759,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   ): Upsert {
     const info = this.#info;
     const { columns = [], indexWhere, where, set } = this.#state.conflict!;
-    const tests = columns.map(({ key }) => {
+    const keptColumns = GUARDS.get(this.#executor)!.mayChangeInserts(info) ? [] : columns;
+    const tests = keptColumns.map(({ key }) => {
       const column = info.columns.get(key);
       return column && hasValueOf(column, rows);
     });
@@ -768,6 +769,9 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
     const entries = Object.entries(set!).map(([key, content]) => {
       const source = EXCLUDED.get(content as object);
+      // The values of a query count as plain ones.
+      if (source !== undefined && rows.length === 0) return [key, null];
+
       const row = source && rows.find((row) => !isComputed(row[source.key]));
       return [key, row === undefined ? content : row[source!.key] ?? null];
     });

@@ -135,6 +135,8 @@ export interface UpdateGuard {
   noteSql(text: string): void;
   /** Whether a write to a table has to go through `write()`. */
   hasRead(info: TableInfo): boolean;
+  /** Whether a trigger may give an inserted row another key. */
+  mayChangeInserts(info: TableInfo): boolean;
   /**
    * Checks a write, and then calls `run`, which must send its one statement at once. Returns
    * `undefined`, without that call, if the write needs no check.

@@ -45,15 +45,27 @@ const READ_BYTES = 1_000;
 const CELL_BYTES = 24;
 /** Raw SQL after which a name may mean another table, or a value be undone. */
 const CHANGES_MEANINGS = /^\s*(?:SET|RESET|ALTER|DROP|ROLLBACK)\b|\bset_config\b/i;
-/**
- * Of one database: the columns of each unique index, or `undefined` if a model stands for no plain or
- * partitioned table. A view may refuse locks, and the children of a parent may repeat its keys.
- */
-export type KnownTables = WeakMap<TableInfo, string[][] | undefined>;
+/** The bits of `pg_trigger.tgtype` for a trigger that runs before each row of an insert. */
+const BEFORE_INSERTED_ROW = 7;
 
-async function indexesOf(executor: Executor, info: TableInfo): Promise<string[][] | undefined> {
+/** The catalog's facts about a table. */
+interface KnownTable {
+  /** The columns of each unique index. */
+  readonly indexes: string[][];
+  readonly hasInsertTrigger: boolean;
+}
+
+/**
+ * The tables of one database; `undefined` if a model stands for no plain or partitioned table. A view
+ * may refuse locks, and the children of a parent may repeat its keys.
+ */
+export type KnownTables = WeakMap<TableInfo, KnownTable | undefined>;
+
+async function lookUp(executor: Executor, info: TableInfo): Promise<KnownTable | undefined> {
   const { rows } = await executor.execute({
-    text: `SELECT indexrelid::text, attname::text FROM pg_class
+    text: `SELECT indexrelid::text, attname::text, EXISTS (SELECT 1 FROM pg_trigger
+        WHERE tgrelid = pg_class.oid AND tgtype::int & ${BEFORE_INSERTED_ROW} = ${BEFORE_INSERTED_ROW})
+      FROM pg_class
       LEFT JOIN pg_index ON indrelid = oid AND indisunique AND indisvalid
       LEFT JOIN pg_attribute ON attrelid = oid AND attnum = ANY(indkey)
       WHERE oid = to_regclass($1)
@@ -63,7 +75,10 @@ async function indexesOf(executor: Executor, info: TableInfo): Promise<string[][
   if (rows.length === 0) return undefined;
 
   const indexes = Map.groupBy(rows, ([index]) => index).values();
-  return Array.from(indexes, (parts) => parts.map(([, name]) => name as string));
+  return {
+    indexes: Array.from(indexes, (parts) => parts.map(([, name]) => name as string)),
+    hasInsertTrigger: rows[0]![2] === true,
+  };
 }
 
 /** The values that a transaction and its savepoints have read. */
@@ -118,6 +133,11 @@ export class ReadSet {
     return table.columns.values().some(({ cells }) => cells.size > 0);
   }
 
+  /** Whether a trigger may change a row that is inserted. It may, until a first check has looked. */
+  mayChangeInserts(info: TableInfo): boolean {
+    return !this.#known.has(info) || this.#known.get(info)?.hasInsertTrigger === true;
+  }
+
   /**
    * Returns the check that has to run right before a write, or `undefined` if it needs none. The check
    * fails with code `serialization`.
@@ -141,8 +161,8 @@ export class ReadSet {
 
     const overwritten = overwrittenBy(write, this.#startMs);
     return async (executor) => {
-      if (!this.#known.has(info)) this.#known.set(info, await indexesOf(executor, info));
-      const indexes = this.#known.get(info);
+      if (!this.#known.has(info)) this.#known.set(info, await lookUp(executor, info));
+      const indexes = this.#known.get(info)?.indexes;
       if (indexes === undefined) return;
 
       for (let source; (source = this.#catchUp(info, table)) !== undefined;) {

@@ -994,3 +994,31 @@ test("`transaction()` forgets its reads beyond a limit", async ({ db, other }) =
   });
   assertEquals(outcome, "passed");
 });
+
+test("`transaction()` guards an upsert whose key a trigger changes", async ({ db, other }) => {
+  await db.script(`CREATE FUNCTION positive() RETURNS trigger LANGUAGE plpgsql
+    AS $$ BEGIN NEW.id = abs(NEW.id); RETURN NEW; END $$;
+    CREATE TRIGGER positive BEFORE INSERT ON users FOR EACH ROW EXECUTE FUNCTION positive()`);
+  const upsertAfterRace = (id) => async (tx) => {
+    await readAda(tx);
+    await other();
+    await tx.insert(users).values({ id }).onConflict({ columns: [users.id], set: { credit: 7 } })
+      .run();
+  };
+
+  await assertOutcomes(db, "serialization", {
+    first: upsertAfterRace(-1),
+    later: upsertAfterRace(-1),
+  });
+  await assertOutcomes(db, "passed", { "another row": upsertAfterRace(-2) });
+});
+
+test("`transaction()` guards an upsert of a query's values", async ({ db, other }) => {
+  const outcome = await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    await other();
+    await tx.insert(users).select(tx.select({ id: teams.id, credit: teams.id }).from(teams))
+      .onConflict({ columns: [users.id], set: { credit: excluded(users.credit) } }).run();
+  });
+  assertEquals(outcome, "serialization");
+});
