@@ -18,7 +18,7 @@ import { type DeclaredJson, jsonText } from "../response/json_text.ts";
 import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
-import { hasType, isContainer, Shapes } from "./_response_shapes.ts";
+import { type Constraints, hasType, isContainer, Shapes } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
@@ -161,7 +161,8 @@ async function pickByChecks(
 ): Promise<unknown> {
   const verdicts = new Verdicts(checks);
   while (true) {
-    const shapes = new Shapes(reader, (keywords, value) => verdicts.passes(keywords, value));
+    const passes: Constraints = (keywords, value) => verdicts.passes(keywords, value);
+    const shapes = new Shapes(reader, passes, { needsDefaults: false });
     const admits = (schema: Subschema, value: unknown) => shapes.fits(schema, value);
     const picked = new Branches(reader, { admits }).pick(body);
     if (await verdicts.settle()) return picked;
@@ -204,7 +205,9 @@ class Branches implements Chooser {
   readonly #reader: SchemaReader;
   readonly #judge: Partial<SchemaJudge>;
   readonly #shapes: Shapes;
-  /** The shapes without their `writeOnly` properties, which a handler need not fetch. */
+  /** The shapes without the defaults that a library would add. */
+  readonly #inputShapes: Shapes;
+  /** The shapes without their `writeOnly` properties too, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
 
   constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
@@ -212,7 +215,9 @@ class Branches implements Chooser {
     this.#judge = judge;
     this.prefersFirst = judge.satisfies === undefined;
     this.#shapes = new Shapes(reader);
-    this.#sentShapes = new Shapes(reader, undefined, { needsWriteOnly: false });
+    const needsDefaults = !this.prefersFirst;
+    this.#inputShapes = new Shapes(reader, undefined, { needsDefaults });
+    this.#sentShapes = new Shapes(reader, undefined, { needsDefaults, needsWriteOnly: false });
   }
 
   /** Returns the part of the body that may be sent. */
@@ -252,7 +257,7 @@ class Branches implements Chooser {
 
   /** A scalar that belongs to no alternative is sent unless one that comes close is `writeOnly`. */
   #alternativesOf(union: Subschema[], value: unknown): Subschema[] {
-    let fitting = union.filter((branch) => this.#shapes.fits(branch, value));
+    let fitting = union.filter((branch) => this.#inputShapes.fits(branch, value));
     if (fitting.length === 0) {
       fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
     }
@@ -263,12 +268,21 @@ class Branches implements Chooser {
     const admitted = fitting.filter((branch) => admits?.(branch, value) ?? true);
     if (admitted.length > 0) {
       return admitted.filter((branch, index) =>
-        index === 0 || !this.prefersFirst || !isRecord(value) || !this.#isOpen(branch)
+        index === 0 || !this.prefersFirst || this.#appliesBeside(admitted[0]!, branch, value)
       );
     }
 
     if (isContainer(value)) throw new TypeError("it fits no alternative of its schema");
     return fitting.length > 0 ? fitting : union;
+  }
+
+  /** Whether a later alternative applies beside the one that a library takes. */
+  #appliesBeside(first: Subschema, later: Subschema, value: unknown): boolean {
+    if (isRecord(value) && this.#isOpen(later)) return false;
+
+    // One that lacks a default may be a private view. Beside an open one, it can only withhold.
+    const lacksDefault = !this.#shapes.fits(later, value) && this.#inputShapes.fits(later, value);
+    return !lacksDefault || this.#isOpen(first);
   }
 
   /** Whether a schema lets an object have any property. */

@@ -8,6 +8,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { libraryOptionsOf } from "../_json_schema_of.ts";
+import { isContainer } from "./_response_shapes.ts";
 import { passes } from "./_validated_output.ts";
 
 /** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
@@ -79,11 +80,38 @@ function convert(schema: StandardSchema, options: Keywords): LibrarySchema | und
   const checks = collectChecks(vendor, libraryOptions);
   try {
     const root = jsonSchema?.output({ target: "draft-2020-12", libraryOptions });
+    if (root && vendor === "arktype") {
+      copyDefaults(jsonSchema!.input({ target: "draft-2020-12", libraryOptions }), root);
+    }
     return root && { reader: readerOf(root), checks };
   } catch {
     // The validator still knows what it declares.
     return undefined;
   }
+}
+
+/** ArkType shows defaults only in the schema of the input, whose alternatives may be reordered. */
+function copyDefaults(input: Keywords, output: Keywords): void {
+  const sources = new Map(propertiesIn(input));
+  for (const [signature, properties] of propertiesIn(output)) {
+    for (const [name, source] of Object.entries(sources.get(signature) ?? {})) {
+      if ("default" in source) properties[name] = { ...properties[name], default: source.default };
+    }
+  }
+}
+
+/** Lists the `properties` of each object in a schema, under their names and literals. */
+function propertiesIn(root: Keywords): [signature: string, Record<string, Keywords>][] {
+  const found = new Set<unknown>([root]);
+  for (const part of found) {
+    if (isContainer(part)) Object.values(part).forEach((inner) => found.add(inner));
+  }
+
+  return [...found].filter(isRecord).filter(({ type }) => type === "object").map((object) => {
+    const properties = (object.properties ?? {}) as Record<string, Keywords>;
+    const names = Object.keys(properties).sort().map((name) => [name, properties[name]!.const]);
+    return [JSON.stringify(names), properties];
+  });
 }
 
 /** Adds the hook to a library's options that fills the returned list during the conversion. */
@@ -102,6 +130,7 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
         Object.assign(jsonSchema, ZOD_UNDESCRIBED[zodSchema._zod.def.type]);
       }
       if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
+      if (hasDefault(zodSchema)) jsonSchema.default ??= null;
       // The output of a transform does not have the annotations of its input.
       const input = zodSchema._zod.def.in;
       if (input !== undefined && isWriteOnly(input)) jsonSchema.writeOnly = true;
@@ -114,7 +143,14 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
       { valibotAction: action, jsonSchema }: { valibotAction: ValibotAction; jsonSchema: Keywords },
     ) => {
       if (action.kind !== "validation") return;
-      attach(jsonSchema, (value) => !action["~run"]({ typed: true, value }, {}).issues);
+      attach(jsonSchema, (value) => {
+        try {
+          return !action["~run"]({ typed: true, value }, {}).issues;
+        } catch {
+          // The check may read a property that the handler has left out.
+          return false;
+        }
+      });
     };
     return checks;
   }
@@ -126,6 +162,13 @@ function hasChecks({ _zod: { def } }: ZodNode): boolean {
   if (def.type === "template_literal" || def.check !== undefined) return true;
   const isScalar = ZOD_SCALARS.includes(def.type);
   return (def.checks ?? []).some((check) => isScalar || check._zod.def.check === "custom");
+}
+
+/** The JSON Schema of an output does not show a `prefault()`, or the default of a pipe's input. */
+function hasDefault({ _zod: { def } }: ZodNode): boolean {
+  const inner = def.in ?? def.innerType;
+  return def.type === "default" || def.type === "prefault" ||
+    inner !== undefined && hasDefault(inner);
 }
 
 function isWriteOnly(node: ZodNode): boolean {

@@ -35,11 +35,17 @@ export class Shapes {
   readonly #reader: SchemaReader;
   readonly #constraints: Constraints | undefined;
   readonly #needsWriteOnly: boolean;
+  readonly #needsDefaults: boolean;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
   /** @param constraints What else a value must pass. */
-  constructor(reader: SchemaReader, constraints?: Constraints, { needsWriteOnly = true } = {}) {
+  constructor(
+    reader: SchemaReader,
+    constraints?: Constraints,
+    { needsWriteOnly = true, needsDefaults = true } = {},
+  ) {
+    this.#needsDefaults = needsDefaults;
     this.#needsWriteOnly = needsWriteOnly;
     this.#reader = reader;
     this.#constraints = constraints;
@@ -83,6 +89,16 @@ export class Shapes {
     return scalars.has(value) || containers.some((literal) => isSame(literal, value));
   }
 
+  /** Whether a value may lack the required property that has this schema. */
+  #mayLack(schema: Subschema | undefined): boolean {
+    const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
+    if (!this.#needsWriteOnly && isWriteOnly(schema, targetOf)) return true;
+    if (this.#needsDefaults || typeof schema !== "object") return false;
+
+    const target = typeof schema.$ref === "string" ? targetOf(schema) : schema;
+    return "default" in schema || typeof target === "object" && "default" in target;
+  }
+
   #partsFit(keywords: Keywords, value: object): boolean {
     if (Array.isArray(value)) {
       const prefix = (keywords.prefixItems ?? []) as Subschema[];
@@ -91,10 +107,8 @@ export class Shapes {
 
     const required = (keywords.required ?? []) as string[];
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
-    const mayLack = (name: string) =>
-      !this.#needsWriteOnly &&
-      isWriteOnly(properties[name], (referring) => this.#reader.targetOf(referring));
-    if (!required.every((name) => Object.hasOwn(value, name) || mayLack(name))) return false;
+    const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
+    if (!required.every(isMet)) return false;
 
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     return Object.entries(value).every(([name, member]) =>

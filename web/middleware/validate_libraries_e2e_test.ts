@@ -383,3 +383,34 @@ ifAllowed.test("A public view sends nothing of a private one that the value only
     assertEquals(await send(z.union([Public, Private]), { id: 1, email: "a@b" }), { id: 1 });
   }
 });
+
+ifAllowed.test("An alternative applies without its defaults if the library would take it", async () => {
+  const ada = { id: 1, name: "Ada" };
+  const Ref = z.object({ id: z.number() });
+  const lang = z.string().default("en");
+  const secret = z.string().meta({ writeOnly: true });
+  const User = Ref.extend({ name: z.string(), lang });
+  const schemas = [
+    User.nullable(),
+    User.extend({ lang: lang.nullable() }).nullable(),
+    User.extend({ lang: z.string().prefault("en") }).nullable(),
+    z.union([User, Ref]),
+    z.union([z.object({ error: z.string() }), User]),
+    z.union([User, Ref.extend({ email: z.string(), secret })]),
+    z.union([User, Ref.extend({ email: z.string(), lang })]),
+    toStandardJsonSchema(
+      v.nullable(
+        v.object({ id: v.number(), name: v.string(), lang: v.optional(v.string(), "en") }),
+      ),
+    ),
+    type({ id: "number", name: "string", lang: "string = 'en'" }).or("null"),
+  ];
+  for (const [at, schema] of schemas.entries()) {
+    assertEquals(await send(schema, { ...ada, email: "a@b" }), ada, `Schema ${at}`);
+  }
+
+  const Account = User.extend({ secret });
+  for (const union of [[Ref.loose(), Account], [Account, Ref.loose()]]) {
+    assertEquals(await send(z.union(union), { ...ada, secret: "s" }), ada);
+  }
+});
