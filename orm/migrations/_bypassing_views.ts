@@ -20,7 +20,7 @@ import { DatabaseError } from "../errors.ts";
 import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
-  /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW)\b/i;
+  /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW|OWNER\s+TO)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
 const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;

@@ -457,8 +457,10 @@ serverTest("a new owner of a bypass needs consent, unless it owns a guarded tabl
   const handOver = (name) => `ALTER TABLE ${name} OWNER TO view_reader;`;
   for (const [start, setUp] of [[START, MATERIALIZED], [PARTITIONED, ""]]) {
     await using db = open(await cluster.createDatabase());
-    const migrate = (text) => migrateUp(db, [start, { name: "0002_owner", up: setUp + text }]);
+    const migrate = (text, ...later) =>
+      migrateUp(db, [start, { name: "0002_owner", up: setUp + text }, ...later]);
     await assertRejects(() => migrate(handOver("listed")), DatabaseError, LOSS);
-    assertEquals(await migrate(handOver("listed") + handOver("notes")), ["0002_owner"]);
+    const later = { name: "0003_table", up: handOver("notes") };
+    assertEquals(await migrate(handOver("listed"), later), ["0002_owner", "0003_table"]);
   }
 });
