@@ -8,7 +8,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { libraryOptionsOf } from "../_json_schema_of.ts";
-import { isContainer } from "./_response_shapes.ts";
+import { isContainer, STRICT } from "./_response_shapes.ts";
 import { passes } from "./_validated_output.ts";
 
 /** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
@@ -31,6 +31,7 @@ interface ZodNode extends StandardSchema {
       in?: ZodNode;
       innerType?: ZodNode;
       options?: ZodNode[];
+      catchall?: ZodNode;
     };
   };
   meta?(): Keywords | undefined;
@@ -130,6 +131,7 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
         Object.assign(jsonSchema, ZOD_UNDESCRIBED[zodSchema._zod.def.type]);
       }
       if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
+      if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
       if (hasDefault(zodSchema)) jsonSchema.default ??= null;
       // The output of a transform does not have the annotations of its input.
       const input = zodSchema._zod.def.in;

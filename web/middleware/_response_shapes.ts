@@ -11,6 +11,9 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 /** Checks the constraints of one schema on one value, without those of its subschemas. */
 export type Constraints = (keywords: Keywords, value: unknown) => boolean;
 
+/** Marks an object that rejects undeclared properties. In zod's JSON Schema, one that strips them looks the same. */
+export const STRICT = "x-groundwork-strict";
+
 /** Tells whether a parsed value has the `type` of a schema. */
 export function hasType(schema: Keywords, value: unknown): boolean {
   if (schema.type === undefined) return true;
@@ -109,6 +112,11 @@ export class Shapes {
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
     const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
     if (!required.every(isMet)) return false;
+    // A default must not make an alternative the library's choice for a value that it rejects.
+    const isRejected = keywords[STRICT] === true && this.#needsWriteOnly &&
+      !required.every((name) => Object.hasOwn(value, name)) &&
+      Object.keys(value).some((name) => !Object.hasOwn(properties, name));
+    if (isRejected) return false;
 
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     return Object.entries(value).every(([name, member]) =>

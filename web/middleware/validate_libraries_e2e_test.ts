@@ -414,3 +414,16 @@ ifAllowed.test("An alternative applies without its defaults if the library would
     assertEquals(await send(z.union(union), { ...ada, secret: "s" }), ada);
   }
 });
+
+ifAllowed.test("A default does not make a strict object fit a value that zod rejects", async () => {
+  const ada = { id: 1, name: "Ada" };
+  const Strict = z.strictObject({ id: z.number(), lang: z.string().default("en") });
+  const Named = Strict.extend({ name: z.string() });
+  const Public = z.object({ id: z.number(), name: z.string() });
+  const row = { ...ada, email: "a@b" };
+
+  assertEquals(await send(z.union([Strict.extend({ email: z.string() }), Public]), row), ada);
+  assertEquals(await send(z.union([Strict, z.looseObject({})]), ada), ada);
+  assertEquals(await send(z.union([Strict, Named]), ada), ada);
+  assertEquals(await send(Named.nullable(), row), ada);
+});
