@@ -21,6 +21,7 @@ import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
   /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW|OWNER\s+TO)\b/i;
+const CHANGES_OWNER = /\bOWNER\s+TO\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
 const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;
@@ -406,7 +407,7 @@ export class BypassWatch {
     // Roles belong to the whole server, where others may add members at any time.
     const isOfStep = ({ isInherited, role }: Bypass) =>
       !isInherited || this.#held.some((held) => held.role === role) ||
-      context.text.toLowerCase().includes(role.toLowerCase());
+      context.text.toLowerCase().includes(role.toLowerCase()) || CHANGES_OWNER.test(context.text);
     return beyond(known, await findBypasses(this.#connection))
       .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
