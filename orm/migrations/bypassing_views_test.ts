@@ -468,7 +468,7 @@ serverTest("a new owner of a bypass needs consent, unless it owns a guarded tabl
 serverTest("an owner that gives a guarded table away needs consent to keep a bypass", async () => {
   await using db = open(await cluster.createDatabase());
   const history = historyOf(
-    `${MATERIALIZED} ALTER TABLE listed OWNER TO view_reader; ALTER TABLE notes OWNER TO view_reader;`,
+    "ALTER TABLE listed OWNER TO view_reader; ALTER TABLE notes OWNER TO view_reader;",
     "ALTER TABLE notes OWNER TO CURRENT_USER;",
   );
   await migrateUp(db, history, { steps: 2 });
