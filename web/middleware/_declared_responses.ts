@@ -205,7 +205,7 @@ class Branches implements Chooser {
   readonly #reader: SchemaReader;
   readonly #judge: Partial<SchemaJudge>;
   readonly #shapes: Shapes;
-  /** The shapes without the defaults that a library would add. */
+  /** The shapes that a library takes as input, to which it would add the defaults. */
   readonly #inputShapes: Shapes;
   /** The shapes without their `writeOnly` properties too, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
@@ -216,7 +216,7 @@ class Branches implements Chooser {
     this.prefersFirst = judge.satisfies === undefined;
     this.#shapes = new Shapes(reader);
     const needsDefaults = !this.prefersFirst;
-    this.#inputShapes = new Shapes(reader, undefined, { needsDefaults });
+    this.#inputShapes = new Shapes(reader, undefined, { needsDefaults, isStrict: true });
     this.#sentShapes = new Shapes(reader, undefined, { needsDefaults, needsWriteOnly: false });
   }
 
@@ -257,7 +257,9 @@ class Branches implements Chooser {
 
   /** A scalar that belongs to no alternative is sent unless one that comes close is `writeOnly`. */
   #alternativesOf(union: Subschema[], value: unknown): Subschema[] {
-    let fitting = union.filter((branch) => this.#inputShapes.fits(branch, value));
+    let fitting = union.filter((branch) =>
+      this.#shapes.fits(branch, value) || this.#inputShapes.fits(branch, value)
+    );
     if (fitting.length === 0) {
       fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
     }

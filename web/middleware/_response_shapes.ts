@@ -39,6 +39,8 @@ export class Shapes {
   readonly #constraints: Constraints | undefined;
   readonly #needsWriteOnly: boolean;
   readonly #needsDefaults: boolean;
+  /** Whether undeclared properties do count, in the objects that reject them. */
+  readonly #isStrict: boolean;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
@@ -46,9 +48,10 @@ export class Shapes {
   constructor(
     reader: SchemaReader,
     constraints?: Constraints,
-    { needsWriteOnly = true, needsDefaults = true } = {},
+    { needsWriteOnly = true, needsDefaults = true, isStrict = false } = {},
   ) {
     this.#needsDefaults = needsDefaults;
+    this.#isStrict = isStrict;
     this.#needsWriteOnly = needsWriteOnly;
     this.#reader = reader;
     this.#constraints = constraints;
@@ -112,11 +115,8 @@ export class Shapes {
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
     const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
     if (!required.every(isMet)) return false;
-    // A default must not make an alternative the library's choice for a value that it rejects.
-    const isRejected = keywords[STRICT] === true && this.#needsWriteOnly &&
-      !required.every((name) => Object.hasOwn(value, name)) &&
-      Object.keys(value).some((name) => !Object.hasOwn(properties, name));
-    if (isRejected) return false;
+    const isDeclared = (name: string) => Object.hasOwn(properties, name);
+    if (this.#isStrict && keywords[STRICT] && !Object.keys(value).every(isDeclared)) return false;
 
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     return Object.entries(value).every(([name, member]) =>

@@ -426,4 +426,10 @@ ifAllowed.test("A default does not make a strict object fit a value that zod rej
   assertEquals(await send(z.union([Strict, z.looseObject({})]), ada), ada);
   assertEquals(await send(z.union([Strict, Named]), ada), ada);
   assertEquals(await send(Named.nullable(), row), ada);
+
+  const email = z.string();
+  const outer = z.strictObject({ email, inner: Strict });
+  assertEquals(await send(z.union([outer, Public]), { ...row, inner: { id: 1 } }), ada);
+  const inner = z.object({ email, lang: Strict.shape.lang, inner: z.strictObject({}) });
+  assertEquals(await send(z.union([inner, Public]), { ...row, inner: { id: 1 } }), ada);
 });
