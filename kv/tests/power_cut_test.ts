@@ -125,8 +125,12 @@ async function work(
           if (error instanceof ReadOnlyError) history.states.push(state);
           throw error;
         }
-        history.states.push(state);
-        durable(history.states.length - 1);
+        // The run does not depend on earlier batches that have been undone and rejected.
+        const outcomes = failure.struck ? await Promise.allSettled(waiting) : [];
+        const isUndone = outcomes.some(({ status }) => status === "rejected");
+        const bases = history.states.slice(isUndone ? history.settled : -1);
+        durable(history.states.length);
+        history.states.push(...bases.map((base) => new Map([...base, ...run])));
       } else await new Promise((resolve) => setTimeout(resolve, 0)); // idle compaction
     }
     await Promise.all(waiting);
