@@ -89,8 +89,8 @@ export const TYPES: Readonly<Record<string, Type>> = {
   },
 };
 
-/** Types whose three values do not all differ, or that PostgreSQL or SQLite cannot index. */
-const NOT_KEYS = ["boolean", "json", "generated", "stored"];
+/** Types whose three values do not all differ, or that PostgreSQL or SQLite cannot keep unique. */
+const NOT_KEYS = ["boolean", "json", "interval", "generated", "stored"];
 
 function builderOf(model: Model, id: string, columnOf: (id: string) => orm.Column): Builder {
   const part = model[id]!;
