@@ -115,6 +115,9 @@ function propertiesIn(root: Keywords): [signature: string, Record<string, Keywor
   });
 }
 
+/** The types of zod that accept a value although a strict object in them rejects it. */
+const ZOD_LENIENT = ["intersection", "catch"];
+
 /** Adds the hook to a library's options that fills the returned list during the conversion. */
 function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | undefined {
   const checks: Check[] = [];
@@ -132,6 +135,7 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
       }
       if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
       if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
+      if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) jsonSchema[STRICT] = false;
       if (hasDefault(zodSchema)) jsonSchema.default ??= null;
       // The output of a transform does not have the annotations of its input.
       const input = zodSchema._zod.def.in;

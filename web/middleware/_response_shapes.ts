@@ -11,7 +11,10 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 /** Checks the constraints of one schema on one value, without those of its subschemas. */
 export type Constraints = (keywords: Keywords, value: unknown) => boolean;
 
-/** Marks an object that rejects undeclared properties. In zod's JSON Schema, one that strips them looks the same. */
+/**
+ * A keyword that is `true` for an object that rejects undeclared properties, since one that strips them
+ * has the same JSON Schema in zod. It is `false` for a schema that overrules the objects in it.
+ */
 export const STRICT = "x-groundwork-strict";
 
 /** Tells whether a parsed value has the `type` of a schema. */
@@ -41,6 +44,7 @@ export class Shapes {
   readonly #needsDefaults: boolean;
   /** Whether undeclared properties do count, in the objects that reject them. */
   readonly #isStrict: boolean;
+  #lenient: Shapes | undefined;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
@@ -62,6 +66,12 @@ export class Shapes {
     if (typeof schema !== "object") return schema !== false;
 
     const keywords = this.#reader.keywordsOf(schema);
+    if (this.#isStrict && keywords[STRICT] === false) {
+      const options = { needsWriteOnly: this.#needsWriteOnly, needsDefaults: this.#needsDefaults };
+      this.#lenient ??= new Shapes(this.#reader, this.#constraints, options);
+      return this.#lenient.fits(schema, value);
+    }
+
     if (!hasType(keywords, value) || !this.#hasLiteral(keywords, value)) return false;
     // Libraries write their type `never` as `{ not: {} }`.
     if (isSame({}, keywords.not)) return false;

@@ -433,3 +433,14 @@ ifAllowed.test("A default does not make a strict object fit a value that zod rej
   const inner = z.object({ email, lang: Strict.shape.lang, inner: z.strictObject({}) });
   assertEquals(await send(z.union([inner, Public]), { ...row, inner: { id: 1 } }), ada);
 });
+
+ifAllowed.test("A strict object admits more within an intersection or a `catch()`", async () => {
+  const lang = z.string().default("en");
+  const [A, B] = [z.strictObject({ a: z.number() }), z.strictObject({ b: z.number() })];
+  const row = { email: "a@b", part: { a: 1, b: 2 } };
+
+  for (const [part, sent] of [[z.intersection(A, B), row.part], [A.catch({ a: 0 }), { a: 1 }]]) {
+    const views = z.union([z.object({ lang, part }), z.object({ lang, email: z.string() })]);
+    assertEquals(await send(views, row), { part: sent });
+  }
+});
