@@ -18,7 +18,7 @@ import { type DeclaredJson, jsonText } from "../response/json_text.ts";
 import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
 import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
-import { type Constraints, hasType, isContainer, Shapes } from "./_response_shapes.ts";
+import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
@@ -164,7 +164,7 @@ async function pickByChecks(
     const passes: Constraints = (keywords, value) => verdicts.passes(keywords, value);
     const shapes = new Shapes(reader, passes, { needsDefaults: false });
     const admits = (schema: Subschema, value: unknown) => shapes.fits(schema, value);
-    const picked = new Branches(reader, { admits }).pick(body);
+    const picked = new Branches(reader, { admits }, passes).pick(body);
     if (await verdicts.settle()) return picked;
   }
 }
@@ -210,13 +210,18 @@ class Branches implements Chooser {
   /** The shapes without their `writeOnly` properties too, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
 
-  constructor(reader: SchemaReader, judge: Partial<SchemaJudge>) {
+  constructor(reader: SchemaReader, judge: Partial<SchemaJudge>, passes?: Constraints) {
     this.#reader = reader;
     this.#judge = judge;
     this.prefersFirst = judge.satisfies === undefined;
     this.#shapes = new Shapes(reader);
     const needsDefaults = !this.prefersFirst;
-    this.#inputShapes = new Shapes(reader, undefined, { needsDefaults, isStrict: true });
+    const admitsNames: Constraints = ({ [STRICT]: rule }, value) =>
+      !isRecord(rule) || passes!(rule, value);
+    this.#inputShapes = new Shapes(reader, passes && admitsNames, {
+      needsDefaults,
+      isStrict: true,
+    });
     this.#sentShapes = new Shapes(reader, undefined, { needsDefaults, needsWriteOnly: false });
   }
 

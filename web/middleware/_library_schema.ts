@@ -115,7 +115,7 @@ function propertiesIn(root: Keywords): [signature: string, Record<string, Keywor
   });
 }
 
-/** The types of zod that accept a value although a strict object in them rejects it. */
+/** The types of zod that may accept a value although a strict object in them rejects it. */
 const ZOD_LENIENT = ["intersection", "catch"];
 
 /** Adds the hook to a library's options that fills the returned list during the conversion. */
@@ -135,7 +135,9 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
       }
       if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
       if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
-      if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) jsonSchema[STRICT] = false;
+      if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) {
+        attach(jsonSchema[STRICT] = {}, (value) => admitsNames(zodSchema, value));
+      }
       if (hasDefault(zodSchema)) jsonSchema.default ??= null;
       // The output of a transform does not have the annotations of its input.
       const input = zodSchema._zod.def.in;
@@ -168,6 +170,17 @@ function hasChecks({ _zod: { def } }: ZodNode): boolean {
   if (def.type === "template_literal" || def.check !== undefined) return true;
   const isScalar = ZOD_SCALARS.includes(def.type);
   return (def.checks ?? []).some((check) => isScalar || check._zod.def.check === "custom");
+}
+
+/** Whether zod finds no undeclared property in a value. Its other issues may be those of JSON's form. */
+async function admitsNames(node: ZodNode, value: unknown): Promise<boolean> {
+  try {
+    const { issues = [] } = await node["~standard"].validate(value);
+    return !issues.some((issue) => (issue as { code?: string }).code === "unrecognized_keys");
+  } catch {
+    // A transform may not take its own output.
+    return true;
+  }
 }
 
 /** The JSON Schema of an output does not show a `prefault()`, or the default of a pipe's input. */

@@ -13,7 +13,8 @@ export type Constraints = (keywords: Keywords, value: unknown) => boolean;
 
 /**
  * A keyword that is `true` for an object that rejects undeclared properties, since one that strips them
- * has the same JSON Schema in zod. It is `false` for a schema that overrules the objects in it.
+ * has the same JSON Schema in zod. A schema that overrules the objects in it has the constraint that
+ * decides instead.
  */
 export const STRICT = "x-groundwork-strict";
 
@@ -66,7 +67,7 @@ export class Shapes {
     if (typeof schema !== "object") return schema !== false;
 
     const keywords = this.#reader.keywordsOf(schema);
-    if (this.#isStrict && keywords[STRICT] === false) {
+    if (this.#isStrict && isContainer(keywords[STRICT])) {
       const options = { needsWriteOnly: this.#needsWriteOnly, needsDefaults: this.#needsDefaults };
       this.#lenient ??= new Shapes(this.#reader, this.#constraints, options);
       return this.#lenient.fits(schema, value);
@@ -126,7 +127,9 @@ export class Shapes {
     const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
     if (!required.every(isMet)) return false;
     const isDeclared = (name: string) => Object.hasOwn(properties, name);
-    if (this.#isStrict && keywords[STRICT] && !Object.keys(value).every(isDeclared)) return false;
+    if (this.#isStrict && keywords[STRICT] === true && !Object.keys(value).every(isDeclared)) {
+      return false;
+    }
 
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
     return Object.entries(value).every(([name, member]) =>

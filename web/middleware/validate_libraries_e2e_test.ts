@@ -443,4 +443,8 @@ ifAllowed.test("A strict object admits more within an intersection or a `catch()
     const views = z.union([z.object({ lang, part }), z.object({ lang, email: z.string() })]);
     assertEquals(await send(views, row), { part: sent });
   }
+
+  const Rejecting = A.extend({ lang }).and(z.strictObject({ email: z.string() }));
+  const views = z.union([Rejecting, z.object({ b: z.number() })]);
+  assertEquals(await send(views, { a: 1, b: 2, email: "a@b" }), { b: 2 });
 });
