@@ -43,6 +43,8 @@ export interface Chooser {
   branchesOf(keywords: Keywords, value: unknown): Subschema[][];
   /** Tells whether the schema of `contains` applies to an item. */
   matches(schema: Subschema, item: unknown): boolean;
+  /** Tells whether the schema of `propertyNames` admits a name. */
+  admitsName(schema: Subschema, name: string): boolean;
 }
 
 /**
@@ -283,14 +285,17 @@ export class DeclaredProperties {
 
   /** The schemas of a property as one reading, or no reading if the property is not declared. */
   #readingsOfMember(
-    reading: Reading,
+    given: Reading,
     members: Keywords,
     name: string,
     expansions: Expansions,
   ): Reading[] {
-    if (!reading.every((schema) => this.#admitsName(schema.propertyNames as Subschema, name))) {
-      return [];
-    }
+    const admits = ({ propertyNames: names }: Keywords) =>
+      names === undefined || this.#chooser.admitsName(names as Subschema, name);
+    // The keys of a record do not limit an object that is intersected with it.
+    const isRecord = (schema: Keywords) => Boolean(schema.additionalProperties);
+    if (!given.every((schema) => isRecord(schema) || admits(schema))) return [];
+    const reading = given.filter(admits);
 
     const evaluates = (schema: Keywords) => this.#declarationsIn(schema, name).length > 0;
     const declared = unevaluatedOf(reading, "unevaluatedProperties", evaluates, expansions);
@@ -310,15 +315,6 @@ export class DeclaredProperties {
   #lists(names: unknown, name: string): boolean {
     const read = () => new Set((names as unknown[]).map(String));
     return getOrInsert(this.#nameSets, names, read).has(name);
-  }
-
-  #admitsName(schema: Subschema | undefined, name: string): boolean {
-    if (typeof schema !== "object") return true;
-
-    const { const: only, enum: names, pattern } = schema;
-    if (only !== undefined && String(only) !== name) return false;
-    if (names !== undefined && !this.#lists(names, name)) return false;
-    return typeof pattern !== "string" || this.#reader.patternOf(pattern).test(name);
   }
 
   #declarationsIn(schema: Keywords, name: string): Subschema[] {

@@ -96,5 +96,5 @@ function chooserOf(evaluation: Evaluation): Chooser {
     const tested = typeof condition === "object" ? Object.keys(condition.properties ?? {}) : [];
     return [...groups, [{ required: tested }], [otherwise]];
   };
-  return { matches, branchesOf };
+  return { matches, admitsName: matches, branchesOf };
 }

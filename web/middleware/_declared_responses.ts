@@ -17,7 +17,7 @@ import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { type DeclaredJson, jsonText } from "../response/json_text.ts";
 import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
-import { type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
+import { CHECKS, type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
@@ -162,10 +162,13 @@ async function pickByChecks(
   const verdicts = new Verdicts(checks);
   while (true) {
     const passes: Constraints = (keywords, value) => verdicts.passes(keywords, value);
-    const shapes = new Shapes(reader, passes, { needsDefaults: false });
-    const admits = (schema: Subschema, value: unknown) => shapes.fits(schema, value);
-    const picked = new Branches(reader, { admits }, passes).pick(body);
-    if (await verdicts.settle()) return picked;
+    try {
+      const picked = new Branches(reader, {}, passes).pick(body);
+      if (await verdicts.settle()) return picked;
+    } catch (error) {
+      // The body may fit once it is known which of its keys a record does not admit.
+      if (await verdicts.settle()) throw error;
+    }
   }
 }
 
@@ -209,20 +212,41 @@ class Branches implements Chooser {
   readonly #inputShapes: Shapes;
   /** The shapes without their `writeOnly` properties too, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
+  /** The shapes of a record's keys. */
+  readonly #keyShapes: Shapes;
 
+  /** @param passes The checks of a library, which then stand in for a judge. */
   constructor(reader: SchemaReader, judge: Partial<SchemaJudge>, passes?: Constraints) {
+    const isLibrary = judge.satisfies === undefined;
     this.#reader = reader;
-    this.#judge = judge;
-    this.prefersFirst = judge.satisfies === undefined;
-    this.#shapes = new Shapes(reader);
-    const needsDefaults = !this.prefersFirst;
-    const admitsNames: Constraints = ({ [STRICT]: rule }, value) =>
+    this.prefersFirst = isLibrary;
+
+    // A library's own check is preferred, since a `pattern` has lost its flags.
+    const keyPasses: Constraints = (keywords, name) => {
+      if (passes !== undefined && CHECKS in keywords) return passes(keywords, name);
+      return typeof keywords.pattern !== "string" ||
+        reader.patternOf(keywords.pattern).test(name as string);
+    };
+    this.#keyShapes = new Shapes(reader, { constraints: keyPasses });
+
+    const output = { admitsName: this.admitsName.bind(this), hasStrictRecords: isLibrary };
+    const input = { ...output, mayLackDefaults: isLibrary };
+    const overrules: Constraints = ({ [STRICT]: rule }, value) =>
       !isRecord(rule) || passes!(rule, value);
-    this.#inputShapes = new Shapes(reader, passes && admitsNames, {
-      needsDefaults,
-      isStrict: true,
+    this.#shapes = new Shapes(reader, output);
+    this.#inputShapes = new Shapes(reader, {
+      ...input,
+      constraints: passes && overrules,
+      hasStrictObjects: true,
     });
-    this.#sentShapes = new Shapes(reader, undefined, { needsDefaults, needsWriteOnly: false });
+    this.#sentShapes = new Shapes(reader, {
+      ...input,
+      hasStrictRecords: false,
+      mayLackWriteOnly: true,
+    });
+
+    const checked = passes && new Shapes(reader, { ...input, constraints: passes });
+    this.#judge = checked ? { admits: (schema, value) => checked.fits(schema, value) } : judge;
   }
 
   /** Returns the part of the body that may be sent. */
@@ -232,6 +256,10 @@ class Branches implements Chooser {
 
   matches(schema: Subschema, item: unknown): boolean {
     return this.#judge.admits?.(schema, item) ?? this.#shapes.fits(schema, item);
+  }
+
+  admitsName(schema: Subschema, name: string): boolean {
+    return this.#judge.satisfies?.(schema, name) ?? this.#keyShapes.fits(schema, name);
   }
 
   branchesOf(keywords: Keywords, value: unknown): Subschema[][] {

@@ -43,7 +43,7 @@ interface ValibotAction {
 }
 
 /** Our keyword for the indexes of a subschema's checks. */
-const CHECKS = "x-checks";
+export const CHECKS = "x-checks";
 
 /** Where a library does not know a shape, an object could carry anything. */
 const SCALAR = { type: ["string", "number", "boolean", "null"] };
@@ -133,7 +133,11 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
       if (!("type" in jsonSchema)) {
         Object.assign(jsonSchema, ZOD_UNDESCRIBED[zodSchema._zod.def.type]);
       }
-      if (hasChecks(zodSchema)) attach(jsonSchema, (value) => passes(zodSchema, value));
+      if (hasChecks(zodSchema)) {
+        // As the key of a record, a number is text.
+        const read = zodSchema._zod.def.type === "number" ? Number : (value: unknown) => value;
+        attach(jsonSchema, (value) => passes(zodSchema, read(value)));
+      }
       if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
       if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) {
         attach(jsonSchema[STRICT] = {}, (value) => admitsNames(zodSchema, value));

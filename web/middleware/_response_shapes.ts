@@ -33,6 +33,22 @@ export function isContainer(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
+/** How closely a value must follow a schema. */
+export interface ShapeOptions {
+  /** What else a value must pass. */
+  readonly constraints?: Constraints | undefined;
+  /** Tells whether the schema of a record's keys admits a name. By default, it admits all. */
+  readonly admitsName?: (schema: Subschema, name: string) => boolean;
+  /** Whether a required property that is `writeOnly` may be absent. */
+  readonly mayLackWriteOnly?: boolean;
+  /** Whether a required property that has a default may be absent. */
+  readonly mayLackDefaults?: boolean;
+  /** Whether undeclared properties do count in a record. */
+  readonly hasStrictRecords?: boolean;
+  /** Whether undeclared properties do count in the objects that reject them. */
+  readonly hasStrictObjects?: boolean;
+}
+
 /**
  * Tells alternatives apart as the type checker does: by types, literals and required properties.
  * Undeclared properties do not count, since they are about to be removed. It serves one body, and
@@ -40,26 +56,14 @@ export function isContainer(value: unknown): value is object {
  */
 export class Shapes {
   readonly #reader: SchemaReader;
-  readonly #constraints: Constraints | undefined;
-  readonly #needsWriteOnly: boolean;
-  readonly #needsDefaults: boolean;
-  /** Whether undeclared properties do count, in the objects that reject them. */
-  readonly #isStrict: boolean;
+  readonly #options: ShapeOptions;
   #lenient: Shapes | undefined;
   readonly #verdicts = new Map<Subschema, Map<unknown, boolean>>();
   readonly #enums = new Map<unknown[], { scalars: Set<unknown>; containers: unknown[] }>();
 
-  /** @param constraints What else a value must pass. */
-  constructor(
-    reader: SchemaReader,
-    constraints?: Constraints,
-    { needsWriteOnly = true, needsDefaults = true, isStrict = false } = {},
-  ) {
-    this.#needsDefaults = needsDefaults;
-    this.#isStrict = isStrict;
-    this.#needsWriteOnly = needsWriteOnly;
+  constructor(reader: SchemaReader, options: ShapeOptions) {
     this.#reader = reader;
-    this.#constraints = constraints;
+    this.#options = options;
   }
 
   /** Tells whether a value has the shape of a schema. Without a schema, any value has. */
@@ -67,9 +71,10 @@ export class Shapes {
     if (typeof schema !== "object") return schema !== false;
 
     const keywords = this.#reader.keywordsOf(schema);
-    if (this.#isStrict && isContainer(keywords[STRICT])) {
-      const options = { needsWriteOnly: this.#needsWriteOnly, needsDefaults: this.#needsDefaults };
-      this.#lenient ??= new Shapes(this.#reader, this.#constraints, options);
+    const { constraints, hasStrictObjects, hasStrictRecords } = this.#options;
+    if ((hasStrictObjects || hasStrictRecords) && isContainer(keywords[STRICT])) {
+      const options = { ...this.#options, hasStrictObjects: false, hasStrictRecords: false };
+      this.#lenient ??= new Shapes(this.#reader, options);
       return this.#lenient.fits(schema, value);
     }
 
@@ -84,7 +89,7 @@ export class Shapes {
     if (!unionsOf(keywords).every((union) => union.map(fits).includes(true))) return false;
 
     if (isContainer(value) && !this.#partsFit(keywords, value)) return false;
-    return this.#constraints?.(keywords, value) ?? true;
+    return constraints?.(keywords, value) ?? true;
   }
 
   #fitsTarget(keywords: Keywords, value: unknown): boolean {
@@ -109,8 +114,8 @@ export class Shapes {
   /** Whether a value may lack the required property that has this schema. */
   #mayLack(schema: Subschema | undefined): boolean {
     const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
-    if (!this.#needsWriteOnly && isWriteOnly(schema, targetOf)) return true;
-    if (this.#needsDefaults || typeof schema !== "object") return false;
+    if (this.#options.mayLackWriteOnly && isWriteOnly(schema, targetOf)) return true;
+    if (!this.#options.mayLackDefaults || typeof schema !== "object") return false;
 
     const target = typeof schema.$ref === "string" ? targetOf(schema) : schema;
     return "default" in schema || typeof target === "object" && "default" in target;
@@ -126,15 +131,17 @@ export class Shapes {
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
     const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
     if (!required.every(isMet)) return false;
-    const isDeclared = (name: string) => Object.hasOwn(properties, name);
-    if (this.#isStrict && keywords[STRICT] === true && !Object.keys(value).every(isDeclared)) {
-      return false;
-    }
 
+    const { admitsName, hasStrictObjects, hasStrictRecords } = this.#options;
+    const names = (keywords.propertyNames ?? true) as Subschema;
     const others = keywords.patternProperties ? true : keywords.additionalProperties || true;
-    return Object.entries(value).every(([name, member]) =>
-      this.fits(Object.hasOwn(properties, name) ? properties[name] : others as Subschema, member)
-    );
+    const memberFits = ([name, member]: [string, unknown]) => {
+      if (Object.hasOwn(properties, name)) return this.fits(properties[name], member);
+      if (hasStrictObjects && keywords[STRICT] === true) return false;
+      if (admitsName?.(names, name) === false) return !hasStrictRecords;
+      return this.fits(others as Subschema, member);
+    };
+    return Object.entries(value).every(memberFits);
   }
 }
 

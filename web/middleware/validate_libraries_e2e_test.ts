@@ -448,3 +448,38 @@ ifAllowed.test("A strict object admits more within an intersection or a `catch()
   const views = z.union([Rejecting, z.object({ b: z.number() })]);
   assertEquals(await send(views, { a: 1, b: 2, email: "a@b" }), { b: 2 });
 });
+
+const KEY_SCHEMAS = {
+  enum: z.enum(["a"]),
+  union: z.union([z.literal("a"), z.literal("b")]),
+  pattern: z.string().regex(/^A$/i),
+  length: z.string().max(1),
+  refinement: z.string().refine((name) => name < "b"),
+};
+
+ifAllowed.test("A record declares only the keys that its schema admits", async () => {
+  const row = { id: 1, a: "x", ...HASH };
+  for (const [name, keys] of Object.entries(KEY_SCHEMAS)) {
+    const Texts = z.partialRecord(keys, z.string());
+    assertEquals(await send(Texts, row), { a: "x" }, name);
+    assertEquals(await send(Texts.nullable(), row), { a: "x" }, name);
+
+    const part = z.object({ id: z.number() }).and(Texts);
+    assertEquals(await send(part, row), { id: 1, a: "x" }, name);
+
+    const lang = z.string().default("en");
+    const views = z.union([z.object({ lang, part }), z.object({ lang, email: z.string() })]);
+    assertEquals(await send(views, { part: row, email: "a@b" }), { part: { id: 1, a: "x" } }, name);
+
+    const Others = z.record(z.literal("other"), z.string());
+    assertEquals(await send(z.union([Texts, Others]), { other: "x" }), { other: "x" }, name);
+  }
+
+  const byId = { 1: "x", 2.5: "y", ...HASH };
+  assertEquals(await send(z.record(z.number(), z.string()), byId), { 1: "x", 2.5: "y" });
+  assertEquals(await send(z.record(z.int(), z.string()), byId), { 1: "x" });
+  assertEquals(await send(z.record(z.literal([1]), z.string()), byId), { 1: "x" });
+
+  const short = v.record(v.pipe(v.string(), v.maxLength(1)), v.string());
+  assertEquals(await send(toStandardJsonSchema(short), row), { a: "x" });
+});
