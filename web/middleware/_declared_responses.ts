@@ -17,7 +17,12 @@ import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { type DeclaredJson, jsonText } from "../response/json_text.ts";
 import { copyResponse, withWholeBody } from "../response/copy_response.ts";
 import { bodyOf } from "../server/http1_response.ts";
-import { CHECKS, type LibrarySchema, readLibrarySchema, Verdicts } from "./_library_schema.ts";
+import {
+  keyConstraints,
+  type LibrarySchema,
+  readLibrarySchema,
+  Verdicts,
+} from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
 import { validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
@@ -220,16 +225,11 @@ class Branches implements Chooser {
     const isLibrary = judge.satisfies === undefined;
     this.#reader = reader;
     this.prefersFirst = isLibrary;
+    this.#keyShapes = new Shapes(reader, { constraints: keyConstraints(reader, passes) });
 
-    // A library's own check is preferred, since a `pattern` has lost its flags.
-    const keyPasses: Constraints = (keywords, name) => {
-      if (passes !== undefined && CHECKS in keywords) return passes(keywords, name);
-      return typeof keywords.pattern !== "string" ||
-        reader.patternOf(keywords.pattern).test(name as string);
-    };
-    this.#keyShapes = new Shapes(reader, { constraints: keyPasses });
-
-    const output = { admitsName: this.admitsName.bind(this), hasStrictRecords: isLibrary };
+    // zod and Valibot, which have checks, reject a key that a record does not admit.
+    const hasStrictRecords = passes !== undefined;
+    const output = { admitsName: this.admitsName.bind(this), hasStrictRecords };
     const input = { ...output, mayLackDefaults: isLibrary };
     const overrules: Constraints = ({ [STRICT]: rule }, value) =>
       !isRecord(rule) || passes!(rule, value);

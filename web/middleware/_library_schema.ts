@@ -8,7 +8,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { libraryOptionsOf } from "../_json_schema_of.ts";
-import { isContainer, STRICT } from "./_response_shapes.ts";
+import { type Constraints, isContainer, STRICT } from "./_response_shapes.ts";
 import { passes } from "./_validated_output.ts";
 
 /** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
@@ -37,13 +37,28 @@ interface ZodNode extends StandardSchema {
   meta?(): Keywords | undefined;
 }
 
+/** What ArkType tells of a part that it cannot convert. Each fallback gets some of these members. */
+interface ArkTypeContext {
+  readonly base: Keywords;
+  readonly key: Keywords;
+  readonly value: Keywords;
+  readonly pattern: string;
+  readonly flags?: string;
+  readonly predicate: Predicate;
+}
+
+type Predicate = (value: string) => boolean;
+
 interface ValibotAction {
   readonly kind: string;
   "~run"(dataset: { typed: true; value: unknown }, config: object): { issues?: unknown };
 }
 
 /** Our keyword for the indexes of a subschema's checks. */
-export const CHECKS = "x-checks";
+const CHECKS = "x-checks";
+
+/** Our keyword for the constraints of ArkType that JSON Schema lacks, as functions. */
+const PREDICATES = "x-predicates";
 
 /** Where a library does not know a shape, an object could carry anything. */
 const SCALAR = { type: ["string", "number", "boolean", "null"] };
@@ -65,6 +80,24 @@ const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
 
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
 
+/** Without these fallbacks, ArkType leaves out an index signature whose keys are not a plain pattern. */
+const ARKTYPE_KEYS: Readonly<Record<string, (context: ArkTypeContext) => Keywords>> = {
+  indexKey: ({ base, key, value }) =>
+    appended(base, "allOf", { propertyNames: key, additionalProperties: value }),
+  patternFlags: withPattern,
+  patternIntersection: withPattern,
+  predicate: ({ base, predicate }) => appended(base, PREDICATES, predicate),
+};
+
+function withPattern({ base, pattern, flags }: ArkTypeContext): Keywords {
+  const expression = new RegExp(pattern, flags);
+  return appended(base, PREDICATES, (text: string) => text.search(expression) >= 0);
+}
+
+function appended(keywords: Keywords, keyword: string, item: unknown): Keywords {
+  return { ...keywords, [keyword]: [...keywords[keyword] as unknown[] ?? [], item] };
+}
+
 /** Converts a schema, or returns `undefined` if its library cannot. */
 export function readLibrarySchema(schema: StandardSchema): LibrarySchema | undefined {
   // zod refuses two parts with the same `id`, which a filter does not need.
@@ -78,6 +111,7 @@ export function readLibrarySchema(schema: StandardSchema): LibrarySchema | undef
 function convert(schema: StandardSchema, options: Keywords): LibrarySchema | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
   const libraryOptions = { ...libraryOptionsOf(vendor, SCALAR), ...options };
+  if (vendor === "arktype") Object.assign(libraryOptions.fallback as Keywords, ARKTYPE_KEYS);
   const checks = collectChecks(vendor, libraryOptions);
   try {
     const root = jsonSchema?.output({ target: "draft-2020-12", libraryOptions });
@@ -209,6 +243,33 @@ function readerOf(root: Keywords): SchemaReader {
     targetOf: (keywords) => resolveLocalReference(root, keywords.$ref as string) ?? true,
     patternOf: (source) => getOrInsert(patterns, source, () => new RegExp(source, "u")),
     isObject: isRecord,
+  };
+}
+
+/**
+ * Makes the constraints on the keys of a record. It prefers a library's own checks, since JSON Schema
+ * has neither refinements nor the flags of a pattern.
+ */
+export function keyConstraints(
+  reader: SchemaReader,
+  checked: Constraints | undefined,
+): Constraints {
+  return (keywords, key) => {
+    if (checked !== undefined && CHECKS in keywords) return checked(keywords, key);
+
+    const name = key as string;
+    const { minLength = 0, maxLength = Infinity } = keywords as Record<string, number>;
+    if (name.length < minLength || name.length > maxLength) return false;
+    if (typeof keywords.pattern === "string" && !reader.patternOf(keywords.pattern).test(name)) {
+      return false;
+    }
+
+    try {
+      return ((keywords[PREDICATES] ?? []) as Predicate[]).every((predicate) => predicate(name));
+    } catch {
+      // To say why it rejects a value, a predicate calls a context, which it does not get here.
+      return false;
+    }
   };
 }
 

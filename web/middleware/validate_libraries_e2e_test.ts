@@ -483,3 +483,21 @@ ifAllowed.test("A record declares only the keys that its schema admits", async (
   const short = v.record(v.pipe(v.string(), v.maxLength(1)), v.string());
   assertEquals(await send(toStandardJsonSchema(short), row), { a: "x" });
 });
+
+ifAllowed.test("ArkType's index signature declares its members, whatever its keys are", async () => {
+  const keySchemas = [
+    type("string < 2"),
+    type(/^A$/i),
+    type("/^[ap]/").and("/a$/"),
+    type("/^[ap]/").atMostLength(1),
+    type.string.narrow((name, context) => name < "b" || context.mustBe("early")),
+  ];
+  const a = { name: "Ada" };
+  const row = { id: 1, a: { ...a, ...HASH }, ...HASH };
+  for (const keys of keySchemas) {
+    const People = type.Record(keys, { name: "string" });
+    assertEquals(await send(People, row), { a }, keys.expression);
+    assertEquals(await send(People.or("null"), row), { a }, keys.expression);
+    assertEquals(await send(People.and({ id: "number" }), row), { id: 1, a }, keys.expression);
+  }
+});
