@@ -62,6 +62,9 @@ export const WITHHELD: unique symbol = Symbol("withheld");
 /** Unions side by side multiply the readings of a value. More than these are merged. */
 const MAX_READINGS = 64;
 
+/** Our keyword for the schemas of an array's last items, which JSON Schema cannot express. */
+export const POSTFIX_ITEMS = "x-groundwork-postfix-items";
+
 /** The keywords that declare properties. */
 export const OBJECT_KEYWORDS: readonly string[] = [
   "properties",
@@ -69,7 +72,18 @@ export const OBJECT_KEYWORDS: readonly string[] = [
   "additionalProperties",
   "unevaluatedProperties",
 ];
-const ARRAY_KEYWORDS = ["prefixItems", "items", "contains", "unevaluatedItems"];
+const ARRAY_KEYWORDS = ["prefixItems", "items", "contains", "unevaluatedItems", POSTFIX_ITEMS];
+
+/** Returns the schema for the item at one position of an array, if there is one. */
+export function schemaOfItem(
+  keywords: Keywords,
+  items: readonly unknown[],
+  index: number,
+): Subschema | undefined {
+  const postfix = keywords[POSTFIX_ITEMS] as Subschema[] | undefined;
+  return prefixOf(keywords)[index] ?? postfix?.at(index - items.length) ??
+    keywords.items as Subschema | undefined;
+}
 
 /** Resolves a reference that is a JSON Pointer into the same schema; `undefined` for any other. */
 export function resolveLocalReference(root: Subschema, reference: string): Subschema | undefined {
@@ -227,7 +241,7 @@ export class DeclaredProperties {
     for (const [index, item] of items.entries()) {
       const inner: Reading[] = [];
       for (const reading of readings) {
-        inner.push(...this.#readingsOfItem(reading, index, item, expansions));
+        inner.push(...this.#readingsOfItem(reading, items, index, expansions));
       }
       const kept = this.#pick(inner, item);
       isChanged ||= !Object.is(kept, item);
@@ -241,13 +255,13 @@ export class DeclaredProperties {
 
   #readingsOfItem(
     reading: Reading,
+    items: unknown[],
     index: number,
-    item: unknown,
     expansions: Expansions,
   ): Reading[] {
-    const positional = (schema: Keywords) => prefixOf(schema)[index] ?? schema.items;
+    const positional = (schema: Keywords) => schemaOfItem(schema, items, index);
     const contains = (schema: Keywords) =>
-      "contains" in schema && this.#chooser.matches(schema.contains as Subschema, item);
+      "contains" in schema && this.#chooser.matches(schema.contains as Subschema, items[index]);
     const evaluates = (schema: Keywords) => positional(schema) !== undefined || contains(schema);
 
     const declared = readingOf([

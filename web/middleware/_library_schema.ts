@@ -1,6 +1,7 @@
 /** Reads the schema that a validation library has for a response. */
 import {
   type Keywords,
+  POSTFIX_ITEMS,
   resolveLocalReference,
   type SchemaReader,
 } from "../../_internal/declared_properties.ts";
@@ -40,6 +41,7 @@ interface ZodNode extends StandardSchema {
 /** What ArkType tells of a part that it cannot convert. Each fallback gets some of these members. */
 interface ArkTypeContext {
   readonly base: Keywords;
+  readonly elements: Keywords[];
   readonly key: Keywords;
   readonly value: Keywords;
   readonly pattern: string;
@@ -80,8 +82,12 @@ const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
 
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
 
-/** Without these fallbacks, ArkType leaves out an index signature whose keys are not a plain pattern. */
-const ARKTYPE_KEYS: Readonly<Record<string, (context: ArkTypeContext) => Keywords>> = {
+/**
+ * Without these fallbacks, ArkType leaves out the items behind a tuple's rest, and an index signature
+ * whose keys are not a plain pattern.
+ */
+const ARKTYPE_FALLBACKS: Readonly<Record<string, (context: ArkTypeContext) => Keywords>> = {
+  arrayPostfix: ({ base, elements }) => ({ ...base, [POSTFIX_ITEMS]: elements }),
   indexKey: ({ base, key, value }) =>
     appended(base, "allOf", { propertyNames: key, additionalProperties: value }),
   patternFlags: withPattern,
@@ -111,7 +117,7 @@ export function readLibrarySchema(schema: StandardSchema): LibrarySchema | undef
 function convert(schema: StandardSchema, options: Keywords): LibrarySchema | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
   const libraryOptions = { ...libraryOptionsOf(vendor, SCALAR), ...options };
-  if (vendor === "arktype") Object.assign(libraryOptions.fallback as Keywords, ARKTYPE_KEYS);
+  if (vendor === "arktype") Object.assign(libraryOptions.fallback as Keywords, ARKTYPE_FALLBACKS);
   const checks = collectChecks(vendor, libraryOptions);
   try {
     const root = jsonSchema?.output({ target: "draft-2020-12", libraryOptions });
@@ -185,6 +191,12 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
   }
 
   if (vendor === "valibot") {
+    const describe = libraryOptions.overrideSchema as (node: unknown) => Keywords | undefined;
+    // A tuple takes further items and removes them, yet the schema of its output admits them.
+    libraryOptions.overrideSchema = (
+      node: { valibotSchema: { type: string }; jsonSchema: Keywords },
+    ) =>
+      node.valibotSchema.type === "tuple" ? { ...node.jsonSchema, items: false } : describe(node);
     libraryOptions.overrideAction = (
       { valibotAction: action, jsonSchema }: { valibotAction: ValibotAction; jsonSchema: Keywords },
     ) => {

@@ -2,6 +2,7 @@
 import {
   isWriteOnly,
   type Keywords,
+  schemaOfItem,
   type SchemaReader,
   type Subschema,
   unionsOf,
@@ -123,8 +124,7 @@ export class Shapes {
 
   #partsFit(keywords: Keywords, value: object): boolean {
     if (Array.isArray(value)) {
-      const prefix = (keywords.prefixItems ?? []) as Subschema[];
-      return value.every((item, at) => this.fits(prefix[at] ?? keywords.items as Subschema, item));
+      return value.every((item, at) => this.fits(schemaOfItem(keywords, value, at), item));
     }
 
     const required = (keywords.required ?? []) as string[];

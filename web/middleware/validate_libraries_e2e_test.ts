@@ -501,3 +501,16 @@ ifAllowed.test("ArkType's index signature declares its members, whatever its key
     assertEquals(await send(People.and({ id: "number" }), row), { id: 1, a }, keys.expression);
   }
 });
+
+ifAllowed.test("Each item of a tuple is reduced by its own schema, also at the end", async () => {
+  const ada = { name: "Ada" };
+  for (const rest of ["string[]", "unknown[]"]) {
+    const Ending = type(["...", rest, { name: "string" }]);
+    assertEquals(await send(Ending, ["x", { ...ada, ...HASH }]), ["x", ada]);
+    assertEquals(await send(Ending.or("null"), [{ ...ada, ...HASH }]), [ada]);
+  }
+
+  const Single = toStandardJsonSchema(v.tuple([v.object({ name: v.string() })]));
+  assertEquals(await send(Single, [{ ...ada, ...HASH }]), [ada]);
+  assertEquals(await send(Single, [ada, HASH]), 500);
+});
