@@ -26,7 +26,7 @@ export {
   watchOuterWrites,
   watchWrites,
 } from "./transactions/failed_writes.ts";
-export { awaitNested, NESTED_PATIENCE_MS, OuterWrites } from "./transactions/outer_writes.ts";
+export { checkNested, OuterWrites } from "./transactions/outer_writes.ts";
 export { codecs } from "./codec.ts";
 export { DatabaseNotFoundError, KvError, WriteError } from "./errors.ts";
 export type { Operation } from "./operation.ts";

@@ -1,5 +1,4 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { turn } from "../../_internal/event_loop.ts";
 import { Database, DatabaseOptionsError, MemoryFileSystem } from "../mod.ts";
 
 async function openShop() {
@@ -56,22 +55,4 @@ Deno.test("every write through the database inside a transaction is refused", as
 
   await db.transaction((tx) => tx.namespace(goods).put("stock", 4));
   assertEquals(await goods.get("stock"), 4);
-});
-
-Deno.test("a write that follows a nested read comes after the outer commit", async () => {
-  await using shop = await openShop();
-  const { db, goods } = shop;
-  const restock = async () => {
-    await db.transaction((tx) => turn().then(() => tx.namespace(goods).get("stock")));
-    await goods.put("stock", 9);
-  };
-
-  let restocked: Promise<void> | undefined;
-  await db.transaction(async (tx) => {
-    await tx.namespace(goods).put("stock", 4);
-    restocked = restock();
-    db.transaction(() => turn().then(turn).then(turn));
-  }, { retries: 0 });
-  await restocked;
-  assertEquals(await goods.get("stock"), 9);
 });

@@ -4,35 +4,29 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { bindContext } from "../../_internal/async_context.ts";
-import { deadline } from "../../_internal/time.ts";
 import { DatabaseOptionsError } from "../errors.ts";
-import { noteFailure } from "./failed_writes.ts";
-
-/** How long a commit waits for nested transactions, which may only read and be waiting for it. */
-export const NESTED_PATIENCE_MS = 1_000;
+import { noteFailure, startWrite } from "./failed_writes.ts";
 
 /** One run of a transaction's function. */
 export interface Attempt {
   readonly transaction: object;
   /** Whether the function has yet to end. What it has left running may write freely after that. */
   isRunning: boolean;
-  /** The running transactions that the function has begun, and that may yet write. */
-  nested?: Set<Promise<unknown>>;
-  /** The commit's wait for those transactions, once it has begun. */
-  waiting?: Promise<unknown>;
+  /** The number of transactions that the function has begun, and that have written or may yet. */
+  nestedWriters: number;
 }
 
-/** Shared by the attempts of a transaction. If each one waited, it could conflict for ever. */
-export interface Patience {
-  isSpent: boolean;
-}
+/**
+ * Throws if a function that has returned must not commit because of a nested transaction. To wait
+ * for one instead could deadlock, since it may be waiting for this commit.
+ */
+export function checkNested(attempt: Attempt): void {
+  if (attempt.nestedWriters === 0) return;
 
-/** If the function has left nested transactions running, returns a promise for the time to commit. */
-export function awaitNested(attempt: Attempt, patience: Patience): Promise<unknown> | undefined {
-  if (!attempt.nested?.size || patience.isSpent) return undefined;
-
-  patience.isSpent = true;
-  return attempt.waiting = deadline(Promise.all(attempt.nested), NESTED_PATIENCE_MS, () => {});
+  throw new DatabaseOptionsError(
+    "Cannot commit: db.transaction() inside a transaction has written, or was not awaited. " +
+      "Write through the outer function's argument. If it only reads, await it or give it readOnly: true",
+  );
 }
 
 /** Watches the transactions of one database. */
@@ -50,35 +44,38 @@ export class OuterWrites {
     return this.#current.run(undefined, () => bindContext(listener));
   }
 
-  /** Returns the transaction whose function is the caller, if that has yet to end. */
-  running(): object | undefined {
+  /** Returns the attempt whose function is the caller, if that has yet to end. */
+  running(): Attempt | undefined {
     const attempt = this.#current.getStore();
-    return attempt?.isRunning ? attempt.transaction : undefined;
+    return attempt?.isRunning ? attempt : undefined;
   }
 
-  /** Makes the caller's transaction, if there is one, wait for the outcome of another. */
+  /** Keeps the caller's transaction, if there is one, from committing while another may write. */
   nest<T>(running: Promise<T>, readOnly: boolean | undefined): Promise<T> {
-    const attempt = this.#current.getStore();
-    if (!attempt?.isRunning || readOnly) return running;
+    const attempt = this.running();
+    if (attempt === undefined || readOnly) return running;
 
-    const ended = running.catch((error) => noteFailure(attempt.transaction, error));
-    const nested = attempt.nested ??= new Set();
-    nested.add(ended);
-    return running.finally(() => {
-      nested.delete(ended);
-      // The caller may write next, which must not get ahead of the commit that it has delayed.
-      return attempt.waiting;
-    });
+    attempt.nestedWriters++;
+    const ended = running
+      .catch((error) => Promise.reject(noteFailure(attempt.transaction, error)))
+      .finally(() => attempt.nestedWriters--);
+    // If it ends too late, the outer transaction has already reported that.
+    return startWrite(attempt.transaction, () => ended);
   }
 
   /** Is called before each write through the database, and throws to refuse it. */
   check(): void {
-    const transaction = this.running();
-    if (transaction !== undefined) this.refuse(transaction);
+    const attempt = this.running();
+    if (attempt !== undefined) this.#refuse(attempt);
   }
 
-  /** Refuses a write that was begun inside a transaction, which learns of that if it is still open. */
-  refuse(transaction: object): never {
+  /** Refuses a nested transaction's writes. The outer one fails even if the error is caught, as it would if they came later. */
+  refuseNested(outer: Attempt): never {
+    outer.nestedWriters++;
+    this.#refuse(outer);
+  }
+
+  #refuse({ transaction }: Attempt): never {
     const error = new DatabaseOptionsError(
       "Cannot write through the database inside a transaction: write through the function's " +
         "argument, as in tx.put() or tx.namespace(n).put(), or after the transaction",

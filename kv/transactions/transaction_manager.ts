@@ -10,7 +10,7 @@ import type { Clock } from "../../_internal/time.ts";
 import { POLICY } from "../_arguments.ts";
 import { textOf } from "../_bytes.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { type Attempt, awaitNested, type OuterWrites, type Patience } from "./outer_writes.ts";
+import { type Attempt, checkNested, type OuterWrites } from "./outer_writes.ts";
 import { notePendingUses } from "../engine/owners.ts";
 import { awaitRejections, throwIfUnhandled, watchOuterWrites } from "./failed_writes.ts";
 import { Turns } from "./_turns.ts";
@@ -208,7 +208,7 @@ export class TransactionManager {
     this.#db = db;
     this.#outerWrites = outerWrites;
     this.#setRecorder = setRecorder;
-    watchOuterWrites(db, () => outerWrites.running());
+    watchOuterWrites(db, () => outerWrites.running()?.transaction);
   }
 
   /** Runs a function as a transaction; see `Database.transaction()`. */
@@ -222,12 +222,11 @@ export class TransactionManager {
       : checkValue("transaction()", "retries", options.retries, "nonNegative", RETRIES_POLICY);
     const turn: { end: (() => void) | undefined } = { end: undefined };
     const outer = this.#outerWrites.running();
-    const patience: Patience = { isSpent: false };
     try {
       for (let conflicts = 0;; conflicts++) {
         if (conflicts === ALONE_FROM) turn.end ??= await this.#turns.take(options.signal);
         try {
-          return await this.#try(options, run, turn, outer, patience);
+          return await this.#try(options, run, turn, outer);
         } catch (error) {
           if (!(error instanceof TransactionConflictError && conflicts < retries)) throw error;
         }
@@ -241,25 +240,23 @@ export class TransactionManager {
     options: TransactionOptions,
     run: (transaction: Transaction) => T | Promise<T>,
     turn: { end: (() => void) | undefined },
-    outer: object | undefined,
-    patience: Patience,
+    outer: Attempt | undefined,
   ): Promise<T> {
     const { signal } = options;
     signal?.throwIfAborted();
     const transaction = this.#begin(options);
-    const attempt: Attempt = { transaction, isRunning: true };
+    const attempt: Attempt = { transaction, isRunning: true, nestedWriters: 0 };
     let result: T;
     try {
       const start = () => this.#outerWrites.within(attempt, () => run(transaction));
       const running = turn.end ? this.#turns.within(start) : start();
       result = isPromise(running) ? await running : running;
       attempt.isRunning = false;
-      const nested = awaitNested(attempt, patience);
-      if (nested) await nested;
+      checkNested(attempt);
       const reported = awaitRejections(transaction);
       if (reported) await reported;
       throwIfUnhandled(transaction);
-      if (outer !== undefined && hasWrites(transaction)) this.#outerWrites.refuse(outer);
+      if (outer !== undefined && hasWrites(transaction)) this.#outerWrites.refuseNested(outer);
 
       if (this.#turns.isTaken && !turn.end && hasWrites(transaction)) {
         turn.end = await this.#turns.take(signal);

@@ -1,6 +1,6 @@
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
-import { awaitNested, OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
+import { checkNested, OuterWrites, watchOuterWrites } from "../../kv/internal.ts";
 import {
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -54,7 +54,7 @@ export class ClusterAccess implements Access {
   constructor(regions: Regions, lockTtlMs?: number) {
     this.coordinator = new Coordinator(regions, lockTtlMs);
     this.encodings = new EncodingRecords(this.coordinator);
-    watchOuterWrites(this, () => this.#outerWrites.running());
+    watchOuterWrites(this, () => this.#outerWrites.running()?.transaction);
   }
 
   #usable(): void {
@@ -126,7 +126,7 @@ export class ClusterAccess implements Access {
     return this.#retry({}, (draft) => draft.update(key, change, origin));
   }
 
-  async transaction<T>(
+  transaction<T>(
     run: (transaction: ShardedTransaction) => T | Promise<T>,
     options: TransactionOptions = {},
   ): Promise<T> {
@@ -136,22 +136,19 @@ export class ClusterAccess implements Access {
     options = checkOptions("transaction()", options, TRANSACTION_RULES, POLICY);
     const { isolation = "serializable", readOnly = false } = options;
     const outer = this.#outerWrites.running();
-    const patience = { isSpent: false };
     const running = this.#retry(options, async (draft) => {
       const transaction = new ShardedTransaction(draft, isolation, readOnly);
-      const attempt = { transaction: draft, isRunning: true };
+      const attempt = { transaction: draft, isRunning: true, nestedWriters: 0 };
       try {
         const result = await this.#outerWrites.within(attempt, () => run(transaction));
-        attempt.isRunning = false;
-        const nested = awaitNested(attempt, patience);
-        if (nested) await nested;
-        if (outer !== undefined && draft.hasWrites) this.#outerWrites.refuse(outer);
+        checkNested(attempt);
+        if (outer !== undefined && draft.hasWrites) this.#outerWrites.refuseNested(outer);
         return result;
       } finally {
         attempt.isRunning = false;
       }
     });
-    return await this.#outerWrites.nest(running, readOnly);
+    return this.#outerWrites.nest(running, readOnly);
   }
 
   async #begin({ isolation, readOnly = false, signal }: TransactionOptions): Promise<Draft> {

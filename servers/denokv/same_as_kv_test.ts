@@ -7,8 +7,6 @@ import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { IS_SOAK } from "../../_internal/testing/settings.ts";
 import { surviveRejections } from "../../_internal/testing/rejections.ts";
-import { systemClock } from "../../_internal/time.ts";
-import { NESTED_PATIENCE_MS } from "../../kv/internal.ts";
 import {
   codecs,
   Database,
@@ -372,71 +370,61 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
     const nested = (run) => db.transaction(() => db.transaction(run));
     await assertRejects(() => nested((tx) => tx.put(bytes("b"), bytes("1"))), DatabaseOptionsError);
     assertEquals(await nested((tx) => tx.get(bytes("b"))), undefined);
-
-    const outerEnd = Promise.withResolvers();
-    let inner;
-    await db.transaction(() => {
-      inner = db.transaction((tx) => outerEnd.promise.then(() => tx.put(bytes("b"), bytes("1"))));
-    });
-    outerEnd.resolve();
-    await assertRejects(() => inner, DatabaseOptionsError, "inside");
   },
-  async "undoes a transaction that has left a nested one to write"(db) {
+  async "undoes a transaction with a nested writer, however slow that is"(db) {
     using _rejections = surviveRejections();
-    // A slow machine must not outlast the wait.
-    const { after } = systemClock;
-    using _patience = stub(
-      systemClock,
-      "after",
-      (delayMs, run) => after(delayMs === NESTED_PATIENCE_MS ? 600_000 : delayMs, run),
-    );
     const key = bytes("b");
-    const read = () => db.transaction((tx) => turn().then(() => tx.get(key)));
-    const write = () => db.transaction((tx) => tx.get(key).then(turn).then(() => tx.put(key, key)));
-    const leaving = (slip) => db.transaction((tx) => void [tx.put(bytes("a"), key), slip()]);
-
     const slips = [
-      write,
-      async () => void await write(),
-      () => [read(), write()],
-      () => db.transaction(() => void write()),
+      (write) => write(),
+      async (write) => void await write(),
+      (write) => write().catch(() => {}),
+      (write) => db.transaction(() => void write()),
     ];
     for (const slip of slips) {
-      await assertRejects(() => leaving(slip), DatabaseOptionsError, "inside", `${slip}`);
-      assertEquals(await keysOf(db.keys()), "");
-    }
+      for (const waitsForOuter of [false, true]) {
+        const outerEnd = Promise.withResolvers();
+        let inner;
+        const write = () =>
+          inner = db.transaction(async (tx) => {
+            if (waitsForOuter) await outerEnd.promise;
+            tx.put(key, key);
+          });
+        const run = async (tx) => {
+          tx.put(bytes("a"), key);
+          slip(write);
+          while (inner === undefined) await turn();
+          if (!waitsForOuter) await inner.catch(() => {});
+        };
 
-    await leaving(read);
-    await leaving(() => write().catch(() => {}));
+        await assertRejects(() => db.transaction(run), DatabaseOptionsError, "await", `${slip}`);
+        outerEnd.resolve();
+        await assertRejects(() => inner, DatabaseOptionsError, "inside");
+        await turn().then(turn);
+        assertEquals(await keysOf(db.keys()), "");
+      }
+    }
+  },
+  async "reports a nested transaction without `await` only through the outer one"(db) {
+    const outerEnd = Promise.withResolvers();
+    const innerEnd = Promise.withResolvers();
+    const fail = () => outerEnd.promise.then(innerEnd.resolve).then(() => assert(false));
+
+    const run = () => void db.transaction(fail);
+    await assertRejects(() => db.transaction(run), DatabaseOptionsError, "await");
+    outerEnd.resolve();
+    await innerEnd.promise.then(turn).then(turn);
+  },
+  async "lets a nested `readOnly` transaction outlast the commit"(db) {
     const outerEnd = Promise.withResolvers();
     let inner;
-    await leaving(() => inner = db.transaction(() => outerEnd.promise, { readOnly: true }));
+    await db.transaction((tx) => {
+      tx.put(bytes("a"), bytes("1"));
+      inner = db.transaction(() => outerEnd.promise, { readOnly: true });
+    });
+
     outerEnd.resolve();
     await inner;
     assertEquals(await keysOf(db.keys()), "a");
-  },
-  async "waits for a nested reader in one attempt only"(db) {
-    const key = bytes("a");
-    const { after } = systemClock;
-    let waits = 0;
-    const outside = captureContext();
-    const end = Promise.withResolvers();
-    const readers = [];
-    using _patience = stub(systemClock, "after", (delayMs, run) => {
-      const isWait = delayMs === NESTED_PATIENCE_MS && new Error().stack.includes("awaitNested");
-      if (isWait) waits++;
-      return after(isWait ? 0 : delayMs, run);
-    });
-
-    await db.transaction(async (tx) => {
-      await tx.get(key);
-      if (readers.length < 2) await outside.run(() => db.put(key, key));
-      tx.put(key, key);
-      readers.push(db.transaction(() => end.promise));
-    });
-    end.resolve();
-    await Promise.all(readers);
-    assertEquals([readers.length, waits], [3, 1]);
   },
   async "refuses wrong arguments"(db) {
     const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
