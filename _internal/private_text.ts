@@ -17,7 +17,7 @@ const KINDS: readonly ErrorKind[] = ["corrupt", "disk_full"];
 const BUG_NAMES = ["TypeError", "SyntaxError"];
 const BUG_MESSAGES = [
   /^Cannot (?:read|set) (?:propert|private)|^Cannot (?:destructure|assign to read only) property/,
-  /^Cannot use 'in' operator|^Converting circular structure|^Invalid URL: /,
+  /^Cannot use 'in' operator|^Converting circular structure|^Invalid URL: '/,
   / is not (?:a function|a constructor|(?:async )?iterable)/,
   / is not valid JSON$| JSON at position \d/,
 ];
