@@ -14,8 +14,7 @@ import {
   type Addition,
   additionsOf,
   addTo,
-  decodeShapes,
-  encodeShapes,
+  Declarations,
   findMissing,
   hasAddition,
   isKeptIn,
@@ -23,7 +22,9 @@ import {
   parseInnerJson,
   type Shape,
   shapeOf,
+  type Shapes,
   sizeOf,
+  valueAt,
   watchReads,
 } from "./_shape.ts";
 import type { JobContext, JobOptions } from "./types.ts";
@@ -100,6 +101,11 @@ export interface StoredInput {
   readonly shape: string | null;
 }
 
+function columnsOf(input: string | null, shapes: Shapes): StoredInput {
+  const isEmpty = input === null || shapes.output.length + shapes.reads.length === 0;
+  return { input, shape: isEmpty ? null : JSON.stringify(shapes) };
+}
+
 export class Definition {
   readonly name: string;
   readonly run: (input: unknown, job: JobContext) => unknown;
@@ -116,8 +122,10 @@ export class Definition {
   readonly #schema: StandardSchema | undefined;
   /** Whether the schema has ever changed or dropped a value. Watching its reads triples its cost. */
   #changesValues = false;
-  /** Whether each name that the schema has added to an input is a default that can be stored. */
-  readonly #isDefault = new Map<string, boolean>();
+  /** Whether each name that the schema has added to an input could be stored the first time. */
+  readonly #isStorable = new Map<string, boolean>();
+  /** Read on first use, since a recursive schema may not be complete when the job is defined. */
+  #declarations: Declarations | undefined;
 
   constructor(name: string, given: JobOptions<unknown, unknown>, definedMs: number) {
     this.name = checkValue("define()", "name", name, NAME, BAD_QUERY);
@@ -152,55 +160,79 @@ export class Definition {
   /** Like `encode()`, for an input that is already JSON. */
   async encodeJson(input: string | null): Promise<StoredInput> {
     const { output, read } = await this.#validate(input);
-    // Taking the output's shape reads what the schema has only passed on.
-    const reads = shapeOf(read);
-    const shape = shapeOf(output);
-    const stored = { input, shape: input === null ? null : encodeShapes(shape, reads) };
+    if (input === null && output === undefined) return { input, shape: null };
+
+    const shapes = this.#shapesOf(read, output);
     // An output that keeps the whole input, and has no more values, adds nothing.
-    if (input !== null && !this.#changesValues && sizeOf(shape) === sizeOf(reads)) return stored;
-
-    const additions = additionsOf(read, output);
-    if (additions.length === 0) return stored;
-    return await this.#withDefaults(input, output, additions) ?? stored;
+    const isPlain = input !== null && !this.#changesValues &&
+      sizeOf(shapes.output) === sizeOf(shapes.reads);
+    const filled = isPlain ? undefined : await this.#withDefaults(input, read, output);
+    return filled ?? columnsOf(input, shapes);
   }
 
-  /** Returns the columns for an input with the defaults among some additions, if there are any. */
-  async #withDefaults(json: string | null, output: unknown, additions: Addition[]) {
+  #getDeclarations(): Declarations {
+    return this.#declarations ??= Declarations.of(this.#schema);
+  }
+
+  #shapesOf(read: unknown, output: unknown): Shapes {
+    const declarations = this.#getDeclarations();
+    const reads = shapeOf(read);
+    const declared = this.#changesValues ? shapeOf(declarations.select(read, output)) : reads;
+    return {
+      // This comes last, since it reads what the schema has only passed on.
+      output: shapeOf(output),
+      reads,
+      declared: sizeOf(declared) < sizeOf(reads) ? declared : undefined,
+    };
+  }
+
+  /** Returns the columns for an input with the defaults in its output, if any can be stored. */
+  async #withDefaults(json: string | null, read: unknown, output: unknown) {
     const groups = new Map<string, Addition[]>();
-    for (const addition of additions) {
-      getOrInsert(groups, nameOf(addition), () => []).push(addition);
+    for (const addition of additionsOf(read, output, this.#getDeclarations())) {
+      const name = nameOf(addition);
+      const mayStore = this.#isStorable.get(name) ?? this.#isStorable.size < MAX_ADDED_NAMES;
+      if (mayStore) getOrInsert(groups, name, () => []).push(addition);
     }
-    for (const [name, group] of groups) {
-      if (this.#isDefault.has(name) || this.#isDefault.size >= MAX_ADDED_NAMES) continue;
-      // An error may be temporary, as in a check that asks a server, so it is not remembered.
-      const isDefault = await this.#areDefaults(json, output, group).catch(() => undefined);
-      if (isDefault !== undefined) this.#isDefault.set(name, isDefault);
-    }
+    if (groups.size === 0) return undefined;
 
-    const defaults = additions.filter((addition) => this.#isDefault.get(nameOf(addition)));
-    if (defaults.length === 0) return undefined;
-    try {
-      const input = fill(json, defaults);
-      const filled = await this.#validate(input);
-      const reads = shapeOf(filled.read);
-      if (!await this.#isUnchanged(json, output, filled.output, defaults)) return undefined;
-      return { input, shape: encodeShapes(shapeOf(filled.output), reads) };
-    } catch {
-      // The caller's input is valid, so the worker is left to add the defaults.
-      return undefined;
+    const store = async (names: string[], earlier: Addition[]) => {
+      const added = earlier.concat(names.flatMap((name) => groups.get(name)!));
+      // An error may be temporary, as in a check that asks a server, so it is not remembered.
+      const result = await this.#store(json, output, added).catch(() => undefined);
+      if (result || (result === false && names.length === 1)) {
+        for (const name of names) getOrInsert(this.#isStorable, name, () => result !== false);
+      }
+      return result || undefined;
+    };
+    let stored = await store([...groups.keys()], []);
+    if (stored !== undefined || groups.size === 1) return stored;
+
+    // One default that cannot be stored must not cost the job its others.
+    let kept: Addition[] = [];
+    for (const [name, group] of [...groups].slice(0, MAX_ADDED_NAMES)) {
+      const result = await store([name], kept);
+      if (result === undefined) continue;
+
+      kept = kept.concat(group);
+      stored = result;
     }
+    return stored;
   }
 
-  /** Whether additions can be part of an input, and are not computed whatever that input has. */
-  async #areDefaults(json: string | null, output: unknown, group: Addition[]): Promise<boolean> {
-    const run = (added: Addition[]) => checkSchema(this.#schema!, parse(fill(json, added)));
-    const filled = await run(group);
-    if (filled.issues || !await this.#isUnchanged(json, output, filled.value, group)) return false;
+  /** Returns the columns for an input with additions, or `false` if it gives another output. */
+  async #store(json: string | null, output: unknown, added: Addition[]) {
+    const input = fill(json, added);
+    const given = parse(input);
+    const isNew = added.some((addition) => !this.#isStorable.has(nameOf(addition)));
+    const read = isNew || this.#changesValues ? watchReads(given) : parse(input);
+    const filled = await checkSchema(this.#schema!, given);
+    if (filled.issues) return false;
 
-    // Few schemas take this value, so it seldom reaches the user's checks.
-    const other = await run(group.map(({ path }) => ({ path, value: [[null]] }))).catch(() => null);
-    if (other === null || other.issues) return true;
-    return !group.every((addition) => hasAddition(other.value, addition));
+    const shapes = this.#shapesOf(read, filled.value);
+    // A value that the schema returns without reading it is computed.
+    if (added.some((addition) => valueAt(read, addition) === undefined)) return false;
+    return await this.#isUnchanged(json, output, filled.value, added) && columnsOf(input, shapes);
   }
 
   /** Whether the output of an input with additions is that of the input alone. */
@@ -237,9 +269,13 @@ export class Definition {
     if (input === null || shape === null) return output;
 
     const given = parseExactly(input);
-    const queued = decodeShapes(shape);
+    const queued: Shapes = JSON.parse(shape);
+    const declarations = this.#getDeclarations();
     const missingIn = (found: unknown, wanted: Shape) => findMissing(wanted, found, given, output);
-    const missing = missingIn(output, queued.output) ?? missingIn(read, queued.reads);
+    const missing = missingIn(output, queued.output) ?? missingIn(read, queued.reads) ??
+      (this.#changesValues
+        ? missingIn(declarations.select(read, output), queued.declared ?? queued.reads)
+        : undefined);
     if (missing === undefined) return output;
 
     // With the whole input read and in the output, only what the other schema adds is missing.

@@ -7,28 +7,125 @@
  *
  *     [[-1, "lines", 1], [0, "*", 2], [1, "id", 2]]
  *
- * The column `shape` has the output's shape. If the schema has read anything, one more place follows,
- * which no value has and which carries the shape of the reads: `[-2, "", 0, reads]`.
+ * The column `shape` has a `Shapes` object as JSON.
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { defineMember } from "../../_internal/records.ts";
+import { defineMember, isRecord } from "../../_internal/records.ts";
+import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
 /** The index of the parent, a key, and the number of values there. */
 type Place = [parent: number, key: string, count: number];
 export type Shape = readonly Place[];
 
-const ROOT = -1;
-const READS = [-2, "", 0] as const;
-
-/** Returns the column `shape`. */
-export function encodeShapes(output: Shape, reads: Shape): string | null {
-  const places = reads.length === 0 ? output : [...output, [...READS, reads]];
-  return places.length === 0 ? null : JSON.stringify(places);
+/** The record of a schema's run where a job was queued. */
+export interface Shapes {
+  readonly output: Shape;
+  readonly reads: Shape;
+  /** The reads without those that a loose object has only copied, if there are any. */
+  readonly declared?: Shape | undefined;
 }
 
-export function decodeShapes(column: string): { output: Shape; reads: Shape } {
-  const output = JSON.parse(column);
-  return { output, reads: output.at(-1)[0] === READS[0] ? output.pop()[READS.length] : [] };
+const ROOT = -1;
+
+/** A part of a schema as its library holds it: zod's `def`, a Valibot object or ArkType's `json`. */
+type Node = Record<string, unknown>;
+
+/** The members of a node that lead to other nodes for the same value. */
+const WRAPPED = [
+  ...["innerType", "in", "out", "left", "right", "options"], // zod
+  ...["wrapped", "pipe"], // Valibot, which also has `options`
+  ...["morphs", "branches"], // ArkType, which also has `in`
+];
+/** The members that lead to the nodes for items, and for properties of any name. */
+const UNNAMED = ["element", "item", "items", "sequence", "rest", "catchall", "valueType", "value"];
+/** A getter in a schema may build new nodes without end. */
+const MAX_NODES = 10_000;
+
+function nodesOf(members: unknown[]): Node[] {
+  return members.flat().filter(isRecord).map((node) => {
+    const zod = node._zod as { def: Node; innerType: unknown } | undefined;
+    return zod?.def.type === "lazy" ? { innerType: zod.innerType } : zod?.def ?? node;
+  });
+}
+
+function rootOf(schema: StandardSchema | undefined): Node[] {
+  const vendor = schema?.["~standard"].vendor;
+  if (vendor === "arktype") return nodesOf([(schema as { json?: unknown }).json]);
+  const isZod4 = vendor === "zod" && "_zod" in schema!;
+  return isZod4 || vendor === "valibot" ? nodesOf([schema]) : [];
+}
+
+/** Returns the properties that a node declares, if it is for an object. */
+function propertiesOf(node: Node): [name: string, schema: unknown][] | undefined {
+  const properties = node.shape ?? node.entries;
+  if (isRecord(properties)) return Object.entries(properties);
+  if (node.domain !== "object" && !node.required && !node.optional) return undefined;
+  return nodesOf([node.required, node.optional]).map(({ key, value }) => [String(key), value]);
+}
+
+/** Returns some nodes with all that they wrap. */
+function unwrap(start: Node[]): Node[] {
+  const nodes = new Set(start);
+  for (const node of nodes) {
+    if (nodes.size > MAX_NODES) break;
+    for (const next of nodesOf(WRAPPED.map((member) => node[member]))) nodes.add(next);
+  }
+  return [...nodes];
+}
+
+/**
+ * The properties that a schema declares at one place of an input. It reads the library's own nodes:
+ * Valibot has no Standard JSON Schema, and zod's calls the user's `default()` and `catch()` functions.
+ */
+export class Declarations {
+  readonly #nodes: Node[];
+  /** `undefined` where the schema has no object, or does not show it. */
+  readonly #names: Set<string> | undefined;
+  readonly #children = new Map<string | undefined, Declarations>();
+
+  static of(schema: StandardSchema | undefined): Declarations {
+    return new Declarations(rootOf(schema));
+  }
+
+  private constructor(nodes: Node[]) {
+    this.#nodes = unwrap(nodes);
+    const objects = this.#nodes.map(propertiesOf).filter((found) => found !== undefined);
+    // Valibot's `lazy()` chooses its schema only when it has a value.
+    const isKnown = objects.length > 0 && !this.#nodes.some(({ type }) => type === "lazy");
+    this.#names = isKnown ? new Set(objects.flat().map(([name]) => name)) : undefined;
+  }
+
+  /** Whether the schema has an object here, and that does not declare a property. */
+  omits(key: string): boolean {
+    return this.#names?.has(key) === false;
+  }
+
+  /** Returns the declarations for a property, or without a key, for the items of a list. */
+  child(key?: string): Declarations {
+    const name = this.#names?.has(key!) ? key : undefined;
+    return getOrInsert(this.#children, name, () => {
+      const membersOf = (node: Node) =>
+        propertiesOf(node)?.find(([found]) => found === name)?.[1] ??
+          UNNAMED.flatMap((member) => node[member]);
+      return new Declarations(nodesOf(this.#nodes.map(membersOf)));
+    });
+  }
+
+  /** Returns the part of some reads that is declared, or that an output has in the same place. */
+  select(read: unknown, output: unknown): unknown {
+    if (!isContainer(read) || this.#nodes.length === 0) return read;
+    if (Array.isArray(read)) {
+      return read.map((item, at) => this.child().select(item, memberOf(output, `${at}`)));
+    }
+
+    const selected: Record<string, unknown> = Object.create(null);
+    for (const key of Object.keys(read)) {
+      const kept = memberOf(output, key);
+      if (kept === undefined && this.omits(key)) continue;
+      selected[key] = this.child(key).select(read[key], kept);
+    }
+    return selected;
+  }
 }
 
 /**
@@ -83,20 +180,24 @@ function memberOf(value: unknown, key: string): unknown {
   return isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined;
 }
 
-/** Lists what an output adds to parsed JSON. */
-export function additionsOf(input: unknown, output: unknown): Addition[] {
+/** Lists what an output adds to parsed JSON, except for properties that the schema does not declare. */
+export function additionsOf(input: unknown, output: unknown, root: Declarations): Addition[] {
   const additions: Addition[] = [];
   const path: string[] = [];
-  const visit = (key: string, given: unknown, value: unknown) => {
+  const visit = (key: string, given: unknown, value: unknown, declared: Declarations) => {
     if (given === undefined && value !== undefined) additions.push({ path: [...path, key], value });
     if (!isContainer(given) || !isContainer(value)) return;
     if (Array.isArray(given) !== Array.isArray(value)) return;
 
     path.push(key);
-    for (const name of Object.keys(value)) visit(name, memberOf(given, name), value[name]);
+    for (const name of Object.keys(value)) {
+      const member = memberOf(given, name);
+      if (member === undefined && declared.omits(name)) continue;
+      visit(name, member, value[name], declared.child(name));
+    }
     path.pop();
   };
-  visit("input", input, output);
+  visit("input", input, output, root);
   return additions;
 }
 
@@ -110,9 +211,14 @@ export function addTo(input: unknown, additions: readonly Addition[]): unknown {
   return holder.input;
 }
 
+/** Returns the value in the place of an addition. */
+export function valueAt(root: unknown, { path }: Addition): unknown {
+  return path.reduce(memberOf, { input: root });
+}
+
 /** Whether an output has the value of an addition in its place. */
-export function hasAddition(output: unknown, { path, value }: Addition): boolean {
-  return isSame(value, path.reduce(memberOf, { input: output }), value);
+export function hasAddition(output: unknown, addition: Addition): boolean {
+  return isSame(addition.value, valueAt(output, addition), addition.value);
 }
 
 /**
@@ -205,22 +311,24 @@ function totalsOf(shape: Shape): Map<number, number> {
   return totals;
 }
 
-/** Returns the path of a place at which `found` has less than a shape, such as `order.note`. */
+/**
+ * Returns the path of a place at which `found` has less than a shape, such as `order.note`. A place
+ * that is set to `undefined` in `cleared` does not count.
+ */
 export function findMissing(
   shape: Shape,
   found: unknown,
   input: unknown,
-  output: unknown,
+  cleared: unknown,
 ): string | undefined {
   const { places } = survey(found, shape);
   if (shape.every(([, , count], at) => places[at]![2] >= count)) return undefined;
 
-  const { blanks } = survey(output, shape);
+  const { blanks } = survey(cleared, shape);
   const given = survey(input, shape).places;
   const [before, after] = [totalsOf(shape), totalsOf(places)];
   const paths: (string | undefined)[] = [];
   for (const [at, [parent, key, count]] of shape.entries()) {
-    // A schema that sets a property to `undefined` knows it.
     if (blanks.has(at) || (parent !== ROOT && paths[parent] === undefined)) continue;
 
     const path = parent === ROOT ? key : `${paths[parent]}.${key}`;

@@ -1,7 +1,10 @@
 // @ts-nocheck: tests need no type annotations
 /** Jobs that one release queues and another runs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { type } from "npm:arktype@3.0.7";
+import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import { JsonSchema } from "../../../parser/json/mod.ts";
 import { JobQueue } from "../../jobs.ts";
 import { jobsTest } from "../_test_jobs.ts";
 
@@ -84,6 +87,55 @@ jobsTest("A job with a new property is left to a worker that knows it", async (d
   }
 });
 
+const fold = (o) => ({ text: `${o.id} ${o.note}` });
+const foldId = (o) => ({ text: `${o.id}` });
+
+/** Each has the path that is lost, an input, the old schema and the new one. */
+const HIDDEN_LOSSES = [
+  [
+    "note",
+    { id: 1, note: "a", extra: 1 },
+    z.looseObject({ id }).transform(foldId),
+    z.looseObject({ id, note }).transform(fold),
+  ],
+  [
+    "lines.*.note",
+    { note: "a", lines: [{ id: 1, note: "a" }] },
+    z.object({ note, lines: z.array(z.looseObject({ id }).transform(foldId)).optional() }),
+    z.object({ note, lines: z.array(z.looseObject({ id, note }).transform(fold)).optional() }),
+  ],
+  [
+    "note",
+    { id: 1, note: "a" },
+    v.pipe(v.looseObject({ id: v.number() }), v.transform(foldId)),
+    v.pipe(v.looseObject({ id: v.number(), note: v.string() }), v.transform(fold)),
+  ],
+  [
+    "note",
+    { id: 1, note: "a" },
+    type({ id: type("number").pipe(String) }).pipe(foldId),
+    type({ id: type("number").pipe(String), "note?": "string" }).describe("a mail").pipe(fold),
+  ],
+  [
+    "note",
+    { id: 1, note: "a" },
+    z.object({ id }).transform(foldId),
+    z.looseObject({ id }).transform(fold),
+  ],
+];
+
+for (const [at, [path, input, ...schemas]] of HIDDEN_LOSSES.entries()) {
+  jobsTest(`A loose object hides no lost property (${at})`, async (db, _, clock) => {
+    const [old, next] = schemas.map((schema) => release(clock, "mail", schema));
+    await next.job.enqueue(db, input);
+    assertStringIncludes(String((await old.jobs.runDue(db)).errors), `drops "${path}"`);
+
+    await old.job.enqueue(db, input);
+    await clock.advance(2_000);
+    assertEquals(await next.jobs.runDue(db), { done: 2, errors: [] });
+  });
+}
+
 jobsTest("A job whose property no worker knows fails, and says why", async (db, _, clock) => {
   const first = release(clock, "mail", z.object({ id, note }));
   const removed = release(clock, "mail", z.object({ id }), { retries: 1 });
@@ -123,7 +175,18 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
   const expiring = z.array(z.object({ id })).refine(() => checks++ === 0).optional();
   let reads = 0;
   const untilExpired = (tags) => reads++ === 0 ? tags : undefined;
+  const timed = (isValid) =>
+    z.object({ at: z.string().refine(() => isValid).optional().catch(undefined) });
+  const tree = z.looseObject({
+    id,
+    get tags() {
+      return z.array(tree).optional().catch(undefined);
+    },
+  });
   const pairs = [
+    [timed(true), timed(false).extend({ note })],
+    [tree.transform(foldId)],
+    [object.loose().transform(foldId), z.lazy(() => object.loose().transform(foldId))],
     [z.object({ id, tags: z.preprocess(untilExpired, z.array(z.object({ id })).optional()) })],
     [z.preprocess((value) => structuredClone(value), object)],
     [z.preprocess((value) => Object.assign(value, { id: "1" }), z.object({ id: z.string() }))],
@@ -157,6 +220,17 @@ const DEFAULTS = [
   { schema: z.object({ id, key }).transform(withTotal) },
   { schema: z.strictObject({ id, key }).transform(withTotal) },
   { schema: z.looseObject({ id, key }).transform(withTotal) },
+  { schema: z.lazy(() => z.object({ id, key }).transform(withTotal)) },
+  { schema: z.object({ id, key, code: z.string().min(1).default("") }) },
+  {
+    schema: v.pipe(
+      v.looseObject({ id: v.number(), key: v.optional(v.string(), () => crypto.randomUUID()) }),
+      v.transform(withTotal),
+    ),
+  },
+  {
+    schema: type({ id: "number", key: ["string", "=", () => crypto.randomUUID()] }).pipe(withTotal),
+  },
   { schema: z.object({ id, key }).transform((fields) => new Mail(fields)) },
   { schema: z.object({ id, key, at: z.date().default(() => new Date(Math.random() * 1e12)) }) },
   { schema: z.object({ id, key, tag: key.transform((text) => `#${text}`) }) },
@@ -240,6 +314,14 @@ jobsTest(
   },
 );
 
+jobsTest("A default that one job cannot store is stored for the next", async (db, _, clock) => {
+  const schema = z.object({ id, key }).transform((o) => o.id === 2 ? { key: `#${o.key}` } : o);
+  const { jobs, job } = release(clock, "mail", schema);
+  for (const id of [1, 2, 3]) await job.enqueue(db, { id });
+  const withKey = (await jobs.list(db)).map(({ input }) => JSON.parse(input)).filter((o) => o.key);
+  assertEquals(withKey.map(({ id }) => id).sort(), [1, 3]);
+});
+
 jobsTest("A schema that only computes properties runs once for a job", async (db, _, clock) => {
   let runs = 0;
   const schema = z.strictObject({ id }).transform((fields) => ({ ...fields, run: ++runs }));
@@ -248,4 +330,42 @@ jobsTest("A schema that only computes properties runs once for a job", async (db
   runs = 0;
   await job.enqueue(db, { id: 2 });
   assertEquals(runs, 1);
+});
+
+jobsTest("A schema's callbacks see no value that the job does not have", async (db, _, clock) => {
+  const seen = new Set();
+  const see = (value) => Boolean(seen.add(value));
+  const schemas = [
+    z.object({ unit: z.unknown().refine(see).default("EUR") }),
+    z.object({ unit: z.string().default("EUR").catch((context) => see(context?.value)) }),
+    v.object({ unit: v.optional(v.pipe(v.unknown(), v.check(see)), "EUR") }),
+    type({ unit: type("unknown").narrow(see).default("EUR") }),
+    type({ unit: "unknown = 'EUR'" }),
+    JsonSchema.strict({ type: "object", properties: { unit: { type: "string", default: "EUR" } } }),
+  ];
+  for (const [at, schema] of schemas.entries()) {
+    const { jobs, job } = release(clock, `job${at}`, schema);
+    await job.enqueue(db, {});
+    assertEquals((await jobs.list(db, { name: `job${at}` }))[0].input, '{"unit":"EUR"}');
+    await jobs.runDue(db);
+  }
+  assertEquals([...seen], ["EUR"]);
+});
+
+jobsTest("A schema runs again only to check the defaults that are stored", async (db, _, clock) => {
+  let runs = 0;
+  const count = (fields) => {
+    runs++;
+    return withTotal(fields);
+  };
+  const cases = [
+    [z.looseObject({ id }).transform(count), 1],
+    [v.pipe(v.looseObject({ id: v.number() }), v.transform(count)), 1],
+    [z.object({ id, key, tag: key }).transform(count), 2],
+  ];
+  for (const [at, [schema, expected]] of cases.entries()) {
+    runs = 0;
+    await release(clock, `job${at}`, schema).job.enqueue(db, { id: 1 });
+    assertEquals(runs, expected, `Case ${at}`);
+  }
 });
