@@ -227,8 +227,8 @@ class Branches implements Chooser {
     this.prefersFirst = isLibrary;
     this.#keyShapes = new Shapes(reader, { constraints: keyConstraints(reader, passes) });
 
-    // zod and Valibot, which have checks, reject a key that a record does not admit.
-    const hasStrictRecords = passes !== undefined;
+    // ArkType, which gives us neither checks nor a judge, takes keys that a record does not admit.
+    const hasStrictRecords = passes !== undefined || !isLibrary;
     const output = { admitsName: this.admitsName.bind(this), hasStrictRecords };
     const input = { ...output, mayLackDefaults: isLibrary };
     const overrules: Constraints = ({ [STRICT]: rule }, value) =>
@@ -296,6 +296,10 @@ class Branches implements Chooser {
     if (fitting.length === 0) {
       fitting = union.filter((branch) => this.#sentShapes.fits(branch, value));
     }
+    // In "nothing, or a record", the strict object must not take the record and then empty it.
+    const others = fitting.filter((branch) => !this.#rejectsAllOf(branch, value));
+    const isTaken = (branch: Subschema) => this.#inputShapes.fits(branch, value);
+    if (others.length < fitting.length && others.some(isTaken)) fitting = others;
     if (fitting.length === 1) return fitting;
 
     const { admits } = this.#judge;
@@ -309,6 +313,16 @@ class Branches implements Chooser {
 
     if (isContainer(value)) throw new TypeError("it fits no alternative of its schema");
     return fitting.length > 0 ? fitting : union;
+  }
+
+  /** Whether a schema is a strict object that declares none of the properties that a value has. */
+  #rejectsAllOf(schema: Subschema, value: unknown): boolean {
+    if (typeof schema !== "object" || !isRecord(value)) return false;
+    if ("$ref" in schema) return this.#rejectsAllOf(this.#reader.targetOf(schema), value);
+    if (schema[STRICT] !== true) return false;
+
+    const names = Object.keys(value);
+    return names.length > 0 && !names.some((name) => Object.hasOwn(schema.properties ?? {}, name));
   }
 
   /** Whether a later alternative applies beside the one that a library takes. */

@@ -33,7 +33,10 @@ interface ZodNode extends StandardSchema {
       innerType?: ZodNode;
       options?: ZodNode[];
       catchall?: ZodNode;
+      valueType?: ZodNode;
     };
+    readonly optin?: string;
+    readonly constr: new (def: Keywords) => ZodNode;
   };
   meta?(): Keywords | undefined;
 }
@@ -47,6 +50,11 @@ interface ArkTypeContext {
   readonly pattern: string;
   readonly flags?: string;
   readonly predicate: Predicate;
+}
+
+/** The part of a type of ArkType that leads to its keywords. */
+interface ArkTypeNode extends StandardSchema {
+  readonly $: { type(keyword: string): { allows: Predicate } };
 }
 
 type Predicate = (value: string) => boolean;
@@ -80,20 +88,42 @@ const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
   void: SCALAR,
 };
 
+/** Keywords that Valibot's schemas lack. A tuple removes further items, so its output has none. */
+const VALIBOT_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
+  strict_object: { [STRICT]: true },
+  tuple: { items: false },
+};
+
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
+
+/** ArkType's keywords for strings that JSON Schema only annotates, by their format or media type. */
+const ARKTYPE_FORMATS: Readonly<Record<string, string>> = {
+  "application/json": "string.json",
+  "date-time": "string.date",
+  regex: "string.regex",
+  uri: "string.url",
+};
 
 /**
  * Without these fallbacks, ArkType leaves out the items behind a tuple's rest, and an index signature
  * whose keys are not a plain pattern.
  */
-const ARKTYPE_FALLBACKS: Readonly<Record<string, (context: ArkTypeContext) => Keywords>> = {
-  arrayPostfix: ({ base, elements }) => ({ ...base, [POSTFIX_ITEMS]: elements }),
-  indexKey: ({ base, key, value }) =>
-    appended(base, "allOf", { propertyNames: key, additionalProperties: value }),
-  patternFlags: withPattern,
-  patternIntersection: withPattern,
-  predicate: ({ base, predicate }) => appended(base, PREDICATES, predicate),
-};
+function fallbacksFor(node: ArkTypeNode): Record<string, (context: ArkTypeContext) => Keywords> {
+  const withFormat = (key: Keywords) => {
+    const keyword = ARKTYPE_FORMATS[String(key.format ?? key.contentMediaType)];
+    if (keyword === undefined || "pattern" in key) return key;
+    return appended(key, PREDICATES, node.$.type(keyword).allows);
+  };
+
+  return {
+    arrayPostfix: ({ base, elements }) => ({ ...base, [POSTFIX_ITEMS]: elements }),
+    indexKey: ({ base, key, value }) =>
+      appended(base, "allOf", { propertyNames: withFormat(key), additionalProperties: value }),
+    patternFlags: withPattern,
+    patternIntersection: withPattern,
+    predicate: ({ base, predicate }) => appended(base, PREDICATES, predicate),
+  };
+}
 
 function withPattern({ base, pattern, flags }: ArkTypeContext): Keywords {
   const expression = new RegExp(pattern, flags);
@@ -117,7 +147,9 @@ export function readLibrarySchema(schema: StandardSchema): LibrarySchema | undef
 function convert(schema: StandardSchema, options: Keywords): LibrarySchema | undefined {
   const { vendor, jsonSchema } = schema["~standard"];
   const libraryOptions = { ...libraryOptionsOf(vendor, SCALAR), ...options };
-  if (vendor === "arktype") Object.assign(libraryOptions.fallback as Keywords, ARKTYPE_FALLBACKS);
+  if (vendor === "arktype") {
+    Object.assign(libraryOptions.fallback as Keywords, fallbacksFor(schema as ArkTypeNode));
+  }
   const checks = collectChecks(vendor, libraryOptions);
   try {
     const root = jsonSchema?.output({ target: "draft-2020-12", libraryOptions });
@@ -176,8 +208,10 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
       if (hasChecks(zodSchema)) {
         // As the key of a record, a number is text.
         const read = zodSchema._zod.def.type === "number" ? Number : (value: unknown) => value;
-        attach(jsonSchema, (value) => passes(zodSchema, read(value)));
+        const output = outputChecksOf(zodSchema);
+        attach(jsonSchema, (value) => passes(output, read(value)));
       }
+      if (hasOptionalValues(zodSchema)) delete jsonSchema.required;
       if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
       if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) {
         attach(jsonSchema[STRICT] = {}, (value) => admitsNames(zodSchema, value));
@@ -192,11 +226,12 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
 
   if (vendor === "valibot") {
     const describe = libraryOptions.overrideSchema as (node: unknown) => Keywords | undefined;
-    // A tuple takes further items and removes them, yet the schema of its output admits them.
     libraryOptions.overrideSchema = (
       node: { valibotSchema: { type: string }; jsonSchema: Keywords },
-    ) =>
-      node.valibotSchema.type === "tuple" ? { ...node.jsonSchema, items: false } : describe(node);
+    ) => {
+      const added = VALIBOT_UNDESCRIBED[node.valibotSchema.type];
+      return added === undefined ? describe(node) : { ...node.jsonSchema, ...added };
+    };
     libraryOptions.overrideAction = (
       { valibotAction: action, jsonSchema }: { valibotAction: ValibotAction; jsonSchema: Keywords },
     ) => {
@@ -220,6 +255,22 @@ function hasChecks({ _zod: { def } }: ZodNode): boolean {
   if (def.type === "template_literal" || def.check !== undefined) return true;
   const isScalar = ZOD_SCALARS.includes(def.type);
   return (def.checks ?? []).some((check) => isScalar || check._zod.def.check === "custom");
+}
+
+/** Returns a string's schema without the checks before its last change, such as `toUpperCase()`. */
+function outputChecksOf(node: ZodNode): ZodNode {
+  const { def, constr: Schema } = node._zod;
+  const checks = def.checks ?? [];
+  const last = checks.findLastIndex((check) => check._zod.def.check === "overwrite");
+  if (def.type !== "string" || last < 0) return node;
+  return new Schema({ ...def, checks: checks.slice(last + 1) });
+}
+
+/** zod's JSON Schema requires every key of an enum's record, even if a value may be `undefined`. */
+function hasOptionalValues({ _zod: { def } }: ZodNode): boolean {
+  if (def.type !== "record") return false;
+  const { optin, def: { type } } = def.valueType!._zod;
+  return optin !== undefined || type === "unknown" || type === "any";
 }
 
 /** Whether zod finds no undeclared property in a value. Its other issues may be those of JSON's form. */

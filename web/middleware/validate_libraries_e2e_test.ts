@@ -514,3 +514,40 @@ ifAllowed.test("Each item of a tuple is reduced by its own schema, also at the e
   assertEquals(await send(Single, [{ ...ada, ...HASH }]), [ada]);
   assertEquals(await send(Single, [ada, HASH]), 500);
 });
+
+ifAllowed.test("ArkType's index signature checks keys that are dates, URLs or JSON", async () => {
+  const keys = { date: "2026-01-01", url: "https://example.com/", json: "[]" };
+  for (const [keyword, key] of Object.entries(keys)) {
+    const Counts = type({ [`[string.${keyword}]`]: "number" });
+    assertEquals(await send(Counts.or("null"), { [key]: 1, ...HASH }), { [key]: 1 }, keyword);
+  }
+});
+
+ifAllowed.test("A record with optional values fits a union without all of its keys", async () => {
+  for (const value of [z.number().optional(), z.number().default(0), z.unknown()]) {
+    const Counts = z.record(z.enum(["open", "done"]), value);
+    assertEquals(await send(Counts.nullable(), { open: 1, ...HASH }), { open: 1 });
+  }
+});
+
+ifAllowed.test("A strict object that declares nothing of a value gives way to a record", async () => {
+  const names = { en: "Tea", de: "Tee" };
+  const unions = [
+    z.union([z.strictObject({}), z.record(z.enum(["en", "de"]), z.string())]),
+    z.union([z.strictObject({ error: z.string().optional() }), z.record(z.string(), z.string())]),
+    toStandardJsonSchema(v.union([v.strictObject({}), v.record(v.string(), v.string())])),
+  ];
+  for (const union of unions) assertEquals(await send(union, names), names);
+  assertEquals(await send(z.strictObject({}).nullable(), names), {});
+});
+
+ifAllowed.test("A key is not held to the checks that come before its transform", async () => {
+  const lower = /^[a-z]+$/;
+  const Rates = z.record(z.string().regex(lower).toUpperCase().max(3), z.number());
+  assertEquals(await send(Rates, { eur: 1 }, { transforms: "run" }), { EUR: 1 });
+  assertEquals(await send(Rates, { EUR: 1, TOKEN: 2 }, { transforms: "skip" }), { EUR: 1 });
+
+  const key = v.pipe(v.string(), v.regex(lower), v.toUpperCase());
+  const skip = { transforms: "skip" };
+  assertEquals(await send(v.record(key, v.number()), { EUR: 1 }, skip), { EUR: 1 });
+});

@@ -99,6 +99,12 @@ Deno.test("A strict route sends nothing of an alternative whose constraints fail
     { properties: role(""), if: { properties: role("^admin$") }, then: { properties: hash } },
     { anyOf: [{ properties: role("") }, { maxProperties: 0 }, { propertyNames: { const: "a" } }] },
     { propertyNames: { enum: ["role"] }, additionalProperties: { type: "string" } },
+    {
+      oneOf: [
+        { propertyNames: { pattern: "^pass" }, additionalProperties: { type: "string" } },
+        { properties: role(""), required: ["role"] },
+      ],
+    },
     { propertyNames: { maxLength: 4 }, additionalProperties: { type: "string" } },
     { propertyNames: { not: { const: "passwordHash" } }, allOf: [{ additionalProperties: true }] },
     { properties: { ...role(""), passwordHash: { type: "string", writeOnly: true } } },
