@@ -1,7 +1,7 @@
 /**
  * Refuses a migration that gives a role a way around row-level security: a view that reads a guarded
  * table with its owner's rights, a materialized view, which has the same rows for everyone, or a
- * grant on a partition, child or parent that has no row-level security of its own.
+ * partition, child or parent that the role owns, or may use without row-level security of its own.
  *
  * The catalog is compared before and after the migration's statements, in their transaction. So it
  * does not matter who wrote the view, the grant and the policy, or in which order they arrive. If a
@@ -20,8 +20,8 @@ import { DatabaseError } from "../errors.ts";
 import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 
 const MAY_MEND =
-  /^(?:REVOKE|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|ENABLE\s+ROW|OWNER\s+TO)\b/i;
-const CHANGES_OWNER = /\bOWNER\s+TO\b/i;
+  /^(?:REVOKE|REASSIGN|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|(?:ENABLE|FORCE)\s+ROW|OWNER\s+TO)\b/i;
+const CHANGES_OWNER = /\b(?:OWNER\s+TO|REASSIGN\s+OWNED)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
 const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;
@@ -36,6 +36,8 @@ const VIEW_REMEDY = "Revoke the view's grants, or give it security_invoker = tru
   "migration or a later one. A materialized view can only be revoked";
 const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or enable row-level " +
   "security on it too, in this migration or a later one";
+const OWNER_REMEDY = "Give it the same owner as the guarded table, or enable and force row-level " +
+  "security on a partition, child or parent, in this migration or a later one";
 const COMMIT_REMEDY = "Move the statement that closes the bypass directly behind the one that " +
   "opens it, if a commit is needed there and no database has applied these files";
 const MAX_QUOTED_LENGTH = 120;
@@ -55,8 +57,7 @@ const isUnlimited = (role: string) =>
 
 /**
  * The privileges on some relations and their columns, for each role besides the owner to which
- * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation. An owner that has no guarded
- * table of its own counts as a member who may select.
+ * policies apply. Role 0 is `PUBLIC`, and column 0 is the whole relation.
  */
 const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privilege_type,
     c.number::text, c.name
@@ -70,25 +71,22 @@ const GRANTS = `SELECT v.oid::text, r.oid::text, r.name, r.oid <> grantee, privi
       THEN r.oid = grantee ELSE pg_has_role(r.oid, grantee, 'USAGE') END
   WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND v.relowner NOT IN (grantee, r.oid)
     AND (v.relkind <> 'm' OR privilege_type = 'SELECT')
-  UNION ALL SELECT v.oid::text, r.oid::text, rolname::text, true, 'SELECT', '0', ''
-  FROM pg_class v JOIN pg_roles r ON r.oid = v.relowner AND NOT (rolsuper OR rolbypassrls)
-  WHERE v.oid = ANY (string_to_array($1, ',')::oid[]) AND NOT EXISTS (SELECT 1 FROM pg_class g
-    WHERE g.relrowsecurity AND pg_has_role(r.oid, g.relowner, 'USAGE'))
   ORDER BY 3, 5, 7`;
 
 /**
  * The tables that share rows with a guarded one, as its partitions, children or parents at any depth.
  * A query gets only the policies of the table that it names.
  */
-const RELATIVES = `below (id, guarded) AS (
-    SELECT oid, relname::text FROM pg_class WHERE relrowsecurity
-    UNION SELECT inhrelid, guarded FROM below JOIN pg_inherits ON inhparent = id
-  ), above (id, guarded) AS (
-    SELECT oid, relname::text FROM pg_class WHERE relrowsecurity
-    UNION SELECT inhparent, guarded FROM above JOIN pg_inherits ON inhrelid = id
+const RELATIVES = `below (id, guard) AS (
+    SELECT oid, oid FROM pg_class WHERE relrowsecurity
+    UNION SELECT inhrelid, guard FROM below JOIN pg_inherits ON inhparent = id
+  ), above (id, guard) AS (
+    SELECT oid, oid FROM pg_class WHERE relrowsecurity
+    UNION SELECT inhparent, guard FROM above JOIN pg_inherits ON inhrelid = id
   ), relatives AS (
-    SELECT id, min(guarded) AS guarded
-    FROM (SELECT * FROM below UNION SELECT * FROM above) related GROUP BY id
+    SELECT id, min(relname::text) AS guarded
+    FROM (SELECT * FROM below UNION SELECT * FROM above) related
+    JOIN pg_class g ON g.oid = guard GROUP BY id
   )`;
 
 /** A row for each view and each guarded table or other view that it reads. It takes no locks. */
@@ -118,7 +116,34 @@ const OPEN_RELATIVES = `WITH RECURSIVE ${RELATIVES}
   WHERE NOT v.relrowsecurity
   ORDER BY 2, 3`;
 
+/**
+ * The roles with an owner's rights on a relation that shows a guarded table's rows, but not on that
+ * table. A parent with policies answers for its children's rows, and a plain view shows its owner
+ * nothing new, though the members of an exempt owner gain by it.
+ */
+const OWNERS = `WITH RECURSIVE ${RELATIVES}, showing (id, guard) AS (
+    SELECT * FROM below
+    UNION SELECT id, guard FROM above JOIN pg_class v ON v.oid = id WHERE NOT relrowsecurity
+      OR id NOT IN (SELECT polrelid FROM pg_policy) AND guard IN (SELECT polrelid FROM pg_policy)
+    UNION SELECT ev_class, guard FROM showing
+    JOIN pg_depend d ON refclassid = 'pg_class'::regclass AND refobjid = id
+    JOIN pg_rewrite r ON classid = 'pg_rewrite'::regclass AND r.oid = objid AND ev_type = '1'
+  )
+  SELECT v.oid::text, nspname::text, v.relname::text, min(g.relname::text),
+    r.oid::text, rolname::text, r.oid <> v.relowner
+  FROM showing
+  JOIN pg_class v ON v.oid = id AND NOT (v.relrowsecurity AND v.relforcerowsecurity)
+  JOIN pg_class g ON g.oid = guard AND g.relowner <> v.relowner
+  JOIN pg_namespace n ON n.oid = v.relnamespace
+  JOIN pg_roles r ON NOT (rolsuper OR rolbypassrls) AND pg_has_role(r.oid, v.relowner, 'USAGE')
+    AND NOT pg_has_role(r.oid, g.relowner, 'USAGE')
+  WHERE v.relkind <> 'v' OR ${isUnlimited("v.relowner")}
+    AND coalesce(v.reloptions::text, '') NOT LIKE '%security_invoker%'
+  GROUP BY 1, 2, 3, 5, 6, 7 ORDER BY 2, 3, 6`;
+
 type RelativeRow = [id: string, schema: string, name: string, guardedTable: string];
+
+type OwnerRow = [...RelativeRow, roleId: string, role: string, isInherited: unknown];
 
 type SourceRow = [
   id: string,
@@ -156,12 +181,18 @@ interface Bypass extends OpenRelation {
   readonly role: string;
   /** Whether the role has it as a member of another. */
   readonly isInherited: boolean;
+  /** `ALL` for an owner's rights. */
   readonly privilege: string;
   readonly columnId: string;
   /** Empty for the whole relation. */
   readonly column: string;
 }
 
+const ALL = { privilege: "ALL" };
+const WHOLE = { columnId: "0", column: "" };
+
+const isOwner = ({ privilege }: Bypass) => privilege === ALL.privilege;
+const isRevocable = (bypass: Bypass) => !bypass.isInherited && !isOwner(bypass);
 const isInvoker = (options: string) => /security_invoker=(?:t|on|y|1)/i.test(options);
 
 /** Finds the guarded table that each view bypasses, also through other views. */
@@ -182,9 +213,7 @@ function bypassedTables(rows: readonly SourceRow[]): Map<string, string> {
   return bypassed;
 }
 
-async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
-  if ((await read(connection, HAS_GUARDS)).length === 0) return [];
-
+async function findOpenRelations(connection: DriverConnection): Promise<Map<string, OpenRelation>> {
   const rows = await read(connection, SOURCES) as SourceRow[];
   const tables = bypassedTables(rows);
   const relations = new Map<string, OpenRelation>();
@@ -198,18 +227,26 @@ async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
   for (const [id, schema, name, table] of await read(connection, OPEN_RELATIVES) as RelativeRow[]) {
     relations.set(id, { id, schema, name, table, remedy: TABLE_REMEDY });
   }
-  if (relations.size === 0) return [];
+  return relations;
+}
 
+async function findBypasses(connection: DriverConnection): Promise<Bypass[]> {
+  if ((await read(connection, HAS_GUARDS)).length === 0) return [];
+
+  const bypasses: Bypass[] = [];
+  const relations = await findOpenRelations(connection);
   const grants = await read(connection, GRANTS, [...relations.keys()].join()) as GrantRow[];
-  return grants.map(([id, roleId, role, isInherited, privilege, columnId, column]) => ({
-    ...relations.get(id)!,
-    roleId,
-    role,
-    isInherited: Boolean(isInherited),
-    privilege,
-    columnId,
-    column,
-  }));
+  for (const [id, roleId, role, isInherited, privilege, columnId, column] of grants) {
+    const holder = { roleId, role, isInherited: Boolean(isInherited) };
+    bypasses.push({ ...relations.get(id)!, ...holder, privilege, columnId, column });
+  }
+
+  const owners = await read(connection, OWNERS) as OwnerRow[];
+  for (const [id, schema, name, table, roleId, role, isInherited] of owners) {
+    const holder = { roleId, role, isInherited: Boolean(isInherited) };
+    bypasses.push({ id, schema, name, table, remedy: OWNER_REMEDY, ...holder, ...ALL, ...WHOLE });
+  }
+  return bypasses;
 }
 
 /** The circumstances of the statements that are about to run. */
@@ -232,10 +269,12 @@ function mendedIn(text: string, bypasses: readonly Bypass[]): Bypass[] {
     .map((statement) => ({
       names: [...namesIn(statement), ...namesIn(statement.toLowerCase())],
       isForSchema: ALL_TABLES.test(statement),
+      changesOwner: CHANGES_OWNER.test(statement),
     }));
-  return bypasses.filter(({ schema, name, role, isInherited }) =>
-    mends.some(({ names, isForSchema }) =>
-      names.includes(isForSchema ? schema : name) || (isInherited && names.includes(role))
+  return bypasses.filter((bypass) =>
+    mends.some(({ names, isForSchema, changesOwner }) =>
+      names.includes(isForSchema ? bypass.schema : bypass.name) ||
+      (bypass.isInherited && names.includes(bypass.role)) || (changesOwner && isOwner(bypass))
     )
   );
 }
@@ -320,10 +359,10 @@ export class BypassWatch {
     if (opened.length === 0) return;
 
     // Revoking a table's privilege also takes it from the columns.
-    const direct = opened.filter(({ isInherited }) => !isInherited);
+    const direct = opened.filter(isRevocable);
     const keys = new Set(direct.map(keyOf));
     const kept = baseline.known.filter((bypass) =>
-      !bypass.isInherited && keys.has(keyOf({ ...bypass, columnId: "0" }))
+      isRevocable(bypass) && keys.has(keyOf({ ...bypass, ...WHOLE }))
     );
     const statements = [
       ...direct.map((bypass) => `REVOKE ${grantOf(bypass, "FROM")} CASCADE`),
@@ -446,7 +485,7 @@ function beyond(known: readonly Bypass[], present: readonly Bypass[]): Bypass[] 
   };
   const keys = new Set(known.flatMap(keysOf));
   return present.filter((bypass) =>
-    ![bypass, { ...bypass, columnId: "0", column: "" }]
+    ![bypass, { ...bypass, ...WHOLE }, { ...bypass, ...WHOLE, ...ALL }]
       .flatMap((wider) => [...keysOf(wider), ...keysOf({ ...wider, roleId: "0" })])
       .some((key) => keys.has(key))
   );

@@ -27,7 +27,7 @@ import type { Migration } from "./migration.ts";
 const CHANGES_ROWS = /^(?:INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|COPY)\b/i;
 /** Statements that every transaction accepts, and that may open a way around a policy. */
 const CHANGES_ACCESS = new RegExp(
-  String.raw`^(?:GRANT|REASSIGN|(?:CREATE|ALTER)\s+(?:\w+\s+){0,3}?VIEW|` +
+  String.raw`^(?:GRANT|REVOKE|REASSIGN|(?:CREATE|ALTER)\s+(?:\w+\s+){0,3}?VIEW|` +
     String.raw`(?:CREATE|ALTER)\s+(?:SCHEMA|ROLE|USER|FOREIGN\s+TABLE)|` +
     String.raw`ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b`,
   "i",

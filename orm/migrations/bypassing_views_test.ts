@@ -474,3 +474,64 @@ serverTest("an owner that gives a guarded table away needs consent to keep a byp
   await migrateUp(db, history, { steps: 2 });
   await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
 });
+
+const GUARD_PARTITION = "ALTER TABLE listed ENABLE ROW LEVEL SECURITY;";
+const toReader = (name) => `ALTER TABLE ${name} OWNER TO view_reader;`;
+const toAnalyst = (name) => `ALTER TABLE ${name} OWNER TO view_analyst;`;
+
+serverTest("an owner cannot read around the policies of another role's table", async () => {
+  const other = `CREATE TABLE other (); ALTER TABLE other ENABLE ROW LEVEL SECURITY;
+    ${toReader("other")}`;
+  const apart = `CREATE TABLE listed (tenant text); ${GUARD_PARTITION}${toReader("listed")}`;
+  const forced = "ALTER TABLE listed FORCE ROW LEVEL SECURITY;";
+  const cases = [
+    [PARTITIONED, GUARD_PARTITION + toReader("listed") + toReader("notes"), toAnalyst("notes")],
+    [PARTITIONED, GUARD_PARTITION, ALONE + toReader("listed")],
+    [PARTITIONED, GUARD_PARTITION + forced + toReader("listed"), forced.replace("F", "NO F")],
+    [PARTITIONED, other, toReader("listed")],
+    [START, other + MATERIALIZED, toReader("listed")],
+    [START, apart, "ALTER TABLE listed INHERIT notes;"],
+    [START, apart, "ALTER TABLE notes INHERIT listed;"],
+  ];
+  for (const [start, setUp, up] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = [start, ...historyOf(ANALYST + setUp, up).slice(1)];
+    await migrateUp(db, history, { steps: 2 });
+    const { message } = await assertRejects(() => migrateUp(db, history), DatabaseError, LOSS);
+    assertStringIncludes(message, "the same owner");
+    assertEquals(await migrateUp(db, history, { allowLoss: [LOSS], resume: true }), ["0003_step"]);
+  }
+});
+
+serverTest("a member of a partition's owner needs consent, unless it owns the table", async () => {
+  await using db = open(await cluster.createDatabase());
+  const [owner, member] = ["owner", "member"].map((name) => name + crypto.randomUUID().slice(0, 8));
+  const handOver = (name) => `ALTER TABLE ${name} OWNER TO ${owner};`;
+  const history = historyOf(
+    `CREATE ROLE ${owner}; CREATE ROLE ${member}; ${GUARD_PARTITION}${handOver("listed")}`,
+    `GRANT ${owner} TO ${member};`,
+    handOver("notes"),
+  );
+  await migrateUp(db, history, { steps: 2, allowLoss: true });
+  await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, member);
+  assertEquals(await migrateUp(db, history), ["0003_step", "0004_step"]);
+});
+
+serverTest("an owner needs no consent if it owns the guarded table, or is forced", async () => {
+  const other = "CREATE TABLE other (); ALTER TABLE other ENABLE ROW LEVEL SECURITY;";
+  const cases = [
+    [toReader("notes")],
+    [toReader("notes"), toReader("listed"), toAnalyst("notes"), toAnalyst("listed")],
+    [toReader("listed"), "ALTER TABLE listed FORCE ROW LEVEL SECURITY;"],
+    [
+      other,
+      "CREATE VIEW joined AS SELECT * FROM notes, other;",
+      ...["notes", "joined"].map(toReader),
+    ],
+  ];
+  for (const texts of cases) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(ANALYST + GUARD_PARTITION, ...texts);
+    assertEquals((await migrateUp(db, history)).length, history.length);
+  }
+});
