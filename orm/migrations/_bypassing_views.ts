@@ -24,6 +24,16 @@ const MAY_MEND =
 const CHANGES_OWNER = /\b(?:OWNER\s+TO|REASSIGN\s+OWNED)\b/i;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
+/** A statement of a block that hands out access, also as the text of an `EXECUTE`. */
+const GIVES_ACCESS = new RegExp(
+  String.raw`(?:;|\b(?:BEGIN|THEN|ELSE|LOOP)\b|\bEXECUTE\s*(?:format\s*\(\s*)?(?:E?'|\$\w*\$))\s*` +
+    String.raw`(?:GRANT\s|REASSIGN\s|ALTER\s[^;]*\bOWNER\s+TO\b)`,
+  "i",
+);
+const MAY_OPEN = /\b(?:VIEW|PARTITION|INHERITS?)\b/i;
+const COMMENTS = /--.*|\/\*[^]*?\*\//g;
+const PROCEDURES = "SELECT proname::text, prosrc FROM pg_proc WHERE prokind = 'p'";
+
 const CREATES_TEMPORARY = /^(?:DO\b|CREATE\s+(?:\w+\s+)?TEMP)/i;
 const ON_COMMIT = new RegExp(
   String.raw`\bTEMP(?:ORARY)?\s+TABLE\s+(?:IF\s+NOT\s+EXISTS\s+)?(?:pg_temp\.)?` +
@@ -38,6 +48,8 @@ const TABLE_REMEDY = "Revoke the grants on the partition, child or parent, or en
   "security on it too, in this migration or a later one";
 const OWNER_REMEDY = "Give it the same owner as the guarded table, or enable and force row-level " +
   "security on a partition, child or parent, in this migration or a later one";
+const BLOCK_REMEDY = "Move the grant or the change of owner out of the block or procedure that " +
+  "commits, into a statement or a block of its own";
 const COMMIT_REMEDY = "Move the statement that closes the bypass directly behind the one that " +
   "opens it, if a commit is needed there and no database has applied these files";
 const MAX_QUOTED_LENGTH = 120;
@@ -313,7 +325,16 @@ export type CommitCheck = (rest?: () => readonly string[]) => Promise<boolean>;
 /** The bypasses that a migration has found, and may keep. */
 interface Baseline {
   readonly known: readonly Bypass[];
-  readonly context: BypassContext;
+  readonly context: Pick<BypassContext, "migration" | "declared" | "consent">;
+  /** The statements that have run, if they are known. */
+  readonly text?: string;
+}
+
+/** What the table of migrations keeps of a baseline while a block runs. */
+interface StoredBaseline {
+  readonly known: readonly Bypass[];
+  readonly declared: readonly string[];
+  readonly allowLoss: NonNullable<Consent["allowLoss"]>;
 }
 
 /** Checks the migrations of one run. */
@@ -346,17 +367,59 @@ export class BypassWatch {
     this.#held = [];
   }
 
-  /** Notes that a block or procedure is about to run outside a transaction. */
-  noteBlock(): void {
-    this.#blockBaseline = this.#baseline;
+  /** Whether a block or procedure gives access where that may open a bypass. */
+  async mayOpen(statement: string): Promise<boolean> {
+    const connection = this.#connection;
+    if ((await read(connection, HAS_GUARDS)).length === 0) return false;
+
+    const names = [...namesIn(statement), ...namesIn(statement.toLowerCase())];
+    const bodies = (await read(connection, PROCEDURES) as [name: string, body: string][])
+      .filter(([name]) => names.includes(name)).map(([, body]) => body);
+    const text = [statement, ...bodies].join("\n;").replace(COMMENTS, " ");
+    if (!GIVES_ACCESS.test(text)) return false;
+    if (!MAY_OPEN.test(text) && (await findOpenRelations(connection)).size === 0) return false;
+    return refusedLosses([this.#blockLoss], this.#baseline!.context.consent).length > 0;
   }
 
-  /** After a rollback, revokes what such a block has opened, and adds that to the run's error. */
-  async revokeCommitted(error: unknown): Promise<void> {
-    const baseline = this.#blockBaseline;
-    if (baseline === undefined) return;
+  get #blockLoss(): string {
+    return guardLoss(this.#baseline!.context.migration!, "commits a change of access unchecked");
+  }
+
+  /** The error for such a block if it tries to commit. */
+  blockRefusal(): LossError {
+    return new LossError([this.#blockLoss], this.#baseline!.context.migration, BLOCK_REMEDY);
+  }
+
+  /** Notes that a block is about to run outside a transaction. Returns the text for `recover()`. */
+  noteBlock(): string {
+    const { known, context: { declared, consent } } = this.#blockBaseline = this.#baseline!;
+    const stored: StoredBaseline = { known, declared, allowLoss: consent.allowLoss ?? false };
+    return JSON.stringify(stored, (key, value) => key === "remedy" ? "" : value);
+  }
+
+  /** Throws if a block of an earlier run has left a bypass that neither run has accepted. */
+  async recover(migration: string, note: string, now: Consent, isDryRun: boolean): Promise<void> {
+    const { known, declared, allowLoss } = JSON.parse(note) as StoredBaseline;
+    const consents = [allowLoss, now.allowLoss];
+    const losses = consents.filter(Array.isArray).flat();
+    const consent = { allowLoss: consents.includes(true) || losses };
+    const baseline = { known, context: { migration, declared, consent } };
     const opened = await this.#findRefused(baseline);
     if (opened.length === 0) return;
+
+    if (!isDryRun) this.#blockBaseline = baseline;
+    throw refusalOf(opened, migration);
+  }
+
+  /**
+   * After a rollback, revokes what such a block has opened, and adds that to the run's error. Returns
+   * the block's migration if no bypass is left.
+   */
+  async revokeCommitted(error: unknown): Promise<string | undefined> {
+    const baseline = this.#blockBaseline;
+    if (baseline === undefined) return undefined;
+    const opened = await this.#findRefused(baseline);
+    if (opened.length === 0) return baseline.context.migration;
 
     // Revoking a table's privilege also takes it from the columns.
     const direct = opened.filter(isRevocable);
@@ -383,6 +446,7 @@ export class BypassWatch {
       if (error instanceof Error) error.message += `. ${note}`;
       if (error instanceof LossError) error.remedy += `. ${note}`;
     }
+    return left.length === 0 ? baseline.context.migration : undefined;
   }
 
   /** The error for a statement that would end the transaction which is kept open. */
@@ -414,7 +478,7 @@ export class BypassWatch {
     const connection = this.#connection;
     const held = new Set(this.#held.map(keyOf));
     const known = (await findBypasses(connection)).filter((bypass) => !held.has(keyOf(bypass)));
-    const baseline = this.#baseline = { known, context };
+    const baseline = this.#baseline = { known, context, text: context.text };
     const locals = await readLocalSettings(connection, context.text);
     const statements = statementsOf(context.text, "postgres");
     let checkedCount = 0;
@@ -423,7 +487,7 @@ export class BypassWatch {
       await connection.script("SET CONSTRAINTS ALL IMMEDIATE");
       if (!this.isHolding) this.#opener = context.migration;
       const waiting = rest();
-      this.#held = await this.#findNew(baseline, waiting);
+      this.#held = await this.#findNew(baseline, waiting, context.later);
       if (!this.isHolding) this.#blockBaseline = undefined;
       const ran = statements.slice(checkedCount, statements.length - waiting.length);
       checkedCount += ran.length;
@@ -439,21 +503,26 @@ export class BypassWatch {
   }
 
   /** The new bypasses that lack consent. */
-  async #findRefused({ known, context }: Baseline): Promise<Bypass[]> {
+  async #findRefused({ known, context, text }: Baseline): Promise<Bypass[]> {
     const { declared, consent } = context;
     const isDeclared = ({ schema, name }: Bypass) =>
       declared.includes(name) || declared.includes(`${schema}.${name}`);
     // Roles belong to the whole server, where others may add members at any time.
     const isOfStep = ({ isInherited, role }: Bypass) =>
       !isInherited || this.#held.some((held) => held.role === role) ||
-      context.text.toLowerCase().includes(role.toLowerCase()) || CHANGES_OWNER.test(context.text);
+      text === undefined || text.toLowerCase().includes(role.toLowerCase()) ||
+      CHANGES_OWNER.test(text);
     return beyond(known, await findBypasses(this.#connection))
       .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);
   }
 
-  async #findNew(baseline: Baseline, rest: readonly string[]): Promise<Bypass[]> {
-    const { migration, later } = baseline.context;
+  async #findNew(
+    baseline: Baseline,
+    rest: readonly string[],
+    later: BypassContext["later"],
+  ): Promise<Bypass[]> {
+    const { migration } = baseline.context;
     const added = await this.#findRefused(baseline);
     if (added.length === 0) return [];
 
@@ -467,10 +536,14 @@ export class BypassWatch {
       return added;
     }
 
-    const remedies = new Set(open.map(({ remedy }) => remedy));
-    const gainers = `It gives access to ${[...new Set(open.map(({ role }) => role))].join(", ")}`;
-    throw new LossError(lossesOf(open), migration, [gainers, ...remedies].join(". "));
+    throw refusalOf(open, migration);
   }
+}
+
+function refusalOf(open: readonly Bypass[], migration: string | undefined): LossError {
+  const remedies = new Set(open.map(({ remedy }) => remedy));
+  const gainers = `It gives access to ${[...new Set(open.map(({ role }) => role))].join(", ")}`;
+  return new LossError(lossesOf(open), migration, [gainers, ...remedies].join(". "));
 }
 
 const keyOf = ({ id, columnId, roleId, privilege }: Bypass) =>

@@ -32,8 +32,9 @@ const CHANGES_ACCESS = new RegExp(
     String.raw`ALTER\s+TABLE\b[^]*\bROW\s+LEVEL\s+SECURITY)\b`,
   "i",
 );
-/** Statements that may commit by themselves. */
-const RUNS_BLOCK = /^(?:DO|CALL)\b/i;
+/** Statements that run code, whose effects only the catalog shows. */
+const RUNS_BLOCK = /^(?:DO|CALL|SELECT)\b/i;
+const INVALID_TRANSACTION_TERMINATION = "2D000";
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
   /^(?:SET\s+(?!LOCAL\b|TRANSACTION\b|CONSTRAINTS\b)|RESET\b|SELECT\s+(?:pg_catalog\.)?set_config\s*\()/i;
@@ -130,11 +131,11 @@ export async function runInParts(run: StepRun): Promise<void> {
   const parts = partsOf(step.text, dialect);
   const start = startOf(run, statements);
   const marks = progressMarks(step.isUp, statements);
-  const record = async (count: number) => {
+  const record = async (count: number, baseline?: string) => {
     await restoreLocally(connection, settings);
     const isDone = count === statements.length;
     if (isDone && !step.isUp) return await table.remove(step.name);
-    await table.save(migration, isDone ? null : marks[count]!);
+    await table.save(migration, isDone ? null : marks[count]!, baseline);
   };
   const begin = async () => {
     if (!bypasses.isHolding) await lock.begin();
@@ -196,15 +197,25 @@ export async function runInParts(run: StepRun): Promise<void> {
       else await runStatement(connection, statement);
       await commit(at + 1);
     } else if (isPostgres && RUNS_BLOCK.test(statement.text)) {
+      if (await bypasses.mayOpen(statement.text)) {
+        // In a transaction, the server refuses the block's own commit.
+        await begin();
+        await seeingAllRows(connection, statement.text, (run) => run(statement)).catch((error) => {
+          throw error.sqlState === INVALID_TRANSACTION_TERMINATION
+            ? bypasses.blockRefusal()
+            : error;
+        });
+      } else {
+        await outsideTransaction(() => record(at, bypasses.noteBlock()));
+        await runAlone(connection, statement);
+        await begin();
+      }
       // It counts as done only after the check, so that a resumed run meets the same refusal.
-      bypasses.noteBlock();
-      await runAlone(connection, statement);
-      await begin();
       await commit(at + 1);
     } else {
       // After a kill, only this statement is in doubt.
       await (isPostgres ? runAlone : runStatement)(connection, statement);
-      // A function may have opened a bypass, so the last record needs the check too.
+      // An event trigger may have opened a bypass, so the last record needs the check too.
       isOpen = at === statements.length - 1;
       await (isOpen ? begin() : outsideTransaction(() => record(at + 1)));
     }

@@ -105,10 +105,10 @@ export class StateTable {
     // The sort is stable, so rows of the same millisecond stay in the order of their insertion.
     rows.sort((a, b) => Date.parse(a[3]!) - Date.parse(b[3]!));
     return new Map(
-      rows.map(([name, checksum, progress]) => [
-        name!,
-        { checksum: checksum!, progress: progress ?? null },
-      ]),
+      rows.map(([name, checksum, lines]) => {
+        const [progress = null, baseline] = lines?.split("\n") ?? [];
+        return [name!, { checksum: checksum!, progress, baseline }];
+      }),
     );
   }
 
@@ -116,6 +116,7 @@ export class StateTable {
   async save(
     migration: { readonly name: string; readonly up: string },
     progress: string | null,
+    baseline?: string,
   ): Promise<void> {
     const query = 'SELECT 1 FROM "_migrations" WHERE "name" = ?';
     const isKnown = (await this.#run(query, migration.name)).length > 0;
@@ -124,10 +125,16 @@ export class StateTable {
         ? 'UPDATE "_migrations" SET "checksum" = ?, "progress" = ? WHERE "name" = ?'
         : 'INSERT INTO "_migrations" ("checksum", "progress", "name", "applied") VALUES (?, ?, ?, ?)',
       checksumOf(migration.up.replaceAll("\r\n", "\n")),
-      progress,
+      baseline === undefined ? progress : `${progress}\n${baseline}`,
       migration.name,
       ...isKnown ? [] : [new Date(callerClock.now()).toISOString()],
     );
+  }
+
+  /** Notes that a failed block has left no bypass. Only PostgreSQL has those. */
+  async dropBaseline(name: string): Promise<void> {
+    const firstLine = 'split_part("progress", chr(10), 1)';
+    await this.#run(`UPDATE "_migrations" SET "progress" = ${firstLine} WHERE "name" = ?`, name);
   }
 
   async remove(name: string): Promise<void> {
@@ -148,4 +155,6 @@ export interface AppliedMigration {
    * through. The checksum is of those statements. A stored row may lack it: `up 2`.
    */
   readonly progress: string | null;
+  /** The second line of the column: the bypasses from before a block that has yet to be checked. */
+  readonly baseline: string | undefined;
 }

@@ -411,15 +411,98 @@ postgresTest("a failure in a shared transaction names the migrations and the fla
 });
 
 const committing = (text) => `DO $$ BEGIN ${text} COMMIT; END $$;`;
+/** The same statement, in a form that only its effect gives away. */
+const computed = (text) => `EXECUTE '${text[0]}' || '${text.slice(1)}';`;
+
+serverTest("a block cannot commit a grant before the check", async () => {
+  const loss = "guard 0002_step: commits a change of access unchecked";
+  const procedure = `CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ${GRANT} COMMIT; END';`;
+  const texts = [
+    committing(GRANT),
+    committing(`EXECUTE format('GRANT SELECT ON %I TO view_reader', 'listed');`),
+    committing("ALTER TABLE listed OWNER TO view_reader;"),
+    `${procedure} CALL P();`,
+  ];
+  for (const text of texts) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(ALONE + text);
+    const { message } = await assertRejects(() => migrateUp(db, history), DatabaseError, loss);
+    assertStringIncludes(message, "Move the grant");
+    assertEquals(await seenByRed(db), "denied", text);
+
+    await migrateUp(db, history, { resume: true, allowLoss: [loss, LOSS] });
+    assertEquals(await seenByRed(db), 2, text);
+  }
+});
+
+serverTest("a block needs no consent to commit what opens no bypass", async () => {
+  const batch = committing("INSERT INTO log VALUES ('grant access to all'); -- GRANT a TO b\n");
+  const grant = "GRANT SELECT ON log TO view_reader;";
+  const procedure = (name, body) =>
+    `CREATE PROCEDURE ${name}() LANGUAGE plpgsql AS 'BEGIN ${body} END'; CALL ${name}();`;
+  const cases = [
+    [PARTITIONED, batch],
+    [PARTITIONED, procedure("a", "COMMIT;") + procedure("b", grant) + "CALL a();"],
+    [START, committing(grant)],
+  ];
+  for (const [start, text] of cases) {
+    await using db = open(await cluster.createDatabase());
+    const step = { name: "0002_step", up: `${ALONE}CREATE TABLE log (line text); ${text}` };
+    assertEquals((await migrateUp(db, [start, step])).length, 2);
+  }
+});
+
+postgresTest("no run goes on while a killed block's bypass stands", async () => {
+  const die = "COMMIT; PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(1);";
+  const block = (text) => ALONE + committing(computed(GRANT) + text);
+  const runs = [
+    (db, history) => migrateUp(db, history),
+    (db, history) => migrateUp(db, history, { resume: true }),
+    (db) => migrateUp(db, historyOf(`${ALONE}SELECT 1;`), { resume: true }),
+    (db) => migrateUp(db, [PARTITIONED], { allowNewer: true }),
+  ];
+  for (const run of runs) {
+    await using db = open(await cluster.createDatabase());
+    const history = historyOf(block(die));
+    await assertRejects(() => migrateUp(db, history), DatabaseError);
+    await assertRejects(() => migrateUp(db, history, { dryRun: true }), DatabaseError, LOSS);
+    assertEquals(await seenByRed(db), 2);
+
+    await assertRejects(() => run(db, history), DatabaseError, "now revoked: SELECT");
+    assertEquals(await seenByRed(db), "denied");
+    assertEquals(await migrateUp(db, historyOf(`${ALONE}SELECT 1;`), { resume: true }), [
+      "0002_step",
+    ]);
+  }
+});
+
+serverTest("a resumed run refuses what a block has left, but keeps a grant by hand", async () => {
+  await using db = open(await cluster.createDatabase());
+  const owning = historyOf(
+    ALONE + committing(`EXECUTE 'ALTER TABLE listed OWNER ' || 'TO view_reader';`),
+  );
+  for (let run = 0; run < 2; run++) {
+    await assertRejects(() => migrateUp(db, owning, { resume: true }), DatabaseError, "by hand");
+  }
+  await db.script("ALTER TABLE listed OWNER TO CURRENT_USER");
+
+  const failing = historyOf(ALONE + committing("PERFORM 1 / 0;"));
+  await assertRejects(() => migrateUp(db, failing, { resume: true }), DatabaseError, "by zero");
+  await db.script(GRANT);
+  await migrateUp(db, historyOf(ALONE + committing("")), { resume: true });
+  assertEquals(await seenByRed(db), 2);
+});
 
 serverTest("a grant that a block has committed is revoked, and refused again", async () => {
-  const procedure = `CREATE PROCEDURE p() LANGUAGE plpgsql AS 'BEGIN ${COLUMN} COMMIT; END';`;
+  const procedure = `CREATE PROCEDURE p() LANGUAGE plpgsql AS $$BEGIN ${
+    computed(COLUMN)
+  } COMMIT; END$$;`;
   const cases = [
-    [[committing(GRANT)], LOSS],
-    [[`${committing(FOR_PUBLIC)} VACUUM notes; SELECT 1;`], LOSS],
+    [[committing(computed(GRANT))], LOSS],
+    [[`${committing(computed(FOR_PUBLIC))} VACUUM notes; SELECT 1;`], LOSS],
     [[`${procedure} CALL p(); SELECT 1;`], LOSS],
-    [[committing(`${GRANT} COMMIT; PERFORM 1 / 0;`)], "division by zero"],
-    [[committing(GRANT), `SELECT 1 / 0; ${REVOKE}`], "division by zero"],
+    [[committing(`${computed(GRANT)} COMMIT; PERFORM 1 / 0;`)], "division by zero"],
+    [[committing(computed(GRANT)), `SELECT 1 / 0; ${REVOKE}`], "division by zero"],
   ];
   for (const [[first, ...rest], message] of cases) {
     await using db = open(await cluster.createDatabase());
@@ -442,7 +525,7 @@ serverTest(
   async () => {
     await using db = open(await cluster.createDatabase());
     const history = await afterAccepted(db, PARTITIONED, COLUMN, [
-      ALONE + committing(GRANT),
+      ALONE + committing(computed(GRANT)),
       REVOKE,
     ]);
     await assertRejects(() => migrateUp(db, history, { steps: 1 }), DatabaseError, LOSS);

@@ -352,6 +352,9 @@ function withLock(
 
     try {
       const found = await table.applied();
+      for (const [name, { baseline }] of found) {
+        if (baseline) await bypasses.recover(name, baseline, options, Boolean(options.dryRun));
+      }
       if ([...found.keys()].every((name) => byName.has(name))) {
         refuseBad(statusOf(dialect, migrations, found), { resume: true });
         const applied = [...found.keys()].map((name) => byName.get(name)!);
@@ -449,7 +452,10 @@ function withLock(
       return done;
     } catch (error) {
       await rollBack(connection);
-      await settle(() => bypasses.revokeCommitted(error));
+      await settle(async () => {
+        const mended = await bypasses.revokeCommitted(error);
+        if (mended !== undefined) await table.dropBaseline(mended);
+      });
       throw error;
     } finally {
       await settle(() => lock.release());
