@@ -22,6 +22,7 @@ import { namesIn, qualified, quote } from "../sql_text/sql_tokens.ts";
 const MAY_MEND =
   /^(?:REVOKE|REASSIGN|DROP\s+(?:TABLE|(?:MATERIALIZED\s+)?VIEW))\b|\b(?:security_invoker|(?:ENABLE|FORCE)\s+ROW|OWNER\s+TO)\b/i;
 const CHANGES_OWNER = /\b(?:OWNER\s+TO|REASSIGN\s+OWNED)\b/i;
+const RUNS_CODE = /(?:^|;)\s*(?:DO|CALL|SELECT)\b/im;
 const ALL_TABLES = /\bALL\s+TABLES\s+IN\s+SCHEMA\b/i;
 
 /** A statement of a block that hands out access, also as the text of an `EXECUTE`. */
@@ -511,7 +512,7 @@ export class BypassWatch {
     const isOfStep = ({ isInherited, role }: Bypass) =>
       !isInherited || this.#held.some((held) => held.role === role) ||
       text === undefined || text.toLowerCase().includes(role.toLowerCase()) ||
-      CHANGES_OWNER.test(text);
+      CHANGES_OWNER.test(text) || RUNS_CODE.test(text);
     return beyond(known, await findBypasses(this.#connection))
       .filter((bypass) => !isDeclared(bypass) && isOfStep(bypass))
       .filter((bypass) => refusedLosses([lossOf(bypass)], consent).length > 0);

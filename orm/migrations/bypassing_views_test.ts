@@ -355,6 +355,22 @@ serverTest("an accepted bypass needs consent for a further member of its role", 
   assertEquals((await migrateUp(db, history)).length, 3);
 });
 
+serverTest("a routine cannot add a member to the role of an accepted bypass", async () => {
+  for (
+    const [kind, up] of [["PROCEDURE r()", "CALL r();"], [
+      "FUNCTION r() RETURNS void",
+      "SELECT r();",
+    ]]
+  ) {
+    await using db = open(await cluster.createDatabase());
+    const role = `member_${crypto.randomUUID().slice(0, 8)}`;
+    const routine = `CREATE ROLE ${role};
+      CREATE ${kind} LANGUAGE plpgsql AS 'BEGIN GRANT view_analyst TO ${role}; END';`;
+    const history = await afterAccepted(db, START, MATERIALIZED + FOR_ANALYST + routine, [up]);
+    await assertRejects(() => migrateUp(db, history), DatabaseError, role);
+  }
+});
+
 serverTest("an accepted bypass needs no consent if nobody gains by a step", async () => {
   const cases = [
     [START, VIEW + GRANT, [`DROP VIEW listed; ${VIEW}${GRANT}`]],
