@@ -54,6 +54,7 @@ const BLOCK_REMEDY = "Move the grant or the change of owner out of the block or 
 const COMMIT_REMEDY = "Move the statement that closes the bypass directly behind the one that " +
   "opens it, if a commit is needed there and no database has applied these files";
 const MAX_QUOTED_LENGTH = 120;
+const BASELINE_VERSION = 1;
 
 const INITIALLY_IMMEDIATE = `SELECT DISTINCT quote_ident(nspname) || '.' || quote_ident(conname)
   FROM pg_constraint JOIN pg_namespace n ON n.oid = connamespace
@@ -333,6 +334,7 @@ interface Baseline {
 
 /** What the table of migrations keeps of a baseline while a block runs. */
 interface StoredBaseline {
+  readonly version: number;
   readonly known: readonly Bypass[];
   readonly declared: readonly string[];
   readonly allowLoss: NonNullable<Consent["allowLoss"]>;
@@ -394,13 +396,20 @@ export class BypassWatch {
   /** Notes that a block is about to run outside a transaction. Returns the text for `recover()`. */
   noteBlock(): string {
     const { known, context: { declared, consent } } = this.#blockBaseline = this.#baseline!;
-    const stored: StoredBaseline = { known, declared, allowLoss: consent.allowLoss ?? false };
+    const allowLoss = consent.allowLoss ?? false;
+    const stored: StoredBaseline = { version: BASELINE_VERSION, known, declared, allowLoss };
     return JSON.stringify(stored, (key, value) => key === "remedy" ? "" : value);
   }
 
   /** Throws if a block of an earlier run has left a bypass that neither run has accepted. */
   async recover(migration: string, note: string, now: Consent, isDryRun: boolean): Promise<void> {
-    const { known, declared, allowLoss } = JSON.parse(note) as StoredBaseline;
+    const { version, known, declared, allowLoss } = JSON.parse(note) as StoredBaseline;
+    if (version !== BASELINE_VERSION) {
+      const message =
+        `Cannot resume ${migration}: a newer release began it. Finish it with that one`;
+      throw new DatabaseError("bad_query", message);
+    }
+
     const consents = [allowLoss, now.allowLoss];
     const losses = consents.filter(Array.isArray).flat();
     const consent = { allowLoss: consents.includes(true) || losses };

@@ -492,6 +492,19 @@ postgresTest("no run goes on while a killed block's bypass stands", async () => 
   }
 });
 
+serverTest("a block that a newer release has begun is not resumed", async () => {
+  await using db = open(await cluster.createDatabase());
+  const die = "COMMIT; PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(1);";
+  const history = historyOf(ALONE + committing(die));
+  await assertRejects(() => migrateUp(db, history), DatabaseError);
+
+  await db.script(
+    `UPDATE _migrations SET progress = replace(progress, '"version":1', '"version":2')`,
+  );
+  const resume = () => migrateUp(db, history, { resume: true });
+  await assertRejects(resume, DatabaseError, "a newer release began it");
+});
+
 serverTest("a resumed run refuses what a block has left, but keeps a grant by hand", async () => {
   await using db = open(await cluster.createDatabase());
   const owning = historyOf(
