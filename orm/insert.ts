@@ -133,15 +133,12 @@ function isComputed(content: unknown): boolean {
 /** A term of an upsert's condition, which the guard against lost updates replaces with its own. */
 const WATCH_MARK = "'groundwork.watch'";
 
-/** An update for the guard, and whether its condition may also hold for rows that are left alone. */
-type Upsert = RowWrite & { readonly isSuperset: boolean };
-
 /** Sends one statement of an upsert through its transaction's guard. */
 function sendGuarded(
   executor: Executor,
   query: CompiledQuery,
   wide: boolean,
-  write: Upsert,
+  write: RowWrite,
 ): DriverResult | Promise<DriverResult> {
   let result: DriverResult | undefined;
   const watch: RowWrite["watch"] = async (to, before, after) => {
@@ -151,7 +148,7 @@ function sendGuarded(
     return result.rows.map((row) => row.pop()!);
   };
   const send = (to: Executor) => result ?? to.execute(query, wide);
-  return GUARDS.get(executor)?.write(write.isSuperset ? { ...write, watch } : write, send) ??
+  return GUARDS.get(executor)?.write({ ...write, watch }, send) ??
     send(executor);
 }
 
@@ -756,11 +753,10 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     rows: readonly NamedValues[],
     values: NamedValues,
     selection: Selection | undefined,
-  ): Upsert {
+  ): RowWrite {
     const info = this.#info;
     const { columns = [], indexWhere, where, set } = this.#state.conflict!;
-    const keptColumns = GUARDS.get(this.#executor)!.mayChangeInserts(info) ? [] : columns;
-    const tests = keptColumns.map(({ key }) => {
+    const tests = columns.map(({ key }) => {
       const column = info.columns.get(key);
       return column && hasValueOf(column, rows);
     });
@@ -841,11 +837,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
 
     const statements: CompiledQuery[] = [];
-    const writes = this.#needsGuard() ? new Map<CompiledQuery, Upsert>() : undefined;
+    const writes = this.#needsGuard() ? new Map<CompiledQuery, RowWrite>() : undefined;
+    const insert = writes ? this.#watched() : this;
     // There are several only on PostgreSQL, where binding never waits.
     for (const batch of this.#batches(rows)) {
       const write = writes && this.#asUpdate(batch, given, selection);
-      const insert = write?.isSuperset ? this.#watched() : this;
       const bound = insert.#compilePlain(batch) ?? bindTemplates(insert.#templates(batch), given);
       for (const statement of bound instanceof Promise ? await bound : bound) {
         statements.push(statement);

@@ -92,7 +92,6 @@ export class Transaction extends Session {
       noteRead: (read) => reads.noteRead(read, lasting),
       noteSql: (text) => reads.noteSql(text),
       hasRead: (info) => reads.hasRead(info),
-      mayChangeInserts: (info) => reads.mayChangeInserts(info),
       write: (write, run, deadline) => {
         const check = reads.checkOf(write, lasting);
         return check && this.#sendChecked(check, run, deadline);

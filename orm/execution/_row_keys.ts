@@ -7,6 +7,8 @@ import { primaryKeyOf, type TableInfo } from "../table.ts";
 import type { RowRead, RowWrite } from "./executor.ts";
 
 const NO_WORD = /[^\p{L}\p{N}_]+/gu;
+/** Strings, types and qualified names. The server qualifies the columns of a subquery, and no others. */
+const NO_OWN_COLUMN = /'[^']*'|::\w+|(?:\w+|"[^"]*")\.(?:\w+|"[^"]*")/g;
 /** The kinds whose parameters are spelt as the server prints them. */
 const PINNED_KINDS: readonly unknown[] = ["integer", "bigint", "text", "uuid", "date", "boolean"];
 /** PostgreSQL allows NUL in no text and in no name. */
@@ -49,10 +51,10 @@ export function mentions(text: string, name: string): boolean {
 
 const KEYS = /* @__PURE__ */ new WeakMap<TableInfo, readonly Key[]>();
 
-/** The unique keys of a table, from the primary key to the partial indexes, and then the confined. */
+/** The unique keys of a table, from the primary key to the partial indexes. */
 export function keysOf(info: TableInfo): readonly Key[] {
   return getOrInsert(KEYS, info, () => {
-    const { uniques = [], indexes = [], policies = [] } = info.options;
+    const { uniques = [], indexes = [] } = info.options;
     const all = [...info.columns.values()];
     const keys: { columns: readonly unknown[]; where?: Sql | undefined }[] = [
       { columns: primaryKeyOf(info) },
@@ -60,7 +62,7 @@ export function keysOf(info: TableInfo): readonly Key[] {
       ...uniques.map((columns) => ({ columns })),
       ...indexes.filter(({ unique }) => unique),
     ];
-    const whole = keys
+    return keys
       .filter(({ columns }) =>
         columns.length > 0 && columns.every((part) => part instanceof Column)
       )
@@ -72,30 +74,23 @@ export function keysOf(info: TableInfo): readonly Key[] {
         return { unique, tested };
       })
       .sort((first, second) => first.tested.length - second.tested.length);
-
-    // A role may pass by one policy of several, so each column is also left out by itself.
-    const words = policies.flatMap((policy) => equationsIn(policy.clauses(), info)).join(" ");
-    const confined = whole.flatMap(({ unique, tested }) => {
-      const named = unique.filter((name) => mentions(words, name));
-      return [...named.map((name) => [name]), ...named.length > 1 ? [named] : []].map((fixed) => (
-        { unique: unique.filter((name) => !fixed.includes(name)), tested, isConfined: true }
-      ));
-    });
-    return [
-      ...whole,
-      ...confined.sort((first, second) => second.unique.length - first.unique.length),
-    ];
   });
 }
 
-/** The terms of a policy that equate something with a value, and not with another table's column. */
-function equationsIn({ chunks }: Sql, { name }: TableInfo): string[] {
-  const isForeign = (chunk: SqlChunk) =>
-    typeof chunk === "object" && chunk.type === "identifier" && chunk.names[0] !== name;
-  return chunks.map((chunk) => isForeign(chunk) ? KEY_SEPARATOR : wordsOf(chunk)).join(" ")
-    .split(/\b(?:AND|OR|USING|CHECK|WHERE|ON)\b/i)
-    .map((term) => term.split(/\bSELECT\b/i, 1)[0]!)
-    .filter((term) => /(?<![<>!])=(?!\s*ANY\b)/i.test(term) && !term.includes(KEY_SEPARATOR));
+/** The keys that remain without the columns which policies, as the server prints them, may fix. */
+export function confinedKeys(info: TableInfo, policies: string): Key[] {
+  const equations = policies.replaceAll(NO_OWN_COLUMN, " ")
+    .split(/\b(?:AND|OR|WHERE|ON)\b/)
+    .filter((term) => / = (?!ANY\b)/.test(term))
+    .join(" ");
+
+  // A role may pass by one policy of several, so each column is also left out by itself.
+  return keysOf(info).flatMap(({ unique, tested }) => {
+    const named = unique.filter((name) => mentions(equations, name));
+    return [...named.map((name) => [name]), ...named.length > 1 ? [named] : []].map((fixed) => (
+      { unique: unique.filter((name) => !fixed.includes(name)), tested, isConfined: true }
+    ));
+  }).sort((first, second) => second.unique.length - first.unique.length);
 }
 
 function wordsOf(chunk: SqlChunk): string {

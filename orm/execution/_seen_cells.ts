@@ -63,6 +63,11 @@ export interface SeenTable {
   readonly columns: Map<string, Seen>;
   /** The sources of each entry that has had to wait for the server. */
   readonly waiting: Map<Entry, Source[]>;
+  /** The keys that hold under the table's policies, once the transaction has looked these up. */
+  confined?: readonly Key[];
+  /** The upsert whose lock keeps other transactions from adding a trigger. */
+  lock?: Entry | undefined;
+  hasInsertTrigger?: boolean | undefined;
 }
 
 /** Returns a cell without what rollbacks have undone. */
@@ -152,9 +157,16 @@ export interface Source {
   readonly unprinted: Pins;
   /** The first key that identifies its rows. */
   key?: Key | undefined;
+  /** Whether it has no key, but a policy could give it one. */
+  lacksKey?: boolean;
 }
 
-export function sourcesIn(dialect: Dialect, { read }: Entry, info: TableInfo): Source[] {
+export function sourcesIn(
+  dialect: Dialect,
+  { read }: Entry,
+  info: TableInfo,
+  confined: readonly Key[] = [],
+): Source[] {
   if (read === undefined) return [];
 
   const { name, options } = info;
@@ -186,14 +198,20 @@ export function sourcesIn(dialect: Dialect, { read }: Entry, info: TableInfo): S
 
   for (const source of sources.values()) {
     if (!views.has(source.alias) && !MIXES_ROWS.test(read.text)) {
-      findKey(dialect, read, info, source);
+      findKey(dialect, read, info, source, [...keysOf(info), ...confined]);
     }
   }
   return [...sources.values()];
 }
 
 /** Sets a source's key, and the parts of it that only the condition gives. */
-function findKey(dialect: Dialect, read: RowRead, info: TableInfo, source: Source): void {
+function findKey(
+  dialect: Dialect,
+  read: RowRead,
+  info: TableInfo,
+  source: Source,
+  keys: Key[],
+): void {
   const { alias, places, pins, unprinted } = source;
   const given = pinsOf(dialect, read, info, alias);
   const { softDelete } = info.options;
@@ -206,9 +224,10 @@ function findKey(dialect: Dialect, read: RowRead, info: TableInfo, source: Sourc
     else if (!read.parameters.some((sent) => isSame(sent, cell))) given.delete(name);
   }
 
-  source.key = keysOf(info).find((key) =>
+  source.key = keys.find((key) =>
     partsOf(key).every((name) => places.has(name) || given.has(name))
   );
+  source.lacksKey = source.key === undefined && keys.length > 0;
   const missing = source.key ? partsOf(source.key).filter((name) => !places.has(name)) : [];
   if (missing.every((name) => pins.has(name))) return;
   for (const name of missing) unprinted.set(name, given.get(name)!);

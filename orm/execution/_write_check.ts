@@ -125,7 +125,7 @@ export class Check {
       if (lost !== undefined) throw lostUpdate(this.#write.info.name, lost.name);
       return written;
     };
-    const written = this.#write.watch === undefined
+    const written = !this.#write.isSuperset
       ? refuseLoss(found)
       : await executor.atomic(async (inner) =>
         refuseLoss(await this.#watch(inner, found, outdate))
@@ -145,10 +145,10 @@ export class Check {
    */
   async #rows(executor: Executor): Promise<DriverValue[][]> {
     const { dialect } = executor;
-    const { info, watch } = this.#write;
+    const { info, isSuperset } = this.#write;
     const texts = `, ${this.#texts(dialect, info.alias)}, set_config(${OLD_ROW}, 'null', true)`;
-    const extra = `${watch ? texts : ""}, (SELECT txid_current_if_assigned())`;
-    const lock = watch ? "" : ` FOR NO KEY UPDATE OF ${dialect.identifier(info.alias)}`;
+    const extra = `${isSuperset ? texts : ""}, (SELECT txid_current_if_assigned())`;
+    const lock = isSuperset ? "" : ` FOR NO KEY UPDATE OF ${dialect.identifier(info.alias)}`;
     // A LIMIT on the scan itself could give it another plan, and so another order, than the write's.
     const scan = `WITH "groundwork.rows" AS (SELECT ${this.#list(dialect, this.#names)}${extra}
       ${this.#target.text}${lock})`;
@@ -158,7 +158,7 @@ export class Check {
     };
     const rows = await read("*");
     if (rows.length <= MAX_CHECKED_ROWS) return rows;
-    if (!watch) await read("count(*)");
+    if (!isSuperset) await read("count(*)");
 
     const parameters = [...this.#target.parameters];
     const tests = Array.from(Map.groupBy(this.#columns, ({ key }) => key), ([{ unique }, all]) => {

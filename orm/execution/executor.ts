@@ -116,10 +116,11 @@ export interface RowWrite {
   /** Other tables that the condition reads. */
   readonly sources: readonly TableInfo[];
   readonly where: Sql;
+  /** Whether the condition may also hold for rows that the write leaves alone. */
+  readonly isSuperset?: boolean;
   /**
-   * Present if the condition may also hold for rows that the write leaves alone. Sends the upsert
-   * with `before` evaluated on each row that it is about to update, and returns the cell `after` of
-   * each row that it has written. The guard calls it at most once.
+   * Present for an upsert. Sends it with `before` evaluated on each row that it is about to update,
+   * and returns the cell `after` of each row that it has written. The guard calls it at most once.
    */
   readonly watch?: (executor: Executor, before: string, after: string) => Promise<DriverValue[]>;
   readonly set: Readonly<Record<string, unknown>>;
@@ -135,8 +136,6 @@ export interface UpdateGuard {
   noteSql(text: string): void;
   /** Whether a write to a table has to go through `write()`. */
   hasRead(info: TableInfo): boolean;
-  /** Whether a trigger may give an inserted row another key. */
-  mayChangeInserts(info: TableInfo): boolean;
   /**
    * Checks a write, and then calls `run`, which must send its one statement at once. Returns
    * `undefined`, without that call, if the write needs no check.

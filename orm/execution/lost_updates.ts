@@ -23,7 +23,7 @@ import { callsAreHarmless } from "../sql_text/harmless_calls.ts";
 import { snapshot } from "../statements/arguments.ts";
 import { nameOf, sourceSql, type TableInfo } from "../table.ts";
 import type { Executor, RowRead, RowWrite } from "./executor.ts";
-import { idOf, isPrinted, pinsOf } from "./_row_keys.ts";
+import { confinedKeys, idOf, isPrinted, pinsOf } from "./_row_keys.ts";
 import {
   apply,
   cellAt,
@@ -33,7 +33,6 @@ import {
   printPins,
   type Seen,
   type SeenTable,
-  type Source,
   sourcesIn,
 } from "./_seen_cells.ts";
 import { Check, overwrittenBy } from "./_write_check.ts";
@@ -45,41 +44,27 @@ const READ_BYTES = 1_000;
 const CELL_BYTES = 24;
 /** Raw SQL after which a name may mean another table, or a value be undone. */
 const CHANGES_MEANINGS = /^\s*(?:SET|RESET|ALTER|DROP|ROLLBACK)\b|\bset_config\b/i;
-/** The bits of `pg_trigger.tgtype` for a trigger that runs before each row of an insert. */
-const BEFORE_INSERTED_ROW = 7;
-
-/** The catalog's facts about a table. */
-interface KnownTable {
-  /** The columns of each unique index. */
-  readonly indexes: string[][];
-  readonly hasInsertTrigger: boolean;
-}
 
 /**
- * The tables of one database; `undefined` if a model stands for no plain or partitioned table. A view
- * may refuse locks, and the children of a parent may repeat its keys.
+ * The columns of each unique index, for the tables of one database; `undefined` if a model stands for
+ * no plain or partitioned table. A view may refuse locks, and the children of a parent may repeat its
+ * keys.
  */
-export type KnownTables = WeakMap<TableInfo, KnownTable | undefined>;
+export type KnownTables = WeakMap<TableInfo, string[][] | undefined>;
 
-async function lookUp(executor: Executor, info: TableInfo): Promise<KnownTable | undefined> {
-  const { rows } = await executor.execute({
-    text: `SELECT indexrelid::text, attname::text, EXISTS (SELECT 1 FROM pg_trigger
-        WHERE tgrelid = pg_class.oid AND tgtype::int & ${BEFORE_INSERTED_ROW} = ${BEFORE_INSERTED_ROW})
-      FROM pg_class
-      LEFT JOIN pg_index ON indrelid = oid AND indisunique AND indisvalid
-      LEFT JOIN pg_attribute ON attrelid = oid AND attnum = ANY(indkey)
-      WHERE oid = to_regclass($1)
-      AND (relkind = 'p' OR relkind = 'r' AND oid NOT IN (SELECT inhparent FROM pg_inherits))`,
-    parameters: [nameOf(info).prepare(executor.dialect).text],
-  }, true);
-  if (rows.length === 0) return undefined;
+type Step = (executor: Executor) => Promise<void>;
 
-  const indexes = Map.groupBy(rows, ([index]) => index).values();
-  return {
-    indexes: Array.from(indexes, (parts) => parts.map(([, name]) => name as string)),
-    hasInsertTrigger: rows[0]![2] === true,
-  };
-}
+/** A table's unique indexes, whether a trigger runs before each inserted row, and its policies. */
+const LOOK_UP = `SELECT indexrelid::text, attname::text,
+    EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = pg_class.oid
+      AND tgtype::int & 7 = 7),
+    (SELECT string_agg(pg_get_expr(polqual, polrelid), ' OR ') FROM pg_policy
+      WHERE polrelid = pg_class.oid AND row_security_active(polrelid))
+  FROM pg_class
+  LEFT JOIN pg_index ON indrelid = oid AND indisunique AND indisvalid
+  LEFT JOIN pg_attribute ON attrelid = oid AND attnum = ANY(indkey)
+  WHERE oid = to_regclass($1)
+  AND (relkind = 'p' OR relkind = 'r' AND oid NOT IN (SELECT inhparent FROM pg_inherits))`;
 
 /** The values that a transaction and its savepoints have read. */
 export class ReadSet {
@@ -109,6 +94,7 @@ export class ReadSet {
   /** Notes raw SQL or a stream. With a lock, it settles the tables that it names. */
   noteSql(text: string): void {
     if (this.#entries.length === 0) return;
+    if (/\bTRIGGER\b/i.test(text)) this.#tables?.forEach((table) => table.lock = undefined);
     if (this.#sizeBytes > MAX_KEPT_BYTES || CHANGES_MEANINGS.test(text)) this.clear();
     else if (HAS_LOCK.test(text)) this.#add({ text, lasting: false });
   }
@@ -133,18 +119,39 @@ export class ReadSet {
     return table.columns.values().some(({ cells }) => cells.size > 0);
   }
 
-  /** Whether a trigger may change a row that is inserted. It may, until a first check has looked. */
-  mayChangeInserts(info: TableInfo): boolean {
-    return !this.#known.has(info) || this.#known.get(info)?.hasInsertTrigger === true;
-  }
-
   /**
    * Returns the check that has to run right before a write, or `undefined` if it needs none. The check
    * fails with code `serialization`.
    */
-  checkOf(write: RowWrite, lasting: boolean): ((executor: Executor) => Promise<void>) | undefined {
+  checkOf(write: RowWrite, lasting: boolean): Step | undefined {
+    const table = this.#tableOf(write.info);
+    const check = this.#checkRows(write, table, lasting);
+    if (write.watch === undefined) return check;
+
+    // A trigger may give an inserted row any key.
+    const choose = () =>
+      table.hasInsertTrigger
+        ? this.#checkRows({ ...write, where: sql`TRUE`, isSuperset: true }, table, lasting)
+        : check;
+    const isLocked = () => table.lock !== undefined && !table.lock.isUndone;
+    if (isLocked()) return choose();
+
+    return async (executor) => {
+      if (!isLocked()) {
+        this.#add(table.lock = { text: "", lasting });
+        // Takes an insert's lock. LOCK TABLE would refuse a role with rights to single columns.
+        const lock = sql`EXPLAIN INSERT INTO ${nameOf(write.info)} DEFAULT VALUES`;
+        await Promise.all([
+          executor.execute(lock.compile(this.#dialect), true),
+          this.#lookUp(executor, write.info, table),
+        ]);
+      }
+      await choose()?.(executor);
+    };
+  }
+
+  #checkRows(write: RowWrite, table: SeenTable, lasting: boolean): Step | undefined {
     const { info, sources, where, values } = write;
-    const table = this.#tableOf(info);
     const pins = pinsOf(this.#dialect, write, info, info.alias);
     const mayBeSeen = ({ key, cells }: Seen) => {
       const id = idOf(key, (name) => isPrinted(info, name) ? pins.get(name) : undefined);
@@ -161,17 +168,26 @@ export class ReadSet {
 
     const overwritten = overwrittenBy(write, this.#startMs);
     return async (executor) => {
-      if (!this.#known.has(info)) this.#known.set(info, await lookUp(executor, info));
-      const indexes = this.#known.get(info)?.indexes;
+      if (!this.#known.has(info)) await this.#lookUp(executor, info, table);
+      const indexes = this.#known.get(info);
       if (indexes === undefined) return;
 
-      for (let source; (source = this.#catchUp(info, table)) !== undefined;) {
-        await printPins(executor, info, source);
-      }
+      for (let step; (step = this.#catchUp(info, table)) !== undefined;) await step(executor);
       const entry = { text: "", lasting };
       if (!lasting) this.#add(entry);
       await new Check(write, target, table, indexes).run(executor, overwritten, entry);
     };
+  }
+
+  /** Reads the catalog. Triggers and policies are kept only for the transaction. */
+  async #lookUp(executor: Executor, info: TableInfo, table: SeenTable): Promise<void> {
+    const parameters = [nameOf(info).prepare(this.#dialect).text];
+    const { rows } = await executor.execute({ text: LOOK_UP, parameters }, true);
+    const indexes = Map.groupBy(rows, ([index]) => index).values()
+      .map((parts) => parts.map(([, name]) => name as string));
+    this.#known.set(info, rows.length === 0 ? undefined : [...indexes]);
+    table.hasInsertTrigger = rows[0]?.[2] === true;
+    table.confined ??= confinedKeys(info, rows[0]?.[3] as string ?? "");
   }
 
   /** Forgets every read. */
@@ -208,9 +224,9 @@ export class ReadSet {
 
   /**
    * Brings the values of a table up to date. Only a write pays for this. Stops at a select whose key
-   * the server has to print first, and returns its source.
+   * only the server can tell, and returns the step that asks for it.
    */
-  #catchUp(info: TableInfo, table: SeenTable): Source | undefined {
+  #catchUp(info: TableInfo, table: SeenTable): Step | undefined {
     for (; table.applied < this.#entries.length; table.applied++) {
       const entry = this.#entries[table.applied]!;
       if (entry.isUndone) continue;
@@ -219,10 +235,14 @@ export class ReadSet {
       const sources = getOrInsert(
         table.waiting,
         entry,
-        () => sourcesIn(this.#dialect, entry, info),
+        () => sourcesIn(this.#dialect, entry, info, table.confined),
       );
+      if (table.confined === undefined && sources.some(({ lacksKey }) => lacksKey)) {
+        table.waiting.delete(entry);
+        return (executor) => this.#lookUp(executor, info, table);
+      }
       const waiting = sources.find(({ unprinted }) => unprinted.size > 0);
-      if (waiting !== undefined) return waiting;
+      if (waiting !== undefined) return (executor) => printPins(executor, info, waiting);
 
       table.waiting.delete(entry);
       apply(entry, sources, info, table.columns);

@@ -483,6 +483,38 @@ test("`transaction()` guards a row whose key is fixed by a policy", async ({ db,
   }
 });
 
+test("`transaction()` finds a policy that the model lacks", async ({ db, other }) => {
+  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
+  const t = table("stock", { tenant: text(), id: integer(), qty: integer() }, (t) => ({
+    primaryKey: [t.tenant, t.id],
+  }));
+  await db.createTables(t);
+  await db.script(`CREATE ROLE ${role}; GRANT ALL ON stock TO ${role};
+    INSERT INTO stock VALUES ('red', 1, 1), ('blue', 1, 1)`);
+  const red = db.actAs({ role, settings: { "app.id": "red" } });
+  const outcomeAfter = (tenant) =>
+    outcomeOf(red, async (tx) => {
+      await tx.select({ qty: t.qty }).from(t).where(eq(t.id, 1)).find();
+      await other(`UPDATE stock SET qty = qty + 1 WHERE tenant = '${tenant}'`);
+      await tx.update(t).set({ qty: 0 }).where(eq(t.id, 1)).run();
+    });
+  assertEquals(await outcomeAfter("blue"), "passed");
+
+  await db.script("ALTER TABLE stock ENABLE ROW LEVEL SECURITY");
+  for (
+    const condition of [
+      "tenant = current_setting('app.id')",
+      "(SELECT current_setting('app.id')) = stock.tenant AND qty > -1",
+      "tenant::varchar = (SELECT pg_catalog.current_setting('app.id'))",
+    ]
+  ) {
+    await db.script(`CREATE POLICY own ON stock USING (${condition})`);
+    const outcomes = [await outcomeAfter("red"), await outcomeAfter("blue")];
+    assertEquals(outcomes, ["serialization", "passed"], condition);
+    await db.script("DROP POLICY own ON stock");
+  }
+});
+
 test("`transaction()` takes no key for fixed that a policy only tests", async ({ db }) => {
   const role = `role_${crypto.randomUUID().slice(0, 8)}`;
   const t = table("notes", { id: integer().primaryKey(), n: integer() }, (t) => ({
@@ -901,6 +933,9 @@ test("`transaction()` checks only rows that it read without a lock", async ({ db
   // Only the first check asks the catalog.
   assertEquals(await countOf(readAda, write, write), 2);
   assertEquals(await countOf(readAda, write, write), 1);
+  // Only a transaction's first upsert locks the table and looks for triggers.
+  const upsert = (id) => (tx) => upsertById(tx, id);
+  assertEquals(await countOf(readAda, upsert(3), upsert(4), upsert(1)), 3);
 });
 
 test("`transaction()` writes through a view whose rows cannot be locked", async ({ db }) => {
@@ -995,22 +1030,40 @@ test("`transaction()` forgets its reads beyond a limit", async ({ db, other }) =
   assertEquals(outcome, "passed");
 });
 
-test("`transaction()` guards an upsert whose key a trigger changes", async ({ db, other }) => {
-  await db.script(`CREATE FUNCTION positive() RETURNS trigger LANGUAGE plpgsql
-    AS $$ BEGIN NEW.id = abs(NEW.id); RETURN NEW; END $$;
-    CREATE TRIGGER positive BEFORE INSERT ON users FOR EACH ROW EXECUTE FUNCTION positive()`);
+const ADD_TRIGGER = `CREATE FUNCTION positive() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN NEW.id = abs(NEW.id); RETURN NEW; END $$;
+  CREATE TRIGGER positive BEFORE INSERT ON users FOR EACH ROW EXECUTE FUNCTION positive()`;
+const upsertById = (tx, id, set = { credit: 7 }) =>
+  tx.insert(users).values({ id }).onConflict({ columns: [users.id], set }).run();
+
+test("`transaction()` guards an upsert whose key a new trigger changes", async ({ db, other }) => {
   const upsertAfterRace = (id) => async (tx) => {
     await readAda(tx);
     await other();
-    await tx.insert(users).values({ id }).onConflict({ columns: [users.id], set: { credit: 7 } })
-      .run();
+    await upsertById(tx, id);
   };
+  await assertOutcomes(db, "passed", { "no trigger": upsertAfterRace(-1) });
 
+  await db.script(ADD_TRIGGER);
   await assertOutcomes(db, "serialization", {
     first: upsertAfterRace(-1),
     later: upsertAfterRace(-1),
   });
   await assertOutcomes(db, "passed", { "another row": upsertAfterRace(-2) });
+});
+
+test("`transaction()` notices a trigger that its upsert has waited for", async ({ db, other }) => {
+  const rival = await db.reserve();
+  const outcome = await outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    await outcomeOf(tx, (inner) => upsertById(inner, 3));
+    await other();
+    await outsideTransaction(() => rival.script(`BEGIN; ${ADD_TRIGGER}`));
+    const commit = () => untilBlocked(db).then(() => rival.script("COMMIT"));
+    await Promise.all([upsertById(tx, -1), outsideTransaction(commit)]);
+  });
+  rival.release();
+  assertEquals(outcome, "serialization");
 });
 
 test("`transaction()` guards an upsert of a query's values", async ({ db, other }) => {
