@@ -11,7 +11,7 @@ import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import { Calls } from "./execution/calls.ts";
 import { type Executor, GUARDS, type Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
-import { type KnownTables, ReadSet } from "./execution/lost_updates.ts";
+import { type KnownTables, ReadSet, type Step } from "./execution/lost_updates.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
 import { BAD_QUERY, GUARDS_TRANSACTION } from "./base/options.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
@@ -101,7 +101,7 @@ export class Transaction extends Session {
 
   /** Runs a check and then sends a statement, ahead of everything that is called later. */
   #sendChecked<T>(
-    check: (executor: Executor) => Promise<void>,
+    check: Step,
     send: (executor: Executor) => T | Promise<T>,
     deadline: DeadlineOptions = {},
   ): Promise<T> {
@@ -112,7 +112,7 @@ export class Transaction extends Session {
         this.check();
         // This handle's own statements would wait for the lane.
         const inner = this.#within(this.#depth, signal);
-        await check(inner);
+        await check(inner, this.#within(this.#depth, this.#signal));
         // Without `await`, the next check shares this statement's round trip.
         return send(inner);
       } finally {

@@ -96,10 +96,12 @@ export class Check {
     this.#names = [...new Set(this.#columns.flatMap(({ name, key }) => [...partsOf(key), name]))];
   }
 
+  /** @param untimed The executor without the write's deadline. */
   async run(
     executor: Executor,
     overwritten: ReadonlyMap<string, Overwrite>,
     entry: Entry,
+    untimed: Executor,
   ): Promise<void> {
     if (this.#columns.length === 0) return;
     const rows = await this.#rows(executor);
@@ -127,9 +129,8 @@ export class Check {
     };
     const written = !this.#write.isSuperset
       ? refuseLoss(found)
-      : await executor.atomic(async (inner) =>
-        refuseLoss(await this.#watch(inner, found, outdate))
-      );
+      : await undoIfRefused(untimed, async () =>
+        refuseLoss(await this.#watch(executor, found, outdate)));
 
     for (const cell of written) {
       const isReadAgain = this.#write.returning?.some((field) =>
@@ -356,6 +357,23 @@ export class Check {
     }
     return found;
   }
+}
+
+/** Runs a write in a savepoint. An error of the server still fails the transaction, as without it. */
+async function undoIfRefused<T>(executor: Executor, write: () => Promise<T>): Promise<T> {
+  const send = async (text: string) => await executor.execute({ text, parameters: [] }, false);
+  const name = '"groundwork.upsert"';
+  await send(`SAVEPOINT ${name}`);
+  const result = await write().catch(async (error) => {
+    if (error.sqlState !== undefined) throw error;
+    // The select fails if a deadline has cancelled the write, and so failed the transaction.
+    await send("SELECT 1")
+      .then(() => Promise.all([send(`ROLLBACK TO ${name}`), send(`RELEASE ${name}`)]))
+      .catch(() => {});
+    throw error;
+  });
+  await send(`RELEASE ${name}`);
+  return result;
 }
 
 function lostUpdate(table: string, column: string): DatabaseError {

@@ -52,7 +52,8 @@ const CHANGES_MEANINGS = /^\s*(?:SET|RESET|ALTER|DROP|ROLLBACK)\b|\bset_config\b
  */
 export type KnownTables = WeakMap<TableInfo, string[][] | undefined>;
 
-type Step = (executor: Executor) => Promise<void>;
+/** Statements that precede a write. `untimed` lacks the write's deadline, so it can clean up. */
+export type Step = (executor: Executor, untimed: Executor) => Promise<void>;
 
 /** A table's unique indexes, whether a trigger runs before each inserted row, and its policies. */
 const LOOK_UP = `SELECT indexrelid::text, attname::text,
@@ -136,7 +137,7 @@ export class ReadSet {
     const isLocked = () => table.lock !== undefined && !table.lock.isUndone;
     if (isLocked()) return choose();
 
-    return async (executor) => {
+    return async (executor, untimed) => {
       if (!isLocked()) {
         this.#add(table.lock = { text: "", lasting });
         // Takes an insert's lock. LOCK TABLE would refuse a role with rights to single columns.
@@ -146,7 +147,7 @@ export class ReadSet {
           this.#lookUp(executor, write.info, table),
         ]);
       }
-      await choose()?.(executor);
+      await choose()?.(executor, untimed);
     };
   }
 
@@ -167,15 +168,17 @@ export class ReadSet {
     if (!callsAreHarmless(plain) || /\brandom\s*\(/i.test(plain)) return undefined;
 
     const overwritten = overwrittenBy(write, this.#startMs);
-    return async (executor) => {
+    return async (executor, untimed) => {
       if (!this.#known.has(info)) await this.#lookUp(executor, info, table);
       const indexes = this.#known.get(info);
       if (indexes === undefined) return;
 
-      for (let step; (step = this.#catchUp(info, table)) !== undefined;) await step(executor);
+      for (let step; (step = this.#catchUp(info, table)) !== undefined;) {
+        await step(executor, untimed);
+      }
       const entry = { text: "", lasting };
       if (!lasting) this.#add(entry);
-      await new Check(write, target, table, indexes).run(executor, overwritten, entry);
+      await new Check(write, target, table, indexes).run(executor, overwritten, entry, untimed);
     };
   }
 

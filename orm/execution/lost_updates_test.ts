@@ -1066,6 +1066,46 @@ test("`transaction()` notices a trigger that its upsert has waited for", async (
   assertEquals(outcome, "serialization");
 });
 
+test("`transaction()` has failed after the server has refused an upsert", async ({ db }) => {
+  const set = { name: "Alan" };
+  const upserts = {
+    first: (tx) => upsertById(tx, 1, set),
+    later: (tx) => upsertById(tx, 1, set),
+    "several rows": (tx) => upsertByName(tx, ["Ada", "Zoe"], set),
+  };
+  for (const [name, upsert] of Object.entries(upserts)) {
+    const error = await outcomeOf(db, async (tx) => {
+      await readAda(tx);
+      await assertRejects(() => tx.transaction(upsert), DatabaseError);
+      assertEquals((await assertRejects(() => upsert(tx))).sqlState, "23505");
+      await readAda(tx);
+    });
+    assertEquals(error.sqlState, "25P02", name);
+  }
+});
+
+test("`transaction()` has failed after a deadline has cancelled an upsert", async ({ db }) => {
+  const rival = await db.reserve();
+  await rival.script("BEGIN; UPDATE users SET credit = 8 WHERE id = 1");
+  const controller = new AbortController();
+  const outcome = outcomeOf(db, async (tx) => {
+    await readAda(tx);
+    const upsert = tx.insert(users).values([{ id: 2 }, { id: 1 }])
+      .onConflict({ columns: [users.id], set: { credit: 7 } });
+    assertEquals(
+      (await assertRejects(() => upsert.run({ signal: controller.signal }))).code,
+      "aborted",
+    );
+    await readAda(tx);
+  });
+
+  await untilBlocked(db);
+  controller.abort();
+  const { sqlState } = await outcome;
+  rival.release();
+  assertEquals(sqlState, "25P02");
+});
+
 test("`transaction()` guards an upsert of a query's values", async ({ db, other }) => {
   const outcome = await outcomeOf(db, async (tx) => {
     await readAda(tx);
