@@ -10,11 +10,12 @@ import { BAD_QUERY, guarding } from "../base/options.ts";
 import { DatabaseError } from "../errors.ts";
 import { parseExactly, stringifyExactly } from "../base/json_numbers.ts";
 import { Cron } from "./_cron.ts";
+import { Declarations } from "./_declarations.ts";
 import {
   type Addition,
   additionsOf,
   addTo,
-  Declarations,
+  declaredPart,
   findMissing,
   hasAddition,
   isKeptIn,
@@ -177,7 +178,9 @@ export class Definition {
   #shapesOf(read: unknown, output: unknown): Shapes {
     const declarations = this.#getDeclarations();
     const reads = shapeOf(read);
-    const declared = this.#changesValues ? shapeOf(declarations.select(read, output)) : reads;
+    const declared = this.#changesValues
+      ? shapeOf(declaredPart(read, output, declarations))
+      : reads;
     return {
       // This comes last, since it reads what the schema has only passed on.
       output: shapeOf(output),
@@ -271,10 +274,11 @@ export class Definition {
     const given = parseExactly(input);
     const queued: Shapes = JSON.parse(shape);
     const declarations = this.#getDeclarations();
-    const missingIn = (found: unknown, wanted: Shape) => findMissing(wanted, found, given, output);
+    const missingIn = (found: unknown, wanted: Shape) =>
+      findMissing(wanted, found, given, output, declarations);
     const missing = missingIn(output, queued.output) ?? missingIn(read, queued.reads) ??
       (this.#changesValues
-        ? missingIn(declarations.select(read, output), queued.declared ?? queued.reads)
+        ? missingIn(declaredPart(read, output, declarations), queued.declared ?? queued.reads)
         : undefined);
     if (missing === undefined) return output;
 

@@ -10,8 +10,8 @@
  * The column `shape` has a `Shapes` object as JSON.
  */
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
-import { defineMember, isRecord } from "../../_internal/records.ts";
-import type { StandardSchema } from "../../_internal/standard_schema.ts";
+import { defineMember } from "../../_internal/records.ts";
+import type { Declarations } from "./_declarations.ts";
 
 /** The index of the parent, a key, and the number of values there. */
 type Place = [parent: number, key: string, count: number];
@@ -26,107 +26,6 @@ export interface Shapes {
 }
 
 const ROOT = -1;
-
-/** A part of a schema as its library holds it: zod's `def`, a Valibot object or ArkType's `json`. */
-type Node = Record<string, unknown>;
-
-/** The members of a node that lead to other nodes for the same value. */
-const WRAPPED = [
-  ...["innerType", "in", "out", "left", "right", "options"], // zod
-  ...["wrapped", "pipe"], // Valibot, which also has `options`
-  ...["morphs", "branches"], // ArkType, which also has `in`
-];
-/** The members that lead to the nodes for items, and for properties of any name. */
-const UNNAMED = ["element", "item", "items", "sequence", "rest", "catchall", "valueType", "value"];
-/** A getter in a schema may build new nodes without end. */
-const MAX_NODES = 10_000;
-
-function nodesOf(members: unknown[]): Node[] {
-  return members.flat().filter(isRecord).map((node) => {
-    const zod = node._zod as { def: Node; innerType: unknown } | undefined;
-    return zod?.def.type === "lazy" ? { innerType: zod.innerType } : zod?.def ?? node;
-  });
-}
-
-function rootOf(schema: StandardSchema | undefined): Node[] {
-  const vendor = schema?.["~standard"].vendor;
-  if (vendor === "arktype") return nodesOf([(schema as { json?: unknown }).json]);
-  const isZod4 = vendor === "zod" && "_zod" in schema!;
-  return isZod4 || vendor === "valibot" ? nodesOf([schema]) : [];
-}
-
-/** Returns the properties that a node declares, if it is for an object. */
-function propertiesOf(node: Node): [name: string, schema: unknown][] | undefined {
-  const properties = node.shape ?? node.entries;
-  if (isRecord(properties)) return Object.entries(properties);
-  if (node.domain !== "object" && !node.required && !node.optional) return undefined;
-  return nodesOf([node.required, node.optional]).map(({ key, value }) => [String(key), value]);
-}
-
-/** Returns some nodes with all that they wrap. */
-function unwrap(start: Node[]): Node[] {
-  const nodes = new Set(start);
-  for (const node of nodes) {
-    if (nodes.size > MAX_NODES) break;
-    for (const next of nodesOf(WRAPPED.map((member) => node[member]))) nodes.add(next);
-  }
-  return [...nodes];
-}
-
-/**
- * The properties that a schema declares at one place of an input. It reads the library's own nodes:
- * Valibot has no Standard JSON Schema, and zod's calls the user's `default()` and `catch()` functions.
- */
-export class Declarations {
-  readonly #nodes: Node[];
-  /** `undefined` where the schema has no object, or does not show it. */
-  readonly #names: Set<string> | undefined;
-  readonly #children = new Map<string | undefined, Declarations>();
-
-  static of(schema: StandardSchema | undefined): Declarations {
-    return new Declarations(rootOf(schema));
-  }
-
-  private constructor(nodes: Node[]) {
-    this.#nodes = unwrap(nodes);
-    const objects = this.#nodes.map(propertiesOf).filter((found) => found !== undefined);
-    // Valibot's `lazy()` chooses its schema only when it has a value.
-    const isKnown = objects.length > 0 && !this.#nodes.some(({ type }) => type === "lazy");
-    this.#names = isKnown ? new Set(objects.flat().map(([name]) => name)) : undefined;
-  }
-
-  /** Whether the schema has an object here, and that does not declare a property. */
-  omits(key: string): boolean {
-    return this.#names?.has(key) === false;
-  }
-
-  /** Returns the declarations for a property, or without a key, for the items of a list. */
-  child(key?: string): Declarations {
-    const name = this.#names?.has(key!) ? key : undefined;
-    return getOrInsert(this.#children, name, () => {
-      const membersOf = (node: Node) =>
-        propertiesOf(node)?.find(([found]) => found === name)?.[1] ??
-          UNNAMED.flatMap((member) => node[member]);
-      return new Declarations(nodesOf(this.#nodes.map(membersOf)));
-    });
-  }
-
-  /** Returns the part of some reads that is declared, or that an output has in the same place. */
-  select(read: unknown, output: unknown): unknown {
-    if (!isContainer(read) || this.#nodes.length === 0) return read;
-    if (Array.isArray(read)) {
-      return read.map((item, at) => this.child().select(item, memberOf(output, `${at}`)));
-    }
-
-    const selected: Record<string, unknown> = Object.create(null);
-    for (const key of Object.keys(read)) {
-      const kept = memberOf(output, key);
-      if (kept === undefined && this.omits(key)) continue;
-      selected[key] = this.child(key).select(read[key], kept);
-    }
-    return selected;
-  }
-}
 
 /**
  * Returns a copy of parsed JSON that gains each property when it is first read in the original. Only
@@ -155,6 +54,22 @@ export function watchReads(value: unknown): unknown {
   return read;
 }
 
+/** Returns the part of some reads that is declared, or that an output has in the same place. */
+export function declaredPart(read: unknown, output: unknown, declared: Declarations): unknown {
+  if (!isContainer(read) || !declared.isKnown) return read;
+  if (Array.isArray(read)) {
+    return read.map((item, at) => declaredPart(item, memberOf(output, `${at}`), declared.child()));
+  }
+
+  const selected: Record<string, unknown> = Object.create(null);
+  for (const key of Object.keys(read)) {
+    const kept = memberOf(output, key);
+    if (kept === undefined && declared.omits(key)) continue;
+    selected[key] = declaredPart(read[key], kept, declared.child(key));
+  }
+  return selected;
+}
+
 /** Whether an output has each value of parsed JSON in the same place, so that none was folded away. */
 export function isKeptIn(input: unknown, output: unknown): boolean {
   if (typeof input !== "object" || input === null) return input === undefined || input === output;
@@ -165,7 +80,7 @@ export function isKeptIn(input: unknown, output: unknown): boolean {
   );
 }
 
-/** A value that an output has where its input has none: a default, or a computed property. */
+/** A default that an output has where its input has no value. */
 export interface Addition {
   /** Begins with `input`, so that the whole input can be added too. */
   readonly path: readonly string[];
@@ -180,20 +95,20 @@ function memberOf(value: unknown, key: string): unknown {
   return isContainer(value) && Object.hasOwn(value, key) ? value[key] : undefined;
 }
 
-/** Lists what an output adds to parsed JSON, except for properties that the schema does not declare. */
+/** Lists the defaults that an output adds to parsed JSON. */
 export function additionsOf(input: unknown, output: unknown, root: Declarations): Addition[] {
   const additions: Addition[] = [];
   const path: string[] = [];
   const visit = (key: string, given: unknown, value: unknown, declared: Declarations) => {
-    if (given === undefined && value !== undefined) additions.push({ path: [...path, key], value });
+    if (given === undefined && value !== undefined && declared.addsDefault) {
+      additions.push({ path: [...path, key], value: declared.withoutComputed(value) });
+    }
     if (!isContainer(given) || !isContainer(value)) return;
     if (Array.isArray(given) !== Array.isArray(value)) return;
 
     path.push(key);
     for (const name of Object.keys(value)) {
-      const member = memberOf(given, name);
-      if (member === undefined && declared.omits(name)) continue;
-      visit(name, member, value[name], declared.child(name));
+      visit(name, memberOf(given, name), value[name], declared.child(name));
     }
     path.pop();
   };
@@ -313,13 +228,15 @@ function totalsOf(shape: Shape): Map<number, number> {
 
 /**
  * Returns the path of a place at which `found` has less than a shape, such as `order.note`. A place
- * that is set to `undefined` in `cleared` does not count.
+ * that is set to `undefined` in `cleared` does not count, and neither do items that a transform may
+ * have filtered out.
  */
 export function findMissing(
   shape: Shape,
   found: unknown,
   input: unknown,
   cleared: unknown,
+  root: Declarations,
 ): string | undefined {
   const { places } = survey(found, shape);
   if (shape.every(([, , count], at) => places[at]![2] >= count)) return undefined;
@@ -328,14 +245,18 @@ export function findMissing(
   const given = survey(input, shape).places;
   const [before, after] = [totalsOf(shape), totalsOf(places)];
   const paths: (string | undefined)[] = [];
+  const declarations: Declarations[] = [];
   for (const [at, [parent, key, count]] of shape.entries()) {
     if (blanks.has(at) || (parent !== ROOT && paths[parent] === undefined)) continue;
+
+    const declared = parent === ROOT ? root : declarations[parent]!;
+    declarations[at] = declared.child(key);
 
     const path = parent === ROOT ? key : `${paths[parent]}.${key}`;
     const isRenamed = given[at]![2] === 0 && (after.get(parent) ?? 0) >= before.get(parent)!;
     if (places[at]![2] >= count) paths[at] = path;
     // A transform may make up new keys in each run.
-    else if (!isRenamed) return path;
+    else if (!isRenamed && !declared.mayFilter(key)) return path;
   }
   return undefined;
 }

@@ -1,9 +1,11 @@
 // @ts-nocheck: tests need no type annotations
 /** Jobs that one release queues and another runs. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
 import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import { z as z3 } from "npm:zod@4.6.7/v3";
 import { JsonSchema } from "../../../parser/json/mod.ts";
 import { JobQueue } from "../../jobs.ts";
 import { jobsTest } from "../_test_jobs.ts";
@@ -183,7 +185,13 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
       return z.array(tree).optional().catch(undefined);
     },
   });
+  const filtered = (kept) =>
+    z.object({ tags: z.array(z.object({ id })).transform((all) => all.filter(() => kept)) });
+  const picked = (kept) =>
+    z.object({ tags: z.array(z.record(z.string(), id).transform((all) => kept ? all : {})) });
   const pairs = [
+    [filtered(true), filtered(false)],
+    [picked(true), picked(false)],
     [timed(true), timed(false).extend({ note })],
     [tree.transform(foldId)],
     [object.loose().transform(foldId), z.lazy(() => object.loose().transform(foldId))],
@@ -213,6 +221,11 @@ jobsTest("A job runs if it loses nothing that its queuer kept", async (db, _, cl
 
 const key = z.string().default(() => crypto.randomUUID());
 const withTotal = (fields) => ({ ...fields, total: "computed" });
+const key3 = z3.string().default(() => crypto.randomUUID());
+const valibotKeyed = v.looseObject({
+  id: v.number(),
+  key: v.optional(v.string(), () => crypto.randomUUID()),
+});
 
 /** Each has the input `{ id: 1 }`, and gets the default `key` and those in `stored`. */
 const DEFAULTS = [
@@ -222,11 +235,24 @@ const DEFAULTS = [
   { schema: z.looseObject({ id, key }).transform(withTotal) },
   { schema: z.lazy(() => z.object({ id, key }).transform(withTotal)) },
   { schema: z.object({ id, key, code: z.string().min(1).default("") }) },
+  { schema: v.pipe(valibotKeyed, v.transform(withTotal)) },
+  { schema: v.lazy(() => v.pipe(valibotKeyed, v.transform(withTotal))) },
+  { schema: toStandardJsonSchema(v.pipe(valibotKeyed, v.transform(withTotal))) },
+  { schema: z3.object({ id: z3.number(), key: key3 }).passthrough().transform(withTotal) },
+  { schema: z3.lazy(() => z3.object({ id: z3.number(), key: key3 })) },
+  { schema: z.preprocess(withTotal, z.object({ id, key, total: z.string() })) },
+  { schema: z.object({ id, key, note: note.transform((text) => text ?? "computed") }) },
   {
-    schema: v.pipe(
-      v.looseObject({ id: v.number(), key: v.optional(v.string(), () => crypto.randomUUID()) }),
-      v.transform(withTotal),
-    ),
+    schema: z.object({
+      id,
+      key,
+      sums: z.record(z.string(), note).default({}).transform(withTotal),
+    }),
+    stored: { sums: {} },
+  },
+  {
+    schema: z.object({ id, key, sums: z.record(z.string(), id).default({ a: 1 }) }),
+    stored: { sums: { a: 1 } },
   },
   {
     schema: type({ id: "number", key: ["string", "=", () => crypto.randomUUID()] }).pipe(withTotal),
