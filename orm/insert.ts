@@ -14,14 +14,7 @@ import { typed } from "./values/kinds.ts";
 import { constantIn, INSERTED_QUERIES, withValuesOf } from "./values/units.ts";
 import { FRACTION_QUERIES, showsDigits } from "./values/integer_sums.ts";
 import { conditionOf, holdsByNothing, refuseExtra } from "./expressions/condition_checks.ts";
-import {
-  bounded,
-  event,
-  type Executor,
-  GUARDS,
-  IN_TURN,
-  type RowWrite,
-} from "./execution/executor.ts";
+import { bounded, event, type Executor, GUARDS, type RowWrite } from "./execution/executor.ts";
 import { CheckedTemplate } from "./statements/foreign_values.ts";
 import {
   fieldsOf,
@@ -44,7 +37,7 @@ import type { Column } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { timeDefaults } from "./ddl/time_defaults.ts";
-import { doUpdate, type ExtraColumn, mayRevive, readExtraColumns } from "./statements/upsert.ts";
+import { doUpdate } from "./statements/upsert.ts";
 import { withProperties } from "./statements/violated_rules.ts";
 import { DatabaseError } from "./errors.ts";
 import { and, eq, inArray } from "./expressions.ts";
@@ -167,8 +160,6 @@ interface InsertState {
   readonly fields: SelectionFields | undefined;
   /** Gives the expression of a column's default, once the dialect has read it. */
   readonly defaultOf?: (column: string) => string;
-  /** The columns that the model lacks, once they were read. */
-  readonly extraColumns?: readonly ExtraColumn[];
 }
 
 /**
@@ -432,8 +423,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   prepare(): PreparedChange<Row> {
     const { fields, conflict } = this.#state;
     const [executor, info, rows] = [this.#executor, this.#info, this.#rows()];
-    const isCompiledLate = this.#keyColumns(rows) !== undefined || this.#needsDefaults(rows) ||
-      this.#needsColumns();
+    const isCompiledLate = this.#keyColumns(rows) !== undefined || this.#needsDefaults(rows);
     const needsValues = () =>
       isCompiledLate || hasHooks(executor, "insert", info) || this.#needsGuard() ||
       (conflict?.set !== undefined && hasHooks(executor, "update", info));
@@ -447,8 +437,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
 
   /**
    * The statements and their parameters. On SQLite, rows that leave out different columns are shown
-   * as several statements, but sent as one with the defaults that the table then has. An upsert
-   * into a table with `softDelete` is shown without the columns that the model lacks.
+   * as several statements, but sent as one with the defaults that the table then has.
    */
   compile(): CompiledQuery[] {
     return this.#batches(this.#rows()).flatMap((rows) =>
@@ -472,13 +461,6 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return keys.some((key) =>
       !columnOf(this.#info, key).definition.makeDefault && rows.some((row) => !isSet(row, key))
     );
-  }
-
-  /** Whether it may revive a row, and has yet to read which columns to reset. */
-  #needsColumns(): boolean {
-    const { conflict, extraColumns } = this.#state;
-    return conflict?.set !== undefined && extraColumns === undefined &&
-      mayRevive(this.#info, conflict.set);
   }
 
   /** The columns in which the rows of one statement must differ. Only PostgreSQL asks for that. */
@@ -658,7 +640,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   }
 
   #tail(): Sql {
-    const { conflict, fields, extraColumns } = this.#state;
+    const { conflict, fields } = this.#state;
     const parts: Sql[] = [];
     if (conflict !== undefined) {
       const target = this.#conflictTarget(conflict);
@@ -674,13 +656,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       }
       if (set === undefined) parts.push(sql` ON CONFLICT${target} DO NOTHING`);
       else {
-        const update = doUpdate(
-          this.#executor.dialect,
-          this.#info,
-          set,
-          conflict.where,
-          extraColumns,
-        );
+        const update = doUpdate(this.#executor.dialect, this.#info, set, conflict.where);
         parts.push(sql` ON CONFLICT${target} ${update}`);
       }
     }
@@ -846,26 +822,18 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     selection: Selection | undefined,
   ): ReturnType<typeof runAll> {
     const info = this.#info;
-    if (this.#needsDefaults(rows) || this.#needsColumns()) {
+    if (this.#needsDefaults(rows)) {
       const [kept, values] = [rows.map((row) => snapshot({ ...row })), snapshot(given)];
       const { conflict } = this.#next({ rows: [] }).#filledIn(given).#state;
-      const run = async (inner: Executor) => {
-        const read = this.#needsColumns()
-          ? { extraColumns: await readExtraColumns(inner, info) }
-          : {
-            defaultOf: await inner.dialect.readDefaults!(
-              { name: info.name, schema: info.options.schema },
-              async (text, parameters) => (await inner.execute({ text, parameters }, false)).rows,
-            ),
-          };
-        return await new Insert(inner, info, { ...this.#state, conflict, ...read })
+      // The transaction keeps the table from changing between the two statements.
+      return await this.#executor.atomic(async (inner) => {
+        const defaultOf = await inner.dialect.readDefaults!(
+          { name: info.name, schema: info.options.schema },
+          async (text, parameters) => (await inner.execute({ text, parameters }, false)).rows,
+        );
+        return await new Insert(inner, info, { ...this.#state, conflict, defaultOf })
           .#write(kept, values, selection);
-      };
-      // SQLite's transaction keeps the table from changing between the two statements. On
-      // PostgreSQL, it would not, and a savepoint would let a transaction outlive an error.
-      const executor = this.#executor;
-      if (executor.dialect.name === "sqlite") return await executor.atomic(run);
-      return await (IN_TURN.get(executor)?.(run) ?? run(executor));
+      });
     }
 
     const statements: CompiledQuery[] = [];

@@ -9,7 +9,7 @@ import {
 } from "./base/deadline.ts";
 import { refuseWithin, runEnclosed } from "./base/enclosing.ts";
 import { Calls } from "./execution/calls.ts";
-import { type Executor, GUARDS, type Hook, IN_TURN } from "./execution/executor.ts";
+import { type Executor, GUARDS, type Hook } from "./execution/executor.ts";
 import { Lane } from "./execution/lane.ts";
 import { type KnownTables, ReadSet, type Step } from "./execution/lost_updates.ts";
 import { TRANSACTION_RULES } from "./_options.ts";
@@ -74,7 +74,6 @@ export class Transaction extends Session {
     this.#signal = signal;
     this.#afterCommit = afterCommit;
     this.#lane = new Lane(inherited.options.waitTimeoutMs);
-    IN_TURN.set(this, (run, deadline) => this.#inTurn(run, deadline));
   }
 
   /**
@@ -84,18 +83,6 @@ export class Transaction extends Session {
    */
   guardUpdates(known: KnownTables): void {
     this.#guardWith(new ReadSet(this.dialect, known));
-  }
-
-  async #inTurn<T>(
-    run: (executor: Executor) => Promise<T>,
-    deadline?: DeadlineOptions,
-  ): Promise<T> {
-    let result: T;
-    const step = async (inner: Executor) => {
-      if (this.#reads !== undefined) (inner as Transaction).#guardWith(this.#reads);
-      result = await run(inner);
-    };
-    return await this.#sendChecked(step, () => result, deadline);
   }
 
   #guardWith(reads: ReadSet): void {

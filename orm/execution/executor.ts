@@ -150,12 +150,6 @@ export interface UpdateGuard {
 /** By executor. Only PostgreSQL's transactions without an `isolation` have one. */
 export const GUARDS: WeakMap<Executor, UpdateGuard> = /* @__PURE__ */ new WeakMap();
 
-/** For a transaction, runs a function whose statements no later call can overtake. */
-export const IN_TURN: WeakMap<
-  Executor,
-  <T>(run: (executor: Executor) => Promise<T>, deadline?: DeadlineOptions) => Promise<T>
-> = /* @__PURE__ */ new WeakMap();
-
 /** Returns an executor whose statements share one deadline, which starts now. */
 export function bounded(executor: Executor, options: DeadlineOptions | undefined): Executor {
   const { signal, timeoutMs } = checkDeadline("a query", options) ?? {};
@@ -179,8 +173,6 @@ export function bounded(executor: Executor, options: DeadlineOptions | undefined
   };
   const rights = RIGHTS.get(executor);
   if (rights !== undefined) RIGHTS.set(limited, rights);
-  const inTurn = IN_TURN.get(executor);
-  if (inTurn !== undefined) IN_TURN.set(limited, (run) => inTurn(run, remaining()));
   const guard = GUARDS.get(executor);
   if (guard !== undefined) {
     GUARDS.set(limited, { ...guard, write: (write, run) => guard.write(write, run, remaining()) });

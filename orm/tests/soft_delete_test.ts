@@ -3,16 +3,11 @@ import {
   type Database,
   DatabaseError,
   eq,
-  excluded,
   integer,
   many,
   one,
-  placeholder,
   Schema,
-  type Session,
-  sql,
   table,
-  text,
   timestamp,
 } from "../mod.ts";
 import { databaseTest } from "../testdata/databases.ts";
@@ -69,72 +64,4 @@ databaseTest("`withDeleted` in `Schema.find()` reaches relations and counts", as
   const alive = { bookings: { columns, withDeleted: false } };
   const page = await schema.page(db, "rooms", { ...all, with: alive, limit: 5 });
   assertEquals(page.rows[0]?.bookings, [{ id: 1 }]);
-});
-
-const accounts = table("accounts", {
-  email: text().unique(),
-  name: text(),
-  gone: timestamp(),
-}, (t) => ({ softDelete: t.gone }));
-const renaming = { columns: [accounts.email], set: { name: excluded(accounts.name) } };
-const signUp = (db: Session, email: string) =>
-  db.insert(accounts).values({ email, name: "new" }).onConflict(renaming);
-
-/** Makes a live and a deleted account, with columns that the model lacks. */
-async function seedAccounts(db: Database): Promise<void> {
-  const isSqlite = db.dialect.name === "sqlite";
-  await db.script(`CREATE TABLE accounts (
-    id ${isSqlite ? "integer" : "serial"} PRIMARY KEY, EMAIL text UNIQUE, NAME text,
-    gone ${isSqlite ? "text" : "timestamptz"}, "Plan" text NOT NULL DEFAULT 'free',
-    loud text GENERATED ALWAYS AS (upper(name)) STORED);
-    INSERT INTO accounts (email, "Plan") VALUES ('live', 'paid'), ('gone', 'paid')`);
-  await db.delete(accounts).where(eq(accounts.email, "gone"));
-}
-
-databaseTest("an upsert resets a deleted row's columns that the model lacks", async (db) => {
-  await seedAccounts(db);
-  const read = (from: Session) =>
-    from.query(sql`SELECT CAST(id AS text) AS id, "Plan", card FROM accounts ORDER BY id`);
-  const prepared = db.insert(accounts).values({ email: placeholder("email") }).onConflict(renaming)
-    .prepare();
-  await signUp(db, "live");
-  await db.script("ALTER TABLE accounts ADD card text");
-
-  const ways = [
-    () => signUp(db, "gone").run({ timeoutMs: 60_000 }).then(() => read(db)),
-    () => prepared.run({ email: "gone" }).then(() => read(db)),
-    () =>
-      db.transaction(async (tx) => {
-        await tx.select().from(accounts).withDeleted().find();
-        const upsert = signUp(tx, "gone").run({ timeoutMs: 60_000 });
-        return (await Promise.all([upsert, read(tx)]))[1];
-      }),
-  ];
-  for (const revive of ways) {
-    await db.script(`UPDATE accounts SET "Plan" = 'paid', card = '4242'`);
-    await db.delete(accounts).where(eq(accounts.email, "gone"));
-    await signUp(db, "live");
-    assertEquals(await revive(), [
-      { id: "1", Plan: "paid", card: "4242" },
-      { id: "2", Plan: "free", card: null },
-    ]);
-  }
-});
-
-databaseTest("an upsert revives no row with a column that it may not reset", async (db) => {
-  if (db.dialect.name === "sqlite") return;
-  await seedAccounts(db);
-  const role = `role_${crypto.randomUUID().slice(0, 8)}`;
-  await db.script(`CREATE ROLE ${role}; GRANT ALL ON accounts_id_seq TO ${role};
-    GRANT SELECT, INSERT, UPDATE (email, name, gone) ON accounts TO ${role}`);
-  const narrow = db.actAs({ role });
-
-  assertEquals([await signUp(narrow, "live"), await signUp(narrow, "third")], [1, 1]);
-  const error = await assertRejects(() =>
-    narrow.transaction(async (tx) => {
-      const refusal = "grant SELECT and UPDATE on accounts.Plan";
-      await assertRejects(() => signUp(tx, "gone").run(), DatabaseError, refusal);
-      await tx.ping();
-    }), DatabaseError);
-  assertEquals(error.sqlState, "25P02");
 });
