@@ -128,8 +128,10 @@ function filterOf(
   const tree = SchemaTree.of(schema);
   if (library === undefined || tree === undefined && mode === "run") {
     const withhold = tree && withholderOf(tree);
+    const responseTree = SchemaTree.ofResponse(schema);
     return async (body) => {
-      const output = await validatedOutput(schema, body);
+      const input = responseTree ? await responseTree.reviveUnions(schema, body) : body;
+      const output = await validatedOutput(schema, input);
       if (library !== undefined) return new Branches(library.reader, {}).pick(output);
       return withhold ? await withhold([schema], output) : output;
     };
@@ -215,7 +217,7 @@ class Branches implements Chooser {
   readonly #shapes: Shapes;
   /** The shapes that a library takes as input, to which it would add the defaults. */
   readonly #inputShapes: Shapes;
-  /** The shapes without their `writeOnly` properties too, which a handler need not fetch. */
+  /** The shapes without their `undefined` or `writeOnly` properties, which a handler need not fetch. */
   readonly #sentShapes: Shapes;
   /** The shapes of a record's keys. */
   readonly #keyShapes: Shapes;
@@ -242,7 +244,7 @@ class Branches implements Chooser {
     this.#sentShapes = new Shapes(reader, {
       ...input,
       hasStrictRecords: false,
-      mayLackWriteOnly: true,
+      mayLackUnsent: true,
     });
 
     const checked = passes && new Shapes(reader, { ...input, constraints: passes });
@@ -280,6 +282,9 @@ class Branches implements Chooser {
     }
     if (Array.isArray(value) && keywords.items === false && value.length > prefixItems.length) {
       throw new TypeError("it has more items than its tuple");
+    }
+    if (!this.#shapes.hasLiteral(keywords, value)) {
+      throw new TypeError("it has an object or an array where its schema has a literal");
     }
     if (!hasType(keywords, value)) {
       const found = Array.isArray(value) ? "an array" : "an object";

@@ -9,7 +9,7 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 import { libraryOptionsOf } from "../_json_schema_of.ts";
-import { type Constraints, isContainer, STRICT } from "./_response_shapes.ts";
+import { ADMITS_UNDEFINED, type Constraints, isContainer, STRICT } from "./_response_shapes.ts";
 import { passes } from "./_validated_output.ts";
 
 /** One constraint, as its library checks it. JSON Schema cannot express a refinement. */
@@ -90,8 +90,11 @@ const ZOD_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
 
 /** Keywords that Valibot's schemas lack. A tuple removes further items, so its output has none. */
 const VALIBOT_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
+  any: { [ADMITS_UNDEFINED]: true },
   strict_object: { [STRICT]: true },
   tuple: { items: false },
+  undefinedable: { [ADMITS_UNDEFINED]: true },
+  unknown: { [ADMITS_UNDEFINED]: true },
 };
 
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
@@ -211,6 +214,7 @@ function collectChecks(vendor: string, libraryOptions: Keywords): Check[] | unde
         const output = outputChecksOf(zodSchema);
         attach(jsonSchema, (value) => passes(output, read(value)));
       }
+      if (admitsUndefined(zodSchema)) jsonSchema[ADMITS_UNDEFINED] = true;
       if (hasOptionalValues(zodSchema)) delete jsonSchema.required;
       if (zodSchema._zod.def.catchall?._zod.def.type === "never") jsonSchema[STRICT] = true;
       if (ZOD_LENIENT.includes(zodSchema._zod.def.type)) {
@@ -268,9 +272,13 @@ function outputChecksOf(node: ZodNode): ZodNode {
 
 /** zod's JSON Schema requires every key of an enum's record, even if a value may be `undefined`. */
 function hasOptionalValues({ _zod: { def } }: ZodNode): boolean {
-  if (def.type !== "record") return false;
-  const { optin, def: { type } } = def.valueType!._zod;
-  return optin !== undefined || type === "unknown" || type === "any";
+  const { type, valueType } = def;
+  return type === "record" && (valueType!._zod.optin !== undefined || admitsUndefined(valueType!));
+}
+
+function admitsUndefined({ _zod: { def } }: ZodNode): boolean {
+  const inner = def.type === "nonoptional" ? [] : [def.innerType ?? [], def.options ?? []].flat();
+  return ["any", "undefined", "unknown", "void"].includes(def.type) || inner.some(admitsUndefined);
 }
 
 /** Whether zod finds no undeclared property in a value. Its other issues may be those of JSON's form. */

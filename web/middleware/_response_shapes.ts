@@ -19,6 +19,9 @@ export type Constraints = (keywords: Keywords, value: unknown) => boolean;
  */
 export const STRICT = "x-groundwork-strict";
 
+/** A keyword for a schema that admits `undefined`, which JSON leaves out. */
+export const ADMITS_UNDEFINED = "x-groundwork-undefined";
+
 /** Tells whether a parsed value has the `type` of a schema. */
 export function hasType(schema: Keywords, value: unknown): boolean {
   if (schema.type === undefined) return true;
@@ -40,8 +43,8 @@ export interface ShapeOptions {
   readonly constraints?: Constraints | undefined;
   /** Tells whether the schema of a record's keys admits a name. By default, it admits all. */
   readonly admitsName?: (schema: Subschema, name: string) => boolean;
-  /** Whether a required property that is `writeOnly` may be absent. */
-  readonly mayLackWriteOnly?: boolean;
+  /** Whether a required property may be absent if it is `writeOnly` or can be `undefined`. */
+  readonly mayLackUnsent?: boolean;
   /** Whether a required property that has a default may be absent. */
   readonly mayLackDefaults?: boolean;
   /** Whether undeclared properties do count in a record. */
@@ -79,7 +82,7 @@ export class Shapes {
       return this.#lenient.fits(schema, value);
     }
 
-    if (!hasType(keywords, value) || !this.#hasLiteral(keywords, value)) return false;
+    if (!hasType(keywords, value) || !this.hasLiteral(keywords, value)) return false;
     // Libraries write their type `never` as `{ not: {} }`.
     if (isSame({}, keywords.not)) return false;
     if (typeof keywords.$ref === "string" && !this.#fitsTarget(keywords, value)) return false;
@@ -100,7 +103,8 @@ export class Shapes {
     return verdicts.get(value)!;
   }
 
-  #hasLiteral(keywords: Keywords, value: unknown): boolean {
+  /** Tells whether a value is one that the `const` or `enum` of a schema lists, if it has either. */
+  hasLiteral(keywords: Keywords, value: unknown): boolean {
     if ("const" in keywords) return isSame(keywords.const, value);
     const literals = keywords.enum as unknown[] | undefined;
     if (literals === undefined) return true;
@@ -115,11 +119,13 @@ export class Shapes {
   /** Whether a value may lack the required property that has this schema. */
   #mayLack(schema: Subschema | undefined): boolean {
     const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
-    if (this.#options.mayLackWriteOnly && isWriteOnly(schema, targetOf)) return true;
-    if (!this.#options.mayLackDefaults || typeof schema !== "object") return false;
+    if (typeof schema !== "object") return false;
 
     const target = typeof schema.$ref === "string" ? targetOf(schema) : schema;
-    return "default" in schema || typeof target === "object" && "default" in target;
+    const has = (keyword: string) => keyword in schema || isContainer(target) && keyword in target;
+    const { mayLackDefaults = false, mayLackUnsent = false } = this.#options;
+    return mayLackDefaults && has("default") ||
+      mayLackUnsent && (has(ADMITS_UNDEFINED) || isWriteOnly(schema, targetOf));
   }
 
   #partsFit(keywords: Keywords, value: object): boolean {

@@ -1,5 +1,6 @@
 /** Runs a validator on the JSON of a response, in which dates and `bigint`s have become text. */
 import type { Keywords } from "../../_internal/declared_properties.ts";
+import { setMember } from "../../_internal/records.ts";
 import {
   checkSchema,
   describePath,
@@ -71,6 +72,11 @@ export function breachOf([issue]: readonly SchemaIssue[]): TypeError {
   return new TypeError(`it breaks its schema at "${describePath(issue?.path)}": ${issue?.message}`);
 }
 
+/** Returns the date or the `bigint` that a text may stand for, or else the value itself. */
+export function revivedText(value: unknown): unknown {
+  return typeof value === "string" && /^-?\d+$/.test(value) ? BigInt(value) : dateOrSame(value);
+}
+
 function dateOrSame(value: unknown): unknown {
   return typeof value === "string" && ISO_DATE.test(value) ? new Date(value) : value;
 }
@@ -86,7 +92,9 @@ function repair(holder: Keywords, { path = [], keys = [], errors = [] }: ZodIssu
   for (const step of path) {
     const inner = parent[key];
     key = describePath([step]);
-    if (typeof inner !== "object" || inner === null || !Object.hasOwn(inner, key)) return;
+    if (typeof inner !== "object" || inner === null) return;
+    // JSON has left out a property that was `undefined`, which its schema may admit.
+    if (!Object.hasOwn(inner, key)) return setMember(inner as Keywords, key, undefined);
     parent = inner as Keywords;
   }
 
@@ -94,8 +102,5 @@ function repair(holder: Keywords, { path = [], keys = [], errors = [] }: ZodIssu
   const alternative = errors.find((issues) => issues.every(isAboutKeysOnly));
   for (const issue of alternative ?? []) repair({ body: parent[key] }, issue);
 
-  const text = parent[key];
-  if (typeof text !== "string") return;
-  if (ISO_DATE.test(text)) parent[key] = new Date(text);
-  else if (/^-?\d+$/.test(text)) parent[key] = BigInt(text);
+  if (typeof parent[key] === "string") parent[key] = revivedText(parent[key]);
 }

@@ -5,6 +5,8 @@ import { toStandardJsonSchema } from "npm:@valibot/to-json-schema@1.8.1";
 import { type } from "npm:arktype@3.0.7";
 import * as v from "npm:valibot@1.6.0";
 import { z } from "npm:zod@4.6.7";
+import * as zodMini from "npm:zod@4.6.7/mini";
+import { z as zod3 } from "npm:zod@4.6.7/v3";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { App } from "../app.ts";
 import { openApi } from "../openapi.ts";
@@ -550,4 +552,39 @@ ifAllowed.test("A key is not held to the checks that come before its transform",
   const key = v.pipe(v.string(), v.regex(lower), v.toUpperCase());
   const skip = { transforms: "skip" };
   assertEquals(await send(v.record(key, v.number()), { EUR: 1 }, skip), { EUR: 1 });
+});
+
+ifAllowed.test("A union that its library runs is chosen by dates and `bigint`s, not their text", async () => {
+  const libraries = [v, zodMini, zod3];
+  for (const { object, union, date, bigint, number, string, record, unknown } of libraries) {
+    const Post = object({ id: bigint(), at: date() });
+    const post = { id: 1n, at: new Date(0), ...HASH };
+    const sent = { id: "1", at: SENT.at };
+    const others = [object({ error: number() }), object({}), record(string(), unknown())];
+    for (const options of [{}, { transforms: "skip" }]) {
+      for (const other of others) {
+        const Page = object({ post: union([Post, other]) });
+        assertEquals(await send(Page, { post }, options), { post: sent });
+      }
+    }
+    assertEquals(await send(union([object({ at: string() }), object({})]), post), { at: SENT.at });
+  }
+});
+
+ifAllowed.test("A required property may be `undefined` where its schema admits that", async () => {
+  const schemas = [
+    z.object({ id: z.number(), details: z.unknown() }).nullable(),
+    z.object({ id: z.number(), details: z.union([z.string(), z.undefined()]) }).nullable(),
+    v.object({ id: v.number(), details: v.unknown() }),
+    toStandardJsonSchema(v.nullable(v.object({ id: v.number(), details: v.unknown() }))),
+  ];
+  for (const schema of schemas) {
+    assertEquals(await send(schema, { id: 1, details: undefined, ...HASH }), { id: 1 });
+  }
+});
+
+ifAllowed.test("An object is not sent in the place of a literal", async () => {
+  const row = { role: { name: "admin", ...HASH } };
+  assertEquals(await send(z.object({ role: z.enum({ user: "user", none: 0 }) }), row), 500);
+  assertEquals(await send(toStandardJsonSchema(v.object({ role: v.literal("user") })), row), 500);
 });

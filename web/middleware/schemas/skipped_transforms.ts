@@ -80,7 +80,9 @@ export class SkippedTransforms {
   }
 
   async #pick(schema: StandardSchema, value: unknown): Promise<Outcome> {
-    if (!this.#hasTransform(schema)) return await validated(schema, value);
+    if (!this.#hasTransform(schema)) {
+      return await validated(schema, await this.#tree.reviveUnions(schema, value));
+    }
     // Only the transform could tell whether it returns nothing, and this reveals nothing.
     if (value === undefined || value === null) return { value };
 
