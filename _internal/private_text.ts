@@ -7,7 +7,7 @@ import { hasInternalWording } from "./is_internal_failure.ts";
  * `isInternalFailure()`, since a method's own `ConnectionLimitError` must reach its caller.
  */
 const NAMES =
-  /^(?:NotCapable|(?:Reference|Assertion|Database|Git|Reply|Axios|QueryFailed|JsonSyntax)Error)$|^(?:Postgres|Sqlite|SQLite|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka)/;
+  /^(?:NotCapable|(?:Reference|Assertion|DataClone|Database|Git|Reply|Axios|QueryFailed|JsonSyntax)Error)$|^(?:Postgres|Sqlite|SQLite|Redis|Mongo|Prisma|Drizzle|Sequelize|Kafka)/;
 /** The codes of imports, SQLite, MySQL, undici, and this package's Redis client and store. */
 const CODES = /^(?:(?:ERR_)?(?:MODULE_NOT_FOUND|SQLITE_)|ER_|UND_ERR_|ERR_REDIS_|KV_)/;
 /** A store names its files in these errors. */
@@ -33,7 +33,7 @@ function isBug(error: Error): boolean {
 
 /** Whether an error is one of the system, a driver or a bug. Its causes do not count. */
 export function hasPrivateText(error: unknown): boolean {
-  const { name, message, code, errno, syscall, issues, expose, stderr } = Object(error);
+  const { name, message, code, errno, syscall, issues, expose, stderr, cmd } = Object(error);
   // The verdict of a schema may quote the input.
   if (typeof message !== "string" || issues !== undefined) return false;
   if (name === "RpcError" && (error as Error).cause === undefined) return false;
@@ -42,7 +42,9 @@ export function hasPrivateText(error: unknown): boolean {
   if (typeof code === "string" && CODES.test(code)) return true;
   if (error instanceof CodedError && KINDS.includes(error.kind)) return true;
   // An HTTP error that its server would hide, or the failure of a child process.
-  if (expose === false || stderr !== undefined || isBug(error as Error)) return true;
+  if (expose === false || stderr !== undefined || cmd !== undefined || isBug(error as Error)) {
+    return true;
+  }
   // The `pg` driver calls its errors "error".
   return name === "error" && "severity" in (error as object) || hasInternalWording(message);
 }

@@ -92,6 +92,8 @@ Deno.test("the text of an error of the system, a driver or a bug stays on the se
     new HttpError(500, "The password SECRET was refused"),
     Object.assign(new Error("Command failed: git SECRET"), { code: 1, signal: null, stderr: "" }),
     Object.assign(new Error("Cannot find module '/SECRET'"), { code: "ERR_MODULE_NOT_FOUND" }),
+    Object.assign(new Error("Command failed: ls SECRET"), { code: 2, killed: false, cmd: "ls" }),
+    thrownBy(() => structuredClone(() => "SECRET")),
   ];
   for (const thrown of errors) {
     const logged = [];
