@@ -10,6 +10,8 @@ import { noteFailure, startWrite } from "./failed_writes.ts";
 /** One run of a transaction's function. */
 export interface Attempt {
   readonly transaction: object;
+  /** The attempt whose function has begun this one's transaction. */
+  readonly outer: Attempt | undefined;
   /** Whether the function has yet to end. What it has left running may write freely after that. */
   isRunning: boolean;
   /** The number of transactions that the function has begun, and that have written or may yet. */
@@ -69,9 +71,12 @@ export class OuterWrites {
     if (attempt !== undefined) this.#refuse(attempt);
   }
 
-  /** Refuses a nested transaction's writes. The outer one fails even if the error is caught, as it would if they came later. */
+  /**
+   * Refuses a nested transaction's writes. Those around it fail even if the error is caught, as they
+   * would if the writes came later.
+   */
   refuseNested(outer: Attempt): never {
-    outer.nestedWriters++;
+    for (let next: Attempt | undefined = outer; next; next = next.outer) next.nestedWriters++;
     this.#refuse(outer);
   }
 

@@ -245,7 +245,7 @@ export class TransactionManager {
     const { signal } = options;
     signal?.throwIfAborted();
     const transaction = this.#begin(options);
-    const attempt: Attempt = { transaction, isRunning: true, nestedWriters: 0 };
+    const attempt: Attempt = { transaction, outer, isRunning: true, nestedWriters: 0 };
     let result: T;
     try {
       const start = () => this.#outerWrites.within(attempt, () => run(transaction));

@@ -138,7 +138,7 @@ export class ClusterAccess implements Access {
     const outer = this.#outerWrites.running();
     const running = this.#retry(options, async (draft) => {
       const transaction = new ShardedTransaction(draft, isolation, readOnly);
-      const attempt = { transaction: draft, isRunning: true, nestedWriters: 0 };
+      const attempt = { transaction: draft, outer, isRunning: true, nestedWriters: 0 };
       try {
         const result = await this.#outerWrites.within(attempt, () => run(transaction));
         checkNested(attempt);

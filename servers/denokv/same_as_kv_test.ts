@@ -404,6 +404,16 @@ const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
       }
     }
   },
+  async "undoes every transaction around a nested writer"(db) {
+    const write = () => db.transaction((tx) => tx.put(bytes("b"), bytes("1")));
+    const run = async (tx) => {
+      tx.put(bytes("a"), bytes("1"));
+      await db.transaction(write).catch(() => {});
+    };
+    await assertRejects(() => db.transaction(run), DatabaseOptionsError, "has written");
+    assertEquals(await keysOf(db.keys()), "");
+  },
+
   async "reports a nested transaction without `await` only through the outer one"(db) {
     const outerEnd = Promise.withResolvers();
     const innerEnd = Promise.withResolvers();
