@@ -34,6 +34,7 @@ const CHANGES_ACCESS = new RegExp(
 );
 /** Statements that run code, whose effects only the catalog shows. */
 const RUNS_BLOCK = /^(?:DO|CALL|SELECT)\b/i;
+const SETS_TRANSACTION = /^SET\s+TRANSACTION\s+ISOLATION\b/i;
 const INVALID_TRANSACTION_TERMINATION = "2D000";
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
@@ -169,7 +170,12 @@ export async function runInParts(run: StepRun): Promise<void> {
     const statement = statements[at]!;
     const control = controls[at];
     if (control?.verb === "BEGIN") {
-      if (!isOpen && !bypasses.isHolding) await connection.script(statement.text);
+      if (!isOpen && !bypasses.isHolding) {
+        await connection.script(statement.text);
+        // The level must be set before our own queries. To set it again with its part is harmless.
+        const next = statements[at + 1]?.text ?? "";
+        if (SETS_TRANSACTION.test(next)) await connection.script(next);
+      }
       isOpen = true;
     } else if (control !== undefined) {
       if ((isOpen || bypasses.isHolding) && control.verb === "COMMIT") await commit(at + 1);

@@ -492,6 +492,14 @@ postgresTest("no run goes on while a killed block's bypass stands", async () => 
   }
 });
 
+serverTest("a migration's own transaction may set its isolation level", async () => {
+  await using db = open(await cluster.createDatabase());
+  const text = `${ALONE}BEGIN; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+    CREATE TABLE levels AS SELECT current_setting('transaction_isolation') AS level; COMMIT;`;
+  await migrateUp(db, historyOf(text));
+  assertEquals(await db.query(sql`SELECT level FROM levels`), [{ level: "serializable" }]);
+});
+
 serverTest("a block that a newer release has begun is not resumed", async () => {
   await using db = open(await cluster.createDatabase());
   const die = "COMMIT; PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(1);";
