@@ -859,7 +859,7 @@ export class Context<
     if (declared !== undefined) {
       if (headers !== undefined) fieldsOf(response).delete("content-length");
       declaredJson!.response = response;
-    }
+    } else if (declaredJson !== undefined) declaredJson.whole = { response, value };
     return response as JsonResponse<Value>;
   }
 

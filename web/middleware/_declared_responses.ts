@@ -24,15 +24,18 @@ import {
   Verdicts,
 } from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
-import { validatedOutput } from "./_validated_output.ts";
+import { noteOriginals, validatedOutput } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
 import { withholderOf } from "./schemas/write_only.ts";
 import { fieldsOf } from "../response/text_response.ts";
 
-/** Returns the declared part of a parsed body, or throws if that cannot be told. */
-type Filter = (body: unknown) => unknown;
+/**
+ * Returns the declared part of a parsed body, or throws if that cannot be told. `original` is the
+ * value that `c.json()` has written, if it has.
+ */
+type Filter = (body: unknown, original: unknown) => unknown;
 
 type Writer = (value: unknown) => string | undefined;
 type Schemas = Readonly<
@@ -71,13 +74,13 @@ export function responseWriter(schemas: Schemas): DeclaredJson["write"] {
 export function responseFilter(
   schemas: Schemas,
   mode: TransformMode,
-): (response: Response) => Promise<Response> {
+): (response: Response, original: unknown) => Promise<Response> {
   const filters = new Map<string, Filter | undefined>();
   for (const [status, schema] of Object.entries(schemas)) {
     filters.set(status, schema ? filterOf(schema, mode) : undefined);
   }
 
-  return async (response) => {
+  return async (response, original) => {
     const { status } = response;
     const source = bodyOf(response);
     if (source === null || !JSON_TYPE.test(fieldsOf(response).get("content-type") ?? "")) {
@@ -94,7 +97,7 @@ export function responseFilter(
       if (filter === undefined) throw new TypeError("the route declares no schema for it");
 
       const body: unknown = JSON.parse(text);
-      const declared = await filter(body);
+      const declared = await filter(body, original);
       if (declared === WITHHELD) throw new TypeError("all of it is writeOnly");
 
       const sent = declared === body ? text : jsonText(declared);
@@ -128,10 +131,10 @@ function filterOf(
   const tree = SchemaTree.of(schema);
   if (library === undefined || tree === undefined && mode === "run") {
     const withhold = tree && withholderOf(tree);
-    const responseTree = SchemaTree.ofResponse(schema);
-    return async (body) => {
-      const input = responseTree ? await responseTree.reviveUnions(schema, body) : body;
-      const output = await validatedOutput(schema, input);
+    const hasUnion = unionFinderOf(SchemaTree.ofResponse(schema));
+    return async (body, original) => {
+      if (hasUnion?.(schema)) noteOriginals(body, original);
+      const output = await validatedOutput(schema, body);
       if (library !== undefined) return new Branches(library.reader, {}).pick(output);
       return withhold ? await withhold([schema], output) : output;
     };
@@ -148,6 +151,10 @@ function filterOf(
   };
 }
 
+function unionFinderOf(tree: SchemaTree | undefined) {
+  return tree?.finder(({ kind }) => kind === "union");
+}
+
 /** Makes the filter for a schema without a JSON Schema whose transforms must not run. */
 function skippingFilterOf(schema: StandardSchema): Filter {
   const tree = SchemaTree.ofResponse(schema);
@@ -157,7 +164,11 @@ function skippingFilterOf(schema: StandardSchema): Filter {
 
   const skipped = new SkippedTransforms(tree);
   const withhold = withholderOf(tree);
-  return async (body) => await withhold([schema], await skipped.pick(schema, body));
+  const hasUnion = unionFinderOf(tree);
+  return async (body, original) => {
+    if (hasUnion?.(schema)) noteOriginals(body, original);
+    return await withhold([schema], await skipped.pick(schema, body));
+  };
 }
 
 /** Lets a library's own checks decide between alternatives of the same shape. */

@@ -30,6 +30,7 @@ interface ZodNode extends StandardSchema {
       check?: string;
       checks?: { _zod: { def: { check: string } } }[];
       in?: ZodNode;
+      out?: ZodNode;
       innerType?: ZodNode;
       options?: ZodNode[];
       catchall?: ZodNode;
@@ -96,6 +97,9 @@ const VALIBOT_UNDESCRIBED: Readonly<Record<string, Keywords>> = {
   undefinedable: { [ADMITS_UNDEFINED]: true },
   unknown: { [ADMITS_UNDEFINED]: true },
 };
+
+/** The types whose output may be `undefined`. */
+const ZOD_UNDEFINABLE = ["any", "optional", "transform", "undefined", "unknown", "void"];
 
 const ZOD_SCALARS = ["string", "number", "bigint", "date"];
 
@@ -277,8 +281,9 @@ function hasOptionalValues({ _zod: { def } }: ZodNode): boolean {
 }
 
 function admitsUndefined({ _zod: { def } }: ZodNode): boolean {
-  const inner = def.type === "nonoptional" ? [] : [def.innerType ?? [], def.options ?? []].flat();
-  return ["any", "undefined", "unknown", "void"].includes(def.type) || inner.some(admitsUndefined);
+  if (def.type === "nonoptional") return false;
+  const inner = [def.innerType ?? def.out ?? [], def.options ?? []].flat();
+  return ZOD_UNDEFINABLE.includes(def.type) || inner.some(admitsUndefined);
 }
 
 /** Whether zod finds no undeclared property in a value. Its other issues may be those of JSON's form. */

@@ -486,7 +486,10 @@ export function validate(
     } finally {
       c.declaredJson = outer;
     }
-    return response === declared.response ? response : await filter!(response);
+    if (response === declared.response) return response;
+
+    const { whole } = declared;
+    return await filter!(response, whole?.response === response ? whole.value : undefined);
   };
 
   const runForm = async (c: Context) => {

@@ -567,7 +567,8 @@ ifAllowed.test("A union that its library runs is chosen by dates and `bigint`s, 
         assertEquals(await send(Page, { post }, options), { post: sent });
       }
     }
-    assertEquals(await send(union([object({ at: string() }), object({})]), post), { at: SENT.at });
+    const AsText = union([object({ at: string() }), object({ error: number() })]);
+    assertEquals(await send(AsText, post), { at: SENT.at });
   }
 });
 
@@ -587,4 +588,30 @@ ifAllowed.test("An object is not sent in the place of a literal", async () => {
   const row = { role: { name: "admin", ...HASH } };
   assertEquals(await send(z.object({ role: z.enum({ user: "user", none: 0 }) }), row), 500);
   assertEquals(await send(toStandardJsonSchema(v.object({ role: v.literal("user") })), row), 500);
+});
+
+ifAllowed.test("A union that its library runs tells a string from a date or a `bigint`", async () => {
+  for (const { object, union, date, bigint, string, unknown } of [v, zodMini, zod3]) {
+    const texts = { zip: "01234", at: "2020-02-03T00:00:00.123456Z" };
+    const Texts = object({ zip: union([bigint(), string()]), at: union([date(), string()]) });
+    assertEquals(await send(Texts, texts), texts);
+
+    const ada = { id: "12", name: "Ada" };
+    const ById = union([object({ id: bigint() }), object({ id: string(), name: string() })]);
+    assertEquals(await send(ById, ada), ada);
+
+    const ByTime = union([object({ at: string() }), object({ at: date(), name: string() })]);
+    const sent = { at: SENT.at, name: "Ada" };
+    assertEquals(await send(ByTime, { at: new Date(0), name: "Ada" }), sent);
+
+    const Views = union([object({ name: string(), bio: unknown() }), object({})]);
+    assertEquals(await send(Views, { name: "Ada", bio: undefined }), { name: "Ada" });
+  }
+});
+
+ifAllowed.test("A transformed optional property may be absent from a nullable object", async () => {
+  const User = z.object({ id: z.number(), bio: z.string().optional().transform((x) => x?.trim()) });
+  for (const transforms of ["run", "skip"]) {
+    assertEquals(await send(User.nullable(), { id: 1, ...HASH }, { transforms }), { id: 1 });
+  }
 });

@@ -9,6 +9,8 @@ export interface DeclaredJson {
   write(value: unknown, status: number | ResponseInit): string | undefined;
   /** The last response with such a text. */
   response: Response | undefined;
+  /** The last response that has a whole value, with that value. */
+  whole?: { readonly response: Response; readonly value: unknown };
 }
 
 /**

@@ -1,10 +1,9 @@
 /** Follows a value through the schema of a library, and finds the schemas of its parts. */
 import { WITHHELD } from "../../../_internal/declared_properties.ts";
-import { getOrInsert } from "../../../_internal/get_or_insert.ts";
 import { isRecord, setMember } from "../../../_internal/records.ts";
-import { checkSchema, type StandardSchema } from "../../../_internal/standard_schema.ts";
+import type { StandardSchema } from "../../../_internal/standard_schema.ts";
 import { isContainer } from "../_response_shapes.ts";
-import { passes, revivedText } from "../_validated_output.ts";
+import { passes } from "../_validated_output.ts";
 import { ARKTYPE } from "./_arktype.ts";
 import { childrenOf, type Library, type Parts } from "./_parts.ts";
 import { VALIBOT } from "./_valibot.ts";
@@ -29,7 +28,6 @@ type Visitor = (schemas: Schemas, part: unknown) => Promise<unknown>;
 export class SchemaTree {
   readonly library: Library;
   readonly #parts = new WeakMap<StandardSchema, Parts>();
-  readonly #hasUnion = this.finder(({ kind }) => kind === "union");
 
   /** Returns `undefined` for a library that we cannot look into. */
   static of(schema: StandardSchema): SchemaTree | undefined {
@@ -126,51 +124,6 @@ export class SchemaTree {
     return true;
   }
 
-  /**
-   * Returns parsed JSON with the dates and `bigint`s that the first fitting alternative of each union
-   * expects. Given their text, a library would choose another alternative, or none.
-   */
-  async reviveUnions(schema: StandardSchema, body: unknown): Promise<unknown> {
-    if (!this.#hasUnion(schema) || !hasRevivableText(body)) return body;
-
-    // The alternatives of a recursive union meet the same parts again.
-    const known = new Map<StandardSchema, Map<unknown, Promise<unknown>>>();
-    const reviveAll = async (schemas: Schemas, value: unknown) => {
-      for (const inner of schemas) {
-        const results = getOrInsert(known, inner, () => new Map());
-        value = await getOrInsert(results, value, () => this.#revive(inner, value, reviveAll));
-      }
-      return value;
-    };
-    return await reviveAll([schema], body);
-  }
-
-  async #revive(schema: StandardSchema, value: unknown, visit: Visitor): Promise<unknown> {
-    const revived = revivedText(value);
-    if (revived === value && (!isContainer(value) || value instanceof Date)) return value;
-
-    const parts = this.partsOf(schema);
-    switch (parts.kind) {
-      case "object":
-      case "array":
-        return await this.mapParts([schema], value, visit);
-      case "all":
-      case "fallback":
-        return await visit(parts.inner, value);
-      case "transform":
-        return parts.input === undefined ? value : await visit([parts.input], value);
-      case "union":
-        for (const alternative of parts.inner) {
-          const candidate = await visit([alternative], value);
-          if (await accepts(alternative, candidate)) return candidate;
-        }
-        return value;
-      default:
-        if (revived === value || await accepts(schema, value)) return value;
-        return await accepts(schema, revived) ? revived : value;
-    }
-  }
-
   /** Copies a container, whose schemas are expanded, with a visitor's result for each part. */
   async mapParts(schemas: Schemas, value: unknown, visit: Visitor): Promise<unknown> {
     const levels = schemas.map((schema) => this.partsOf(schema));
@@ -201,24 +154,6 @@ export class SchemaTree {
     }
     return copy;
   }
-}
-
-async function accepts(schema: StandardSchema, value: unknown): Promise<boolean> {
-  try {
-    return (await checkSchema(schema, value)).issues === undefined;
-  } catch {
-    // The library may never run this alternative.
-    return false;
-  }
-}
-
-function hasRevivableText(body: unknown): boolean {
-  const found = [body];
-  for (const part of found) {
-    if (revivedText(part) !== part) return true;
-    if (isContainer(part)) Object.values(part).forEach((inner) => found.push(inner));
-  }
-  return false;
 }
 
 async function mapItems(levels: Parts[], items: unknown[], visit: Visitor): Promise<unknown[]> {
