@@ -2,6 +2,7 @@
  * What a job's schema declares. This reads the library's own nodes: Valibot has no Standard JSON
  * Schema, and zod's calls the user's `default()` and `catch()` functions.
  */
+import { isDeepStrictEqual } from "node:util";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
@@ -25,17 +26,24 @@ const MAX_NODES = 10_000;
 /** Stands for a schema that does not show its nodes, and so may compute anything. */
 const HIDDEN: Node = { kind: "transformation" };
 
-function nodesOf(members: unknown[]): Node[] {
-  return members.flat().filter(isRecord).map((node) => {
-    const zod = node._zod as { def: Node; innerType: unknown } | undefined;
-    if (zod !== undefined) return zod.def.type === "lazy" ? { innerType: zod.innerType } : zod.def;
-    if (isRecord(node._def)) return fromZod3(node._def);
-    if (node.type !== "lazy") return node;
+/** A lazy schema may build new nodes whenever it is asked, so each is asked once. */
+const NODES = /* @__PURE__ */ new WeakMap<Node, Node>();
 
-    // Valibot's `lazy()` may choose its schema by the value.
-    const getter = node.getter as () => unknown;
-    return getter.length > 0 ? HIDDEN : { wrapped: getter(), pipe: node.pipe };
-  });
+function nodesOf(members: unknown[]): Node[] {
+  return members.flat().filter(isRecord).map((part) =>
+    getOrInsert(NODES, part, () => nodeOf(part))
+  );
+}
+
+function nodeOf(part: Node): Node {
+  const zod = part._zod as { def: Node; innerType: unknown } | undefined;
+  if (zod !== undefined) return zod.def.type === "lazy" ? { innerType: zod.innerType } : zod.def;
+  if (isRecord(part._def)) return fromZod3(part._def);
+  if (part.type !== "lazy") return part;
+
+  // Valibot's `lazy()` may choose its schema by the value, or later.
+  const getter = part.getter as () => unknown;
+  return getter.length > 0 || part.async ? HIDDEN : { wrapped: getter(), pipe: part.pipe };
 }
 
 /** Gives a definition of zod 3 the members that it has in zod 4. */
@@ -58,7 +66,12 @@ function rootOf(schema: StandardSchema): Node[] {
   let root: unknown = HIDDEN;
   const overrideSchema = ({ valibotSchema }: Node) => void (root = valibotSchema);
   const libraryOptions = { errorMode: "ignore", typeMode: "ignore", overrideSchema };
-  jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
+  try {
+    jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
+  } catch {
+    // The conversion calls a lazy schema without the value that it may need.
+    return [HIDDEN];
+  }
   // It does not show the root's pipe.
   return nodesOf([root, { kind: "transformation" }]);
 }
@@ -97,6 +110,18 @@ function hasDefault(node: Node): boolean {
   });
 }
 
+/** Returns the default of a node if it is the same each time. zod hides whether it is a function. */
+function constantOf(node: Node): unknown {
+  const read = () => {
+    const declared = "defaultValue" in node ? node.defaultValue : node.default;
+    return typeof declared === "function" ? declared() : declared;
+  };
+  const first = read();
+  // ArkType has a name of this form in the place of a function.
+  if (typeof first === "string" && first.startsWith("$ark.")) return undefined;
+  return isDeepStrictEqual(first, read()) ? first : undefined;
+}
+
 /** The declarations for one place of an input. */
 export class Declarations {
   readonly #nodes: Node[];
@@ -104,24 +129,28 @@ export class Declarations {
   readonly #names: Set<string> | undefined;
   /** Whether a transform gets this value, or one that contains it. */
   readonly #isTransformed: boolean;
+  /** Whether this value, or one that contains it, has a schema that does not show its nodes. */
+  readonly #isHidden: boolean;
   readonly #children = new Map<string | undefined, Declarations>();
-  /** Whether a value that an output adds here is a default, and not one that a transform computed. */
+  /** Whether a value that an output adds here may be a default, and not one that a transform computed. */
   readonly addsDefault: boolean;
   /** Whether the schema shows what it has here. */
   readonly isKnown: boolean;
 
   static of(schema: StandardSchema | undefined): Declarations {
-    return new Declarations(schema === undefined ? [] : rootOf(schema), false);
+    return new Declarations(schema === undefined ? [] : rootOf(schema), undefined);
   }
 
-  private constructor(nodes: Node[], isInTransform: boolean) {
+  private constructor(nodes: Node[], parent: Declarations | undefined) {
     this.#nodes = unwrap(nodes);
     this.isKnown = this.#nodes.length > 0;
-    this.#isTransformed = isInTransform || this.#nodes.some(isTransform);
-    this.addsDefault = !this.#isTransformed || this.#nodes.some(hasDefault);
+    this.#isHidden = parent !== undefined && parent.#isHidden || this.#nodes.includes(HIDDEN);
+    this.#isTransformed = parent !== undefined && parent.#isTransformed ||
+      this.#nodes.some(isTransform);
+    this.addsDefault = !this.#isTransformed || this.#isHidden || this.#nodes.some(hasDefault);
 
     const objects = this.#nodes.map(propertiesOf).filter((found) => found !== undefined);
-    const hasNames = objects.length > 0 && !this.#nodes.includes(HIDDEN);
+    const hasNames = objects.length > 0 && !this.#isHidden;
     this.#names = hasNames ? new Set(objects.flat().map(([name]) => name)) : undefined;
   }
 
@@ -145,14 +174,18 @@ export class Declarations {
       const membersOf = (node: Node) =>
         propertiesOf(node)?.find(([found]) => found === name)?.[1] ??
           UNNAMED.flatMap((member) => node[member]);
-      return new Declarations(nodesOf(this.#nodes.map(membersOf)), this.#isTransformed);
+      return new Declarations(nodesOf(this.#nodes.map(membersOf)), this);
     });
   }
 
-  /** Returns a default without the properties that a transform may have added to it. */
+  /** Returns a default that an output has, without what a transform may have made of it. */
   withoutComputed(value: unknown): unknown {
     const isPlain = isRecord(value) && Object.getPrototypeOf(value) === Object.prototype;
-    if (!isPlain) return value;
+    if (this.#isHidden) return value;
+    if (!isPlain) {
+      const defaults = this.#isTransformed ? this.#nodes.map(constantOf) : [];
+      return [...defaults, value].find((found) => found !== undefined);
+    }
 
     const entries = Object.entries(value)
       .filter(([name]) => !this.#isTransformed || this.#names?.has(name))

@@ -240,6 +240,21 @@ const DEFAULTS = [
   { schema: toStandardJsonSchema(v.pipe(valibotKeyed, v.transform(withTotal))) },
   { schema: z3.object({ id: z3.number(), key: key3 }).passthrough().transform(withTotal) },
   { schema: z3.lazy(() => z3.object({ id: z3.number(), key: key3 })) },
+  { schema: v.lazy((input) => input.id === 1 ? valibotKeyed : v.never()) },
+  { schema: toStandardJsonSchema(v.lazy((input) => input.id === 1 ? valibotKeyed : v.never())) },
+  {
+    schema: z.object({ id, key, token: z.string().default("").transform((text) => text || "a") }),
+    stored: { token: "" },
+  },
+  {
+    schema: type({
+      id: "number",
+      key: ["string", "=", () => crypto.randomUUID()],
+      to: "string = ''",
+    })
+      .pipe((fields) => ({ ...fields, to: fields.to || "computed" })),
+    stored: { to: "" },
+  },
   { schema: z.preprocess(withTotal, z.object({ id, key, total: z.string() })) },
   { schema: z.object({ id, key, note: note.transform((text) => text ?? "computed") }) },
   {
@@ -282,6 +297,17 @@ jobsTest("A job is stored with its defaults, and without computed values", async
       assertEquals(JSON.parse(input), { id: 1, key: inputs[count].key, ...stored }, `Case ${at}`);
     }
   }
+});
+
+jobsTest("A recursive schema is read once, however deep its input is", async (db, _, clock) => {
+  const branch = (kind) => z3.object({ kind: z3.literal(kind), key: key3, next: tree.optional() });
+  const tree = z3.lazy(() => z3.discriminatedUnion("kind", ["a", "b", "c", "d"].map(branch)));
+  let input;
+  for (let depth = 0; depth < 12; depth++) input = { kind: "a", next: input };
+
+  const { jobs, job } = release(clock, "rule", tree.transform(withTotal));
+  await job.enqueue(db, input);
+  assertEquals((await jobs.list(db))[0].input.match(/"key"/g).length, 12);
 });
 
 jobsTest("A job runs with the defaults of the release that queued it", async (db, _, clock) => {
