@@ -452,7 +452,11 @@ export class BypassWatch {
       let note = `A block or procedure of ${baseline.context.migration} has committed a bypass, ` +
         "and runs again when you resume";
       if (revoked.length > 0) note += `. These grants are now revoked: ${list(revoked)}`;
-      if (left.length > 0) note += `. Revoke this access by hand first: ${list(left)}`;
+      if (left.length > 0) {
+        note +=
+          ". Remove this access by hand first, whether a grant, a membership or an ownership " +
+          `gives it: ${list(left)}`;
+      }
       if (error instanceof Error) error.message += `. ${note}`;
       if (error instanceof LossError) error.remedy += `. ${note}`;
     }

@@ -34,7 +34,9 @@ const CHANGES_ACCESS = new RegExp(
 );
 /** Statements that run code, whose effects only the catalog shows. */
 const RUNS_BLOCK = /^(?:DO|CALL|SELECT)\b/i;
-const SETS_TRANSACTION = /^SET\s+TRANSACTION\s+ISOLATION\b/i;
+/** Statements after which a transaction may still set its isolation level. */
+const PRECEDES_LEVEL = /^(?:LOCK\b|SET\b(?!\s+TRANSACTION\s+ISOLATION\b))/i;
+const SETS_LEVEL = /^SET\s+TRANSACTION\s+ISOLATION\b/i;
 const INVALID_TRANSACTION_TERMINATION = "2D000";
 /** Statements that only set up the session, which a resumed migration needs again. */
 const SETS_SESSION =
@@ -173,8 +175,8 @@ export async function runInParts(run: StepRun): Promise<void> {
       if (!isOpen && !bypasses.isHolding) {
         await connection.script(statement.text);
         // The level must be set before our own queries. To set it again with its part is harmless.
-        const next = statements[at + 1]?.text ?? "";
-        if (SETS_TRANSACTION.test(next)) await connection.script(next);
+        const next = statements.slice(at + 1).find(({ text }) => !PRECEDES_LEVEL.test(text));
+        if (next !== undefined && SETS_LEVEL.test(next.text)) await connection.script(next.text);
       }
       isOpen = true;
     } else if (control !== undefined) {

@@ -494,7 +494,8 @@ postgresTest("no run goes on while a killed block's bypass stands", async () => 
 
 serverTest("a migration's own transaction may set its isolation level", async () => {
   await using db = open(await cluster.createDatabase());
-  const text = `${ALONE}BEGIN; SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+  const text = `${ALONE}BEGIN; SET LOCAL lock_timeout = '9s';
+    SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
     CREATE TABLE levels AS SELECT current_setting('transaction_isolation') AS level; COMMIT;`;
   await migrateUp(db, historyOf(text));
   assertEquals(await db.query(sql`SELECT level FROM levels`), [{ level: "serializable" }]);
