@@ -24,7 +24,7 @@ import {
   Verdicts,
 } from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
-import { noteOriginals, validatedOutput } from "./_validated_output.ts";
+import { noteOriginals, validatedOutput, wasGiven } from "./_validated_output.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
@@ -142,7 +142,9 @@ function filterOf(
 
   const { reader, checks } = library;
   const transforms = tree && new Transforms(tree, mode);
-  return async (body) => {
+  const hasUnion = unionFinderOf(tree);
+  return async (body, original) => {
+    if (hasUnion?.(schema)) noteOriginals(body, original);
     const output = transforms ? await transforms.apply(schema, body) : body;
     if (output === WITHHELD) return output;
     return checks === undefined
@@ -242,7 +244,7 @@ class Branches implements Chooser {
 
     // ArkType, which gives us neither checks nor a judge, takes keys that a record does not admit.
     const hasStrictRecords = passes !== undefined || !isLibrary;
-    const output = { admitsName: this.admitsName.bind(this), hasStrictRecords };
+    const output = { admitsName: this.admitsName.bind(this), hasStrictRecords, wasGiven };
     const input = { ...output, mayLackDefaults: isLibrary };
     const overrules: Constraints = ({ [STRICT]: rule }, value) =>
       !isRecord(rule) || passes!(rule, value);

@@ -43,6 +43,8 @@ export interface ShapeOptions {
   readonly constraints?: Constraints | undefined;
   /** Tells whether the schema of a record's keys admits a name. By default, it admits all. */
   readonly admitsName?: (schema: Subschema, name: string) => boolean;
+  /** Tells whether the handler gave a property that is now absent, as one that is `undefined`. */
+  readonly wasGiven?: (object: object, name: string) => boolean;
   /** Whether a required property may be absent if it is `writeOnly` or can be `undefined`. */
   readonly mayLackUnsent?: boolean;
   /** Whether a required property that has a default may be absent. */
@@ -116,16 +118,16 @@ export class Shapes {
     return scalars.has(value) || containers.some((literal) => isSame(literal, value));
   }
 
-  /** Whether a value may lack the required property that has this schema. */
-  #mayLack(schema: Subschema | undefined): boolean {
+  /** Whether an object may lack a required property, which has this schema. */
+  #mayLack(object: object, name: string, schema: Subschema | undefined): boolean {
     const targetOf = (referring: Keywords) => this.#reader.targetOf(referring);
     if (typeof schema !== "object") return false;
 
     const target = typeof schema.$ref === "string" ? targetOf(schema) : schema;
     const has = (keyword: string) => keyword in schema || isContainer(target) && keyword in target;
-    const { mayLackDefaults = false, mayLackUnsent = false } = this.#options;
-    return mayLackDefaults && has("default") ||
-      mayLackUnsent && (has(ADMITS_UNDEFINED) || isWriteOnly(schema, targetOf));
+    const { mayLackDefaults = false, mayLackUnsent = false, wasGiven } = this.#options;
+    if (has(ADMITS_UNDEFINED) && (mayLackUnsent || wasGiven?.(object, name))) return true;
+    return mayLackDefaults && has("default") || mayLackUnsent && isWriteOnly(schema, targetOf);
   }
 
   #partsFit(keywords: Keywords, value: object): boolean {
@@ -135,7 +137,8 @@ export class Shapes {
 
     const required = (keywords.required ?? []) as string[];
     const properties = (keywords.properties ?? {}) as Record<string, Subschema>;
-    const isMet = (name: string) => Object.hasOwn(value, name) || this.#mayLack(properties[name]);
+    const isMet = (name: string) =>
+      Object.hasOwn(value, name) || this.#mayLack(value, name, properties[name]);
     if (!required.every(isMet)) return false;
 
     const { admitsName, hasStrictObjects, hasStrictRecords } = this.#options;

@@ -48,6 +48,20 @@ export function noteOriginals(body: unknown, original: unknown): unknown {
   return copy ?? body;
 }
 
+/** For a copy of an object of a body, that object. */
+const SOURCES = /* @__PURE__ */ new WeakMap<object, object>();
+
+/** Notes that an object stands for one of a body, so that `wasGiven()` knows its properties. */
+export function noteCopy(copy: object, source: object): void {
+  SOURCES.set(copy, source);
+}
+
+/** Whether the handler gave a property that an object lacks: it was `undefined`, or is withheld. */
+export function wasGiven(object: object, name: string): boolean {
+  const source = SOURCES.get(object) ?? object;
+  return Object.hasOwn(ORIGINALS.get(source) ?? source, name);
+}
+
 /** Returns the JSON of a validator's output for the original of a body, if it has one that is valid. */
 export async function outputOfOriginal(
   schema: StandardSchema,

@@ -615,3 +615,22 @@ ifAllowed.test("A transformed optional property may be absent from a nullable ob
     assertEquals(await send(User.nullable(), { id: 1, ...HASH }, { transforms }), { id: 1 });
   }
 });
+
+ifAllowed.test("zod's transform also runs for an absent optional property", async () => {
+  const bio = z.string().optional().transform((text) => text ?? "none");
+  const User = z.object({ id: z.number(), bio, hidden: bio.meta({ writeOnly: true }) });
+  const [run, sent] = [{ transforms: "run" }, { id: 1, bio: "none" }];
+  assertEquals(await send(User, { id: 1 }, run), sent);
+  assertEquals(await send(User.nullable(), { id: 1 }, run), sent);
+  assertEquals(await send(z.union([User, z.object({})]), { id: 1, hidden: "a" }, run), sent);
+  assertEquals(await send(User, { id: 1 }, { transforms: "skip" }), { id: 1 });
+});
+
+ifAllowed.test("zod's alternative is complete with a property that is `undefined`", async () => {
+  const User = z.object({ name: z.string(), bio: z.union([z.string(), z.undefined()]) });
+  const row = { name: "Ada", bio: undefined, ...HASH };
+  for (const other of [z.object({}), z.record(z.string(), z.unknown())]) {
+    assertEquals(await send(z.union([User, other]), row), { name: "Ada" });
+  }
+  assertEquals(await send(z.union([User, z.object({})]), { name: "Ada" }), {});
+});

@@ -1,9 +1,9 @@
 /** Runs or skips the transforms of a response's schema, as its route says. */
-import { WITHHELD } from "../../../_internal/declared_properties.ts";
-import { isRecord } from "../../../_internal/records.ts";
+import { type Keywords, WITHHELD } from "../../../_internal/declared_properties.ts";
+import { isRecord, setMember } from "../../../_internal/records.ts";
 import type { SchemaResult, StandardSchema } from "../../../_internal/standard_schema.ts";
 import { isContainer } from "../_response_shapes.ts";
-import { breachOf, checkJson, passes } from "../_validated_output.ts";
+import { breachOf, checkJson, noteCopy, passes } from "../_validated_output.ts";
 import type { Parts, Transform } from "./_parts.ts";
 import type { SchemaTree } from "./schema_tree.ts";
 import { shapeOfOutput } from "./transform_fields.ts";
@@ -96,9 +96,33 @@ export class Transforms {
     if (isForbidden) return WITHHELD;
 
     const output = await tree.mapParts(schemas, value, (inner, part) => this.#visit(inner, part));
+    if (isRecord(value) && isRecord(output) && output !== value) {
+      noteCopy(output, value);
+      const objects = schemas.filter((_, at) => kinds[at] === "object");
+      // Of a union's alternatives, zod runs only the first that fits.
+      const running = kinds.includes("union") ? objects.slice(0, 1) : objects;
+      for (const object of running) await this.#addAbsent(object, value, output);
+    }
+
     // ArkType describes a union as "anything" if one alternative has a transform.
     if (!kinds.includes("union") || !tree.library.keepsUndeclared) return output;
     return await this.#withhold(schemas, await this.#declared(schemas, output, false));
+  }
+
+  /** Adds what zod's transforms return for the optional properties that an input lacks. */
+  async #addAbsent(schema: StandardSchema, input: object, output: Keywords): Promise<void> {
+    const parts = this.#tree.partsOf(schema);
+    if (this.#mode !== "run" || parts.kind !== "object" || !("_zod" in schema)) return;
+
+    for (const [name, member] of Object.entries(parts.members)) {
+      if (Object.hasOwn(input, name) || !parts.isOptional?.(name)) continue;
+      if (this.#tree.partsOf(member).kind !== "transform") continue;
+
+      const result = await attempt(member, undefined);
+      if (result === undefined || result.issues || result.value === undefined) continue;
+      const sent = await this.#withhold([member], result.value);
+      if (sent !== WITHHELD) setMember(output, name, sent);
+    }
   }
 
   /** Joins the outputs of an intersection's transforms with the members of its other sides. */
