@@ -97,6 +97,10 @@ function unwrap(start: Node[]): Node[] {
   return [...nodes];
 }
 
+function isPlain(value: unknown): value is Record<string, unknown> {
+  return isRecord(value) && Object.getPrototypeOf(value) === Object.prototype;
+}
+
 function isTransform(node: Node): boolean {
   return typeof node.transform === "function" || node.check === "overwrite" ||
     node.kind === "transformation" || "morphs" in node;
@@ -164,7 +168,7 @@ export class Declarations {
     const isRecordNode = (node: Node) =>
       "keyType" in node || node.type === "record" || "index" in node;
     return this.#isTransformed &&
-      (key === "*" || !this.#names?.has(key) && this.#nodes.some(isRecordNode));
+      (key === "*" || this.#names === undefined && this.#nodes.some(isRecordNode));
   }
 
   /** Returns the declarations for a property, or without a key, for the items of a list. */
@@ -178,18 +182,30 @@ export class Declarations {
     });
   }
 
-  /** Returns a default that an output has, without what a transform may have made of it. */
-  withoutComputed(value: unknown): unknown {
-    const isPlain = isRecord(value) && Object.getPrototypeOf(value) === Object.prototype;
+  /**
+   * Returns a default that an output has, without what a transform may have made of it.
+   *
+   * @param declared The part of an enclosing default that lies here.
+   */
+  withoutComputed(value: unknown, declared?: unknown): unknown {
     if (this.#isHidden) return value;
-    if (!isPlain) {
-      const defaults = this.#isTransformed ? this.#nodes.map(constantOf) : [];
-      return [...defaults, value].find((found) => found !== undefined);
+
+    const constants = this.#isTransformed ? [declared, ...this.#nodes.map(constantOf)] : [];
+    const constant = constants.find((found) => found !== undefined);
+    if (!isPlain(value) || constant !== undefined && !isPlain(constant)) {
+      return constant === undefined ? value : constant;
     }
 
-    const entries = Object.entries(value)
-      .filter(([name]) => !this.#isTransformed || this.#names?.has(name))
-      .map(([name, member]) => [name, this.child(name).withoutComputed(member)]);
-    return Object.fromEntries(entries);
+    // Beyond a known default, an object has only the defaults of its own properties.
+    const isKept = (name: string) =>
+      !this.#isTransformed ||
+      this.#names?.has(name) && (constant === undefined || this.child(name).addsDefault);
+    const names = new Set([...Object.keys(constant ?? {}), ...Object.keys(value).filter(isKept)]);
+    const memberOf = (object: Node | undefined, name: string) =>
+      object !== undefined && Object.hasOwn(object, name) ? object[name] : undefined;
+    return Object.fromEntries(Array.from(names, (name) => [
+      name,
+      this.child(name).withoutComputed(memberOf(value, name), memberOf(constant, name)),
+    ]));
   }
 }

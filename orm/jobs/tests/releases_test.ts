@@ -29,6 +29,13 @@ class Mail {
 
 /** `schema` is given `{ note }` in the new release, and `{}` in the old one. */
 const ADDITIONS = [
+  {
+    path: "data.note",
+    schema: (more) =>
+      z.object({ data: z.union([z.object({ id, ...more }), z.record(z.string(), id)]) })
+        .transform((fields) => ({ ...fields })),
+    input: { data: { id: 1, note: "a" } },
+  },
   { path: "note", schema: (more) => z.object({ id, ...more }), input: { id: 1, note: "a" } },
   {
     path: "order.lines.*.note",
@@ -254,6 +261,16 @@ const DEFAULTS = [
     })
       .pipe((fields) => ({ ...fields, to: fields.to || "computed" })),
     stored: { to: "" },
+  },
+  ...[{}, { pass: "" }].map((smtp) => ({
+    schema: z.object({ id, key, smtp: z.object({ pass: note }).default(smtp) })
+      .transform((fields) => ({ ...fields, smtp: { pass: fields.smtp.pass || "computed" } })),
+    stored: { smtp },
+  })),
+  {
+    schema: z.object({ id, key, smtp: z.object({ port: id.default(25) }).prefault({}) })
+      .transform(withTotal),
+    stored: { smtp: { port: 25 } },
   },
   { schema: z.preprocess(withTotal, z.object({ id, key, total: z.string() })) },
   { schema: z.object({ id, key, note: note.transform((text) => text ?? "computed") }) },
