@@ -24,7 +24,8 @@ import {
   Verdicts,
 } from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
-import { noteOriginals, validatedOutput, wasGiven } from "./_validated_output.ts";
+import { validatedOutput } from "./_validated_output.ts";
+import { noteOriginals, wasGiven, withOriginals } from "./schemas/originals.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
@@ -131,10 +132,12 @@ function filterOf(
   const tree = SchemaTree.of(schema);
   if (library === undefined || tree === undefined && mode === "run") {
     const withhold = tree && withholderOf(tree);
-    const hasUnion = unionFinderOf(SchemaTree.ofResponse(schema));
+    const responseTree = SchemaTree.ofResponse(schema);
+    const hasUnion = unionFinderOf(responseTree);
     return async (body, original) => {
       if (hasUnion?.(schema)) noteOriginals(body, original);
-      const output = await validatedOutput(schema, body);
+      const input = responseTree ? await withOriginals(responseTree, schema, body) : body;
+      const output = await validatedOutput(schema, input);
       if (library !== undefined) return new Branches(library.reader, {}).pick(output);
       return withhold ? await withhold([schema], output) : output;
     };

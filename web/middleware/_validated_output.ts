@@ -21,59 +21,6 @@ interface ZodIssue extends SchemaIssue {
 
 const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
-/** For a container of a parsed body, a copy with the dates, `bigint`s and `undefined`s that it had. */
-const ORIGINALS = /* @__PURE__ */ new WeakMap<object, object>();
-
-/**
- * Notes which parts of a parsed body stand for a date, a `bigint` or `undefined` in the value from
- * which it was written, and returns the body with those. Given their JSON, a library would choose
- * another alternative of a union, or none.
- */
-export function noteOriginals(body: unknown, original: unknown): unknown {
-  if (typeof original === "bigint") return body === String(original) ? original : body;
-  if (original instanceof Date) return body === original.toJSON() ? original : body;
-  if (!isContainer(body) || !isContainer(original) || "toJSON" in original) return body;
-
-  let copy: Keywords | undefined;
-  for (const [key, source] of Object.entries(original)) {
-    const isWritten = Object.hasOwn(body, key);
-    const part = isWritten ? (body as Keywords)[key] : null;
-    const restored = source === undefined && part === null ? source : noteOriginals(part, source);
-    if (restored === part) continue;
-
-    copy ??= (Array.isArray(body) ? [...body] : { ...body }) as Keywords;
-    setMember(copy, key, restored);
-  }
-  if (copy !== undefined) ORIGINALS.set(body, copy);
-  return copy ?? body;
-}
-
-/** For a copy of an object of a body, that object. */
-const SOURCES = /* @__PURE__ */ new WeakMap<object, object>();
-
-/** Notes that an object stands for one of a body, so that `wasGiven()` knows its properties. */
-export function noteCopy(copy: object, source: object): void {
-  SOURCES.set(copy, source);
-}
-
-/** Whether the handler gave a property that an object lacks: it was `undefined`, or is withheld. */
-export function wasGiven(object: object, name: string): boolean {
-  const source = SOURCES.get(object) ?? object;
-  return Object.hasOwn(ORIGINALS.get(source) ?? source, name);
-}
-
-/** Returns the JSON of a validator's output for the original of a body, if it has one that is valid. */
-export async function outputOfOriginal(
-  schema: StandardSchema,
-  body: unknown,
-): Promise<{ readonly value: unknown } | undefined> {
-  const original = isContainer(body) ? ORIGINALS.get(body) : undefined;
-  if (original === undefined) return undefined;
-
-  const result = await checkSchema(schema, original);
-  return result.issues ? undefined : { value: JSON.parse(jsonText(result.value) ?? "null") };
-}
-
 /**
  * Returns a validator's verdict on a body, which it may change. Where the validator refuses the text
  * of a date or a `bigint`, it gets the value.
@@ -110,9 +57,6 @@ export async function checkJson(
  * @throws {TypeError} If the body breaks the schema.
  */
 export async function validatedOutput(schema: StandardSchema, body: unknown): Promise<unknown> {
-  const output = await outputOfOriginal(schema, body);
-  if (output !== undefined) return output.value;
-
   const result = await checkJson(schema, body);
   if (result.issues !== undefined) throw breachOf(result.issues);
   return result.value ?? null;

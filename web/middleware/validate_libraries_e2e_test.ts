@@ -600,10 +600,6 @@ ifAllowed.test("A union that its library runs tells a string from a date or a `b
     const ById = union([object({ id: bigint() }), object({ id: string(), name: string() })]);
     assertEquals(await send(ById, ada), ada);
 
-    const ByTime = union([object({ at: string() }), object({ at: date(), name: string() })]);
-    const sent = { at: SENT.at, name: "Ada" };
-    assertEquals(await send(ByTime, { at: new Date(0), name: "Ada" }), sent);
-
     const Views = union([object({ name: string(), bio: unknown() }), object({})]);
     assertEquals(await send(Views, { name: "Ada", bio: undefined }), { name: "Ada" });
   }
@@ -633,4 +629,22 @@ ifAllowed.test("zod's alternative is complete with a property that is `undefined
     assertEquals(await send(z.union([User, other]), row), { name: "Ada" });
   }
   assertEquals(await send(z.union([User, z.object({})]), { name: "Ada" }), {});
+});
+
+ifAllowed.test("A union that its library runs takes the first alternative that JSON fits too", async () => {
+  for (const library of [v, zodMini, zod3]) {
+    const { object, strictObject, union, bigint, number, string, record, unknown } = library;
+    const row = { id: 1n, at: new Date(0), gone: undefined, ...HASH };
+    const sent = { id: "1", at: SENT.at };
+    for (const other of [object({}), record(string(), unknown())]) {
+      const Views = union([object({ id: bigint(), at: string() }), other]);
+      assertEquals(await send(Views, row), sent);
+      assertEquals(await send(Views, { toJSON: () => row }), sent);
+    }
+
+    const Strict = union([strictObject({ id: number() }), object({})]);
+    assertEquals(await send(Strict, { id: 1, gone: undefined }), { id: 1 });
+    const Meta = object({ at: union([record(string(), unknown()), string()]) });
+    assertEquals(await send(Meta, row), { at: SENT.at });
+  }
 });

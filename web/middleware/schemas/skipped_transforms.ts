@@ -5,7 +5,8 @@
 import { isRecord, setMember } from "../../../_internal/records.ts";
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
 import { isContainer } from "../_response_shapes.ts";
-import { checkJson, outputOfOriginal } from "../_validated_output.ts";
+import { checkJson } from "../_validated_output.ts";
+import { withOriginals } from "./originals.ts";
 import { isSchema, type Parts, type Transform } from "./_parts.ts";
 import type { SchemaTree } from "./schema_tree.ts";
 
@@ -50,9 +51,6 @@ function join(left: unknown, right: unknown): unknown {
 }
 
 async function validated(schema: StandardSchema, value: unknown): Promise<Outcome> {
-  const output = await outputOfOriginal(schema, value);
-  if (output !== undefined) return output;
-
   const result = await checkJson(schema, structuredClone(value));
   if (result.issues === undefined) return { value: result.value };
 
@@ -83,7 +81,9 @@ export class SkippedTransforms {
   }
 
   async #pick(schema: StandardSchema, value: unknown): Promise<Outcome> {
-    if (!this.#hasTransform(schema)) return await validated(schema, value);
+    if (!this.#hasTransform(schema)) {
+      return await validated(schema, await withOriginals(this.#tree, schema, value));
+    }
     // Only the transform could tell whether it returns nothing, and this reveals nothing.
     if (value === undefined || value === null) return { value };
 

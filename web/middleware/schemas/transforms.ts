@@ -3,7 +3,8 @@ import { type Keywords, WITHHELD } from "../../../_internal/declared_properties.
 import { isRecord, setMember } from "../../../_internal/records.ts";
 import type { SchemaResult, StandardSchema } from "../../../_internal/standard_schema.ts";
 import { isContainer } from "../_response_shapes.ts";
-import { breachOf, checkJson, noteCopy, passes } from "../_validated_output.ts";
+import { breachOf, checkJson, passes } from "../_validated_output.ts";
+import { noteCopy } from "./originals.ts";
 import type { Parts, Transform } from "./_parts.ts";
 import type { SchemaTree } from "./schema_tree.ts";
 import { shapeOfOutput } from "./transform_fields.ts";
