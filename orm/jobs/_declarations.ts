@@ -114,15 +114,20 @@ function hasDefault(node: Node): boolean {
   });
 }
 
+/** ArkType has a name of this form in the place of a function. */
+function hidesDefault(node: Node): boolean {
+  return typeof node.default === "string" && node.default.startsWith("$ark.");
+}
+
 /** Returns the default of a node if it is the same each time. zod hides whether it is a function. */
 function constantOf(node: Node): unknown {
   const read = () => {
     const declared = "defaultValue" in node ? node.defaultValue : node.default;
     return typeof declared === "function" ? declared() : declared;
   };
+  if (hidesDefault(node)) return undefined;
+
   const first = read();
-  // ArkType has a name of this form in the place of a function.
-  if (typeof first === "string" && first.startsWith("$ark.")) return undefined;
   return isDeepStrictEqual(first, read()) ? first : undefined;
 }
 
@@ -183,7 +188,8 @@ export class Declarations {
   }
 
   /**
-   * Returns a default that an output has, without what a transform may have made of it.
+   * Returns a default that an output has, without what a transform may have made of it. Returns
+   * `undefined` if that cannot be told.
    *
    * @param declared The part of an enclosing default that lies here.
    */
@@ -195,6 +201,8 @@ export class Declarations {
     if (!isPlain(value) || constant !== undefined && !isPlain(constant)) {
       return constant === undefined ? value : constant;
     }
+
+    if (this.#isTransformed && this.#nodes.some(hidesDefault)) return undefined;
 
     // Beyond a known default, an object has only the defaults of its own properties.
     const isKept = (name: string) =>

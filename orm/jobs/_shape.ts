@@ -101,7 +101,8 @@ export function additionsOf(input: unknown, output: unknown, root: Declarations)
   const path: string[] = [];
   const visit = (key: string, given: unknown, value: unknown, declared: Declarations) => {
     if (given === undefined && value !== undefined && declared.addsDefault) {
-      additions.push({ path: [...path, key], value: declared.withoutComputed(value) });
+      const kept = declared.withoutComputed(value);
+      if (kept !== undefined) additions.push({ path: [...path, key], value: kept });
     }
     if (!isContainer(given) || !isContainer(value)) return;
     if (Array.isArray(given) !== Array.isArray(value)) return;

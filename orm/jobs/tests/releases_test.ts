@@ -272,6 +272,13 @@ const DEFAULTS = [
       .transform(withTotal),
     stored: { smtp: { port: 25 } },
   },
+  {
+    schema: type({
+      id: "number",
+      key: ["string", "=", () => crypto.randomUUID()],
+      smtp: type({ "pass?": "string" }).default(() => ({})),
+    }).pipe((fields) => ({ ...fields, smtp: { pass: fields.smtp.pass ?? "computed" } })),
+  },
   { schema: z.preprocess(withTotal, z.object({ id, key, total: z.string() })) },
   { schema: z.object({ id, key, note: note.transform((text) => text ?? "computed") }) },
   {
