@@ -24,8 +24,8 @@ import {
   Verdicts,
 } from "./_library_schema.ts";
 import { type Constraints, hasType, isContainer, Shapes, STRICT } from "./_response_shapes.ts";
-import { validatedOutput } from "./_validated_output.ts";
-import { noteOriginals, wasGiven, withOriginals } from "./schemas/originals.ts";
+import { inUnionOrder, validatedOutput } from "./_validated_output.ts";
+import { noteOriginals, originalsFinder, wasGiven, withOriginals } from "./schemas/originals.ts";
 import { SchemaTree } from "./schemas/schema_tree.ts";
 import { SkippedTransforms } from "./schemas/skipped_transforms.ts";
 import { type TransformMode, Transforms } from "./schemas/transforms.ts";
@@ -133,11 +133,16 @@ function filterOf(
   if (library === undefined || tree === undefined && mode === "run") {
     const withhold = tree && withholderOf(tree);
     const responseTree = SchemaTree.ofResponse(schema);
-    const hasUnion = unionFinderOf(responseTree);
+    const needsOriginals = responseTree && originalsFinder(responseTree);
+    const runner = mode === "run" && "_zod" in schema && tree!.finder(({ kind }) =>
+        kind === "union"
+      )(schema)
+      ? inUnionOrder(schema)
+      : schema;
     return async (body, original) => {
-      if (hasUnion?.(schema)) noteOriginals(body, original);
+      if (needsOriginals?.(schema)) noteOriginals(body, original);
       const input = responseTree ? await withOriginals(responseTree, schema, body) : body;
-      const output = await validatedOutput(schema, input);
+      const output = await validatedOutput(runner, input);
       if (library !== undefined) return new Branches(library.reader, {}).pick(output);
       return withhold ? await withhold([schema], output) : output;
     };
@@ -145,19 +150,15 @@ function filterOf(
 
   const { reader, checks } = library;
   const transforms = tree && new Transforms(tree, mode);
-  const hasUnion = unionFinderOf(tree);
+  const needsOriginals = tree && originalsFinder(tree);
   return async (body, original) => {
-    if (hasUnion?.(schema)) noteOriginals(body, original);
+    if (needsOriginals?.(schema)) noteOriginals(body, original);
     const output = transforms ? await transforms.apply(schema, body) : body;
     if (output === WITHHELD) return output;
     return checks === undefined
       ? await pickByValidator(schema, reader, output)
       : await pickByChecks(reader, checks, output);
   };
-}
-
-function unionFinderOf(tree: SchemaTree | undefined) {
-  return tree?.finder(({ kind }) => kind === "union");
 }
 
 /** Makes the filter for a schema without a JSON Schema whose transforms must not run. */
@@ -169,9 +170,9 @@ function skippingFilterOf(schema: StandardSchema): Filter {
 
   const skipped = new SkippedTransforms(tree);
   const withhold = withholderOf(tree);
-  const hasUnion = unionFinderOf(tree);
+  const needsOriginals = originalsFinder(tree);
   return async (body, original) => {
-    if (hasUnion?.(schema)) noteOriginals(body, original);
+    if (needsOriginals(schema)) noteOriginals(body, original);
     return await withhold([schema], await skipped.pick(schema, body));
   };
 }

@@ -19,6 +19,10 @@ interface ZodIssue extends SchemaIssue {
   readonly errors?: readonly (readonly ZodIssue[])[];
 }
 
+interface ZodSchema extends StandardSchema {
+  safeParse(value: unknown): { success: boolean; data?: unknown };
+}
+
 const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /**
@@ -60,6 +64,28 @@ export async function validatedOutput(schema: StandardSchema, body: unknown): Pr
   const result = await checkJson(schema, body);
   if (result.issues !== undefined) throw breachOf(result.issues);
   return result.value ?? null;
+}
+
+/**
+ * Returns a validator that follows the order of a zod schema's unions. An asynchronous parse prefers
+ * a later alternative to one with a transform, so a valid value is parsed again synchronously.
+ */
+export function inUnionOrder(schema: StandardSchema): StandardSchema {
+  let isAsync = false;
+  const validate = async (value: unknown) => {
+    const result = await checkSchema(schema, value);
+    if (result.issues !== undefined || isAsync) return result;
+
+    try {
+      const { success, data } = (schema as ZodSchema).safeParse(value);
+      return success ? { value: data } : result;
+    } catch {
+      // With an asynchronous check, zod has no other parse.
+      isAsync = true;
+      return result;
+    }
+  };
+  return { "~standard": { version: 1, vendor: "zod", validate } };
 }
 
 /** Whether a validator accepts a part of a body. */

@@ -648,3 +648,22 @@ ifAllowed.test("A union that its library runs takes the first alternative that J
     assertEquals(await send(Meta, row), { at: SENT.at });
   }
 });
+
+ifAllowed.test("A later alternative does not undo a transform of `zod/mini`", async () => {
+  const { looseObject, object, pipe, string, transform, union } = zodMini;
+  const Masked = object({ card: pipe(string(), transform((text) => `**${text.slice(-2)}`)) });
+  for (const other of [looseObject({}), object({ card: string() })]) {
+    const sent = await send(union([Masked, other]), { card: "4212", ...HASH }, {
+      transforms: "run",
+    });
+    assertEquals(sent, { card: "**12" });
+  }
+});
+
+ifAllowed.test("An alternative is not chosen for an `undefined` property alone", async () => {
+  for (const { object, string, union, unknown } of [v, zodMini]) {
+    const Result = union([object({ data: unknown() }), object({ error: string() })]);
+    assertEquals(await send(Result, { data: undefined, error: "No" }), { error: "No" });
+    assertEquals(await send(Result, { data: undefined }), {});
+  }
+});

@@ -18,6 +18,26 @@ const ORIGINALS = /* @__PURE__ */ new WeakMap<object, object>();
 /** For a copy of a container of a parsed body, that container. */
 const SOURCES = /* @__PURE__ */ new WeakMap<object, object>();
 
+/** The types of zod and Valibot that may ask for a value which JSON lacks. */
+const BEYOND_JSON = /any|bigint|custom|date|instance|undefined|unknown|void/i;
+
+/** The members in which Valibot, zod 4 and zod 3 name the type of a schema. */
+interface Typed {
+  readonly type?: string;
+  readonly _zod?: { def: { type: string } };
+  readonly _def?: { typeName?: string };
+}
+
+/** Makes a function that tells whether the choice in a schema's union may depend on originals. */
+export function originalsFinder(tree: SchemaTree): (schema: StandardSchema) => boolean {
+  const hasUnion = tree.finder(({ kind }) => kind === "union");
+  const goesBeyondJson = tree.finder(({ kind }, schema) => {
+    const { type, _zod, _def } = schema as Typed;
+    return kind === "transform" || BEYOND_JSON.test(_zod?.def.type ?? _def?.typeName ?? type ?? "");
+  });
+  return (schema) => hasUnion(schema) && goesBeyondJson(schema);
+}
+
 /** Compares a parsed body with the value that it was written from. Returns it with those values. */
 export function noteOriginals(body: unknown, value: unknown): unknown {
   if (typeof value === "bigint") return body === String(value) ? value : body;
@@ -143,12 +163,15 @@ class Fitting {
     return unwrapped;
   }
 
-  /** Keeps an `undefined` property only where it is required. */
+  /** Keeps an `undefined` property only where it is required, and is not all that is declared. */
   #omitUndefined(schemas: Schemas, object: Keywords): void {
+    const isWritten = (name: string) => Object.hasOwn(object, name) && object[name] !== undefined;
+    const isEmpty = !Object.keys(object).some(isWritten);
+    const levels = schemas.map((schema) => this.#tree.partsOf(schema))
+      .filter((parts) => parts.kind === "object")
+      .filter(({ members }) => isEmpty || Object.keys(members).some(isWritten));
     const isRequired = (name: string) =>
-      schemas.map((schema) => this.#tree.partsOf(schema)).some((parts) =>
-        parts.kind === "object" && Object.hasOwn(parts.members, name) && !parts.isOptional?.(name)
-      );
+      levels.some((parts) => Object.hasOwn(parts.members, name) && !parts.isOptional?.(name));
     for (const name of Object.keys(object)) {
       if (object[name] === undefined && !isRequired(name)) delete object[name];
     }

@@ -51,12 +51,14 @@ export class SchemaTree {
   }
 
   /** Makes a function that tells whether a schema, or any below it, passes a test. */
-  finder(test: (parts: Parts) => boolean): (schema: StandardSchema) => boolean {
+  finder(
+    test: (parts: Parts, schema: StandardSchema) => boolean,
+  ): (schema: StandardSchema) => boolean {
     const search = (root: StandardSchema) => {
       const found = new Set([root]);
       for (const schema of found) {
         const parts = this.partsOf(schema);
-        if (test(parts) || found.size > MAX_SEARCHED_SCHEMAS) return true;
+        if (test(parts, schema) || found.size > MAX_SEARCHED_SCHEMAS) return true;
         for (const child of childrenOf(parts)) found.add(child);
       }
       return false;
