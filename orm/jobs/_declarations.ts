@@ -7,17 +7,22 @@ import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { isRecord } from "../../_internal/records.ts";
 import type { StandardSchema } from "../../_internal/standard_schema.ts";
 
-/** A part of a schema as its library holds it: zod's `def`, a Valibot object or ArkType's `json`. */
+/** A part of a schema as its library holds it: zod's `def`, a Valibot object or a node of ArkType. */
 type Node = Record<string, unknown>;
+
+interface ArkTypeStructure {
+  readonly props: readonly { key: string; value: unknown; inner: Node }[];
+  readonly index?: readonly { value: unknown }[];
+  readonly sequence?: { element: unknown };
+}
 
 /** The members of a node that lead to other nodes for the same value. */
 const WRAPPED = [
   ...["innerType", "in", "out", "left", "right", "options", "effect", "checks"], // zod
   ...["wrapped", "pipe"], // Valibot, which also has `options`
-  ...["morphs", "branches"], // ArkType, which also has `in`
 ];
 /** The members that lead to the nodes for items, and for properties of any name. */
-const UNNAMED = ["element", "item", "items", "sequence", "rest", "catchall", "valueType", "value"];
+const UNNAMED = ["element", "item", "items", "rest", "catchall", "valueType", "value"];
 /** The members that hold a default, or a value to fall back on. */
 const DEFAULTS = ["default", "defaultValue", "catchValue", "fallback"];
 /** A getter in a schema may build new nodes without end. */
@@ -30,14 +35,16 @@ const HIDDEN: Node = { kind: "transformation" };
 const NODES = /* @__PURE__ */ new WeakMap<Node, Node>();
 
 function nodesOf(members: unknown[]): Node[] {
-  return members.flat().filter(isRecord).map((part) =>
-    getOrInsert(NODES, part, () => nodeOf(part))
-  );
+  // The nodes of ArkType are functions.
+  const isNode = (part: unknown): part is Node =>
+    isRecord(part) || typeof part === "function" && "kind" in part;
+  return members.flat().filter(isNode).map((part) => getOrInsert(NODES, part, () => nodeOf(part)));
 }
 
 function nodeOf(part: Node): Node {
   const zod = part._zod as { def: Node; innerType: unknown } | undefined;
   if (zod !== undefined) return zod.def.type === "lazy" ? { innerType: zod.innerType } : zod.def;
+  if (typeof part === "function") return fromArkType(part);
   if (isRecord(part._def)) return fromZod3(part._def);
   if (part.type !== "lazy") return part;
 
@@ -54,11 +61,32 @@ function fromZod3(def: Node): Node {
   return { ...def, shape: shape?.(), innerType, element: def.type };
 }
 
+/** Gives a node of ArkType the members that it has in the other libraries. */
+function fromArkType(node: Node): Node {
+  const inner = node.inner as Node;
+  if (node.kind === "morph") return { kind: "transformation", in: inner.in, pipe: inner.morphs };
+  if (node.kind === "union") return { options: node.branches };
+  if (node.kind === "alias") return { wrapped: node.resolution };
+  if (node.structure === undefined) return {};
+
+  const { props, index, sequence } = node.structure as ArkTypeStructure;
+  if (sequence !== undefined) return { element: sequence.element };
+
+  // A default lies beside its property's schema.
+  const entries = props.map((
+    { key, value, inner },
+  ) => [key, { wrapped: value, default: inner.default }]);
+  const object = { entries: Object.fromEntries(entries) };
+  if (index === undefined) return object;
+  const record = { type: "record", value: index.map(({ value }) => value) };
+  return props.length === 0 ? record : { ...object, rest: record.value };
+}
+
 function rootOf(schema: StandardSchema): Node[] {
   const { vendor, jsonSchema } = schema["~standard"];
   // Our own schemas have no transforms.
   if (vendor === "groundwork") return [];
-  if (vendor === "arktype") return nodesOf([(schema as { json?: unknown }).json]);
+  if (vendor === "arktype") return nodesOf([(schema as { internal?: unknown }).internal]);
   if (vendor !== "zod" && vendor !== "valibot") return [HIDDEN];
   if (vendor === "zod" || "kind" in schema) return nodesOf([schema]);
 
@@ -79,12 +107,7 @@ function rootOf(schema: StandardSchema): Node[] {
 /** Returns the properties that a node declares, if it is for an object. */
 function propertiesOf(node: Node): [name: string, schema: unknown][] | undefined {
   const properties = node.shape ?? node.entries;
-  if (isRecord(properties)) return Object.entries(properties);
-  if (node.domain !== "object" && !node.required && !node.optional) return undefined;
-
-  // ArkType keeps a default beside the property's schema.
-  return nodesOf([node.required, node.optional])
-    .map(({ key, value, ...rest }) => [String(key), { ...rest, wrapped: value }]);
+  return isRecord(properties) ? Object.entries(properties) : undefined;
 }
 
 /** Returns some nodes with all that they wrap. */
@@ -103,7 +126,7 @@ function isPlain(value: unknown): value is Record<string, unknown> {
 
 function isTransform(node: Node): boolean {
   return typeof node.transform === "function" || node.check === "overwrite" ||
-    node.kind === "transformation" || "morphs" in node;
+    node.kind === "transformation";
 }
 
 function hasDefault(node: Node): boolean {
@@ -114,21 +137,9 @@ function hasDefault(node: Node): boolean {
   });
 }
 
-/** ArkType has a name of this form in the place of a function. */
-function hidesDefault(node: Node): boolean {
-  return typeof node.default === "string" && node.default.startsWith("$ark.");
-}
-
-/** Returns the default of a node if it is the same each time. zod hides whether it is a function. */
-function constantOf(node: Node): unknown {
-  const read = () => {
-    const declared = "defaultValue" in node ? node.defaultValue : node.default;
-    return typeof declared === "function" ? declared() : declared;
-  };
-  if (hidesDefault(node)) return undefined;
-
-  const first = read();
-  return isDeepStrictEqual(first, read()) ? first : undefined;
+function defaultOf(node: Node): unknown {
+  const declared = "defaultValue" in node ? node.defaultValue : node.default;
+  return typeof declared === "function" ? declared() : declared;
 }
 
 /** The declarations for one place of an input. */
@@ -170,8 +181,7 @@ export class Declarations {
 
   /** Whether a transform may remove an item, with the key `*`, or an entry of a record. */
   mayFilter(key: string): boolean {
-    const isRecordNode = (node: Node) =>
-      "keyType" in node || node.type === "record" || "index" in node;
+    const isRecordNode = (node: Node) => "keyType" in node || node.type === "record";
     return this.#isTransformed &&
       (key === "*" || this.#names === undefined && this.#nodes.some(isRecordNode));
   }
@@ -188,32 +198,40 @@ export class Declarations {
   }
 
   /**
-   * Returns a default that an output has, without what a transform may have made of it. Returns
-   * `undefined` if that cannot be told.
+   * Returns the default for a value that an output adds here, or `undefined` if that cannot be told.
+   * A transform may have changed the output's value, so under one the schema is asked instead.
    *
-   * @param declared The part of an enclosing default that lies here.
+   * @param given The part of an enclosing default that lies here.
    */
-  withoutComputed(value: unknown, declared?: unknown): unknown {
-    if (this.#isHidden) return value;
+  defaultFor(value: unknown, given?: unknown): unknown {
+    const isChanged = this.#isTransformed || isPlain(value) && this.#hasTransformIn(value);
+    if (this.#isHidden || !isChanged) return given === undefined ? value : given;
 
-    const constants = this.#isTransformed ? [declared, ...this.#nodes.map(constantOf)] : [];
-    const constant = constants.find((found) => found !== undefined);
-    if (!isPlain(value) || constant !== undefined && !isPlain(constant)) {
-      return constant === undefined ? value : constant;
+    const defaults = given !== undefined
+      ? [given]
+      : this.#nodes.map(defaultOf).filter((found) => found !== undefined);
+    const [declared] = defaults;
+    // Only the output shows a fallback, or which alternative of a union gave the default.
+    if (declared === undefined || !defaults.every((other) => isDeepStrictEqual(other, declared))) {
+      return typeof value === "object" ? undefined : value;
     }
+    if (!isPlain(declared) || !isPlain(value)) return declared;
 
-    if (this.#isTransformed && this.#nodes.some(hidesDefault)) return undefined;
+    // The library may have filled the default with those of its properties.
+    const members = new Map(Object.entries(declared));
+    for (const [name, member] of Object.entries(value)) {
+      const child = this.child(name);
+      if (!members.has(name) && !child.addsDefault) continue;
+      members.set(name, child.defaultFor(member, members.get(name)));
+    }
+    return Object.fromEntries(members.entries().filter(([, member]) => member !== undefined));
+  }
 
-    // Beyond a known default, an object has only the defaults of its own properties.
-    const isKept = (name: string) =>
-      !this.#isTransformed ||
-      this.#names?.has(name) && (constant === undefined || this.child(name).addsDefault);
-    const names = new Set([...Object.keys(constant ?? {}), ...Object.keys(value).filter(isKept)]);
-    const memberOf = (object: Node | undefined, name: string) =>
-      object !== undefined && Object.hasOwn(object, name) ? object[name] : undefined;
-    return Object.fromEntries(Array.from(names, (name) => [
-      name,
-      this.child(name).withoutComputed(memberOf(value, name), memberOf(constant, name)),
-    ]));
+  #hasTransformIn(value: Record<string, unknown>): boolean {
+    return Object.entries(value).some(([name, member]) => {
+      const child = this.child(name);
+      return child.#isTransformed ||
+        child.isKnown && isPlain(member) && child.#hasTransformIn(member);
+    });
   }
 }

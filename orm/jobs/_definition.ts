@@ -241,7 +241,12 @@ export class Definition {
   /** Whether the output of an input with additions is that of the input alone. */
   async #isUnchanged(json: string | null, output: unknown, filled: unknown, added: Addition[]) {
     if (isSame(output, filled, output)) return true;
-    if (!added.every((addition) => hasAddition(filled, addition))) return false;
+
+    const isKept = (addition: Addition) => {
+      const first = valueAt(output, addition);
+      return hasAddition(filled, addition) || isSame(first, valueAt(filled, addition), first);
+    };
+    if (!added.every(isKept)) return false;
 
     const repeated = await checkSchema(this.#schema!, parse(json));
     return repeated.issues === undefined && isSame(output, filled, repeated.value);

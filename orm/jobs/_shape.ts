@@ -101,7 +101,7 @@ export function additionsOf(input: unknown, output: unknown, root: Declarations)
   const path: string[] = [];
   const visit = (key: string, given: unknown, value: unknown, declared: Declarations) => {
     if (given === undefined && value !== undefined && declared.addsDefault) {
-      const kept = declared.withoutComputed(value);
+      const kept = declared.defaultFor(value);
       if (kept !== undefined) additions.push({ path: [...path, key], value: kept });
     }
     if (!isContainer(given) || !isContainer(value)) return;
@@ -132,9 +132,13 @@ export function valueAt(root: unknown, { path }: Addition): unknown {
   return path.reduce(memberOf, { input: root });
 }
 
-/** Whether an output has the value of an addition in its place. */
+/** Whether an output has the value of an addition in its place, perhaps with further properties. */
 export function hasAddition(output: unknown, addition: Addition): boolean {
-  return isSame(addition.value, valueAt(output, addition), addition.value);
+  const contains = (found: unknown, value: unknown): boolean =>
+    isContainer(value) && Object.getPrototypeOf(value) === Object.prototype
+      ? Object.keys(value).every((key) => contains(memberOf(found, key), value[key]))
+      : isSame(value, found, value);
+  return contains(valueAt(output, addition), addition.value);
 }
 
 /**

@@ -278,6 +278,15 @@ const DEFAULTS = [
       key: ["string", "=", () => crypto.randomUUID()],
       smtp: type({ "pass?": "string" }).default(() => ({})),
     }).pipe((fields) => ({ ...fields, smtp: { pass: fields.smtp.pass ?? "computed" } })),
+    stored: { smtp: {} },
+  },
+  {
+    schema: z.object({
+      id,
+      key,
+      smtp: z.object({ pass: note.transform((text) => text ?? "computed") }).prefault({}),
+    }),
+    stored: { smtp: {} },
   },
   { schema: z.preprocess(withTotal, z.object({ id, key, total: z.string() })) },
   { schema: z.object({ id, key, note: note.transform((text) => text ?? "computed") }) },
@@ -320,6 +329,28 @@ jobsTest("A job is stored with its defaults, and without computed values", async
       await jobs.runDue(db);
       assertEquals(JSON.parse(input), { id: 1, key: inputs[count].key, ...stored }, `Case ${at}`);
     }
+  }
+});
+
+jobsTest("A random default is stored whole under a transform", async (db, _, clock) => {
+  const makeHeaders = () => ({ accept: "json", key: crypto.randomUUID() });
+  const withToken = ({ headers }) => ({ headers: { ...headers, token: "computed" } });
+  const schemas = [
+    z.object({ headers: z.record(z.string(), z.string()).default(makeHeaders) }).transform(
+      withToken,
+    ),
+    v.pipe(v.object({ headers: v.optional(v.unknown(), makeHeaders) }), v.transform(withToken)),
+    type({ headers: type({ "[string]": "string" }).default(makeHeaders) }).pipe(withToken),
+  ];
+  for (const [at, schema] of schemas.entries()) {
+    const { jobs, job, inputs } = release(clock, `job${at}`, schema);
+    await job.enqueue(db, {});
+    const [{ input }] = await jobs.list(db, { name: `job${at}` });
+    await jobs.runDue(db);
+
+    const { key } = inputs[0].headers;
+    assertEquals(key.length, 36);
+    assertEquals(JSON.parse(input), { headers: { accept: "json", key } }, `Case ${at}`);
   }
 });
 
@@ -437,7 +468,9 @@ jobsTest("A schema runs again only to check the defaults that are stored", async
   const cases = [
     [z.looseObject({ id }).transform(count), 1],
     [v.pipe(v.looseObject({ id: v.number() }), v.transform(count)), 1],
-    [z.object({ id, key, tag: key }).transform(count), 2],
+    [z.object({ id, unit: z.string().default("EUR") }).transform(count), 2],
+    // One more run tells a random default from a change that its storage has caused.
+    [z.object({ id, key, tag: key }).transform(count), 3],
   ];
   for (const [at, [schema, expected]] of cases.entries()) {
     runs = 0;
