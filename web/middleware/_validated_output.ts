@@ -23,6 +23,7 @@ interface ZodSchema extends StandardSchema {
   safeParse(value: unknown): { success: boolean; data?: unknown };
 }
 
+const BIGINT_TEXT = /^(?:0|-?[1-9]\d*)$/;
 const ISO_DATE = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /**
@@ -100,7 +101,7 @@ export function breachOf([issue]: readonly SchemaIssue[]): TypeError {
 
 /** Returns the date or the `bigint` that a text may stand for, or else the value itself. */
 function revivedText(value: unknown): unknown {
-  return typeof value === "string" && /^-?\d+$/.test(value) ? BigInt(value) : dateOrSame(value);
+  return typeof value === "string" && BIGINT_TEXT.test(value) ? BigInt(value) : dateOrSame(value);
 }
 
 function dateOrSame(value: unknown): unknown {

@@ -667,3 +667,8 @@ ifAllowed.test("An alternative is not chosen for an `undefined` property alone",
     assertEquals(await send(Result, { data: undefined }), {});
   }
 });
+
+ifAllowed.test("Digits with a leading zero are not taken for a `bigint`", async () => {
+  const Zip = z.object({ zip: z.union([z.bigint().transform(String), z.string()]) });
+  assertEquals(await send(Zip, { zip: "01234" }, { transforms: "run" }), { zip: "01234" });
+});
