@@ -142,11 +142,17 @@ class Fitting {
 
   async #choose(union: StandardSchema, others: Schemas, value: unknown): Promise<unknown> {
     const { inner } = this.#tree.partsOf(union) as { inner: Schemas };
+    // In `{ data, error }`, an undefined `data` must not win against the alternative for the error.
+    let tentative: { candidate: unknown; count: number } | undefined;
     for (const alternative of inner) {
+      if (tentative && this.#countDeclared(alternative, value) <= tentative.count) continue;
+
       const candidate = await this.fit([alternative, ...others], value);
-      if (await accepts(alternative, candidate)) return candidate;
+      if (!await accepts(alternative, candidate)) continue;
+      if (!isRecord(candidate) || !Object.values(candidate).includes(undefined)) return candidate;
+      tentative = { candidate, count: this.#countDeclared(alternative, value) };
     }
-    return jsonOf(value);
+    return tentative?.candidate ?? jsonOf(value);
   }
 
   /** Returns the schemas that get a value itself: those within wrappers, and transforms' inputs. */
@@ -163,17 +169,25 @@ class Fitting {
     return unwrapped;
   }
 
-  /** Keeps an `undefined` property only where it is required, and is not all that is declared. */
+  /** Keeps an `undefined` property only where it is required. */
   #omitUndefined(schemas: Schemas, object: Keywords): void {
-    const isWritten = (name: string) => Object.hasOwn(object, name) && object[name] !== undefined;
-    const isEmpty = !Object.keys(object).some(isWritten);
-    const levels = schemas.map((schema) => this.#tree.partsOf(schema))
-      .filter((parts) => parts.kind === "object")
-      .filter(({ members }) => isEmpty || Object.keys(members).some(isWritten));
     const isRequired = (name: string) =>
-      levels.some((parts) => Object.hasOwn(parts.members, name) && !parts.isOptional?.(name));
+      this.#objectsDeclaring(schemas, name).some((parts) => !parts.isOptional?.(name));
     for (const name of Object.keys(object)) {
       if (object[name] === undefined && !isRequired(name)) delete object[name];
     }
+  }
+
+  /** The number of an object's written properties that a schema names. */
+  #countDeclared(schema: StandardSchema, value: unknown): number {
+    const schemas = this.#unwrap([schema]);
+    const names = Object.keys(jsonOf(value) as object);
+    return names.filter((name) => this.#objectsDeclaring(schemas, name).length > 0).length;
+  }
+
+  #objectsDeclaring(schemas: Schemas, name: string) {
+    return schemas.map((schema) => this.#tree.partsOf(schema))
+      .filter((parts) => parts.kind === "object")
+      .filter(({ members }) => Object.hasOwn(members, name));
   }
 }
