@@ -13,7 +13,7 @@ type Node = Record<string, unknown>;
 interface ArkTypeStructure {
   readonly props: readonly { key: string; value: unknown; inner: Node }[];
   readonly index?: readonly { value: unknown }[];
-  readonly sequence?: { element: unknown };
+  readonly sequence?: { tuple: readonly { node: unknown; default?: unknown }[] };
 }
 
 /** The members of a node that lead to other nodes for the same value. */
@@ -70,7 +70,9 @@ function fromArkType(node: Node): Node {
   if (node.structure === undefined) return {};
 
   const { props, index, sequence } = node.structure as ArkTypeStructure;
-  if (sequence !== undefined) return { element: sequence.element };
+  if (sequence !== undefined) {
+    return { items: sequence.tuple.map((item) => ({ wrapped: item.node, default: item.default })) };
+  }
 
   // A default lies beside its property's schema.
   const entries = props.map((

@@ -354,6 +354,14 @@ jobsTest("A random default is stored whole under a transform", async (db, _, clo
   }
 });
 
+jobsTest("A tuple of ArkType is queued, although its items overlap", async (db, _, clock) => {
+  const schema = type([{ id: "number" }, { retry: "boolean = true" }, "string.trim"]);
+  const { jobs, job, inputs } = release(clock, "call", schema);
+  await job.enqueue(db, [{ id: 1 }, {}, " a"]);
+  await jobs.runDue(db);
+  assertEquals(inputs, [[{ id: 1 }, { retry: true }, "a"]]);
+});
+
 jobsTest("A recursive schema is read once, however deep its input is", async (db, _, clock) => {
   const branch = (kind) => z3.object({ kind: z3.literal(kind), key: key3, next: tree.optional() });
   const tree = z3.lazy(() => z3.discriminatedUnion("kind", ["a", "b", "c", "d"].map(branch)));
