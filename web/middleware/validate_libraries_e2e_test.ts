@@ -660,16 +660,15 @@ ifAllowed.test("A later alternative does not undo a transform of `zod/mini`", as
   }
 });
 
-ifAllowed.test("An alternative that needs an `undefined` gives way to one that sends more", async () => {
-  for (const { object, string, union, unknown } of [v, zodMini]) {
+ifAllowed.test("An alternative is not chosen for an `undefined` property alone", async () => {
+  for (const { looseObject, object, string, union, unknown } of [v, zodMini]) {
     const Result = union([object({ data: unknown() }), object({ error: string() })]);
     assertEquals(await send(Result, { data: undefined, error: "No" }), { error: "No" });
     assertEquals(await send(Result, { data: undefined, ...HASH }), {});
 
     const id = string();
-    const Envelope = union([object({ id, data: unknown() }), object({ id, error: string() })]);
-    const failure = { id: "a", error: "No" };
-    assertEquals(await send(Envelope, { ...failure, data: undefined }), failure);
+    const Open = union([object({ id, data: unknown() }), looseObject({ id, error: string() })]);
+    assertEquals(await send(Open, { id: "a", data: undefined, error: "No", ...HASH }), { id: "a" });
   }
 });
 

@@ -143,16 +143,17 @@ class Fitting {
   async #choose(union: StandardSchema, others: Schemas, value: unknown): Promise<unknown> {
     const { inner } = this.#tree.partsOf(union) as { inner: Schemas };
     // In `{ data, error }`, an undefined `data` must not win against the alternative for the error.
-    let tentative: { candidate: unknown; count: number } | undefined;
+    let empty: unknown;
     for (const alternative of inner) {
-      if (tentative && this.#countDeclared(alternative, value) <= tentative.count) continue;
+      const isEmpty = isRecord(jsonOf(value)) && !this.#declaresAny(alternative, value);
+      if (isEmpty && empty !== undefined) continue;
 
       const candidate = await this.fit([alternative, ...others], value);
       if (!await accepts(alternative, candidate)) continue;
-      if (!isRecord(candidate) || !Object.values(candidate).includes(undefined)) return candidate;
-      tentative = { candidate, count: this.#countDeclared(alternative, value) };
+      if (!isEmpty || !Object.values(candidate as object).includes(undefined)) return candidate;
+      empty = candidate;
     }
-    return tentative?.candidate ?? jsonOf(value);
+    return empty ?? jsonOf(value);
   }
 
   /** Returns the schemas that get a value itself: those within wrappers, and transforms' inputs. */
@@ -178,11 +179,11 @@ class Fitting {
     }
   }
 
-  /** The number of an object's written properties that a schema names. */
-  #countDeclared(schema: StandardSchema, value: unknown): number {
+  /** Whether a schema names any of an object's written properties. */
+  #declaresAny(schema: StandardSchema, value: unknown): boolean {
     const schemas = this.#unwrap([schema]);
     const names = Object.keys(jsonOf(value) as object);
-    return names.filter((name) => this.#objectsDeclaring(schemas, name).length > 0).length;
+    return names.some((name) => this.#objectsDeclaring(schemas, name).length > 0);
   }
 
   #objectsDeclaring(schemas: Schemas, name: string) {
