@@ -25,6 +25,21 @@ export function pathsOf(value, path = "") {
     .flatMap(([step, part]) => [`${path}/${step}`, ...pathsOf(part, `${path}/${step}`)]);
 }
 
+/**
+ * Spells out that `contains` needs an item. Without that, Ajv gives an empty array the verdict of the
+ * array before it: it accepts `[["x"], []]` for `{ items: { contains: … } }`, but not `[[], ["x"]]`.
+ */
+function withMinItems(schema) {
+  if (!isContainer(schema)) return schema;
+  if (Array.isArray(schema)) return schema.map(withMinItems);
+
+  const copy = Object.fromEntries(
+    Object.entries(schema).map(([keyword, inner]) => [keyword, withMinItems(inner)]),
+  );
+  if ("contains" in copy && copy.minContains !== 0) copy.minItems = Math.max(copy.minItems ?? 0, 1);
+  return copy;
+}
+
 export class Applicable {
   #ajv;
   #root;
@@ -35,7 +50,7 @@ export class Applicable {
   constructor(ajv, root, { isResponse = false, isLibrary = false } = {}) {
     // Ajv's record of evaluated properties can throw, so it is kept only where a schema needs it.
     ajv.opts.unevaluated = JSON.stringify(root).includes('"unevaluated');
-    this.#ajv = ajv.removeSchema().addSchema(root, "root");
+    this.#ajv = ajv.removeSchema().addSchema(withMinItems(root), "root");
     this.#root = root;
     this.#isResponse = isResponse;
     this.#isLibrary = isLibrary;
