@@ -128,6 +128,8 @@ export class Evaluation {
   readonly #assertions: Assertions;
   readonly #maxDepth: number;
   readonly #exact: Evaluation | undefined;
+  readonly #options: EvaluationOptions;
+  #lenient: Evaluation | undefined;
   readonly #top: Place = { scope: new Scope(new Map()), depth: 0, depthInValue: 0 };
 
   constructor(documents: SchemaDocuments, options: EvaluationOptions) {
@@ -135,6 +137,7 @@ export class Evaluation {
     this.#assertions = new Assertions(documents, options);
     this.#maxDepth = options.maxDepth ?? MAX_DEPTH;
     this.#exact = options.exact;
+    this.#options = options;
   }
 
   /** Lists the problems of a value. @throws {JsonSchemaError} For a bad reference, or past the depth. */
@@ -145,6 +148,12 @@ export class Evaluation {
   /** Tells whether a value has no problems. */
   satisfies(schema: Schema, value: unknown): boolean {
     return this.problemsOf(schema, value).length === 0;
+  }
+
+  /** As `satisfies()`, but undeclared properties do not count. */
+  admits(schema: Schema, value: unknown): boolean {
+    this.#lenient ??= new Evaluation(this.#documents, { ...this.#options, exact: this });
+    return this.#lenient.satisfies(schema, value);
   }
 
   #applyOnce(schema: Schema, value: unknown, around: Place): Outcome {

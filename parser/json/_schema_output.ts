@@ -80,8 +80,11 @@ function chooserOf(evaluation: Evaluation): Chooser {
   const branchesOf = (keywords: Keywords, value: unknown) => {
     const groups = unionsOf(keywords).map((union) => {
       const matching = union.filter((branch) => matches(branch, value));
+      if (matching.length > 0) return matching;
+
       // After a default, none may match until the undeclared properties are gone.
-      return matching.length > 0 ? matching : union;
+      const admitting = union.filter((branch) => evaluation.admits(branch, value));
+      return admitting.length > 0 ? admitting : union;
     });
 
     const { if: condition, then = true, else: otherwise = true } = keywords as Record<

@@ -319,11 +319,10 @@ export class JsonSchema<Value = unknown, Output = Value> {
    */
   "~judge"(): unknown {
     const exact = this.#newEvaluation({ maxDepth: Infinity });
-    const lenient = this.#newEvaluation({ maxDepth: Infinity, exact });
     return {
       reader: this.#documents,
       satisfies: (schema, value) => exact.satisfies(schema, value),
-      admits: (schema, value) => lenient.satisfies(schema, value),
+      admits: (schema, value) => exact.admits(schema, value),
     } satisfies SchemaJudge;
   }
 

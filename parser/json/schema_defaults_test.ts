@@ -54,3 +54,13 @@ Deno.test("`JsonSchema.typed()` refuses a default that it would have to leave ou
   const source = { properties: { port: { type: "integer", default: "80" } } };
   assertThrows(() => JsonSchema.typed(source), Error, "breaks its own schema");
 });
+
+testBothWays(
+  "An alternative that a default makes too large loses its undeclared properties",
+  () => {
+    const schema = JsonSchema.strict({
+      oneOf: [{ ...PAGE, maxProperties: 1 }, { required: ["id"] }],
+    });
+    assertEquals(check(schema, { other: 1 }), { value: { size: 20 } });
+  },
+);
