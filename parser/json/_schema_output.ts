@@ -2,9 +2,11 @@
 import {
   type Chooser,
   DeclaredProperties,
+  hasMember,
   type Keywords,
   unionsOf,
 } from "../../_internal/declared_properties.ts";
+import { setMember } from "../../_internal/records.ts";
 import { Defaults } from "./_schema_defaults.ts";
 import type { SchemaDocuments } from "./_schema_documents.ts";
 import type { Evaluation } from "./_schema_evaluation.ts";
@@ -46,9 +48,10 @@ export function strictOutput(
   let value = valid;
   for (let pass = 0; pass < MAX_PASSES; pass++) {
     // Defaults come first, since the branch that they select may declare a property that was sent.
-    const filled = schema === documents.root
+    const completed = schema === documents.root
       ? withDefaults(documents, evaluation, value, true)
       : value;
+    const filled = pass === 0 ? completed : withGiven(documents, completed, value, valid);
     // That branch has not seen the value yet. This throws if it would follow it too far down.
     evaluation.problemsOf(schema, filled);
 
@@ -60,6 +63,32 @@ export function strictOutput(
 
   const describe = () => "must not need a default that its schema then removes";
   return { value, problems: [{ keyword: "default", describe }] };
+}
+
+/** Where a default has been added for a property that an earlier pass removed, puts the given value back. */
+function withGiven(
+  documents: SchemaDocuments,
+  completed: unknown,
+  before: unknown,
+  given: unknown,
+): unknown {
+  if (Object.is(completed, before) || given === undefined) return completed;
+  if (before === undefined) return given;
+
+  if (Array.isArray(completed) && Array.isArray(before) && Array.isArray(given)) {
+    return completed.map((item, at) => withGiven(documents, item, before[at], given[at]));
+  }
+  if (!documents.isObject(completed) || !documents.isObject(before) || !documents.isObject(given)) {
+    return completed;
+  }
+
+  const restored = { ...completed };
+  for (const name of Object.keys(completed)) {
+    if (!hasMember(given, name)) continue;
+    const earlier = hasMember(before, name) ? before[name] : undefined;
+    setMember(restored, name, withGiven(documents, completed[name], earlier, given[name]));
+  }
+  return restored;
 }
 
 function withDefaults(

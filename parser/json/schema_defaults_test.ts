@@ -64,3 +64,11 @@ testBothWays(
     assertEquals(check(schema, { other: 1 }), { value: { size: 20 } });
   },
 );
+
+testBothWays("A default does not replace a value that an earlier alternative had removed", () => {
+  const lenient = { properties: { id: { type: "integer" } } };
+  const paged = { properties: { ...lenient.properties, ...PAGE.properties }, maxProperties: 2 };
+  const schema = JsonSchema.strict({ items: { anyOf: [paged, lenient] } });
+  assertEquals(check(schema, [{ id: 1, size: 5, other: 1 }]), { value: [{ id: 1, size: 5 }] });
+  assertEquals(check(schema, [{ id: 1, size: "five" }]).issues.length, 1);
+});
