@@ -676,3 +676,17 @@ ifAllowed.test("Digits with a leading zero are not taken for a `bigint`", async 
   const Zip = z.object({ zip: z.union([z.bigint().transform(String), z.string()]) });
   assertEquals(await send(Zip, { zip: "01234" }, { transforms: "run" }), { zip: "01234" });
 });
+
+ifAllowed.test("An alternative with an `undefined` property gives way to no open or private one", async () => {
+  const data = v.union([v.string(), v.undefined()]);
+  const row = { data: undefined, error: "No", ...HASH };
+  const error = v.string();
+  assertEquals(await send(v.union([v.object({ data }), v.looseObject({ error })]), row), {});
+
+  const Loose = v.union([v.looseObject({ data }), v.object({ error })]);
+  assertEquals(await send(Loose, row), { error: "No", ...HASH });
+
+  const Public = v.object({ data, error: v.pipe(error, v.trim()) });
+  const Views = v.union([Public, v.object({ error, passwordHash: v.string() })]);
+  assertEquals(await send(Views, row, { transforms: "skip" }), { error: "No" });
+});

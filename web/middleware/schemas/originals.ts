@@ -145,13 +145,12 @@ class Fitting {
     // In `{ data, error }`, an undefined `data` must not win against the alternative for the error.
     let empty: unknown;
     for (const alternative of inner) {
-      const isEmpty = isRecord(jsonOf(value)) && !this.#declaresAny(alternative, value);
-      if (isEmpty && empty !== undefined) continue;
-
       const candidate = await this.fit([alternative, ...others], value);
       if (!await accepts(alternative, candidate)) continue;
-      if (!isEmpty || !Object.values(candidate as object).includes(undefined)) return candidate;
-      empty = candidate;
+      if (!this.#isClosedObject(alternative)) return empty ?? candidate;
+      if (this.#declaresAny(alternative, value)) return candidate;
+      if (!Object.values(candidate as object).includes(undefined)) return empty ?? candidate;
+      empty ??= candidate;
     }
     return empty ?? jsonOf(value);
   }
@@ -177,6 +176,14 @@ class Fitting {
     for (const name of Object.keys(object)) {
       if (object[name] === undefined && !isRequired(name)) delete object[name];
     }
+  }
+
+  #isClosedObject(schema: StandardSchema): boolean {
+    const levels = this.#unwrap([schema]).map((inner) => this.#tree.partsOf(inner));
+    return levels.length > 0 &&
+      levels.every((parts) =>
+        parts.kind === "object" && !parts.isOpen && !parts.signatures.some(({ value }) => value)
+      );
   }
 
   /** Whether a schema names any of an object's written properties. */

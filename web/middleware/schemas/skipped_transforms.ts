@@ -6,7 +6,7 @@ import { isRecord, setMember } from "../../../_internal/records.ts";
 import type { StandardSchema } from "../../../_internal/standard_schema.ts";
 import { isContainer } from "../_response_shapes.ts";
 import { checkJson } from "../_validated_output.ts";
-import { withOriginals } from "./originals.ts";
+import { wasGiven, withOriginals } from "./originals.ts";
 import { isSchema, type Parts, type Transform } from "./_parts.ts";
 import type { SchemaTree } from "./schema_tree.ts";
 
@@ -177,7 +177,7 @@ export class SkippedTransforms {
     for (const [name, member] of Object.entries(parts.members)) {
       const isLacking = Object.hasOwn(value, name)
         ? await this.#lacksMember(member, value[name])
-        : !parts.isOptional?.(name);
+        : !parts.isOptional?.(name) && !wasGiven(value, name);
       if (isLacking) return true;
     }
     return false;
