@@ -28,8 +28,8 @@ import { isAmong, literalsOf, numberConditions, stringConditions } from "./_scal
 import { Unions } from "./_unions.ts";
 import { Validator } from "./validator.ts";
 
-/** Only the schema `true` admits NaN, and not through a reference or a union. */
-const SKIP_NAN = "if (value !== value) return;";
+/** Only the schema `true` admits NaN and infinity, and not through a reference or a union. */
+const SKIP_NON_FINITE = `if (typeof value === "number" && !isFinite(value)) return;`;
 
 /** The evaluation keeps symbols where it only adds defaults. */
 const HAS_NO_SYMBOLS = "if (Object.getOwnPropertySymbols(value).length > 0) return;";
@@ -89,9 +89,9 @@ export class Checker {
       case "unsupported":
         return this.#evaluated(schema);
       case "reference":
-        return `${LIMIT_DEPTH} ${SKIP_NAN} return ${this.#call(form.target, "value")};`;
+        return `${LIMIT_DEPTH} ${SKIP_NON_FINITE} return ${this.#call(form.target, "value")};`;
       case "union":
-        return `${LIMIT_DEPTH} ${SKIP_NAN}
+        return `${LIMIT_DEPTH} ${SKIP_NON_FINITE}
           if (isScalar(value)) ${this.#keepIfValid(schema)}
           ${
           this.#unions.choose(form.keywords, form.branches, (branch) =>

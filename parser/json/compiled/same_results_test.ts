@@ -249,9 +249,10 @@ Deno.test("A long list, which is copied, has the texts of its items (seeded)", (
   if (IS_SHORT_FORM) assert(written > CASES, `${written} values were written`);
 });
 
-Deno.test("A compiled schema leaves NaN behind a reference or a union to the evaluation", () => {
-  for (const source of [{ $ref: "#/$defs/any", $defs: { any: true } }, { anyOf: [true] }]) {
+Deno.test("A compiled schema leaves NaN and infinity behind a reference or a union to the evaluation", () => {
+  const reference = { $ref: "#/$defs/any", $defs: { any: true } };
+  for (const source of [reference, { ...reference, default: 1 }, { anyOf: [true] }]) {
     const check = compileChecker(JsonSchema.strict(source)["~judge"]().reader, STRICT);
-    assertEquals(check(NaN), undefined);
+    for (const value of [NaN, Infinity, -Infinity]) assertEquals(check(value), undefined);
   }
 });
