@@ -23,8 +23,8 @@ const WRAPPED = [
 ];
 /** The members that lead to the nodes for items, and for properties of any name. */
 const UNNAMED = ["element", "item", "items", "rest", "catchall", "valueType", "value"];
-/** The members that hold a default, or a value to fall back on. */
-const DEFAULTS = ["default", "defaultValue", "catchValue", "fallback"];
+/** The members that hold a default. */
+const DEFAULTS = ["default", "defaultValue"];
 /** A getter in a schema may build new nodes without end. */
 const MAX_NODES = 10_000;
 
@@ -151,8 +151,6 @@ export class Declarations {
   readonly #names: Set<string> | undefined;
   /** Whether a transform gets this value, or one that contains it. */
   readonly #isTransformed: boolean;
-  /** Whether this value, or one that contains it, has a schema that does not show its nodes. */
-  readonly #isHidden: boolean;
   readonly #children = new Map<string | undefined, Declarations>();
   /** Whether a value that an output adds here may be a default, and not one that a transform computed. */
   readonly addsDefault: boolean;
@@ -166,13 +164,12 @@ export class Declarations {
   private constructor(nodes: Node[], parent: Declarations | undefined) {
     this.#nodes = unwrap(nodes);
     this.isKnown = this.#nodes.length > 0;
-    this.#isHidden = parent !== undefined && parent.#isHidden || this.#nodes.includes(HIDDEN);
     this.#isTransformed = parent !== undefined && parent.#isTransformed ||
       this.#nodes.some(isTransform);
-    this.addsDefault = !this.#isTransformed || this.#isHidden || this.#nodes.some(hasDefault);
+    this.addsDefault = !this.#isTransformed || this.#nodes.some(hasDefault);
 
     const objects = this.#nodes.map(propertiesOf).filter((found) => found !== undefined);
-    const hasNames = objects.length > 0 && !this.#isHidden;
+    const hasNames = objects.length > 0 && !this.#nodes.includes(HIDDEN);
     this.#names = hasNames ? new Set(objects.flat().map(([name]) => name)) : undefined;
   }
 
@@ -207,15 +204,15 @@ export class Declarations {
    */
   defaultFor(value: unknown, given?: unknown): unknown {
     const isChanged = this.#isTransformed || isPlain(value) && this.#hasTransformIn(value);
-    if (this.#isHidden || !isChanged) return given === undefined ? value : given;
+    if (!isChanged) return given === undefined ? value : given;
 
     const defaults = given !== undefined
       ? [given]
       : this.#nodes.map(defaultOf).filter((found) => found !== undefined);
     const [declared] = defaults;
-    // Only the output shows a fallback, or which alternative of a union gave the default.
-    if (declared === undefined || !defaults.every((other) => isDeepStrictEqual(other, declared))) {
-      return typeof value === "object" ? undefined : value;
+    // Only the output shows which alternative of a union gave the default.
+    if (!defaults.every((other) => isDeepStrictEqual(other, declared))) {
+      return defaults.find((other) => isDeepStrictEqual(other, value));
     }
     if (!isPlain(declared) || !isPlain(value)) return declared;
 

@@ -247,8 +247,6 @@ const DEFAULTS = [
   { schema: toStandardJsonSchema(v.pipe(valibotKeyed, v.transform(withTotal))) },
   { schema: z3.object({ id: z3.number(), key: key3 }).passthrough().transform(withTotal) },
   { schema: z3.lazy(() => z3.object({ id: z3.number(), key: key3 })) },
-  { schema: v.lazy((input) => input.id === 1 ? valibotKeyed : v.never()) },
-  { schema: toStandardJsonSchema(v.lazy((input) => input.id === 1 ? valibotKeyed : v.never())) },
   {
     schema: z.object({ id, key, token: z.string().default("").transform((text) => text || "a") }),
     stored: { token: "" },
@@ -351,6 +349,26 @@ jobsTest("A random default is stored whole under a transform", async (db, _, clo
     const { key } = inputs[0].headers;
     assertEquals(key.length, 36);
     assertEquals(JSON.parse(input), { headers: { accept: "json", key } }, `Case ${at}`);
+  }
+});
+
+jobsTest("A value is left to the worker if it may be computed", async (db, _, clock) => {
+  const withToken = (fields) => ({ ...fields, token: fields.token || "computed" });
+  const hidden = v.pipe(v.object({ token: v.optional(v.string(), "") }), v.transform(withToken));
+  const byInput = v.lazy((input) => input.id === 1 ? hidden : v.never());
+  const branch = (value, token) => z.object({ id: z.literal(value), token });
+  const schemas = [
+    byInput,
+    toStandardJsonSchema(byInput),
+    z.object({ token: z.string().catch("") }).transform(withToken),
+    z.union([branch(1, z.string().default("")), branch(2, key)]).transform(withToken),
+  ];
+  for (const [at, schema] of schemas.entries()) {
+    const { jobs, job, inputs } = release(clock, `job${at}`, schema);
+    await job.enqueue(db, { id: 1 });
+    assertEquals((await jobs.list(db, { name: `job${at}` }))[0].input, '{"id":1}', `Case ${at}`);
+    await jobs.runDue(db);
+    assertEquals(inputs[0].token, "computed");
   }
 });
 
