@@ -50,7 +50,9 @@ function nodeOf(part: Node): Node {
 
   // Valibot's `lazy()` may choose its schema by the value, or later.
   const getter = part.getter as () => unknown;
-  return getter.length > 0 || part.async ? HIDDEN : { wrapped: getter(), pipe: part.pipe };
+  if (getter.length > 0 || part.async) return HIDDEN;
+  // A parameter with a default is not counted, so the getter may still choose one with a transform.
+  return { kind: "transformation", wrapped: getter(), pipe: part.pipe };
 }
 
 /** Gives a definition of zod 3 the members that it has in zod 4. */

@@ -360,6 +360,7 @@ jobsTest("A value is left to the worker if it may be computed", async (db, _, cl
   const schemas = [
     byInput,
     toStandardJsonSchema(byInput),
+    v.lazy((input = {}) => input.id === 1 ? hidden : v.object({})),
     z.object({ token: z.string().catch("") }).transform(withToken),
     z.union([branch(1, z.string().default("")), branch(2, key)]).transform(withToken),
   ];
