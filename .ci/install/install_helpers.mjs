@@ -11,6 +11,8 @@ const EXCHANGES = {
   startPostgres: [Uint8Array.of(0, 0, 0, 8, 4, 210, 22, 47), /^[NS]$/],
   startRedis: ["PING\r\n", /^\+PONG/],
   startBroker: ["AMQP\0\0\x09\x01", /PLAIN/],
+  // An SMTP server speaks first.
+  startMail: ["", /^220 /],
 };
 const HTTP = ["GET / HTTP/1.1\r\nhost: localhost\r\n\r\n", /^HTTP\/1\.1 [234]/];
 
