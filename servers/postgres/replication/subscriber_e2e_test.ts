@@ -115,6 +115,13 @@ async function checkSubscriber(seed: number): Promise<void> {
 
   const subscribe = `create subscription s connection '${publisher.url}' publication p`;
   await Promise.all([theirs.script(subscribe), write(ours, random)]);
+
+  // PostgreSQL drops the slot of a table's first copy before it has stored that the copy is done. After
+  // a kill between the two, it asks for that slot for ever. So the kills come once that is on its disk.
+  const isSynchronized = "select bool_and(srsubstate = 'r') from pg_subscription_rel";
+  await eventually(() => firstValue(theirs, isSynchronized));
+  await theirs.script("checkpoint");
+
   for (let round = 0; round < ROUNDS; round++) {
     const writing = write(ours, random);
     const worker = "select pid from pg_stat_subscription where relid is null";
@@ -133,8 +140,6 @@ async function checkSubscriber(seed: number): Promise<void> {
 
   await write(ours, random);
   const end = await firstValue(ours, "select pg_current_wal_lsn()::text");
-  const isSynchronized = "select bool_and(srsubstate = 'r') from pg_subscription_rel";
-  await eventually(() => firstValue(theirs, isSynchronized));
   const hasArrived = `select bool_and(latest_end_lsn >= '${end}') from pg_stat_subscription`;
   await eventually(() => firstValue(theirs, hasArrived));
   const received = CONTENTS.map((table) => table.replace(/ where .*\)/, ")"));
