@@ -17,7 +17,7 @@
  *
  * @module
  */
-export { App, CoreApp, serve } from "./web/mod.ts";
+export { App, serve } from "./web/mod.ts";
 export { CodedError, type ErrorKind } from "./_internal/coded_error.ts";
 export { ManualClock } from "./_internal/manual_clock.ts";
 export type { Clock, Timer } from "./_internal/time.ts";

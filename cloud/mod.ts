@@ -161,7 +161,7 @@ export type {
   WebSocketServerOptions,
   WithoutConstraints,
   WithRoute,
-} from "../web/core/mod.ts";
+} from "../web/mod.ts";
 export type {
   ClientTlsOptions,
   CrawledPage,

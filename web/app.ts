@@ -1,5 +1,6 @@
 /**
- * `App` by itself, for a program that should not load the rest of `@groundwork/std/web`.
+ * `App` with `HttpError` and the types of handlers, for edge runtimes and other programs that should
+ * not load the rest of `@groundwork/std/web`. It needs only Web APIs.
  *
  * @module
  */
@@ -61,8 +62,8 @@ import { guardWildcard } from "./routing/wildcard_path.ts";
 import { asLazyRequest } from "./server/http1_request.ts";
 import { spanNameOf } from "./telemetry/http_spans.ts";
 
-export { App as CoreApp };
-export type { AppOptions, Context, ForwardedHeader };
+export { HttpError };
+export type { AppOptions, Bindings, Context, ForwardedHeader, Middleware, RouteHandler };
 
 /**
  * Makes the response for an error that no handler or middleware of an {@linkcode App} caught.

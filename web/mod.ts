@@ -35,8 +35,7 @@ export type {
   UpgradedConnection,
   UpgradedRequest,
 } from "./handler.ts";
-export { App, type AppOptions, CoreApp, type ErrorHandler, type ForwardedHeader } from "./app.ts";
-export type { AppOptions as CoreAppOptions } from "./app_options.ts";
+export { App, type AppOptions, type ErrorHandler, type ForwardedHeader } from "./app.ts";
 export type { AppRequest, ParseBodyOptions, ParsedBody } from "./request/app_request.ts";
 export type { HeaderMode, JsonResponse } from "./response/types.ts";
 export {
@@ -225,7 +224,6 @@ export {
   type FieldError,
   formatAccessLog,
   type FormOptions,
-  forms,
   FormState,
   type FormStateOptions,
   type InputAttributes,
@@ -270,7 +268,6 @@ export {
   signJwt,
   some,
   type StandardSchema,
-  streaming,
   timeout,
   type TimeoutOptions,
   Timing,

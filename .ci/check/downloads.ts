@@ -10,7 +10,7 @@ import { ON_DEMAND, ON_DEMAND_BY_URL } from "../build/jsr_packages.ts";
 import { importsOf } from "../_imports.ts";
 import { readConfig, ROOT } from "../_project.ts";
 
-/** The number of files for each export, such as `web/core`. */
+/** The number of files for each export, such as `web/app`. */
 export type Counts = Record<string, number>;
 
 const RECORD = new URL("./downloads.json", import.meta.url);

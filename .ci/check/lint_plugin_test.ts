@@ -166,7 +166,7 @@ Deno.test("the linter orders the layers of orm/, for types and late loads too", 
     ["orm/select/a.ts", "statements", "../sqlite/sqlite_dialect.ts"],
     ["orm/postgres/a.ts", "drivers", "../migrations/migrate.ts"],
     ["orm/migrations/a.ts", "migrations", "../mod.ts"],
-    ["orm/core.ts", "entries", "./shell.ts"],
+    ["orm/jobs.ts", "entries", "./shell.ts"],
   ] as const;
   for (const form of forms) {
     const importOf = (specifier: string) => form.replace("X", `"${specifier}"`);

@@ -4,10 +4,9 @@ import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import * as root from "../../mod.ts";
 import * as app from "../../web/app.ts";
 import type { Context } from "../../web/context.ts";
-import * as core from "../../web/core/mod.ts";
 import * as web from "../../web/mod.ts";
 
-const ENTRIES = { "the root": root, "web": web, "web/app": app, "web/core": core };
+const ENTRIES = { "the root": root, "web": web, "web/app": app };
 
 /** Members of Hono's context, which only throw an error that says what to write. */
 const REFUSED = ["event", "render", "setRenderer", "setLayout", "getLayout"];
@@ -151,7 +150,7 @@ const CASES: Record<keyof Context & string, Case> = {
   },
 };
 
-async function check(Class: typeof web.CoreApp, expected: Case): Promise<void> {
+async function check(Class: typeof web.App, expected: Case): Promise<void> {
   const application = new Class().post("/users/:id", async (c) => {
     const result = await expected.run(c);
     return result instanceof Response ? result : c.json(result);
@@ -171,16 +170,15 @@ async function check(Class: typeof web.CoreApp, expected: Case): Promise<void> {
 for (const [member, expected] of Object.entries(CASES)) {
   const test = member === "file" ? ifAllowed.test : Deno.test;
   test(`\`c.${member}\` works on the application from every path`, async (t) => {
-    for (const [path, { CoreApp }] of Object.entries(ENTRIES)) {
-      await t.step(path, () => check(CoreApp, expected));
+    for (const [path, { App }] of Object.entries(ENTRIES)) {
+      await t.step(path, () => check(App, expected));
     }
   });
 }
 
-Deno.test("`App` and `CoreApp` are one class at every path", () => {
-  for (const [path, { App, CoreApp }] of Object.entries(ENTRIES)) {
+Deno.test("`App` is one class at every path", () => {
+  for (const [path, { App }] of Object.entries(ENTRIES)) {
     assertStrictEquals(App, web.App, path);
-    assertStrictEquals(CoreApp, web.App, path);
   }
 });
 

@@ -192,7 +192,7 @@ export async function routesKnowTheirOwnMiddleware(name: string | undefined): Pr
 export function middlewareOfHonoFits(): void {
   const app = new App().use(honoEtag()).use("/api/*", honoCors(), web.logger());
   app.group("/a").use(honoCors());
-  new web.CoreApp().use(honoCors(), honoEtag());
+  new App().use(honoCors(), honoEtag());
   app.get("/:id", honoEtag(), (c) => typeOf(c.params).is<{ id: string }>());
   app.get("/:id", honoCors(), honoEtag(), (c) => typeOf(c.param("id")).is<string>());
   // @ts-expect-error: another function is still not a middleware
@@ -203,6 +203,6 @@ export function anAppIsAWorker(): void {
   interface Env {
     NAME: string;
   }
-  const app = new web.CoreApp().get("/", (c) => c.text((c.env as Env).NAME));
+  const app = new App().get("/", (c) => c.text((c.env as Env).NAME));
   app satisfies { fetch(request: Request, env: Env, context: { waitUntil(): void }): unknown };
 }

@@ -54,8 +54,8 @@ const engineProgram = (orm: string): string => `
   await using db = open("engine::memory:");
   console.log(await db.query(sql\`SELECT 1 + 1 AS sum\`));`;
 
-const CORE_MIGRATION = `
-  import { migrateUp, open, sql } from "jsr:@groundwork/std/orm/core";
+const MIGRATION = `
+  import { migrateUp, open, sql } from "jsr:@groundwork/std/orm";
   await using db = open("sqlite::memory:");
   await migrateUp(db, [{ name: "0001_t", up: "CREATE TABLE t (n INTEGER);", down: "DROP TABLE t;" }]);
   console.log(await db.query(sql\`SELECT count(*) + 2 AS sum FROM t\`));`;
@@ -67,7 +67,7 @@ const ONLY_REDIS = `
   console.log(fork.url);`;
 
 const postgresProgram = (options: object): string => `
-  import { open, sql } from "jsr:@groundwork/std/orm/core";
+  import { open, sql } from "jsr:@groundwork/std/orm";
   import { startPostgres } from "jsr:@groundwork/std/testing/postgres";
   await using server = await startPostgres(${JSON.stringify(options)});
   await using fork = await server.fork();
@@ -148,7 +148,7 @@ class Project {
 /** Checks that the counts of `deno task downloads` are what Deno asks for, and that they suffice. */
 async function checkNarrowExports(parent: Project): Promise<void> {
   const counts = countDownloads();
-  for (const name of ["web/core", "orm", "orm/core", "testing/redis", "testing/postgres"]) {
+  for (const name of ["web/app", "orm", "testing/redis", "testing/postgres"]) {
     const empty = parent.another(name.replace("/", "_"));
     const paths = await empty.downloadsOf(() => empty.deno("cache", `jsr:@groundwork/std/${name}`));
     assertEquals(paths.filter((path) => MODULE_SOURCE.test(path)).length, counts[name], name);
@@ -156,7 +156,7 @@ async function checkNarrowExports(parent: Project): Promise<void> {
 
   const project = parent.another("narrow");
   const printed: [program: string, text: string][] = [
-    [project.write("core.ts", CORE_MIGRATION), "sum: 2"],
+    [project.write("migration.ts", MIGRATION), "sum: 2"],
     [project.write("redis.ts", ONLY_REDIS), "redis://127.0.0.1:"],
     [project.write("postgres.ts", postgresProgram({})), "found: null"],
   ];

@@ -5,7 +5,7 @@
  *
  * @example
  * ```ts
- * import { open, sql } from "@groundwork/std/orm/core";
+ * import { open, sql } from "@groundwork/std/orm";
  * import { startPostgres } from "@groundwork/std/testing/postgres";
  * import { assertEquals } from "@std/assert";
  *

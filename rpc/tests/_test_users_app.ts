@@ -18,7 +18,6 @@ export const MIDDLEWARE = {
   etag: (web) => web.etag(),
   every: (web) => web.every(web.requestId(), pass),
   except: (web) => web.except((c) => !c.req.header("origin"), web.secureHeaders()),
-  forms: (web) => web.forms(),
   httpMetrics: (web) => web.httpMetrics(new web.Metrics()),
   ipRules: (web) => web.ipRules({ allow: ["loopback"] }),
   jwtAuth: (web) => web.jwtAuth({ ...JWT, token: (c) => c.req.header("x-token") }),
@@ -34,7 +33,6 @@ export const MIDDLEWARE = {
   session: (web) => web.session({ keys: [JWT.key] }),
   MemorySessionStore: (web) => web.session({ store: new web.MemorySessionStore(), name: "stored" }),
   some: (web) => web.some(() => false, pass),
-  streaming: (web) => web.streaming(),
   timeout: (web) => web.timeout({ timeoutMs: 600_000 }),
   timing: (web) => web.timing(),
   trace: (web) => web.trace(new web.Tracer({ exporter: { export() {} } })),
@@ -122,7 +120,7 @@ export const RESPONSES = {
     throw shared.error ??= new web.HttpError(410, "Gone", { headers: new Headers({ a: "b" }) });
   },
   "another application": (c, visit, { web }) =>
-    new web.CoreApp().all("/*", (inner) => inner.text(visit.see("an inner handler")))
+    new web.App().all("/*", (inner) => inner.text(visit.see("an inner handler")))
       .fetch(new Request(c.req.url), c.info),
   redirectToHttps: (c, _visit, { web }) => web.redirectToHttps()(c.req, c.info),
   staticFiles: (c, _visit, { web, folder }) =>

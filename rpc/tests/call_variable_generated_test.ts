@@ -36,11 +36,9 @@ function drawMiddleware(random, log) {
 
 /** Returns an application and the path of its RPC route. `first` runs before all else. */
 function drawApp(random, server, log, depth, first = []) {
-  const kind = random.pick(["App", "App", "App behind a proxy", "CoreApp"]);
+  const kind = random.pick(["App", "App", "App behind a proxy"]);
   log.push(kind);
-  const app = kind === "CoreApp" && first.length === 0
-    ? new web.CoreApp()
-    : new web.App(kind === "App" ? {} : { trustedProxies: ["127.0.0.1"] });
+  const app = new web.App(kind === "App" ? {} : { trustedProxies: ["127.0.0.1"] });
   for (const given of first) app.use(given);
   for (let count = random.below(4); count > 0; count--) app.use(drawMiddleware(random, log));
 

@@ -6,7 +6,6 @@
  * @module
  */
 export { cookies, type CookiesOptions } from "./cookies.ts";
-export { forms, streaming } from "./pass_through.ts";
 export { basicAuth, type BasicAuthOptions } from "./basic_auth.ts";
 export { bearerAuth, type BearerAuthOptions } from "./bearer_auth.ts";
 export { bodyLimit, type BodyLimitOptions } from "./body_limit.ts";

@@ -1,7 +1,7 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
 import { client as browserClient } from "../client.ts";
-import { App, client, CoreApp, ipRules, methodOverride } from "../mod.ts";
+import { App, client, ipRules, methodOverride } from "../mod.ts";
 
 const STRANGER = { remoteAddr: { transport: "tcp", hostname: "192.0.2.9", port: 1 } };
 const request = (headers) => new Request("http://localhost/", { headers });
@@ -58,9 +58,7 @@ Deno.test("a client gives any other `fetch` only the request, without an address
 });
 
 Deno.test("`app.request` works apart from its application", async () => {
-  for (const app of [new App(), new CoreApp()]) {
-    app.get("/", (c) => c.text(c.info.remoteAddr.hostname));
-    const response = await client("http://localhost", { fetch: app.request }).get("/");
-    assertEquals(await response.text(), "127.0.0.1");
-  }
+  const app = new App().get("/", (c) => c.text(c.info.remoteAddr.hostname));
+  const response = await client("http://localhost", { fetch: app.request }).get("/");
+  assertEquals(await response.text(), "127.0.0.1");
 });

@@ -1,6 +1,6 @@
 // @ts-nocheck: tests need no type annotations
 import { assertEquals } from "@std/assert";
-import { App, CoreApp, ipRules } from "../mod.ts";
+import { App, ipRules } from "../mod.ts";
 
 const PROXY = "127.0.0.1";
 const DENIED = "203.0.113.7";
@@ -36,19 +36,17 @@ function batching(app, size) {
 }
 
 Deno.test("a wrapper's copy of a request keeps its client", async () => {
-  for (const Class of [App, CoreApp]) {
-    const app = createApp({ deny: [DENIED] }, new Class());
-    const copies = [
-      (request) => new Request(request),
-      (request) => request.clone(),
-      (request) => new Request(request.url),
-      (request) => new Request(request, { headers: { "user-agent": "a wrapper" } }),
-    ];
-    for (const copy of copies) {
-      const wrapper = (request) => app.fetch(copy(request));
-      assertEquals(await visit(wrapper, [[DENIED]]), [403]);
-      assertEquals(await visit(wrapper, [[OTHER]]), [OTHER]);
-    }
+  const app = createApp({ deny: [DENIED] }, new App());
+  const copies = [
+    (request) => new Request(request),
+    (request) => request.clone(),
+    (request) => new Request(request.url),
+    (request) => new Request(request, { headers: { "user-agent": "a wrapper" } }),
+  ];
+  for (const copy of copies) {
+    const wrapper = (request) => app.fetch(copy(request));
+    assertEquals(await visit(wrapper, [[DENIED]]), [403]);
+    assertEquals(await visit(wrapper, [[OTHER]]), [OTHER]);
   }
 });
 

@@ -1,6 +1,5 @@
 /** Uses each part that takes another way where there are only Web APIs. */
 import { App } from "../app.ts";
-import { CoreApp } from "../core/mod.ts";
 import {
   basicAuth,
   bodyLimit,
@@ -11,7 +10,6 @@ import {
   logger,
   session,
   signJwt,
-  streaming,
   timeout,
 } from "../middleware/mod.ts";
 import { rateLimit, TokenBucket } from "../rate_limit/mod.ts";
@@ -21,7 +19,7 @@ import { trace, Tracer } from "../telemetry/mod.ts";
 const KEY = "a long key ".repeat(7);
 const JWT = { algorithm: "HS256", key: KEY } as const;
 
-function withRoutes(app: CoreApp): CoreApp {
+function withRoutes(app: App): App {
   app.use(logger({ write() {} }), trace(new Tracer()), timeout(60_000));
   app.use(rateLimit(new TokenBucket(1_000, 1_000), { key: () => "everyone" }));
   app.get("/page", compress(), etag(), (c) => c.text("page ".repeat(300)));
@@ -56,4 +54,4 @@ function withRoutes(app: CoreApp): CoreApp {
 const app = new App({ cookieKeys: [KEY] });
 
 export default withRoutes(app)
-  .mount("/core", withRoutes(new CoreApp().use(cookies({ keys: [KEY] }), streaming()))) as CoreApp;
+  .mount("/inner", withRoutes(new App().use(cookies({ keys: [KEY] })))) as App;

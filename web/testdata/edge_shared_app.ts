@@ -1,14 +1,14 @@
 /** Objects in a worker's global scope, which its requests share. */
 import { sleep } from "../../_internal/time.ts";
 import type { Context } from "../context.ts";
-import { CoreApp } from "../core/mod.ts";
+import { App } from "../app.ts";
 import { bodyLimit, methodOverride, remoteKeySet, session, timeout } from "../middleware/mod.ts";
 import { Bulkhead, LoadShedder, TokenBucket } from "../rate_limit/mod.ts";
 import { OtlpExporter, Tracer } from "../telemetry/mod.ts";
 
 const ok = (c: Context) => c.text("ok");
 const slow = (c: Context) => sleep(30).then(() => ok(c));
-const app = new CoreApp().get("/ok", ok);
+const app = new App().get("/ok", ok);
 export default app;
 
 const keys = remoteKeySet("http://localhost/keys");
@@ -67,7 +67,7 @@ app.get("/fetched", async (_, next) => {
   (await next()).headers.set("x-seen", "yes");
 }, () => fetch("http://localhost/ok"));
 
-const located = new CoreApp()
+const located = new App()
   .put("/", bodyLimit({ maxBytes: 9 }), (c) => c.json(Reflect.get(c.req, "cf") ?? null));
 app.get("/cf", (c) => {
   c.executionCtx.passThroughOnException();

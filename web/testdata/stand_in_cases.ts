@@ -2,7 +2,6 @@
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import { App } from "../app.ts";
 import type { Middleware } from "../context.ts";
-import { CoreApp } from "../core/mod.ts";
 import type { Handler } from "../handler.ts";
 import { bodyLimit, cors, methodOverride, validate } from "../middleware/mod.ts";
 import { serve, serveConnection } from "../server/mod.ts";
@@ -58,14 +57,12 @@ const USES: Record<string, [use: (request: Request) => unknown, expected: string
 
 type Respond = (request: Request) => Promise<Response>;
 
-const appOf = (respond: Respond, app: Pick<CoreApp, "all"> = new App()) =>
-  app.all("/*", (c) => respond(c.req));
+const appOf = (respond: Respond) => new App().all("/*", (c) => respond(c.req));
 
 /** The ways in which a request reaches a program. */
 const WAYS: Record<string, (respond: Respond) => Handler> = {
   "a plain handler": (respond) => respond,
   "c.req": (respond) => appOf(respond).fetch,
-  "CoreApp": (respond) => appOf(respond, new CoreApp()).fetch,
   "c.req.raw": (respond) => new App().all("/*", (c) => respond(c.req.raw)).fetch,
   "another server's request": (respond) => async (request) => {
     const { url, method, headers } = request;

@@ -5,7 +5,6 @@ import { cors } from "npm:hono@4.13.19/cors";
 import { etag } from "npm:hono@4.13.19/etag";
 import { logger } from "npm:hono@5.0.6/logger";
 import { App } from "../app.ts";
-import { CoreApp } from "../core/mod.ts";
 import { requestId } from "../middleware/mod.ts";
 
 const ORIGIN = "https://shop.example";
@@ -47,16 +46,16 @@ Deno.test("Hono's `cors()` and `etag()` respond in App as in Hono", async () => 
 
 Deno.test("Hono's `logger()` runs on a host without bindings", async () => {
   const lines: string[] = [];
-  const app = new CoreApp().use(logger((line) => lines.push(line))).get("/", page);
+  const app = new App().use(logger((line) => lines.push(line))).get("/", page);
   assertEquals([(await app.request("/")).status, lines.length], [200, 2]);
 });
 
 Deno.test("variables keep their types beside Hono's middleware", async () => {
   const id = requestId({ generate: () => "id" });
   const apps = [
-    new CoreApp().use(cors(), id).get("/", (c) => c.text(c.get("requestId"))),
+    new App().use(cors(), id).get("/", (c) => c.text(c.get("requestId"))),
     new App().use("/*", id, cors()).get("/", (c) => c.text(c.get("requestId"))),
-    new CoreApp().get("/", cors(), id, (c) => c.text(c.get("requestId"))),
+    new App().get("/", cors(), id, (c) => c.text(c.get("requestId"))),
   ];
   for (const app of apps) assertEquals(await (await app.request("/")).text(), "id");
 });

@@ -8,7 +8,6 @@ import { html } from "npm:hono@4.13.19/html";
 import { ErrorBoundary, Suspense } from "npm:hono@4.13.19/jsx";
 import { jsx, jsxEscape, jsxTemplate } from "npm:hono@4.13.19/jsx/jsx-runtime";
 import { App } from "../app.ts";
-import { CoreApp } from "../core/mod.ts";
 import { createElement as h } from "../jsx/mod.ts";
 
 async function send(page) {
@@ -60,14 +59,14 @@ for (const [name, create] of Object.entries(HONO_PAGES)) {
   });
 }
 
-Deno.test("`c.html()` of a `CoreApp` sends async elements of both kinds", async () => {
+Deno.test("`c.html()` of an `App` sends async elements of both kinds", async () => {
   const pages = [
     h("p", null, Promise.resolve(h("b", null, "<"))),
     HONO_PAGES["an async component"](),
     HONO_PAGES["a precompiled async component"](),
   ];
   for (const page of pages) {
-    const response = await new CoreApp().get("/", (c) => c.html(page)).request("/");
+    const response = await new App().get("/", (c) => c.html(page)).request("/");
     assertEquals(await response.text(), "<p><b>&lt;</b></p>");
   }
 });

@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
-import { App, CoreApp, csrf, secureHeaders, serve } from "../mod.ts";
+import { App, csrf, secureHeaders, serve } from "../mod.ts";
 
 const textOrStatus = (response) => response.ok ? response.text() : response.status;
 
@@ -43,9 +43,9 @@ Deno.test("Everywhere else, `secureHeaders()` sends no referrer", async () => {
 /** Returns what middleware finds under the result of `next()`, with and without an earlier header. */
 async function notesFound() {
   const found = [];
-  for (const [Class, isHeaderSet] of [[App, false], [App, true], [CoreApp, true]]) {
+  for (const isHeaderSet of [false, true]) {
     const notes = new WeakMap();
-    const app = new Class().use(async (c, next) => {
+    const app = new App().use(async (c, next) => {
       if (isHeaderSet) c.header("x-early", "1");
       found.push(notes.get(await next()) ?? "none");
     }).get("/", (c) => {
@@ -59,7 +59,7 @@ async function notesFound() {
 }
 
 Deno.test("`next()` resolves to a copy of the handler's response", async () => {
-  assertEquals(await notesFound(), ["none", "none", "none"]);
+  assertEquals(await notesFound(), ["none", "none"]);
 });
 
 ifAllowed.test("A fetched, compressed response can be passed on, as it is or as a copy", async () => {

@@ -43,13 +43,13 @@ async function visit(url) {
   return seen;
 }
 
-ifAllowed.test("`App` and `CoreApp` respond on workerd without `nodejs_compat` as on Deno", async () => {
+ifAllowed.test("`App` responds on workerd without `nodejs_compat` as on Deno", async () => {
   await using worker = await start("edge_app.ts");
   await using here = serve(
     { port: 0 },
     (request) => app.fetch(request, { NAME: "shop" }, { waitUntil() {} }),
   );
-  for (const prefix of ["", "/core"]) {
+  for (const prefix of ["", "/inner"]) {
     assertEquals(await visit(worker.url + prefix), await visit(here.url + prefix));
   }
 });

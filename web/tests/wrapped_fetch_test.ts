@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { ifAllowed } from "../../_internal/testing/permissions.ts";
 import { sleep } from "../../_internal/time.ts";
-import { App, CoreApp, FixedWindow, ipRules, rateLimit, serve } from "../mod.ts";
+import { App, FixedWindow, ipRules, rateLimit, serve } from "../mod.ts";
 
 const DENIED = "203.0.113.7";
 const OTHER = "198.51.100.1";
@@ -60,7 +60,7 @@ ifAllowed.test("A wrapper that passes the same request on keeps its client under
 });
 
 ifAllowed.test("A denied client stays out behind a proxy whose own address is unknown", async () => {
-  assertEquals(await throughWrappers([["deno", "copying"]]), [[500, 500]]);
+  assertEquals(await throughWrappers([["deno", "copying"]]), [500]);
 });
 
 const LOCAL = { fallbackAddress: "127.0.0.1" };
@@ -80,27 +80,22 @@ ifAllowed.test("Behind a wrapper, each client has its own rate limit", async () 
   assertEquals(seen, RECOVERABLE.map(() => ["in", "in", 429]));
 });
 
-ifAllowed.test("A `CoreApp` behind a wrapper keeps denied clients out", async () => {
-  const app = new CoreApp().use(ipRules({ deny: [DENIED] })).get("/", describeClient);
+ifAllowed.test("An `App` behind a wrapper keeps denied clients out", async () => {
+  const app = new App().use(ipRules({ deny: [DENIED] })).get("/", describeClient);
   await using server = HOSTS.serve(WRAPPERS.copying(app), { trustedProxies: ["loopback"] });
   assertEquals(await visit(server, [DENIED, OTHER]), KNOWN);
 });
 
-/** Returns the statuses that a unit test gets from an `App` and a `CoreApp` for local clients. */
+/** Returns the status that a unit test gets from an application for local clients. */
 async function unitTest(options) {
-  const statuses = [];
-  for (const Class of [App, CoreApp]) {
-    const app = new Class(options).use(ipRules({ allow: ["127.0.0.1"] }))
-      .get("/", (c) => c.text("in"));
-    statuses.push((await app.fetch(new Request("http://localhost/"))).status);
-  }
-  return statuses;
+  const app = new App(options).use(ipRules({ allow: ["127.0.0.1"] })).get("/", (c) => c.text("in"));
+  return (await app.fetch(new Request("http://localhost/"))).status;
 }
 
 Deno.test("A bare `app.fetch()` is not a local client", async () => {
-  assertEquals(await unitTest({ logError() {} }), [500, 500]);
+  assertEquals(await unitTest({ logError() {} }), 500);
 });
 
 Deno.test("`fallbackAddress` makes a bare `app.fetch()` a local client", async () => {
-  assertEquals(await unitTest(LOCAL), [200, 200]);
+  assertEquals(await unitTest(LOCAL), 200);
 });

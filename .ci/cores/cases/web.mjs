@@ -1,7 +1,6 @@
 import { JsonSchema } from "@groundwork/std/parser";
 import { client } from "@groundwork/std/web/client";
 import { App } from "@groundwork/std/web/app";
-import { CoreApp } from "@groundwork/std/web/core";
 import * as web from "@groundwork/std/web/middleware";
 
 const JWT = { algorithm: "HS256", key: "a secret of at least 16 bytes" };
@@ -11,9 +10,6 @@ const NAMED = JsonSchema.strict({
   required: ["name"],
 });
 
-/** The class that the running case is tried with. */
-let Application;
-
 const hello = (c) => c.text("Hello");
 const post = (body, headers = {}) => ({ method: "POST", body, headers });
 const postJson = (value) => post(JSON.stringify(value), { "content-type": "application/json" });
@@ -21,7 +17,7 @@ const login = (authorization) => ({ headers: { authorization } });
 
 /** Sends the host's own `Request` to an app whose one route has these handlers. */
 function send(handlers, init) {
-  const app = new Application({ logError() {}, fallbackAddress: "192.0.2.1" }).all(
+  const app = new App({ logError() {}, fallbackAddress: "192.0.2.1" }).all(
     "/items/:id",
     ...handlers,
   );
@@ -48,7 +44,7 @@ const APP_CASES = [
   {
     name: "404, 405 and 500",
     run() {
-      const app = new Application({ logError() {} }).get("/", () => Promise.reject({ reason: 1 }));
+      const app = new App({ logError() {} }).get("/", () => Promise.reject({ reason: 1 }));
       const requests = [app.request("/none"), app.request("/", post("")), app.request("/")];
       return Promise.all(requests.map(async (response) => (await response).status));
     },
@@ -184,7 +180,7 @@ const MIDDLEWARE_CASES = [
   {
     name: "methodOverride()",
     async run() {
-      const handler = web.methodOverride(new Application().delete("/", hello).fetch);
+      const handler = web.methodOverride(new App().delete("/", hello).fetch);
       return (await handler(
         new Request("http://localhost", post(new URLSearchParams({ _method: "DELETE" }))),
       )).status;
@@ -232,13 +228,4 @@ const MIDDLEWARE_CASES = [
   },
 ];
 
-export const WEB_CASES = Object.entries({ App, CoreApp }).flatMap(([className, Class]) =>
-  [...APP_CASES, ...MIDDLEWARE_CASES].map(({ name, run, ...rest }) => ({
-    ...rest,
-    name: `${name} on ${className}`,
-    run(peer) {
-      Application = Class;
-      return run(peer);
-    },
-  }))
-);
+export const WEB_CASES = [...APP_CASES, ...MIDDLEWARE_CASES];

@@ -1,5 +1,5 @@
 /** The routes. The stores are passed in, so that each test can have its own. */
-import type { Database } from "@groundwork/orm/core";
+import type { Database } from "@groundwork/orm";
 import type { JobQueue } from "@groundwork/orm/jobs";
 import { JsonSchema } from "@groundwork/parser/json";
 import { App, type Context } from "@groundwork/web/app";

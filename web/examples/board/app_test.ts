@@ -1,4 +1,4 @@
-import { open } from "@groundwork/orm/core";
+import { open } from "@groundwork/orm";
 import { JobQueue } from "@groundwork/orm/jobs";
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { createApp } from "./app.tsx";

@@ -1,5 +1,5 @@
 /** The entry point for `deno serve`. Everything that the board stores is in `data/`. */
-import { open } from "@groundwork/orm/core";
+import { open } from "@groundwork/orm";
 import { JobQueue } from "@groundwork/orm/jobs";
 import { createApp } from "./app.tsx";
 import { prepare } from "./messages.ts";

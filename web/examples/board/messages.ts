@@ -1,5 +1,5 @@
 /** The messages, in SQLite. */
-import { type Database, desc, eq, integer, table, text } from "@groundwork/orm/core";
+import { type Database, desc, eq, integer, table, text } from "@groundwork/orm";
 import { type Job, jobTables } from "@groundwork/orm/jobs";
 import { profiles } from "./profiles.ts";
 

@@ -1,5 +1,5 @@
 /** The pages. Everything in braces is escaped for its place, except `safeCss()` and `safeJs()`. */
-import type { Database } from "@groundwork/orm/core";
+import type { Database } from "@groundwork/orm";
 import { type Child, safeCss, safeJs } from "@groundwork/web/jsx";
 import type { FormState } from "@groundwork/web/middleware";
 import { MIN_PASSWORD_LENGTH, NAME_PATTERN } from "./accounts.ts";

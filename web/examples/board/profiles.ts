@@ -1,5 +1,5 @@
 /** The users' profiles, in SQLite, and the schema of the form that edits one. */
-import { boolean, type Database, eq, json, table, text } from "@groundwork/orm/core";
+import { boolean, type Database, eq, json, table, text } from "@groundwork/orm";
 import { JsonSchema } from "@groundwork/parser/json";
 import type { ValidatorOutput } from "@groundwork/web/middleware";
 

@@ -3,16 +3,14 @@ import {
   App,
   Context,
   cookies,
-  forms,
+  HttpError,
   ipRules,
   language,
   methodOverride,
   session,
   statusText,
-  streaming,
   timeout,
 } from "../mod.ts";
-import { CoreApp, HttpError, type RouteHandler } from "./mod.ts";
 
 const KEYS = ["a key of sixteen or more characters"];
 const FORM = {
@@ -23,26 +21,8 @@ const FORM = {
 
 const textOf = async (response: Response | Promise<Response>) => await (await response).text();
 
-Deno.test("cookies, forms and streams work with and without their middleware", async () => {
-  const cases: [string, RouteHandler, typeof forms, string][] = [
-    ["c.cookie()", (c) => c.text(c.cookie("theme")!), cookies, "dark"],
-    ["c.req.parseBody()", async (c) => c.json(await c.req.parseBody()), forms, '{"a":"1"}'],
-    ["c.stream()", (c) => c.stream(new Blob(["x"]).stream()), streaming, "x"],
-    ["c.sse()", (c) => c.sse((it) => it.send({ data: 1 })), streaming, "data: 1\n\n"],
-  ];
-  for (const [method, handler, middleware, expected] of cases) {
-    const app = new CoreApp().post("/without", handler).post(
-      "/with",
-      middleware(),
-      handler,
-    );
-    assertEquals(await textOf(app.request("/without", FORM)), expected, method);
-    assertEquals(await textOf(app.request("/with", FORM)), expected, method);
-  }
-});
-
-Deno.test("middleware that needs deadlines and cookies works in a `CoreApp`", async () => {
-  const app = new CoreApp().use(
+Deno.test("middleware that needs deadlines and cookies works together", async () => {
+  const app = new App().use(
     timeout(60_000),
     language({ supported: ["en", "de"], cookie: "lang" }),
     session<{ user: string }>(),
@@ -61,7 +41,7 @@ Deno.test("`cookies()` reads what an `App` has signed", async () => {
   }).request("/");
   const cookie = headers.get("set-cookie")!.split(";")[0]!;
 
-  const app = new CoreApp().use(cookies({ keys: KEYS })).get(
+  const app = new App().use(cookies({ keys: KEYS })).get(
     "/",
     (c) => c.text(c.cookie("user", { signed: true }) ?? "forged"),
   );
@@ -69,11 +49,11 @@ Deno.test("`cookies()` reads what an `App` has signed", async () => {
   assertEquals([await send(cookie), await send(cookie.replace("ada", "bob"))], ["ada", "forged"]);
 });
 
-Deno.test("`CoreApp` reads a body again, also behind `mount()`, and refuses a malformed one", async () => {
-  const inner = new CoreApp()
+Deno.test("`App` reads a body again, also behind `mount()`, and refuses a malformed one", async () => {
+  const inner = new App()
     .post("/form", async (c) => c.json([await c.req.text(), ...await c.req.formData()]))
     .post("/json", async (c) => c.json(await c.req.json()));
-  const app = new CoreApp().use((c, next) => c.req.text().then(next)).mount("/in", inner);
+  const app = new App().use((c, next) => c.req.text().then(next)).mount("/in", inner);
 
   assertEquals(await textOf(app.request("/in//form", FORM)), '["a=1",["a","1"]]');
   assertEquals((await app.request("/in/json", FORM)).status, 400);
@@ -93,7 +73,7 @@ Deno.test("a host's bindings and `waitUntil()` reach every handler", async () =>
   for (
     const handler of [
       inner.fetch,
-      new CoreApp().mount("/", inner).fetch,
+      new App().mount("/", inner).fetch,
       new App().mount("/", foreign).fetch,
       methodOverride(inner.fetch),
     ]
@@ -108,7 +88,7 @@ Deno.test("a host's bindings and `waitUntil()` reach every handler", async () =>
 });
 
 Deno.test("`ipRules()` admits nobody whose address the host does not tell", async () => {
-  const app = new CoreApp({ logError() {} }).use(ipRules({ deny: ["192.0.2.1"] }));
+  const app = new App({ logError() {} }).use(ipRules({ deny: ["192.0.2.1"] }));
   const claimed = { headers: { "cf-connecting-ip": "192.0.2.2" } };
   assertEquals((await app.request("/", claimed, {})).status, 500);
   assertEquals(
@@ -134,7 +114,7 @@ Deno.test("`HttpError` has the phrases of `statusText()`", () => {
 });
 
 Deno.test("middleware sets a header on `Response.redirect()`", async () => {
-  const app = new CoreApp().use(async (_, next) => {
+  const app = new App().use(async (_, next) => {
     (await next()).headers.set("x-seen", "yes");
   }).get("/", () => Response.redirect("http://localhost/new"));
   const { status, headers } = await app.request("/");
