@@ -1,4 +1,4 @@
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import type { Settings } from "../stack/definition.ts";
@@ -53,7 +53,7 @@ export class Family<Data> {
   }
 
   async startFirst(predecessor: Descriptor | undefined): Promise<Descriptor> {
-    assert(this.#nextId === FIRST_ID, "a thread has one first server");
+    invariant(this.#nextId === FIRST_ID, "a thread has one first server");
     const [first, second] = this.#doorNames;
     const asked = this.#launch.settings as Record<string, number | undefined>;
     const ports = {
@@ -70,7 +70,7 @@ export class Family<Data> {
   ): Promise<Descriptor> {
     return this.#mutex.run(() => {
       if (sent) this.#received = this.#driver.transfer?.unpack(sent.packed) ?? sent.packed as Data;
-      assert(this.#received !== undefined, "the first fork of a thread comes with its data");
+      invariant(this.#received !== undefined, "the first fork of a thread comes with its data");
       return this.#add({ state: { data: this.#received, time } }, { remoteParentId });
     });
   }
@@ -104,7 +104,7 @@ export class Family<Data> {
   #describe(id: number): Descriptor {
     const { doors, foundSettings } = this.#instance(id);
     const [port, secondPort] = this.#doorNames.map((name) => doors.portOf(name));
-    assert(port !== undefined, "a driver opens the first door of its definition");
+    invariant(port !== undefined, "a driver opens the first door of its definition");
 
     const settings = { ...this.#launch.settings, ...foundSettings };
     const site = { hostname: HOSTNAME, port, secondPort, address: `${HOSTNAME}:${port}`, settings };
@@ -178,7 +178,7 @@ export class Family<Data> {
   async #rollBack(id: number): Promise<void> {
     const entry = this.#entries.get(id)!;
     const { instance: old, checkpoint } = entry;
-    assert(checkpoint !== undefined, "a rollback follows a checkpoint");
+    invariant(checkpoint !== undefined, "a rollback follows a checkpoint");
     const ports = Object.fromEntries(this.#doorNames.map((name) => [name, old.doors.portOf(name)]));
 
     await old.close();
@@ -204,7 +204,7 @@ export class Family<Data> {
 
   /** Stops some servers, and their forks on all threads. */
   async #stop(isMeant: (id: number, entry: Entry<Data>) => boolean): Promise<void> {
-    assert(this.#mutex.isLocked, "servers stop between commands");
+    invariant(this.#mutex.isLocked, "servers stop between commands");
     const stopped = new Set<number | undefined>();
     // A fork comes after its parent in the map.
     for (const [id, entry] of this.#entries) {

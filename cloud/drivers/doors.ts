@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { drainBacklog } from "../../servers/common/net/backlog.ts";
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import {
@@ -97,14 +97,14 @@ export class Doors {
   /** Opens a server, and then lets its clients in. If it fails, the doors are closed. */
   async around<Open>(open: () => Promise<Open>): Promise<Open> {
     const early = this.#early;
-    assert(early !== undefined, "doors serve one server");
+    invariant(early !== undefined, "doors serve one server");
     const server = await open().catch(async (error) => {
       await this.close();
       for (const client of early) client.drop();
       throw error;
     });
 
-    assert(this.#doors.size > 0, "a server has a door");
+    invariant(this.#doors.size > 0, "a server has a door");
     this.#early = undefined;
     for (const client of early) client.serve(true);
     return server;
@@ -135,7 +135,7 @@ export class Doors {
     options: DoorOptions,
     open: (address: ListenOptions) => Promise<Listener>,
   ): Promise<number> {
-    assert(!this.#doors.has(name), "a door is opened once");
+    invariant(!this.#doors.has(name), "a door is opened once");
     const hostname = options.isLocal ? "127.0.0.1" : this.#hostname;
     // A client of a plain protocol may be silent for long, and then looks like one that owes a handshake.
     const patience = this.isShared && options.allowsPlain && { handshakeTimeoutMs: NEVER_MS };

@@ -1,5 +1,5 @@
 import { resolve } from "@std/path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { logEntry } from "../../_internal/log.ts";
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { DefinedService, portChoices, portsOf, siteOf } from "../stack/defined_service.ts";
@@ -41,7 +41,7 @@ export class DriverService<Options extends object, Data, Open extends Server<Dat
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    assert(this.#running === undefined, "a service has one server at a time");
+    invariant(this.#running === undefined, "a service has one server at a time");
     const doors = new Doors(context.hostname, this.#claimIn(context), false);
     const log = logOf(context, this.name);
     const server: Open = await doors.around(() =>

@@ -1,7 +1,7 @@
 /** The servers of a host whose data is in folders. Each is a member of a stack, which supervises it. */
 import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { makePrivateFolder } from "../../_internal/disk/private_files.ts";
 import { getOrInsert } from "../../_internal/get_or_insert.ts";
 import type { Guest } from "../programs/guest.ts";
@@ -179,15 +179,15 @@ export class FolderServers implements Servers {
 
   /** Is called once all servers have stopped. */
   async close(): Promise<void> {
-    assert(this.#members.size === 0, "links outlast the servers that use them");
+    invariant(this.#members.size === 0, "links outlast the servers that use them");
     for (const link of this.#links.values()) await (await link).close();
     this.#links.clear();
     if (this.#options.stack === undefined) await this.stack.stop();
   }
 
   async run(container: HostedContainer, say: (line: string) => void): Promise<Run> {
-    assert(!this.#isOfOtherProcess(), "a folder has one host");
-    assert(!this.#members.has(container), "a container has one server at a time");
+    invariant(!this.#isOfOtherProcess(), "a folder has one host");
+    invariant(!this.#members.has(container), "a container has one server at a time");
 
     const resident = this.#residents.get(container);
     if (resident === undefined) return await this.#addMember(container, say);
@@ -316,7 +316,7 @@ export class FolderServers implements Servers {
         if (snapshotFile !== undefined) snapshotFile.isEnding = true;
         await idleListeners.disposeAsync();
         await this.stack.remove(member, timeoutMs);
-        assert(member.state !== "running", "a stopped container has no server on its ports");
+        invariant(member.state !== "running", "a stopped container has no server on its ports");
         this.#members.delete(container);
         return 0;
       },

@@ -4,7 +4,7 @@
  */
 import { rmSync } from "node:fs";
 import { join, posix } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { preciseNow } from "../../_internal/time.ts";
@@ -213,7 +213,7 @@ export class Host implements AsyncDisposable {
     this.#isClosed = true;
     const timeoutMs = this.#folders?.isTemporary === false ? undefined : 0;
     await Promise.all(this.containers().map((container) => container.stop(timeoutMs)));
-    assert(
+    invariant(
       this.containers().every(({ state }) => state !== "running"),
       "a closed host runs nothing",
     );
@@ -264,8 +264,8 @@ export class Host implements AsyncDisposable {
       if (fork.state !== "created") this.#noteFork(fork, container);
       await fork.remove({ isForced: true, removal: removal && { ...removal, consent } });
     }
-    assert(forks.every(({ state }) => state !== "running"), "forks end with their original");
-    assert(container.state !== "running", "no server runs on data that is deleted");
+    invariant(forks.every(({ state }) => state !== "running"), "forks end with their original");
+    invariant(container.state !== "running", "no server runs on data that is deleted");
 
     try {
       if (data && !keepsData) removeContainerData(data, container.spec, removal!);

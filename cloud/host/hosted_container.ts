@@ -1,6 +1,6 @@
 import { cpSync, existsSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import type { Connection } from "../../_internal/net/byte_stream.ts";
 import { PortGate } from "../../_internal/net/port_gate.ts";
@@ -412,7 +412,7 @@ export class HostedContainer {
   }
 
   async #start(say: (line: string) => void): Promise<boolean> {
-    assert(this.#mutex.isLocked, "a container's operations take turns");
+    invariant(this.#mutex.isLocked, "a container's operations take turns");
     if (this.#isRemoved) throw new HostError("not_found", `No such container: ${this.spec.name}`);
     if (this.#running !== undefined) return false;
 
@@ -436,7 +436,7 @@ export class HostedContainer {
       gate.add(port);
     }
 
-    assert(this.#running === undefined && !this.#isRemoved, "a container has one run at a time");
+    invariant(this.#running === undefined && !this.#isRemoved, "a container has one run at a time");
     const running: Running = this.#running = { run, published, gate, isPaused: false };
     this.#retries = run.retries;
     this.record.startedMs = startedMs;
@@ -491,7 +491,7 @@ export class HostedContainer {
   }
 
   async #stop(timeoutMs: number | undefined, exitCode?: number): Promise<void> {
-    assert(this.#mutex.isLocked, "a container's operations take turns");
+    invariant(this.#mutex.isLocked, "a container's operations take turns");
     if (this.#running === undefined) return;
     const { run, published, gate, isPaused, cutOff } = this.#running;
     // A server that stops says goodbye to its clients.
@@ -506,7 +506,7 @@ export class HostedContainer {
     await cutOff?.[Symbol.asyncDispose]();
     gate[Symbol.dispose]();
 
-    assert(this.#running?.run === run, "a run ends once");
+    invariant(this.#running?.run === run, "a run ends once");
     this.#running = undefined;
     this.record.exitCode = exitCode ?? ownCode;
     this.record.finishedMs = preciseNow();

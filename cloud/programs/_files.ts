@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import { dirname as hostDirname, posix, resolve } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { Failure } from "./errors.ts";
 import { Collector, Output } from "./_io.ts";
 import { decode, encode } from "./_text.ts";
@@ -218,7 +218,7 @@ export class Files {
 
   /** Removes a temporary directory with all that is in it. */
   removeTree(path: string): void {
-    assert(this.isTemporary(path), "no mounted folder is removed");
+    invariant(this.isTemporary(path), "no mounted folder is removed");
     const { inside, outside } = this.#locateWritable(path, false);
     for (const held of this.#memory.keys()) {
       if (`${held}/`.startsWith(`${inside}/`)) this.#memory.delete(held);

@@ -1,7 +1,7 @@
 /** Watches running services: starts again what has died, and notices what refuses work. */
 import { statfsSync } from "node:fs";
 import { join } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { backoffMs } from "../../_internal/backoff.ts";
 import { messageOf } from "../../_internal/message_of.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
@@ -234,7 +234,7 @@ export class Supervisor {
   }
 
   #run(watched: Watched, action: () => Promise<void>): void {
-    assert(watched.work === undefined, "one thing at a time is done to a service");
+    invariant(watched.work === undefined, "one thing at a time is done to a service");
     const work = action().finally(() => {
       watched.work = undefined;
       this.#work.delete(work);

@@ -9,7 +9,7 @@
  */
 import { existsSync } from "node:fs";
 import { basename, resolve } from "node:path";
-import { assert } from "../../_internal/assert.ts";
+import { invariant } from "../../_internal/invariant.ts";
 import { isDiskFull } from "../../_internal/disk/disk_full.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { binOf, listAllKept } from "./bin.ts";
@@ -169,7 +169,7 @@ export function discard(
   command?: Command,
 ): boolean {
   const { root, path } = data;
-  assert(resolve(path) !== resolve(root), "a store is never discarded as a whole");
+  invariant(resolve(path) !== resolve(root), "a store is never discarded as a whole");
   if (!existsSync(path)) return false;
 
   const strangers = typeof consent === "string" ? [] : strangersAmong(data.users, consent);
@@ -185,7 +185,7 @@ export function discard(
     forgetFirstStart(path);
     noteIrreversible(data, command);
   } else withRoom(root, data, () => shelve(binOf(root), data, command));
-  assert(!existsSync(path), "discarded data has left its place");
+  invariant(!existsSync(path), "discarded data has left its place");
   return true;
 }
 
@@ -218,7 +218,7 @@ export function exchange(
     if (!piece.lacksFirstStart) copyFirstStart(piece.path, path);
     moveTree(piece.path, path);
   }
-  assert(!existsSync(piece.path), "only the note of restored data is deleted");
+  invariant(!existsSync(piece.path), "only the note of restored data is deleted");
   removeTree(piece.folder);
 
   if (isLoginUnknown) say(describeUnknownLogin(piece.description, path));

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { assert } from "../../../_internal/assert.ts";
+import { invariant } from "../../../_internal/invariant.ts";
 import { messageOf } from "../../../_internal/message_of.ts";
 import type { ServerTls } from "../../../_internal/net/server_tls.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
@@ -162,7 +162,7 @@ export class PostgresServer implements Server<ClusterImage>, SessionHost {
 
   /** Serves an engine from now on, with the settings of its data. */
   async attach(engine: Engine, settings: PostgresSettings = this.settings): Promise<void> {
-    assert(this.open === undefined, "a server has one engine");
+    invariant(this.open === undefined, "a server has one engine");
     if (settings !== this.settings) this.#context = { ...this.#context, settings };
     const { folder, print } = this.#context;
     confineTestLinks(engine, this.#context);
