@@ -7,6 +7,7 @@
 import { EXPORTED, isPublished, pathFromRoot } from "../_project.ts";
 import { findDeletions } from "./_deletions.ts";
 import { findCopies } from "./_floor.ts";
+import { findGuesses } from "./_guesses.ts";
 import {
   ENTRANCE,
   problemOfImport,
@@ -126,6 +127,7 @@ const plugin: Deno.lint.Plugin = {
     entrances,
     paths,
     floor: ruleOnText(findCopies),
+    guesses: ruleOnText(findGuesses),
     deletions: ruleOnText(findDeletions),
     overwrites: ruleOnText(findOverwrites),
     words: ruleOnText((path, text) => isPublished(path) ? findPhrases(text) : []),
